@@ -187,6 +187,8 @@ export type SourceReader<T> = (Iterable<Batch<T>> | AsyncIterable<Batch<T>>) & {
    * commit offsets or acknowledge messages.
    */
   checkpointed?(positions: ReadonlyMap<string, unknown>): void | Promise<void>;
+  /** Bytes that the server currently retains for this reader. The run reports them as a metric. */
+  readonly retainedBytes?: number | undefined;
 };
 
 /** The argument of `Sink.open`. */

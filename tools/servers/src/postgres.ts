@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type StartedServer, startServer } from "./start-server.ts";
 
 const DEBIAN = "/usr/lib/postgresql";
-const binaries = findBinaries();
+const binaries = process.env["QUORATE_POSTGRES_BIN"] ?? findBinaries();
 
 /** The reason to skip tests that need PostgreSQL, or `undefined` if it is installed. */
 export const noPostgres: string | undefined = binaries
@@ -14,6 +14,7 @@ export const noPostgres: string | undefined = binaries
 
 /**
  * Starts a PostgreSQL server with the passwordless user `postgres` and the database `postgres`.
+ * `QUORATE_POSTGRES_BIN` selects the `bin` directory of another version.
  *
  * @param settings Server options, named as in `postgresql.conf`.
  */

@@ -24,6 +24,7 @@ const OPERATOR: MetricTable<Partial<OperatorMetrics>> = {
   failedRecords: ["counter", "Records that were skipped or became dead letters."],
   watermarkMs: ["gauge", "The lowest watermark of all subtasks."],
   watermarkLagMs: ["gauge", "Wall-clock time minus the watermark."],
+  retainedBytes: ["gauge", "Bytes that a server retains for a source, such as WAL."],
   stateRows: ["gauge", "Keys that have state."],
   stateRowsInMemory: ["gauge", "Keys whose state is in memory."],
   timers: ["gauge", "Pending timers."],

@@ -20,6 +20,8 @@ export interface OperatorMetrics {
   readonly watermarkLagMs: number;
   /** For a source that is neither idle nor ended, the split that holds its watermark back. */
   readonly slowestSplit?: SlowestSplit | undefined;
+  /** Bytes that a server retains for a source, such as the WAL of `postgresChanges`. */
+  readonly retainedBytes?: number;
   /** Number of keys that have state. */
   readonly stateRows: number;
   /** Number of keys whose state is in memory. Without `RunOptions.state`, that is all of them. */
@@ -76,6 +78,7 @@ export interface PipelineMetrics {
 /** The metrics that one subtask reports. */
 export interface SubtaskMetrics {
   readonly operators: ReadonlyMap<string, OperatorCounts>;
+  readonly retainedBytes?: ReadonlyMap<string, number | undefined>;
   readonly heldMs: number;
   readonly idleMs: number;
   readonly totalMs: number;
@@ -96,6 +99,7 @@ export function pipelineMetrics(
     const counts = subtasks.flatMap((item) => item.operators.get(id) ?? []);
     const watermarkMs = Math.min(...counts.map((item) => item.watermarkMs));
     const sum = (of: (item: OperatorCounts) => number): number => total(counts.map(of));
+    const retained = subtasks.flatMap((item) => item.retainedBytes?.get(id) ?? []);
     operators.set(id, {
       recordsIn: sum((item) => total(item.recordsIn)),
       recordsOut: recordsFrom(at, graph, subtasks),
@@ -104,6 +108,7 @@ export function pipelineMetrics(
       watermarkMs,
       watermarkLagMs: Number.isFinite(watermarkMs) ? nowMs - watermarkMs : Number.NaN,
       slowestSplit: slowestOf(counts),
+      ...(retained.length > 0 && { retainedBytes: total(retained) }),
       stateRows: sum((item) => item.state.rows),
       stateRowsInMemory: sum((item) => item.state.rowsInMemory),
       timers: sum((item) => item.state.timers),

@@ -34,6 +34,10 @@ export class Reading {
       Symbol.iterator in reader ? reader[Symbol.iterator]() : reader[Symbol.asyncIterator]();
   }
 
+  get retainedBytes(): number | undefined {
+    return this.#reader.retainedBytes;
+  }
+
   /**
    * Returns the next batch or the end of the input, or `undefined` while a read is pending.
    *

@@ -90,6 +90,7 @@ export class SubtaskLoop implements SubtaskHandle {
   async metrics(): Promise<SubtaskMetrics> {
     return {
       operators: this.subtask.job.counts(),
+      retainedBytes: this.subtask.retainedBytes,
       heldMs: this.#heldMs,
       idleMs: this.#idleMs,
       totalMs: this.#clock.now() - this.#startedAtMs,

@@ -219,6 +219,11 @@ export class Subtask {
     return false;
   }
 
+  /** See `SourceReader.retainedBytes`. The keys are source IDs. */
+  get retainedBytes(): ReadonlyMap<string, number | undefined> {
+    return new Map(this.#opened.map(({ id, retainedBytes }) => [id, retainedBytes]));
+  }
+
   /** Excludes time in which reading was blocked from the sources' idle timeouts. */
   notRead(forMs: number): void {
     for (const { input } of this.#readings) input.notRead(forMs);

@@ -8,7 +8,7 @@ export type Write<T> = (client: ClientBase, records: readonly T[]) => Promise<un
 /** SQLSTATE classes that a value causes: data exceptions and integrity constraint violations. */
 const VALUE_ERROR = /^2[23]...$/;
 /** Advice for a failed connection, by Node.js error code or SQLSTATE. */
-const CONNECTION_ADVICE: Readonly<Record<string, string>> = {
+export const CONNECTION_ADVICE: Readonly<Record<string, string>> = {
   ECONNREFUSED: "Start PostgreSQL there, or correct the pool's host and port",
   ENOTFOUND: "Correct the pool's host",
   "28000": "Correct the pool's user, or allow it in pg_hba.conf",
@@ -85,7 +85,7 @@ export function query(pool: Pool, text: string, values?: unknown[]): Promise<Que
 }
 
 /** Appends advice to the error's message, if there is any for its code. */
-function withAdvice(error: unknown, advice: Readonly<Record<string, string>>): unknown {
+export function withAdvice(error: unknown, advice: Readonly<Record<string, string>>): unknown {
   const { code = "" } = Object(error) as { readonly code?: string };
   if (error instanceof Error && Object.hasOwn(advice, code)) {
     error.message = `${reasonOf(error)}. ${advice[code]}`;

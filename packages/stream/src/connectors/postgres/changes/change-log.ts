@@ -1,0 +1,127 @@
+import type { PostgresChange } from "./change.ts";
+import { EPOCH_MS, type Message, type Relation } from "./pgoutput.ts";
+import { type ChangesPosition, formatLsn, parseLsn, positionLost } from "./position.ts";
+import { Relations, type Types } from "./relations.ts";
+
+/**
+ * Turns a slot's messages into the changes that follow a position.
+ *
+ * The messages start where the slot is, which can be before the position. That part is skipped,
+ * but must end with the position's last transaction. This detects a server that was restored from
+ * a copy of its disk, which has the same system ID, timeline and slot.
+ */
+export class ChangeLog {
+  /** The highest LSN that the server has reached between two transactions. */
+  lsn: bigint;
+  isInTransaction = false;
+  readonly #start: ChangesPosition;
+  readonly #startLsn: bigint;
+  /** The commit LSN of `#start.last`, or -1. */
+  readonly #lastLsn: bigint;
+  readonly #relations: Relations;
+  #isLastExpected: boolean;
+  #begin: Extract<Message, { kind: "begin" }> | undefined;
+  #timeMs = 0;
+  #messages = 0;
+  /** The number of the current transaction's messages that precede the start position. */
+  #skipped = 0;
+  /** The last definition since the last change. */
+  #defined: Relation | undefined;
+  #changes: PostgresChange[] = [];
+
+  constructor(start: ChangesPosition, slotLsn: bigint, types: Types) {
+    this.lsn = slotLsn;
+    this.#start = start;
+    this.#startLsn = parseLsn(start.lsn);
+    this.#lastLsn = start.last ? parseLsn(start.last.lsn) : -1n;
+    this.#isLastExpected = this.#lastLsn >= slotLsn;
+    this.#relations = new Relations(start, types);
+  }
+
+  /** Whether the messages have yet to confirm the start position. */
+  get isReplaying(): boolean {
+    return this.#isLastExpected || this.lsn < this.#startLsn;
+  }
+
+  /** Returns the changes since the last call, and the position after them. */
+  take(): { readonly records: readonly PostgresChange[]; readonly position: ChangesPosition } {
+    const records = this.#changes;
+    this.#changes = [];
+    if (this.isReplaying) return { records, position: this.#start };
+    const last = this.#begin && {
+      lsn: formatLsn(this.#begin.commitLsn),
+      timeUs: this.#begin.timeUs,
+      messages: Math.max(this.#messages, this.#skipped),
+    };
+    const { tables } = this.#relations;
+    const position = { ...this.#start, tables, lsn: formatLsn(this.lsn), ...(last && { last }) };
+    return { records, position };
+  }
+
+  /** @throws {StreamError} `position-lost` or `invalid-record` */
+  add(message: Message): void {
+    switch (message.kind) {
+      case "begin":
+        this.#skipped = this.#deliveredOf(message.commitLsn, message.timeUs);
+        this.#reach(message.commitLsn);
+        this.#begin = message;
+        this.#timeMs = EPOCH_MS + Math.floor(message.timeUs / 1_000);
+        this.#messages = 0;
+        this.isInTransaction = true;
+        break;
+      case "commit":
+        this.isInTransaction = false;
+        this.#reach(message.endLsn);
+        break;
+      case "keepalive":
+        if (!this.isInTransaction) this.#reach(message.lsn);
+        break;
+      case "type":
+        this.#relations.defineType(message.oid, message.baseName);
+        break;
+      case "relation":
+        this.#relations.define(message, this.#defined);
+        this.#defined = message;
+        break;
+      case "origin":
+        break;
+      case "truncate":
+        if (!this.#countChange()) break;
+        for (const { oid, name: table } of this.#relations.tables) {
+          if (message.oids.includes(oid))
+            this.#changes.push({ table, op: "truncate", timeMs: this.#timeMs });
+        }
+        break;
+      default:
+        if (this.#countChange()) this.#relations.convert(message, this.#timeMs, this.#changes);
+    }
+  }
+
+  /** Returns whether the change follows the start position. */
+  #countChange(): boolean {
+    this.#defined = undefined;
+    return ++this.#messages > this.#skipped;
+  }
+
+  /** Returns how many messages of a transaction precede the start position. */
+  #deliveredOf(commitLsn: bigint, timeUs: number): number {
+    const { last } = this.#start;
+    if (commitLsn < this.#lastLsn) return Infinity;
+    if (commitLsn === this.#lastLsn && timeUs === last?.timeUs) {
+      this.#isLastExpected = false;
+      return last.messages;
+    }
+    if (this.#isLastExpected || commitLsn < this.#startLsn) throw this.#diverged();
+    return 0;
+  }
+
+  #reach(lsn: bigint): void {
+    if (this.#isLastExpected && lsn > this.#lastLsn) throw this.#diverged();
+    if (lsn > this.lsn) this.lsn = lsn;
+  }
+
+  #diverged(): Error {
+    const reason = `its transactions up to ${this.#start.lsn} differ from those that were read, as after a restore`;
+    return positionLost(this.#start.slot, reason);
+  }
+}

@@ -1,0 +1,255 @@
+import { type Clock, emitWarning, type Timer } from "@quorate/runtime";
+import type { Pool } from "pg";
+import type { Batch, SourceContext } from "../../../connector.ts";
+import { StreamError } from "../../../stream-error.ts";
+import { reasonOf } from "../../failures.ts";
+import { ChangeLog } from "./change-log.ts";
+import type { PostgresChange } from "./change.ts";
+import { type ChangesPosition, parseLsn, type TrackedTable } from "./position.ts";
+import { checkStillPublished, describePublished, publish } from "./publication.ts";
+import type { ValueParser } from "./row-parser.ts";
+import { INSUFFICIENT_PRIVILEGE, quoteName, quoteText, Session, sqlStateOf } from "./session.ts";
+import { SlotStream } from "./slot-stream.ts";
+import { checkSlot, dropSlot, identifyServer, lockSlot, readSlot } from "./slot.ts";
+import { beginSnapshot, readTable } from "./snapshot.ts";
+import { checkServer, checkTables, readBaseTypes, setupError } from "./tables.ts";
+
+export interface ReaderOptions {
+  readonly slot: string;
+  readonly tables: readonly string[];
+  readonly publication: string;
+  readonly warnAtRetainedBytes: number;
+  readonly pollMs: number;
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+}
+
+/** The settings that determine the text of a value. */
+const FORMAT_SETTINGS =
+  "'TimeZone', 'DateStyle', 'IntervalStyle', 'extra_float_digits', 'bytea_output', 'lc_monetary', 'search_path'";
+/** Limits for an application's queries, which a snapshot of a large table would exceed. */
+const TIMEOUT_SETTINGS =
+  "'statement_timeout', 'lock_timeout', 'transaction_timeout', 'idle_in_transaction_session_timeout', 'idle_session_timeout'";
+
+/**
+ * One attempt to read the tables. The replication connection carries the snapshot and the changes,
+ * and an ordinary connection polls the server. Any failure ends the attempt, and the run restarts.
+ */
+export class ChangesReader {
+  retainedBytes: number | undefined;
+  readonly #options: ReaderOptions;
+  readonly #context: SourceContext;
+  readonly #sql: Session;
+  readonly #replication: Session;
+  readonly #isDurable: boolean;
+  readonly #parserOf = (oid: number): ValueParser => this.#sql.parserOf(oid);
+  #slot: string;
+  /** The position at which streaming starts. It is unset until the snapshot is complete. */
+  #start: ChangesPosition | undefined;
+  #stream: SlotStream | undefined;
+  /** The server process of the replication connection, while it may be waiting for a lock. */
+  #waitingPid: string | undefined;
+  #timer: Timer | undefined;
+  /** The ticks that connecting or the current poll has taken. Unset between polls. */
+  #busyTicks: number | undefined = 0;
+  #hasWarned = false;
+  #closed: Promise<void> | undefined;
+
+  constructor(
+    pool: Pool,
+    options: ReaderOptions,
+    context: SourceContext,
+    start: ChangesPosition | undefined,
+  ) {
+    this.#options = options;
+    this.#context = context;
+    this.#sql = new Session(pool);
+    this.#replication = new Session(pool, { replication: "database" });
+    this.#isDurable = context.hasDurableCheckpoints !== false;
+    this.#slot = options.slot;
+    this.#start = start;
+  }
+
+  checkpointed(positions: ReadonlyMap<string, unknown>): void {
+    const position = positions.get("") as ChangesPosition | undefined;
+    if (position && this.#isDurable) this.#stream?.acknowledge(parseLsn(position.lsn));
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Batch<PostgresChange>> {
+    const { signal } = this.#context;
+    const close = (): Promise<void> => (this.#closed ??= this.#close());
+    const onAbort = (): void => void close();
+    if (signal.aborted) return;
+    signal.addEventListener("abort", onAbort);
+    try {
+      this.#scheduleTick();
+      yield { records: [], position: this.#start, hasMore: true };
+      yield* this.#read();
+    } catch (error) {
+      if (signal.aborted) return;
+      if (error instanceof StreamError) throw error;
+      const { failure } = this.#replication;
+      if (failure instanceof StreamError) throw failure;
+      const message = `cannot read the replication slot ${this.#slot}: ${reasonOf(error)}`;
+      throw new StreamError("unavailable", message, { cause: error });
+    } finally {
+      signal.removeEventListener("abort", onAbort);
+      await close();
+    }
+  }
+
+  async *#read(): AsyncGenerator<Batch<PostgresChange>> {
+    const { publication, tables, timeoutMs, clock } = this.#options;
+    const replication = this.#replication;
+    await this.#sql.connect();
+    await this.#sql.runHooks();
+    const version = await checkServer(this.#sql);
+    const pid = await this.#connectReplication();
+    this.#waitingPid = pid;
+    this.#busyTicks = undefined;
+    // A slot's name has at most 63 characters.
+    if (!this.#isDurable && !this.#start) this.#slot = `${this.#slot.slice(0, 48)}_tmp_${pid}`;
+    await lockSlot(replication, this.#slot, timeoutMs);
+    const isResuming = this.#start !== undefined;
+    const start = (this.#start ??= yield* this.#snapshot(version));
+    this.#waitingPid = undefined;
+    const slotLsn = await checkSlot(replication, start);
+    await checkStillPublished(replication, publication, start);
+    if (isResuming) await checkTables(replication, tables);
+    const types = { oids: await readBaseTypes(replication), parserOf: this.#parserOf };
+    yield { records: [], position: start, hasMore: true };
+    this.#stream = new SlotStream(replication, new ChangeLog(start, slotLsn, types), clock);
+    void this.#poll();
+    yield* this.#stream.batches(start, publication);
+  }
+
+  /** Returns the ID of the server process. */
+  async #connectReplication(): Promise<string> {
+    const { timeoutMs } = this.#options;
+    const { login, settings } = await this.#sql.command<"login" | "settings">(`
+      SELECT session_user AS login, json_object_agg(name, setting) AS settings
+      FROM pg_settings WHERE name IN (${FORMAT_SETTINGS})`);
+    await this.#replication.connect().catch((error: unknown) => {
+      if (sqlStateOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
+      throw setupError("needs the replication privilege", [
+        `ALTER ROLE ${quoteName(login)} REPLICATION`,
+      ]);
+    });
+    await this.#replication.command(`
+      SELECT set_config(key, value, false) FROM json_each_text(${quoteText(settings)});
+      SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN (${TIMEOUT_SETTINGS});
+      SET row_security = off;
+      SET wal_sender_timeout = ${timeoutMs};
+      SET tcp_keepalives_idle = ${Math.ceil(timeoutMs / 1_000)}`);
+    return (await this.#replication.command<"pid">("SELECT pg_backend_pid() AS pid")).pid;
+  }
+
+  async *#snapshot(version: number): AsyncGenerator<Batch<PostgresChange>, ChangesPosition> {
+    const { publication } = this.#options;
+    const replication = this.#replication;
+    const slot = this.#slot;
+    const isTemporary = !this.#isDurable;
+    const tables = await checkTables(replication, this.#options.tables);
+    // Decoding uses the catalog as of each change, so the publication must precede the slot.
+    await publish(replication, publication, tables, version);
+    if (await dropSlot(replication, slot)) {
+      this.#warn(
+        "QUORATE_STREAM_SLOT_REPLACED",
+        "has no checkpoint, so it is replaced and the tables are read again. This is expected after " +
+          "an interrupted snapshot. If checkpoints were lost, the output may have outdated rows",
+      );
+    }
+    const { history } = await identifyServer(replication);
+    const { lsn, timeMs } = await beginSnapshot(replication, slot, isTemporary, tables);
+    this.#waitingPid = undefined;
+    const tracked: TrackedTable[] = [];
+    for (const table of tables) {
+      const published = await describePublished(replication, publication, table, version);
+      const { name, oid, membership, key, types } = published;
+      tracked.push({ name, oid, membership, key, types });
+      for await (const records of readTable(replication, published, timeMs, this.#parserOf))
+        yield {
+          records,
+          position: undefined,
+          hasMore: true,
+          isUnsorted: true,
+          defersCheckpoints: true,
+        };
+    }
+    await replication.command("COMMIT");
+    return { slot, isTemporary, history, tables: tracked, lsn };
+  }
+
+  /** Silence is counted in ticks, so that a blocked event loop is not taken for an outage. */
+  #scheduleTick(): void {
+    const { clock, pollMs, timeoutMs } = this.#options;
+    // The server must get several heartbeats within its wal_sender_timeout.
+    const tickMs = Math.min(pollMs, timeoutMs / 4);
+    this.#timer = clock.setTimer(tickMs, () => {
+      if (this.#busyTicks !== undefined) this.#busyTicks++;
+      if (
+        Math.max(this.#busyTicks ?? 0, this.#stream?.missedHeartbeats ?? 0) * tickMs >
+        timeoutMs
+      ) {
+        const message = `PostgreSQL did not respond within timeoutMs (${timeoutMs})`;
+        return this.#fail(new StreamError("unavailable", message));
+      }
+      this.#scheduleTick();
+      this.#stream?.heartbeat();
+      void this.#poll();
+    });
+  }
+
+  async #poll(): Promise<void> {
+    if (this.#busyTicks !== undefined || this.#closed) return;
+    this.#busyTicks = 0;
+    try {
+      await this.#measureRetention();
+      if (this.#stream && this.#start) {
+        const atMs = this.#options.clock.wallTime();
+        const { lsn } = await this.#sql.command<"lsn">("SELECT pg_current_wal_flush_lsn() AS lsn");
+        await checkStillPublished(this.#sql, this.#options.publication, this.#start);
+        this.#stream.expect({ lsn: parseLsn(lsn), atMs });
+      }
+      this.#busyTicks = undefined;
+    } catch (error) {
+      this.#fail(error instanceof StreamError ? error : (this.#sql.failure ?? error));
+    }
+  }
+
+  async #measureRetention(): Promise<void> {
+    const { warnAtRetainedBytes } = this.#options;
+    this.retainedBytes = (await readSlot(this.#sql, this.#slot))?.retainedBytes ?? 0;
+    const isHigh = this.retainedBytes > warnAtRetainedBytes;
+    if (isHigh && !this.#hasWarned) {
+      this.#warn(
+        "QUORATE_STREAM_RETAINED_WAL",
+        `retains ${this.retainedBytes} bytes of WAL, more than warnAtRetainedBytes ` +
+          `(${warnAtRetainedBytes}). Look for a backlog, failing checkpoints or a long ` +
+          "transaction, and set max_slot_wal_keep_size to protect the server's disk",
+      );
+    }
+    this.#hasWarned = isHigh;
+  }
+
+  #warn(code: string, problem: string): void {
+    const details = { operator: this.#context.id, slot: this.#slot };
+    emitWarning(code, `the replication slot ${this.#slot} ${problem}`, details);
+  }
+
+  #fail(error: unknown): void {
+    this.#replication.fail(error);
+    this.#sql.fail(error);
+  }
+
+  async #close(): Promise<void> {
+    // A process that waits for a lock does not notice a closed socket, and would create the slot.
+    if (this.#waitingPid && !this.#replication.failure) {
+      this.#busyTicks ??= 0;
+      await this.#sql.command(`SELECT pg_terminate_backend(${this.#waitingPid})`).catch(() => {});
+    }
+    this.#timer?.cancel();
+    this.#replication.close();
+    this.#sql.close();
+  }
+}

@@ -1,0 +1,50 @@
+import { StreamError } from "../../../stream-error.ts";
+
+/** The properties of a table that must stay the same for its changes to be complete. */
+export interface TrackedTable {
+  /** The name in the `tables` option. */
+  readonly name: string;
+  readonly oid: number;
+  /** Identifies its entry in the publication. Publishing it again gives another value. */
+  readonly membership: string | null;
+  /** The columns of the primary key at the first start. */
+  readonly key: readonly string[];
+  /** Type OIDs by column name. */
+  readonly types: Readonly<Record<string, number>>;
+}
+
+/** The position of `postgresChanges`. Checkpoints store it. */
+export interface ChangesPosition {
+  readonly slot: string;
+  readonly isTemporary: boolean;
+  /** The server's system ID and timeline. */
+  readonly history: string;
+  readonly tables: readonly TrackedTable[];
+  /** Every transaction whose commit record starts before this LSN has been delivered. */
+  readonly lsn: string;
+  /** The last transaction that was delivered, at least in part. */
+  readonly last?: {
+    /** The start of its commit record. */
+    readonly lsn: string;
+    readonly timeUs: number;
+    /** The number of its change messages that were delivered. Their own LSNs are not unique. */
+    readonly messages: number;
+  };
+}
+
+export function parseLsn(text: string): bigint {
+  const [high, low] = text.split("/");
+  return (BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`);
+}
+
+export function formatLsn(lsn: bigint): string {
+  return `${(lsn >> 32n).toString(16)}/${(lsn & 0xffff_ffffn).toString(16)}`.toUpperCase();
+}
+
+export const START_OVER =
+  "To read the tables again, clear the pipeline's output and start without its checkpoints";
+
+export function positionLost(slot: string, reason: string): StreamError {
+  const message = `cannot continue from the replication slot ${slot}: ${reason}. ${START_OVER}`;
+  return new StreamError("position-lost", message);
+}

@@ -1,0 +1,152 @@
+import { type Clock, systemClock } from "@quorate/runtime";
+import {
+  critical,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  secret,
+} from "@quorate/runtime/options";
+import type { Pool } from "pg";
+import type { Source, SourceContext } from "../../../connector.ts";
+import { StreamError, validate } from "../../../stream-error.ts";
+import { foreignPosition } from "../../failures.ts";
+import type { PostgresChange } from "./change.ts";
+import { ChangesReader, type ReaderOptions } from "./changes-reader.ts";
+import { type ChangesPosition, positionLost, START_OVER } from "./position.ts";
+import { unpublish } from "./publication.ts";
+import { Session } from "./session.ts";
+import { dropSlot, lockSlot } from "./slot.ts";
+
+/** Options for `postgresChanges`. */
+export interface PostgresChangesOptions<Table extends string = string> {
+  /**
+   * The name of the replication slot, which is created at the first start. Each source needs its
+   * own. The slot retains WAL while the pipeline is stopped, until `dropPostgresSlot` removes it.
+   */
+  readonly slot: string;
+  /** The tables, named as in SQL. Their existing rows are read in this order. */
+  readonly tables: readonly Table[];
+  /** The publication of the tables. It is created if missing. @default the slot's name */
+  readonly publication?: string;
+  /** Warns when the slot retains more WAL than this. @default 1073741824 (1 GiB) */
+  readonly warnAtRetainedBytes?: number;
+  /**
+   * Interval at which the retained WAL, the publication and the backlog are checked, in ms. Changes
+   * do not wait for it.
+   *
+   * @default 1000
+   */
+  readonly pollMs?: number;
+  /**
+   * Longest silence after which the source or the server drops the connection, and longest wait for
+   * another run to release the slot, in ms.
+   *
+   * @default 60000
+   */
+  readonly timeoutMs?: number;
+}
+
+const DEFAULT_TIMEOUT_MS = 60_000;
+const TIMEOUT = is.integer({ min: 1, max: 2 ** 31 - 1 });
+
+const NAME: Rule = {
+  expected: "1 to 63 lowercase letters, digits and underscores",
+  accepts: (value) => typeof value === "string" && /^[a-z0-9_]{1,63}$/.test(value),
+};
+
+const RULES: OptionRules<PostgresChangesOptions> = {
+  slot: required(NAME),
+  tables: required({
+    ...is.arrayOf(is.nonEmptyString),
+    expected: "an array of at least one table name",
+    accepts: (value) => Array.isArray(value) && value.length > 0,
+  }),
+  publication: critical(NAME),
+  warnAtRetainedBytes: is.number({ min: 0, max: Infinity }),
+  pollMs: is.positiveNumber,
+  timeoutMs: TIMEOUT,
+};
+
+/** Marked as secret because a connection string is often passed by mistake. */
+const POOL = secret(is.object("a pg.Pool", ["connect", "Client"]));
+
+/**
+ * Reads the existing rows of tables, and then their changes in commit order, through logical
+ * replication. It opens two connections of its own, with the pool's settings and type parsers.
+ *
+ * @typeParam Tables Maps each table's name to the type of its rows.
+ * @throws {StreamError} `invalid-option`
+ */
+export function postgresChanges<Tables = Record<string, Record<string, unknown>>>(
+  pool: Pool,
+  options: PostgresChangesOptions<Extract<keyof Tables, string>>,
+  { clock = systemClock }: { readonly clock?: Clock } = {},
+): Source<PostgresChange<Tables>> {
+  validate.argument("pool", pool, POOL);
+  const {
+    slot,
+    tables,
+    publication = slot,
+    warnAtRetainedBytes = 2 ** 30,
+    pollMs = 1_000,
+    timeoutMs = DEFAULT_TIMEOUT_MS,
+  } = validate.options<PostgresChangesOptions>("postgresChanges", options, RULES);
+  const settings = { slot, tables, publication, warnAtRetainedBytes, pollMs, timeoutMs, clock };
+  const source: Source<unknown> = {
+    open: (context) =>
+      context.subtask === 0
+        ? new ChangesReader(pool, settings, context, restoredPosition(context, settings))
+        : [],
+  };
+  return source as Source<PostgresChange<Tables>>;
+}
+
+function restoredPosition(
+  { id, positions }: SourceContext,
+  { slot, tables }: ReaderOptions,
+): ChangesPosition | undefined {
+  if ([...positions.values()].every((stored) => stored === undefined)) return undefined;
+  const position = positions.get("") as ChangesPosition | undefined;
+  if (typeof position?.history !== "string") throw foreignPosition("postgresChanges", id);
+  if (position.isTemporary)
+    throw positionLost(
+      position.slot,
+      "it was temporary, because the run had no durable checkpoints",
+    );
+  const stored = position.tables
+    .map(({ name }) => name)
+    .toSorted()
+    .join(", ");
+  if (position.slot === slot && stored === tables.toSorted().join(", ")) return position;
+  const message = `the checkpoint of source ${id} is for the slot ${position.slot} and the tables ${stored}. Read other tables with a second source. ${START_OVER}`;
+  throw new StreamError("incompatible-state", message);
+}
+
+/**
+ * Removes the replication slot of a stopped pipeline, so that it no longer retains WAL. A
+ * publication of the same name is removed too, if `postgresChanges` created it.
+ *
+ * @returns Whether the slot existed.
+ * @throws {StreamError} `unavailable` if a run still reads the slot after `timeoutMs` (default
+ * 60000), or `invalid-option`.
+ */
+export async function dropPostgresSlot(
+  pool: Pool,
+  slot: string,
+  options?: Pick<PostgresChangesOptions, "timeoutMs">,
+): Promise<boolean> {
+  validate.argument("pool", pool, POOL);
+  validate.argument("slot", slot, NAME);
+  const checked = validate.options("dropPostgresSlot", options, { timeoutMs: TIMEOUT });
+  const session = new Session(pool);
+  try {
+    await session.connect();
+    await lockSlot(session, slot, checked.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    const existed = await dropSlot(session, slot);
+    await unpublish(session, slot);
+    return existed;
+  } finally {
+    session.close();
+  }
+}

@@ -1,0 +1,103 @@
+import type { PostgresChange } from "./change.ts";
+import type { Relation, RowMessage, Tuple } from "./pgoutput.ts";
+import { type ChangesPosition, positionLost, type TrackedTable } from "./position.ts";
+import { type RowParser, rowParser, type ValueParser } from "./row-parser.ts";
+
+export interface Types {
+  /** The OIDs of the types that a domain can be based on, by qualified name. */
+  readonly oids: ReadonlyMap<string, number>;
+  readonly parserOf: (oid: number) => ValueParser;
+}
+
+interface Layout {
+  readonly table: string;
+  readonly parse: RowParser;
+  readonly keyIndexes: readonly number[];
+}
+
+/** Turns row messages into changes, using the table definitions that the server has sent. */
+export class Relations {
+  /** Replaced when columns change, because earlier positions refer to the old array. */
+  tables: readonly TrackedTable[];
+  readonly #slot: string;
+  readonly #types: Types;
+  readonly #baseTypes = new Map<number, number>();
+  readonly #relations = new Map<number, Relation>();
+  readonly #layouts = new Map<number, Layout>();
+  /** For a table with a partition that lacks the full identity, the columns that it omits. */
+  readonly #unlogged = new Map<number, ReadonlySet<string>>();
+
+  constructor({ slot, tables }: ChangesPosition, types: Types) {
+    this.tables = tables;
+    this.#slot = slot;
+    this.#types = types;
+  }
+
+  defineType(oid: number, baseName: string): void {
+    this.#baseTypes.set(oid, this.#types.oids.get(baseName) ?? oid);
+  }
+
+  /** A partition's definition follows that of its root, which is then `previous`. */
+  define(relation: Relation, previous: Relation | undefined): void {
+    this.#relations.set(relation.oid, relation);
+    this.#layouts.delete(relation.oid);
+    const unlogged = relation.columns.filter(({ isIdentity }) => !isIdentity);
+    if (previous && !relation.hasFullIdentity && unlogged.length > 0)
+      this.#unlogged.set(previous.oid, new Set(unlogged.map(({ name }) => name)));
+  }
+
+  /** Appends the changes of one message to `changes`, unless its table is not being read. */
+  convert(message: RowMessage, timeMs: number, changes: PostgresChange[]): void {
+    const { kind, oid, before } = message;
+    const layout = this.#layouts.get(oid) ?? this.#createLayout(oid);
+    if (!layout) return;
+    const { table, parse, keyIndexes } = layout;
+    if (kind === "insert") {
+      changes.push({ table, op: "insert", row: parse(message.after), timeMs, isSnapshot: false });
+      return;
+    }
+    if (!before || this.#isKeyOnly(oid, before)) {
+      const reason = `a row of ${table} changed while its table or partition lacked REPLICA IDENTITY FULL`;
+      throw positionLost(this.#slot, reason);
+    }
+    const after = message.after.map((text, at) => (text === undefined ? before[at] : text));
+    if (kind === "update" && keyIndexes.every((at) => before[at] === after[at])) {
+      changes.push({ table, op: "update", row: parse(after), timeMs, before: parse(before) });
+      return;
+    }
+    changes.push({ table, op: "delete", row: parse(before), timeMs });
+    if (kind === "update")
+      changes.push({ table, op: "insert", row: parse(after), timeMs, isSnapshot: false });
+  }
+
+  /** The server pads a partition's key with nulls, and marks it as whole if the root's rows are. */
+  #isKeyOnly(oid: number, before: Tuple): boolean {
+    const unlogged = this.#unlogged.get(oid);
+    if (!unlogged) return false;
+    const { columns } = this.#relations.get(oid) as Relation;
+    return columns.every(({ name }, at) => before[at] === null || !unlogged.has(name));
+  }
+
+  /** Runs at the first delivered row, since a replay can contain outdated definitions. */
+  #createLayout(oid: number): Layout | undefined {
+    const table = this.tables.find((item) => item.oid === oid);
+    if (!table) return undefined;
+    const { columns } = this.#relations.get(oid) as Relation;
+    for (const { name, type } of columns) {
+      if (Object.hasOwn(table.types, name) && table.types[name] !== type)
+        throw positionLost(this.#slot, `the column ${name} of ${table.name} changed its type`);
+    }
+    const types = Object.fromEntries(columns.map(({ name, type }) => [name, type]));
+    this.tables = this.tables.map((item) => (item === table ? { ...table, types } : item));
+    const keyIndexes = table.key.map((key) => columns.findIndex(({ name }) => name === key));
+    if (keyIndexes.includes(-1))
+      throw positionLost(this.#slot, `a key column of ${table.name} was renamed or dropped`);
+    const parsers = columns.map(({ name, type }) => ({
+      name,
+      parse: this.#types.parserOf(this.#baseTypes.get(type) ?? type),
+    }));
+    const layout = { table: table.name, parse: rowParser(table.name, parsers), keyIndexes };
+    this.#layouts.set(oid, layout);
+    return layout;
+  }
+}

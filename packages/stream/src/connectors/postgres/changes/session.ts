@@ -1,0 +1,162 @@
+import type { Client, ClientConfig, Connection, FieldDef, Pool } from "pg";
+import { CONNECTION_ADVICE, withAdvice } from "../transactions.ts";
+import type { Tuple } from "./pgoutput.ts";
+import type { ValueParser } from "./row-parser.ts";
+
+/** The socket is paused once this much input waits for the pipeline. It bounds a batch. */
+const MAX_PENDING_BYTES = 128 * 1_024;
+
+/** The user's type parsers must not affect the connector's own queries. */
+const AS_TEXT = { getTypeParser: () => String };
+
+/** Receives the response to a command while it arrives. An exception fails the session. */
+interface Receiver {
+  onFields?(fields: readonly FieldDef[]): void;
+  onRow?(tuple: Tuple): void;
+  onCopyData?(bytes: Buffer): void;
+}
+
+export function quoteName(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}
+
+/** Replication connections accept no query parameters. */
+export function quoteText(text: string): string {
+  return `E'${text.replaceAll(/['\\]/g, "$&$&")}'`;
+}
+
+export const INSUFFICIENT_PRIVILEGE = "42501";
+
+export function sqlStateOf(error: unknown): unknown {
+  return (Object(error) as { readonly code?: unknown }).code;
+}
+
+/**
+ * A connection with a pool's settings that takes none of its capacity. All uses of undocumented
+ * parts of `pg` are in this class.
+ */
+export class Session {
+  /** The first failure, which has closed the connection. */
+  failure: unknown;
+  readonly #pool: Pool;
+  readonly #client: Client;
+  #pendingBytes = 0;
+  #isWoken = false;
+  #onWake: (() => void) | undefined;
+
+  constructor(pool: Pool, config: { readonly replication?: "database" } = {}) {
+    const { Client: PoolClient } = pool as unknown as { Client: typeof Client };
+    this.#pool = pool;
+    this.#client = new PoolClient({
+      fallback_application_name: "quorate-stream",
+      keepAlive: true,
+      ...pool.options,
+      password: pool.options.password, // Not enumerable
+      query_timeout: 0,
+      pipeline: false,
+      ...config,
+    } as ClientConfig);
+    this.#client.on("error", (error) => this.fail(error));
+  }
+
+  get isPaused(): boolean {
+    return this.#pendingBytes >= MAX_PENDING_BYTES;
+  }
+
+  async connect(): Promise<void> {
+    if (this.failure) throw this.failure;
+    await this.#client.connect().catch((error: unknown) => {
+      throw withAdvice(error, CONNECTION_ADVICE);
+    });
+  }
+
+  /** Runs the pool's hooks for new clients, which may set a search path, a time zone or parsers. */
+  async runHooks(): Promise<void> {
+    const options = this.#pool.options as { onConnect?(client: Client): unknown };
+    await options.onConnect?.(this.#client);
+    await Promise.all(this.#pool.listeners("connect").map(async (hook) => hook(this.#client)));
+  }
+
+  parserOf(oid: number): ValueParser {
+    return this.#client.getTypeParser(oid, "text") as ValueParser;
+  }
+
+  /** Runs a command, and returns its first row as text. */
+  async command<Column extends string>(text: string): Promise<Record<Column, string>> {
+    const { rows } = await this.#client.query({ text, types: AS_TEXT });
+    return rows?.[0] as Record<Column, string>;
+  }
+
+  /** Runs a query, and returns its rows as JSON values. */
+  async select<Rows extends readonly unknown[]>(query: string): Promise<Rows> {
+    const text = `SELECT coalesce(json_agg(found), '[]') AS json FROM (${query}) found`;
+    return JSON.parse((await this.command<"json">(text)).json) as Rows;
+  }
+
+  /**
+   * Runs a command with backpressure. Yields whenever `receiver` has been called or `wake` was, and
+   * the caller must then take all that `receiver` has collected.
+   */
+  async *stream(text: string, receiver: Receiver): AsyncGenerator<void> {
+    const { stream } = this.#client.connection;
+    let isDone = false;
+    const guarded =
+      <Body>(receive: (message: Body) => unknown) =>
+      (message: Body & { readonly length?: number }): void => {
+        if (this.failure) return;
+        try {
+          receive(message);
+        } catch (error) {
+          this.fail(error);
+        }
+        this.#pendingBytes += message.length ?? 0;
+        if (this.isPaused) stream.pause();
+        this.wake();
+      };
+    const query = {
+      submit: (connection: Connection) => connection.query(text),
+      handleRowDescription: guarded<{ fields: FieldDef[] }>(({ fields }) =>
+        receiver.onFields?.(fields),
+      ),
+      handleDataRow: guarded<{ fields: Tuple }>(({ fields }) => receiver.onRow?.(fields)),
+      handleCopyData: guarded<{ chunk: Buffer }>(({ chunk }) => receiver.onCopyData?.(chunk)),
+      handleCommandComplete: () => {},
+      handleReadyForQuery: guarded(() => (isDone = true)),
+      handleError: (error: unknown) => this.fail(error),
+    };
+    this.#client.query(query);
+    for (let isLast = false; !isLast;) {
+      if (!this.#isWoken) await new Promise<void>((resolve) => (this.#onWake = resolve));
+      if (this.failure) throw this.failure;
+      this.#isWoken = false;
+      this.#pendingBytes = 0;
+      stream.resume();
+      isLast = isDone;
+      yield;
+    }
+  }
+
+  wake(): void {
+    this.#isWoken = true;
+    this.#onWake?.();
+    this.#onWake = undefined;
+  }
+
+  sendCopyData(bytes: Buffer): void {
+    const connection = this.#client.connection as Connection & {
+      sendCopyFromChunk(bytes: Buffer): void;
+    };
+    connection.sendCopyFromChunk(bytes);
+  }
+
+  /** Closes the connection without waiting for the server. Pending calls reject. */
+  fail(error: unknown): void {
+    this.failure ??= error;
+    this.#client.connection.stream.destroy();
+    this.wake();
+  }
+
+  close(): void {
+    this.fail(new Error("the connection was closed"));
+  }
+}

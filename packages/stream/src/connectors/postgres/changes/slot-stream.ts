@@ -1,0 +1,88 @@
+import type { Clock } from "@quorate/runtime";
+import type { Batch } from "../../../connector.ts";
+import { StreamError } from "../../../stream-error.ts";
+import type { ChangeLog } from "./change-log.ts";
+import type { PostgresChange } from "./change.ts";
+import { parseMessage, statusMessage } from "./pgoutput.ts";
+import type { ChangesPosition } from "./position.ts";
+import { quoteName, type Session } from "./session.ts";
+
+/** The end of the server's WAL, and the wall time just before it was queried. */
+interface WalEnd {
+  readonly lsn: bigint;
+  readonly atMs: number;
+}
+
+/** The streaming phase of a replication connection. */
+export class SlotStream {
+  /** The number of heartbeats since the server last sent anything, except under backpressure. */
+  missedHeartbeats = 0;
+  readonly #session: Session;
+  readonly #log: ChangeLog;
+  readonly #clock: Clock;
+  /** The newest known end of the WAL, until it has been delivered. */
+  #end: WalEnd | undefined;
+  #isBehind = true;
+
+  constructor(session: Session, log: ChangeLog, clock: Clock) {
+    this.#session = session;
+    this.#log = log;
+    this.#clock = clock;
+  }
+
+  async *batches(
+    { slot, isTemporary }: ChangesPosition,
+    publication: string,
+  ): AsyncGenerator<Batch<PostgresChange>> {
+    const log = this.#log;
+    const options = `proto_version '1', publication_names '${quoteName(publication)}'`;
+    const start = `START_REPLICATION SLOT ${quoteName(slot)} LOGICAL 0/0 (${options})`;
+    const arrivals = this.#session.stream(start, { onCopyData: (bytes) => this.#receive(bytes) });
+    for await (const _ of arrivals) {
+      const end = this.#end;
+      const isCaughtUp = end && log.lsn >= end.lsn && !log.isInTransaction && !log.isReplaying;
+      if (isCaughtUp) {
+        this.#end = undefined;
+        this.#isBehind = false;
+      }
+      // A temporary slot cannot be resumed, so it need not wait for checkpoints.
+      if (isTemporary) this.acknowledge(log.lsn);
+      const hasMore = this.#isBehind || log.isInTransaction;
+      yield { ...log.take(), hasMore, ...(isCaughtUp && { caughtUpAtMs: end.atMs }) };
+    }
+    throw new StreamError("unavailable", "PostgreSQL ended the replication stream");
+  }
+
+  /** The stream is caught up if it reaches `end` before the next call, and otherwise behind. */
+  expect(end: WalEnd): void {
+    if (this.#end) this.#isBehind = true;
+    this.#end = end;
+    this.#session.wake();
+  }
+
+  /** Keeps the connection open under backpressure, and otherwise requests the server's position. */
+  heartbeat(): void {
+    const { isPaused } = this.#session;
+    if (!isPaused) this.missedHeartbeats++;
+    this.#sendStatus(0n, !isPaused);
+  }
+
+  /** Lets the server discard the transactions before `lsn`. */
+  acknowledge(lsn: bigint): void {
+    // Advancing the slot now would remove the evidence of a restore.
+    if (!this.#log.isReplaying) this.#sendStatus(lsn, false);
+  }
+
+  #receive(bytes: Buffer): void {
+    this.missedHeartbeats = 0;
+    const message = parseMessage(bytes);
+    this.#log.add(message);
+    if (message.kind === "keepalive" && message.needsReply) this.#sendStatus(0n, false);
+  }
+
+  /** A server that shuts down waits until `flushed` is current, unless it is zero. */
+  #sendStatus(flushed: bigint, needsReply: boolean): void {
+    const status = statusMessage(this.#log.lsn, flushed, this.#clock.wallTime(), needsReply);
+    this.#session.sendCopyData(status);
+  }
+}

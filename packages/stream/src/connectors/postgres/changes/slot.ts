@@ -1,0 +1,79 @@
+import { StreamError } from "../../../stream-error.ts";
+import { type ChangesPosition, parseLsn, positionLost } from "./position.ts";
+import { quoteText, type Session, sqlStateOf } from "./session.ts";
+
+const LOCK_NOT_AVAILABLE = "55P03";
+
+interface Slot {
+  /** Whether it is a pgoutput slot of this database. Slot names are shared by all databases. */
+  readonly isUsable: boolean | null;
+  readonly lsn: string;
+  readonly retainedBytes: number | null;
+  /** The reason why the server has invalidated it. */
+  readonly invalidation: string | null;
+}
+
+export async function readSlot(sql: Session, slot: string): Promise<Slot | undefined> {
+  // invalidation_reason exists from PostgreSQL 17 on.
+  const [found] = await sql.select<Slot[]>(`
+    SELECT plugin = 'pgoutput' AND database = current_database() AS "isUsable",
+      confirmed_flush_lsn AS lsn, pg_current_wal_lsn() - restart_lsn AS "retainedBytes",
+      coalesce(to_json(s) ->> 'invalidation_reason',
+        CASE wal_status WHEN 'lost' THEN 'wal_removed' END) AS invalidation
+    FROM pg_replication_slots s WHERE slot_name = ${quoteText(slot)}`);
+  return found;
+}
+
+/**
+ * Reserves the slot until the session ends. The server's own exclusion starts only with streaming,
+ * so it would let a second instance replace the slot during a snapshot.
+ */
+export async function lockSlot(session: Session, slot: string, timeoutMs: number): Promise<void> {
+  const key = `hashtextextended(${quoteText(`quorate slot ${slot}`)}, 0)`;
+  try {
+    await session.command(`SET LOCAL lock_timeout = ${timeoutMs}; SELECT pg_advisory_lock(${key})`);
+  } catch (cause) {
+    if (sqlStateOf(cause) !== LOCK_NOT_AVAILABLE) throw cause;
+    const message = `another run is reading the replication slot ${slot}. Stop it, or use another slot`;
+    throw new StreamError("unavailable", message, { cause });
+  }
+}
+
+/** Returns whether the slot existed. The server rejects the call if the slot is being read. */
+export async function dropSlot(session: Session, slot: string): Promise<boolean> {
+  const found = await readSlot(session, slot);
+  if (!found) return false;
+  if (!found.isUsable) {
+    const message = `the replication slot ${slot} belongs to another database or program. Use another name`;
+    throw new StreamError("invalid-option", message);
+  }
+  await session.command(`SELECT pg_drop_replication_slot(${quoteText(slot)})`);
+  return true;
+}
+
+export async function identifyServer(
+  replication: Session,
+): Promise<{ readonly history: string; readonly lsn: string }> {
+  const found = await replication.command<"systemid" | "timeline" | "xlogpos">("IDENTIFY_SYSTEM");
+  return { history: `system ${found.systemid}, timeline ${found.timeline}`, lsn: found.xlogpos };
+}
+
+/** Returns the slot's LSN, if the slot still has all changes that follow the position. */
+export async function checkSlot(replication: Session, position: ChangesPosition): Promise<bigint> {
+  const { slot, history, lsn } = position;
+  const server = await identifyServer(replication);
+  if (server.history !== history) {
+    const reason = `the server is ${server.history} instead of ${history}, as after a failover or a restore`;
+    throw positionLost(slot, reason);
+  }
+  if (parseLsn(server.lsn) < parseLsn(lsn))
+    throw positionLost(slot, `the WAL ends at ${server.lsn}, before ${lsn}, as after a restore`);
+  const found = await readSlot(replication, slot);
+  if (!found?.isUsable) throw positionLost(slot, "it no longer exists");
+  if (found.invalidation)
+    throw positionLost(slot, `the server invalidated it (${found.invalidation})`);
+  // The server would skip ahead without an error.
+  if (parseLsn(found.lsn) > parseLsn(lsn))
+    throw positionLost(slot, `it has advanced to ${found.lsn}, past the checkpoint's ${lsn}`);
+  return parseLsn(found.lsn);
+}

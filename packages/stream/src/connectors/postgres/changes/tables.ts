@@ -1,0 +1,112 @@
+// Checks that the server, the user and the tables are fit for logical replication.
+import { emitWarning } from "@quorate/runtime";
+import { StreamError } from "../../../stream-error.ts";
+import { INSUFFICIENT_PRIVILEGE, quoteText, type Session, sqlStateOf } from "./session.ts";
+
+export interface Table {
+  /** The name in the `tables` option. */
+  readonly name: string;
+  readonly oid: number;
+  /** The qualified and quoted name. */
+  readonly sqlName: string;
+  readonly isPartitioned: boolean;
+  readonly key: readonly string[];
+}
+
+interface TableFacts extends Table {
+  readonly isTable: boolean;
+  readonly isKeyDeferrable: boolean | null;
+  readonly virtualColumn: string | null;
+  /** The statements that must run before the table can be read. */
+  readonly fixes: readonly string[];
+}
+
+export function setupError(problem: string, fixes: readonly string[] = []): StreamError {
+  const advice = fixes.length > 0 ? `. Run: ${fixes.join("; ")};` : "";
+  return new StreamError("invalid-option", `postgresChanges ${problem}${advice}`);
+}
+
+/** Returns the server's major version. */
+export async function checkServer(sql: Session): Promise<number> {
+  const [{ version, level, isStandby }] = await sql.select<
+    [{ version: number; level: string; isStandby: boolean }]
+  >(`SELECT current_setting('server_version_num')::int / 10000 AS version,
+       current_setting('wal_level') AS level, pg_is_in_recovery() AS "isStandby"`);
+  if (version < 15) throw setupError(`needs PostgreSQL 15 or later, but the server is ${version}`);
+  if (isStandby)
+    throw new StreamError("unavailable", "the server is a standby. Connect to the primary");
+  if (level === "logical") return version;
+  const problem = `needs wal_level to be logical, not ${level}, which takes a server restart`;
+  throw setupError(problem, ["ALTER SYSTEM SET wal_level = logical"]);
+}
+
+/** Resolves the names as a query would. It must pass before any of the tables is published. */
+export async function checkTables(
+  sql: Session,
+  names: readonly string[],
+): Promise<readonly Table[]> {
+  const tables = await sql
+    .select<TableFacts[]>(`
+    SELECT name, c.oid::int8, "sqlName", relkind IN ('r', 'p') AS "isTable",
+      relkind = 'p' AS "isPartitioned", condeferrable AS "isKeyDeferrable",
+      ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY(conkey)) AS key,
+      (SELECT min(attname) FROM pg_attribute
+        WHERE attrelid = c.oid AND attgenerated = 'v' AND NOT attisdropped) AS "virtualColumn",
+      ARRAY(
+        SELECT format('ALTER TABLE %s %s', part.oid::regclass, action)
+          FROM pg_class part, LATERAL (VALUES
+            (part.relreplident <> 'f', 'REPLICA IDENTITY FULL'),
+            (part.relpersistence = 'u', 'SET LOGGED')) actions (is_needed, action)
+          WHERE is_needed AND part.oid IN
+            (SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid) WHERE isleaf)
+        UNION ALL SELECT format('GRANT SELECT ON %s TO %I', "sqlName", session_user)
+          WHERE NOT has_table_privilege(session_user, c.oid, 'SELECT')
+        UNION ALL SELECT format('ALTER ROLE %I BYPASSRLS', session_user)
+          WHERE row_security_active(c.oid)) AS fixes
+    FROM unnest(ARRAY[${names.map(quoteText).join()}]) WITH ORDINALITY names (name, place)
+      LEFT JOIN pg_class c ON c.oid = to_regclass(name)
+      LEFT JOIN pg_constraint ON conrelid = c.oid AND contype = 'p',
+      concat(relnamespace::regnamespace, '.', quote_ident(relname)) "sqlName"
+    ORDER BY place`)
+    .catch(async (error: unknown) => {
+      if (sqlStateOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
+      const grants = await sql.select<{ fix: string }[]>(`
+        SELECT DISTINCT format('GRANT USAGE ON SCHEMA %I TO %I', nspname, current_user) AS fix
+        FROM unnest(ARRAY[${names.map(quoteText).join()}]) name
+          JOIN pg_namespace n ON nspname = (parse_ident(name))[1]
+        WHERE NOT has_schema_privilege(n.oid, 'USAGE')`);
+      throw setupError(
+        "cannot look up the tables",
+        grants.map(({ fix }) => fix),
+      );
+    });
+  for (const table of tables) {
+    const { name, oid, isTable, virtualColumn } = table;
+    if (!isTable) throw setupError(`found no table named ${name}. Create it, or correct tables`);
+    if (tables.find((other) => other.oid === oid) !== table)
+      throw setupError(`has the table ${name} twice in tables`);
+    if (virtualColumn) {
+      throw setupError(
+        `cannot publish ${name}, because PostgreSQL would then reject its updates and deletes. ` +
+          `Replace its virtual column ${virtualColumn} with a STORED one`,
+      );
+    }
+    if (table.isKeyDeferrable) {
+      const message = `the primary key of ${name} is deferrable, so it does not identify a row while a transaction shifts or swaps keys`;
+      emitWarning("QUORATE_STREAM_DEFERRABLE_KEY", message, { table: name });
+    }
+  }
+  const fixes = new Set(tables.flatMap((table) => table.fixes));
+  if (fixes.size > 0) throw setupError("cannot read whole rows from the tables", [...fixes]);
+  return tables;
+}
+
+/** Returns the OIDs of the types that a domain can be based on, without every table's row type. */
+export async function readBaseTypes(sql: Session): Promise<ReadonlyMap<string, number>> {
+  const types = await sql.select<{ name: string; oid: number }[]>(`
+    SELECT nspname || '.' || typname AS name, t.oid::int8
+    FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace
+    WHERE nspname = 'pg_catalog' OR typcategory NOT IN ('A', 'C')
+      OR t.oid IN (SELECT typbasetype FROM pg_type)`);
+  return new Map(types.map(({ name, oid }) => [name, oid]));
+}
