@@ -13,6 +13,8 @@ export const STREAM_COVERAGE = [
   "expiring state read after rescaling",
   "stops",
   "backlogs after a downtime",
+  "windows closed by the clock",
+  "snapshots and truncations",
   "savepoints",
   "checkpoints",
   "parts aligned over several subtasks",

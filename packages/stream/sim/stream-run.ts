@@ -12,6 +12,8 @@ import { fileCheckpoints } from "../src/checkpoint/file-checkpoints.ts";
 import { SPLIT_LIMITS } from "../src/core/state/layer.ts";
 import type { RunOutcome } from "../src/run/pipeline-run.ts";
 import { StreamError } from "../src/stream-error.ts";
+import { checkQuietStream } from "./quiet-run.ts";
+import { checkSnapshot } from "./snapshot-run.ts";
 import { checkDowntime, DOWNTIME_SHAPES } from "./downtime-run.ts";
 import { ModelledCheckpoints } from "./modelled-checkpoints.ts";
 import {
@@ -84,6 +86,7 @@ export class StreamRun {
       this.#cover("finished runs");
       await this.#runWithNewInput(this.#random.fork("new input"));
       await this.#runWithDowntime(this.#random.fork("downtime"));
+      await this.#runScenario(this.#random.fork("scenario"));
     } catch (error) {
       failure = this.#explain(error);
     }
@@ -157,6 +160,18 @@ export class StreamRun {
     if (random.next() > 0.5) return;
     await checkDowntime(random, pick(random, DOWNTIME_SHAPES));
     this.#cover("backlogs after a downtime");
+  }
+
+  /** Some seeds also run a quiet stream, or tables that start with a snapshot. */
+  async #runScenario(random: Random): Promise<void> {
+    const choice = random.next();
+    if (choice < 0.15) {
+      await checkQuietStream(random);
+      this.#cover("windows closed by the clock");
+    } else if (choice < 0.35) {
+      await checkSnapshot(random);
+      this.#cover("snapshots and truncations");
+    }
   }
 
   get #isRestored(): boolean {

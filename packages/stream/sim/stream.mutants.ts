@@ -302,6 +302,48 @@ const mutants: MutantsOfTarget = {
       original: "return timestampsMs.length > 0 || marks.at(-2) !== BARRIER;",
       planted: "return true;",
     },
+    {
+      bug: "followClock uses the time at which a report is processed",
+      file: `${SRC}/core/source-input.ts`,
+      original: "atClock?.(caughtUpAtMs)",
+      planted: "atClock?.(this.#context.processingTime.nowMs)",
+    },
+    {
+      bug: "followClock ignores the bound of disorder",
+      file: `${SRC}/core/time/watermarks.ts`,
+      original: "after(undefined, caughtUpAtMs)",
+      planted: "caughtUpAtMs",
+    },
+    {
+      bug: "a barrier falls inside a table snapshot",
+      file: `${SRC}/core/source-input.ts`,
+      original: "    if (this.defersCheckpoints) return false;\n",
+      planted: "",
+    },
+    {
+      bug: "the checkpoint timeout runs during a table snapshot",
+      file: `${SRC}/run/checkpointing.ts`,
+      original: "(subtask) => !pending.parts[subtask]",
+      planted: "() => false",
+    },
+    {
+      bug: "a table snapshot waits for a source that its barrier blocks",
+      file: `${SRC}/run/watermark-alignment.ts`,
+      original: "if (input.defersCheckpoints) input.isAhead = false;",
+      planted: "",
+    },
+    {
+      bug: "a checkpoint omits a truncation in progress",
+      file: `${SRC}/core/joins/row-routing.ts`,
+      original: "if (!this.#truncation) return undefined;",
+      planted: "return undefined;",
+    },
+    {
+      bug: "a truncation removes rows that follow it",
+      file: `${SRC}/core/joins/row-routing.ts`,
+      original: "this.#truncation?.newIds.add(id);",
+      planted: "",
+    },
   ],
 };
 

@@ -4,11 +4,11 @@ import {
   orderResults,
   pairRows,
   type PairUpdate,
-  routeRows,
   type RowUpdate,
   type TableJoinChange,
   type TableRows,
 } from "./core/joins/row-join.ts";
+import { RowRouting } from "./core/joins/row-routing.ts";
 import { ProcessOperator } from "./core/process.ts";
 import type { Key } from "./core/state/key-groups.ts";
 import type { DataStream } from "./data-stream.ts";
@@ -55,9 +55,20 @@ export function addRowJoin<Left, Right, Out>(
 
 function addRouting<T>(pipeline: Pipeline, { input, keyOf, rows }: Side<T>): GraphInput {
   const idOf = comparingIdTypes(rows.idOf);
-  const routing = routeRows(keyOf, rows);
-  return pipeline.operator<RowUpdate<T>>("tableJoinRows", [keyed(input, idOf)], (context, next) => [
-    new ProcessOperator(context, next, idOf, routing),
+  const { isDeleted, isTruncated } = rows;
+  const side: TableRows<T> = {
+    idOf,
+    ...(isDeleted && { isDeleted: checkingFirstResult("isDeleted of tableJoin", isDeleted) }),
+    ...(isTruncated && {
+      isTruncated: checkingFirstResult("isTruncated of tableJoin", isTruncated),
+    }),
+  };
+  const byId: GraphInput = {
+    ...input,
+    exchange: { by: "key", keyOf: idOf, isForAllKeys: isTruncated },
+  };
+  return pipeline.operator<RowUpdate<T>>("tableJoinRows", [byId], (context, next) => [
+    new RowRouting(context, next, keyOf, side),
   ]).output;
 }
 

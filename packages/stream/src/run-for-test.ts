@@ -157,6 +157,7 @@ class Attempt {
     while (await this.#nextBatch()) {
       await this.#settle();
       if (this.#isAt(crash, "batch")) return false;
+      if (this.#subtasks.some(({ defersCheckpoints }) => defersCheckpoints)) continue;
       const isDue = this.#batches - this.#batchesAtBarrier >= checkpointEvery;
       if (!isDue && !this.#isAt(crash, "before-commit")) continue;
       if (!(await this.#prepare(crash))) return false;

@@ -36,6 +36,16 @@ export function warnTableNotLoaded(id: string, source: string): void {
   );
 }
 
+export function warnNotCaughtUp(source: string, split: string): void {
+  emitWarning(
+    "QUORATE_STREAM_EVENT_TIME",
+    `${split && `split ${split} of `}source ${source} has not reported for a minute that it is ` +
+      "caught up, so its windows stay open despite followClock. Check for an outage or an open " +
+      "transaction. A source that never sets caughtUpAtMs on a batch does not support followClock",
+    { source, split },
+  );
+}
+
 /** Warns if an operator's first watermark looks like a Unix time in another unit. */
 export function warnIfNotMilliseconds(id: string, timeMs: number): void {
   const isSeconds = timeMs >= UNIX_SECONDS.min && timeMs < UNIX_SECONDS.max;

@@ -19,9 +19,14 @@ interface Row {
   readonly id: number;
   readonly key?: number | null;
   readonly value?: number;
+  readonly truncates?: boolean;
 }
 
-const ROWS = { idOf: ({ id }: Row) => id, isDeleted: (row: Row) => !("key" in row) };
+const ROWS = {
+  idOf: ({ id }: Row) => id,
+  isDeleted: (row: Row) => !("key" in row),
+  isTruncated: (row: Row) => row.truncates === true,
+};
 const pairOf = (left: Row, right: Row) =>
   left.value === right.value ? undefined : `${left.value}+${right.value}`;
 
@@ -33,7 +38,12 @@ function joined(rows: readonly Row[], join = pairOf, options = { left: ROWS, rig
 
 function sqlJoin(rows: readonly Row[]): (readonly [number, number, string])[] {
   const table = (name: string) => [
-    ...new Map(rows.filter(({ side }) => side === name).map((row) => [row.id, row])).values(),
+    ...new Map(
+      rows
+        .slice(rows.findLastIndex((row) => row.side === name && row.truncates) + 1)
+        .filter(({ side }) => side === name)
+        .map((row) => [row.id, row]),
+    ).values(),
   ];
   return table("left").flatMap((left) =>
     table("right")
@@ -51,6 +61,7 @@ describe("tableJoin with row IDs", () => {
       id: fc.nat(3),
       key: fc.option(fc.nat(3)),
       value: fc.nat(9),
+      truncates: fc.nat(14).map((one) => one === 7),
     },
     { requiredKeys: ["side", "id", "value"], noNullPrototype: true },
   );

@@ -1,3 +1,4 @@
+import { systemClock } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Batch, Source } from "@quorate/stream";
 import type { KvClient } from "../client/kv-client.ts";
@@ -41,19 +42,29 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
     kv: WatchedKv,
     after: number,
     signal: AbortSignal,
+    followsClock: boolean,
   ): AsyncGenerator<Batch<T>> {
-    for await (const { kvs, revision, hasMore } of changesAfter(kv, prefix, after, signal)) {
+    for await (const { kvs, revision, ...progress } of changesAfter(
+      kv,
+      prefix,
+      after,
+      signal,
+      followsClock,
+    )) {
       const records = kvs.map(decode).filter((record) => record !== undefined);
-      yield { split: name, records, position: revision, hasMore };
+      yield { split: name, records, position: revision, ...progress };
     }
   }
   return {
-    open: async function* ({ subtask, subtasks, positions, signal }): AsyncGenerator<Batch<T>> {
+    open: async function* (context): AsyncGenerator<Batch<T>> {
+      const { subtask, subtasks, positions, signal, followsClock = false } = context;
       const splits = Object.entries(stores)
         .filter((_, at) => at % subtasks === subtask)
         .map(([name, kv]) => ({ name, kv, after: (positions.get(name) as number) ?? 0 }));
       for (const { name, after } of splits) yield { split: name, records: [], position: after };
-      yield* merged(splits.map(({ name, kv, after }) => split(name, kv, after, signal)));
+      yield* merged(
+        splits.map(({ name, kv, after }) => split(name, kv, after, signal, followsClock)),
+      );
     },
   };
 }
@@ -68,6 +79,13 @@ interface Changes {
   readonly revision: number;
   /** False once the store has confirmed that the reader has caught up. */
   readonly hasMore: boolean;
+  readonly caughtUpAtMs?: number;
+}
+
+/** A revision that includes every write that was acknowledged before a wall time. */
+interface Head {
+  readonly revision: number;
+  readonly atMs: number;
 }
 
 /** Target size of a batch of existing keys. A batch is extended to the end of its last revision. */
@@ -88,6 +106,7 @@ async function* changesAfter(
   prefix: string,
   after: number,
   signal: AbortSignal,
+  followsClock: boolean,
 ): AsyncGenerator<Changes> {
   let position = after;
   let hasHistory = position > 0;
@@ -95,7 +114,7 @@ async function* changesAfter(
     yield { kvs: [], revision: position, hasMore: true };
     try {
       const changes = hasHistory
-        ? watched(kv, prefix, position, signal)
+        ? watched(kv, prefix, position, signal, followsClock)
         : backlog(kv, prefix, position, signal);
       for await (const change of changes) {
         position = change.revision;
@@ -115,6 +134,7 @@ async function* watched(
   prefix: string,
   after: number,
   signal: AbortSignal,
+  followsClock: boolean,
 ): AsyncGenerator<Changes> {
   const options = { startRevision: after + 1, noDeletes: true, timeoutMs: Infinity, signal };
   const watch = kv.watch(withPrefix(prefix), { ...options, progress: true });
@@ -122,15 +142,42 @@ async function* watched(
   // The first progress mark follows the backlog. Without this request, it comes at the next interval.
   (watch as Partial<ExtendedKvWatch>).requestProgress?.();
   let hasMore = true;
+  let head: Head | undefined;
   let kvs: KeyValue[] = [];
   for await (const { events, revision, isFragment } of watch) {
     for (const event of events) kvs.push(event.kv);
     if (isFragment) continue; // A position within a revision would skip its other keys.
     const isMark = kvs.length === 0;
+    if (isMark && followsClock) {
+      // A mark may have waited in a buffer, so its arrival says nothing about the present.
+      const earlier = head;
+      if (!head || head.revision <= revision) head = await headOf(kv, prefix, signal);
+      const reached = [head, earlier].find((one) => one && one.revision <= revision);
+      if (reached) yield { kvs: [], revision, hasMore: false, caughtUpAtMs: reached.atMs };
+    }
     if (isMark && !hasMore) continue;
     if (isMark) hasMore = false;
     yield { kvs, revision, hasMore };
     kvs = [];
+  }
+}
+
+/** Returns `undefined` during an outage, which the watch outlasts. */
+async function headOf(
+  kv: WatchedKv,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<Head | undefined> {
+  const atMs = systemClock.wallTime();
+  try {
+    // Any single key gives the revision, without a count of the whole prefix.
+    const options = { consistency: "linearizable", countOnly: true, signal } as const;
+    const { revision } = await kv.range({ key: withPrefix(prefix).key }, options);
+    return { revision, atMs };
+  } catch (error) {
+    if (error instanceof KvError && ["unavailable", "overloaded"].includes(error.code))
+      return undefined;
+    throw error;
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Batch } from "@quorate/stream";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type KvClient, put } from "../../src/index.ts";
+import { type KvClient, KvError, put } from "../../src/index.ts";
 import { type LocalKv, startLocalKv } from "../../src/local/index.ts";
 import { kvSource } from "../../src/stream/index.ts";
 
@@ -57,6 +57,32 @@ describe("a store as a source", () => {
     const reading = read(undefined, 5);
     await write("0", "z");
     expect((await reading).records).toEqual(["c", "a", "b", "0", "z"]);
+  });
+
+  it("reports that it is caught up only after all earlier writes, and not in an outage", async () => {
+    const client = await store.client({ watchProgressMs: 5 });
+    let probes = 0;
+    const range: KvClient["range"] = async (keys, options) => {
+      if ("rangeEnd" in Object(keys)) return client.range(keys, options);
+      if (++probes < 3) throw new KvError("unavailable", "no leader");
+      if (probes === 3) await write("new");
+      return client.range(keys, options);
+    };
+    const stores = { shard: { range, watch: client.watch.bind(client) } };
+    const context = {
+      id: "orders",
+      subtask: 0,
+      subtasks: 1,
+      positions: new Map(),
+      signal: ending.signal,
+      followsClock: true,
+    };
+    const events: string[] = [];
+    for await (const batch of await kvSource({ stores, prefix: PREFIX, decode }).open(context)) {
+      events.push(...batch.records);
+      if (batch.caughtUpAtMs !== undefined && events.push("caught up") >= 3) break;
+    }
+    expect(events).toEqual(["new", "caught up", "caught up"]);
   });
 
   it("a position always yields the same records, regardless of compaction", async () => {

@@ -131,6 +131,17 @@ export abstract class KeyedCore<K extends Key, Out> {
   /** Receives the result of `own` from each subtask of the checkpoint. */
   protected restoreOwn(_own: readonly unknown[]): void {}
 
+  /** Pauses the input and holds the watermark until `continueWork` returns true. */
+  protected startWork(): void {
+    this.#isWatermarkHeld = true;
+    this.#stop();
+  }
+
+  /** Does a piece of the work that `startWork` announced. Returns true if none is left. */
+  protected continueWork(): boolean {
+    return true;
+  }
+
   /** Called with the timer's key as the current key. */
   protected abstract onTimer(timer: KeyTimer<K>): void;
 
@@ -148,6 +159,7 @@ export abstract class KeyedCore<K extends Key, Out> {
 
   /** Resumes firing. Returns true when all due timers have fired. */
   #continue(): boolean {
+    if (!this.continueWork()) return false;
     const { flow } = this.context;
     if (this.#isWatermarkHeld) {
       if (!this.timers.fire("event", this.watermarkMs, this.#fire, flow)) return false;

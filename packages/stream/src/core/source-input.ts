@@ -1,5 +1,6 @@
 import type { Batch, DroppedInput, PauseHistory } from "../connector.ts";
 import { checkTime, invalidTime } from "../check-values.ts";
+import { warnNotCaughtUp } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import { NO_GROUPS } from "./state/layer.ts";
@@ -25,6 +26,9 @@ const LEAD_RECORDS = 4_096;
  */
 const MAX_BLOCKED_SHARE = 0.1;
 
+/** With `followClock`, a split causes a warning after this long without a record or a report. */
+const UNREPORTED_WARNING_MS = 60_000;
+
 /**
  * The start of an operator chain. It assigns timestamps to records, generates watermarks, and
  * stores the positions of the source's splits in each checkpoint.
@@ -37,6 +41,8 @@ export class SourceInput<T> {
   isAhead = false;
   /** Set while the source has been asked for a batch and has not delivered one. */
   isReadPending = false;
+  /** Set while the source's position cannot be resumed. See `Batch.defersCheckpoints`. */
+  defersCheckpoints = false;
   readonly pauses: PauseHistory;
   /** The watermark as it was at least `LEAD_RECORDS` records ago. */
   earlierWatermarkMs: number = -Infinity;
@@ -67,6 +73,7 @@ export class SourceInput<T> {
   /** Whether the codec can store the rest of the current batch. `undefined` until it is needed. */
   #isStorable: boolean | undefined;
   #isEnding = false;
+  #hasWarnedOfSilence = false;
 
   constructor(
     context: OperatorContext,
@@ -177,6 +184,8 @@ export class SourceInput<T> {
     this.#dropped = batch.dropped;
     this.#isStorable = undefined;
     this.#at = 0;
+    if (batch.defersCheckpoints) this.defersCheckpoints = true;
+    if (this.#strategy.atClock && batch.caughtUpAtMs !== undefined) split.activeAtMs = nowMs;
     const isActive = records.length > 0 || hasMore;
     if (records.length > 0) split.lastRecordAtMs = nowMs;
     if (isActive || split.hasMore) {
@@ -223,6 +232,7 @@ export class SourceInput<T> {
   end(): void {
     this.#wake();
     this.#isEnding = true;
+    this.defersCheckpoints = false;
     this.#splits.watermarkMs = Infinity;
     this.#next.watermark(Infinity);
     this.resume();
@@ -256,6 +266,7 @@ export class SourceInput<T> {
 
   /** Whether a barrier can be sent. With `mayStore`, it may store the rest of the batch. */
   canCheckpoint(mayStore?: (records: readonly unknown[]) => boolean): boolean {
+    if (this.defersCheckpoints) return false;
     if (!this.#split || this.#batch.positionBefore) return true;
     // A named split may move to another subtask, which would read past the stored records.
     if (this.#split.name !== "" || this.#context.subtask !== 0) return false;
@@ -350,13 +361,10 @@ export class SourceInput<T> {
   }
 
   #finish(split: Split): void {
-    const {
-      records,
-      position,
-      isLast = false,
-      isIdle = false,
-      watermarkMs = -Infinity,
-    } = this.#batch;
+    const { records, position, isLast = false, isIdle = false, caughtUpAtMs } = this.#batch;
+    const clockMs = caughtUpAtMs === undefined ? undefined : this.#strategy.atClock?.(caughtUpAtMs);
+    const watermarkMs = Math.max(this.#batch.watermarkMs ?? -Infinity, clockMs ?? -Infinity);
+    this.defersCheckpoints = this.#batch.defersCheckpoints === true;
     this.#split = undefined;
     this.records += records.length;
     this.#countDropped();
@@ -367,7 +375,7 @@ export class SourceInput<T> {
     const mayAdvance = split.isKnown;
     split.isKnown = true;
     this.#splits.setEnded(split, isLast);
-    if (mayAdvance && (isLast || isRaised)) this.#advance();
+    if (mayAdvance && (isLast || isRaised || clockMs !== undefined)) this.#advance();
     if (this.records >= this.#sample.records + LEAD_RECORDS) {
       this.earlierWatermarkMs = this.#sample.watermarkMs;
       this.#sample = { watermarkMs: this.watermarkMs, records: this.records };
@@ -395,12 +403,21 @@ export class SourceInput<T> {
     if (this.#isIdle || this.isEnded) return;
     if (!this.isReady || this.isAhead) return this.#pauseIdleTimeout(passedMs);
     if (this.#table && !this.hasMore) this.#table.waited(passedMs);
+    if (this.#strategy.atClock && passedMs > 0) this.#warnIfSilent(nowMs);
     const sinceMs = nowMs - this.#idleAfterMs;
     if (!this.#splits.goIdle(sinceMs)) return;
     this.#advance();
     if (!this.#splits.isIdle(sinceMs)) return;
     this.#table?.timedOut();
     this.#goIdle();
+  }
+
+  #warnIfSilent(nowMs: number): void {
+    if (this.#hasWarnedOfSilence) return;
+    const split = this.#splits.silentSince(nowMs - UNREPORTED_WARNING_MS);
+    if (split === undefined) return;
+    this.#hasWarnedOfSilence = true;
+    warnNotCaughtUp(this.#context.id, split);
   }
 
   #goIdle(): void {

@@ -186,6 +186,12 @@ export class SourceSplits {
     return true;
   }
 
+  /** Returns the name of a split without activity since `sinceMs`; "" if no split is open. */
+  silentSince(sinceMs: number): string | undefined {
+    for (const split of this.#open) if (split.activeAtMs <= sinceMs) return split.name;
+    return this.#open.size === 0 && this.#activeAtMs <= sinceMs ? "" : undefined;
+  }
+
   positions(): ReadonlyMap<string, unknown> {
     const positions = new Map<string, unknown>();
     for (const { name, position } of this.#restored.values()) positions.set(name, position);

@@ -1,6 +1,7 @@
 import type { Abortable } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
+import { isDurable } from "../checkpoint/checkpoint-store.ts";
 import type { Sink } from "../connector.ts";
 import type { StoredLayer } from "../core/state/layer.ts";
 import type { Graph } from "../graph.ts";
@@ -22,17 +23,18 @@ export type SubtaskFactory = (
 
 /** One attempt of a run, from a start or restart until the run ends or fails. */
 export class Attempt {
-  readonly ended: Promise<AttemptEnd>;
+  readonly ended: Promise<AttemptEnd | "cancelled">;
   readonly #graph: Graph;
   readonly #from: StoredCheckpoint | undefined;
   readonly #origin: Omit<Parameters<Sink<unknown>["recover"]>[0], "id">;
   readonly #subtasks: readonly SubtaskHandle[];
   readonly #checkpointing: Checkpointing;
   readonly #endedSubtasks = new Set<number>();
-  #end: (end: AttemptEnd) => void = () => {};
+  #end: (end: AttemptEnd | "cancelled") => void = () => {};
   #fail: (error: unknown) => void = () => {};
   #isStarted = false;
   #isClosed = false;
+  #cancelsIfDeferred = false;
 
   /** `savepoint` is the initial state if there is no checkpoint `from`. */
   constructor(
@@ -45,11 +47,11 @@ export class Attempt {
   ) {
     this.#graph = graph;
     this.#from = from;
-    const isOnDisk = options.checkpoints.acquire !== undefined;
-    const isFirstStart = isOnDisk && !from && savepoint.length === 0;
+    const isStored = isDurable(options.checkpoints);
+    const isFirstStart = isStored && !from && savepoint.length === 0;
     this.#origin = {
       ...(isFirstStart && { isFirstStart }),
-      ...(isOnDisk && from && { checkpointId: from.id }),
+      ...(isStored && from && { checkpointId: from.id }),
     };
     this.ended = new Promise((resolve, reject) => {
       this.#end = resolve;
@@ -59,6 +61,10 @@ export class Attempt {
     this.ended.catch(() => {});
     this.#subtasks = createSubtasks(from?.layers ?? savepoint, (at) => ({
       onPart: (part) => this.#checkpointing.onPart(at, part),
+      onDeferring: (isDeferring) => {
+        this.#checkpointing.onDeferring(at, isDeferring);
+        this.#cancelIfDeferred();
+      },
       onEnded: () => this.#onEnded(at),
       onFailed: (error) => this.#fail(error),
     }));
@@ -108,8 +114,13 @@ export class Attempt {
     this.#checkpointing.request(request);
   }
 
-  /** Stops reading and takes a last checkpoint. `ended` resolves once it is committed. */
-  stop(): void {
+  /**
+   * Stops reading and takes a last checkpoint. `ended` resolves once it is committed. If a source
+   * defers checkpoints, the attempt is cancelled instead, unless it `needsCheckpoint`.
+   */
+  stop(needsCheckpoint = false): void {
+    this.#cancelsIfDeferred = !needsCheckpoint;
+    this.#cancelIfDeferred();
     this.request({ isFinal: true, onStored: () => this.#end("stopped") });
   }
 
@@ -123,6 +134,10 @@ export class Attempt {
     this.#fail(new StreamError("closed", "the attempt was closed"));
     const closing = this.#subtasks.map((subtask) => subtask.close());
     await Promise.all([this.#checkpointing.close(signal), ...closing]);
+  }
+
+  #cancelIfDeferred(): void {
+    if (this.#cancelsIfDeferred && this.#checkpointing.isDeferred) this.#end("cancelled");
   }
 
   #onEnded(subtask: number): void {

@@ -51,7 +51,7 @@ interface Pending {
   readonly startedAtMs: number;
   readonly request: CheckpointRequest | undefined;
   readonly parts: (CheckpointPart | undefined)[];
-  readonly timeout: Timer;
+  timeout?: Timer;
 }
 
 const CHECKPOINT = new OperationChannel("stream:checkpoint");
@@ -90,6 +90,10 @@ export class Checkpointing {
   /** Settles when the store operation in progress has succeeded or failed. */
   #storing: Promise<unknown> = Promise.resolve();
   #isClosed = false;
+  /** The subtasks whose sources defer checkpoints. */
+  readonly #deferring = new Set<number>();
+  /** Whether a checkpoint starts as soon as no subtask defers it. */
+  #isPostponed = false;
 
   /** `unstored` is initial state that the store does not have yet, such as a savepoint. */
   constructor(
@@ -119,10 +123,23 @@ export class Checkpointing {
     if (!this.#pending) this.#trigger();
   }
 
+  get isDeferred(): boolean {
+    return this.#deferring.size > 0;
+  }
+
+  onDeferring(subtask: number, isDeferring: boolean): void {
+    if (this.#isClosed) return;
+    if (isDeferring) this.#deferring.add(subtask);
+    else this.#deferring.delete(subtask);
+    if (this.#pending && !this.#pending.parts[subtask]) this.#restartTimeout(this.#pending);
+    if (this.#isPostponed) this.#trigger();
+  }
+
   onPart(subtask: number, part: CheckpointPart): void {
     const pending = this.#pending;
     if (this.#isClosed || part.id !== pending?.id || pending.parts[subtask]) return;
     pending.parts[subtask] = part;
+    if (this.#deferring.has(subtask)) this.#restartTimeout(pending);
     if (this.#subtasks.some((_, at) => !pending.parts[at])) return;
     this.#complete(pending).catch((error: unknown) => this.#fail(error));
   }
@@ -138,7 +155,7 @@ export class Checkpointing {
     this.#isClosed = true;
     CHECKPOINT.end(this.#takeOperation(), "cancelled");
     this.#timer?.cancel();
-    this.#pending?.timeout.cancel();
+    this.#pending?.timeout?.cancel();
     const { clock, checkpointTimeoutMs: timeoutMs } = this.#options;
     let isStored = false;
     const stored = this.#storing.then(() => (isStored = true));
@@ -157,21 +174,26 @@ export class Checkpointing {
   #trigger(): void {
     if (this.#pending || this.#isClosed) return;
     this.#timer?.cancel();
-    const { clock, checkpointTimeoutMs } = this.#options;
+    // A barrier would block the sources of the other subtasks until it is aligned.
+    this.#isPostponed = this.isDeferred;
+    if (this.#isPostponed) return;
     const id = this.#ledger.nextId++;
     const request = this.#requests.shift();
     this.#operation = CHECKPOINT.start({ id }, {});
-    this.#pending = {
-      id,
-      startedAtMs: clock.now(),
-      request,
-      parts: [],
-      timeout: clock.setTimer(checkpointTimeoutMs, () => {
-        const message = `checkpoint ${id} took longer than ${checkpointTimeoutMs} ms`;
-        this.#fail(new StreamError("checkpoint-failed", message));
-      }),
-    };
+    this.#pending = { id, startedAtMs: this.#options.clock.now(), request, parts: [] };
+    this.#restartTimeout(this.#pending);
     for (const subtask of this.#subtasks) subtask.barrier(id, request?.isFinal ?? false);
+  }
+
+  /** The timeout is suspended while the checkpoint waits for a subtask that defers it. */
+  #restartTimeout(pending: Pending): void {
+    pending.timeout?.cancel();
+    if ([...this.#deferring].some((subtask) => !pending.parts[subtask])) return;
+    const { clock, checkpointTimeoutMs } = this.#options;
+    pending.timeout = clock.setTimer(checkpointTimeoutMs, () => {
+      const message = `checkpoint ${pending.id} took longer than ${checkpointTimeoutMs} ms`;
+      this.#fail(new StreamError("checkpoint-failed", message));
+    });
   }
 
   async #complete(pending: Pending): Promise<void> {
@@ -190,7 +212,7 @@ export class Checkpointing {
     if (this.#isClosed) return;
     if (bytes !== undefined) await Promise.all(this.#subtasks.map((subtask) => subtask.commit(id)));
     if (this.#isClosed) return;
-    timeout.cancel();
+    timeout?.cancel();
     CHECKPOINT.end(this.#takeOperation(), bytes === undefined ? "checkpoint-failed" : undefined);
     const { clock, checkpointIntervalMs, minPauseMs } = this.#options;
     const tookMs = clock.now() - startedAtMs;

@@ -91,6 +91,9 @@ export class PipelineRun implements AsyncDisposable {
    * Stops reading, takes and commits a last checkpoint, and ends the run. Open windows stay open,
    * and the next run resumes from that checkpoint. Returns the same result as `done`.
    *
+   * No checkpoint is possible while a source reads a table snapshot. The run then ends as
+   * `cancelled`, and the next one repeats the snapshot. With a `target`, it waits for the snapshot.
+   *
    * Closing then waits up to 5 seconds each for the current write, the sources and the sinks. The
    * checkpoint directory is released once no disk operation in it is in progress.
    *
@@ -213,7 +216,7 @@ export class PipelineRun implements AsyncDisposable {
       const early = await Promise.race([attempt.start(), cancel.aborted, attempt.ended]);
       if (early === "cancelled") return early;
       isAtStart = false;
-      if (this.#stopping.signal.aborted) attempt.stop();
+      if (this.#stopping.signal.aborted) attempt.stop(this.#finalSavepoints.length > 0);
       const end = await Promise.race([attempt.ended, cancel.aborted]);
       if (end === "cancelled") return end;
       this.#stopTimer?.cancel();
@@ -285,7 +288,7 @@ export class PipelineRun implements AsyncDisposable {
   #startStopping(): void {
     if (this.#stopping.signal.aborted) return;
     this.#stopping.abort();
-    this.#attempt?.stop();
+    this.#attempt?.stop(this.#finalSavepoints.length > 0);
     const { clock, stopTimeoutMs } = this.#options;
     if (stopTimeoutMs === Infinity) return;
     this.#stopTimer = clock.setTimer(stopTimeoutMs, () => {

@@ -1,4 +1,5 @@
 import { is } from "@quorate/runtime/options";
+import { isDurable } from "../checkpoint/checkpoint-store.ts";
 import type { Graph } from "../graph.ts";
 import type { Pipeline } from "../pipeline.ts";
 import { validate } from "../stream-error.ts";
@@ -22,7 +23,8 @@ export function runPipeline(pipeline: Pipeline, options: RunOptions = {}): Pipel
 }
 
 export function runGraph(graph: Graph, checked: CheckedRunOptions): PipelineRun {
+  const hasDurableCheckpoints = isDurable(checked.checkpoints);
   return new PipelineRun(graph, checked, (restored, events) => [
-    new SubtaskLoop(graph, { ...checked, restored }, events(0)),
+    new SubtaskLoop(graph, { ...checked, restored, hasDurableCheckpoints }, events(0)),
   ]);
 }

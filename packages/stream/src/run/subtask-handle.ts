@@ -5,6 +5,8 @@ import type { CheckpointPart } from "./subtask.ts";
 export interface SubtaskEvents {
   /** Called when the barrier has passed through the subtask and its sinks have prepared. */
   readonly onPart: (part: CheckpointPart) => void;
+  /** Called when the subtask's sources start or stop deferring checkpoints. */
+  readonly onDeferring?: (isDeferring: boolean) => void;
   /** Called when all input has been processed. */
   readonly onEnded: () => void;
   /** Called once if the subtask fails. No other event follows. */

@@ -37,6 +37,7 @@ export class SubtaskLoop implements SubtaskHandle {
   readonly #commits: Commit[] = [];
   #isClosed = false;
   #isEnded = false;
+  #isDeferring = false;
   #wake: (() => void) | undefined;
   #isAwake = false;
   #running: Promise<void> = Promise.resolve();
@@ -130,6 +131,10 @@ export class SubtaskLoop implements SubtaskHandle {
     }
     const isWorking = await this.#work();
     const isBusy = this.#encode() || isWorking;
+    if (this.#isDeferring !== this.subtask.defersCheckpoints) {
+      this.#isDeferring = !this.#isDeferring;
+      this.#events.onDeferring?.(this.#isDeferring);
+    }
     const part = this.subtask.takePart();
     if (part) this.#events.onPart(part);
     if (!this.#isEnded && this.subtask.isEnded) {

@@ -41,6 +41,8 @@ export interface SubtaskOptions extends JobOptions {
   readonly maxDriftMs?: number;
   /** Extends the pacing to the sources of other subtasks. @default this subtask only */
   readonly alignment?: Alignment;
+  /** See `SourceContext.hasDurableCheckpoints`. @default false */
+  readonly hasDurableCheckpoints?: boolean;
 }
 
 /**
@@ -126,6 +128,8 @@ export class Subtask {
         positions,
         signal,
         watermarkBefore,
+        followsClock: node.watermarks.atClock !== undefined,
+        hasDurableCheckpoints: this.#options.hasDurableCheckpoints ?? false,
         isAwaited: group !== undefined,
         hasIdleTimeout: input.hasIdleTimeout,
         isTable: input.isTable,
@@ -154,6 +158,11 @@ export class Subtask {
     if (id <= this.#lastBarrier) return;
     this.#lastBarrier = id;
     this.#barrier = { id, isFinal, overdueAtMs: this.job.nowMs + BARRIER_WAIT_MS, isSent: false };
+  }
+
+  /** Whether a source is at a position that cannot be resumed. A barrier waits, and reading continues. */
+  get defersCheckpoints(): boolean {
+    return this.#readings.some(({ input }) => input.defersCheckpoints);
   }
 
   /** Whether a sink has anything to write or to prepare. */
@@ -304,7 +313,7 @@ export class Subtask {
   };
 
   get #isBarrierDue(): boolean {
-    return this.#barrier !== undefined && !this.#barrier.isSent;
+    return this.#barrier !== undefined && !this.#barrier.isSent && !this.defersCheckpoints;
   }
 
   get #isOverdue(): boolean {

@@ -92,6 +92,8 @@ export class SourcePacing {
           : input.earlierWatermarkMs > slowestMs;
         // An idle source must be read, or the watermark could pass its new records.
         input.isAhead = isAhead && !input.isIdle;
+        // The slower source may be blocked behind a barrier that waits for this one.
+        if (input.defersCheckpoints) input.isAhead = false;
       }
     }
   }

@@ -49,6 +49,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #watermarkBefore: SourceContext["watermarkBefore"];
   readonly #watermarks: SourceContext["watermarks"];
   readonly #isTable: boolean;
+  readonly #followsClock: boolean;
   readonly #quiet: QuietDirectory;
   readonly #disk: InputDisk;
   readonly #clock: Clock;
@@ -61,6 +62,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #open = new Map<TrackedFile, FileReading<T>>();
   readonly #startedAtMs: number;
   #nextScanAtMs = -Infinity;
+  /** The wall times at which the last two scans started, newest first. */
+  #scannedAtMs: readonly (number | undefined)[] = [];
   #isIdle = false;
   #hasScanned = false;
   #hasSettled = false;
@@ -79,6 +82,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#watermarkBefore = context.watermarkBefore;
     this.#watermarks = context.watermarks;
     this.#isTable = context.isTable === true;
+    this.#followsClock = context.followsClock === true;
     this.#quiet = new QuietDirectory(settings.directory, context, clock);
     this.#disk = disk;
     this.#clock = clock;
@@ -115,6 +119,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
         if (this.#queue.size > 0) yield* this.#readNext();
         else if (!follow) return;
         else {
+          if (this.#followsClock) yield* this.#reportCaughtUp();
           await pause(this.#clock, pollMs, [this.#signal]);
           this.#nextScanAtMs = -Infinity;
         }
@@ -122,6 +127,18 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     } finally {
       for (const file of this.#open.keys()) await this.#close(file);
     }
+  }
+
+  /** Reports the time of the scan before the last, because one scan can miss a rotating file. */
+  *#reportCaughtUp(): Generator<Batch<T>, void> {
+    const [, caughtUpAtMs] = this.#scannedAtMs;
+    const open = [...this.#files.values()].filter(({ isSettled }) => !isSettled);
+    if (caughtUpAtMs === undefined || open.some((file) => file.retryAtQuietMs !== undefined))
+      return;
+    for (const { name: split, position } of open)
+      yield { records: [], split, position, caughtUpAtMs };
+    // The unnamed split carries the time while no file is open.
+    yield { records: [], position: undefined, isLast: true, caughtUpAtMs };
   }
 
   async *#readNext(): Batches<T> {
@@ -224,6 +241,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
 
   /** Queues and announces new, grown and renamed files. @throws {StreamError} `position-lost` */
   async *#scan(): Batches<T> {
+    if (this.#followsClock) this.#scannedAtMs = [this.#clock.wallTime(), this.#scannedAtMs[0]];
     const comparison = await this.#changes.compare(this.#files);
     const { moved } = comparison;
     // Read what a log had before its rotation first, which keeps its records in order.

@@ -121,6 +121,7 @@ export class QuietDirectory {
   mayGoIdle(): boolean {
     const { id, joined, watermarks } = this.#context;
     this.#overdue = undefined;
+    if (this.#context.followsClock) return false;
     if (!joined) return true;
     if (watermarks?.idleAfterMs !== Infinity) return false;
     const quietMs = this.#clock.now() - this.#changedAtMs;

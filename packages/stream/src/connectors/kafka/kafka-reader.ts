@@ -11,6 +11,7 @@ import type { KafkaSourceOptions } from "./kafka-source.ts";
 import { commitOffsets, type TopicPartition } from "./offsets.ts";
 import { type OwnPartitions, splitName } from "./own-partitions.ts";
 import {
+  type CaughtUp,
   type Fetched,
   isAtEnd,
   type PartitionCursor,
@@ -32,6 +33,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   #cursors: readonly PartitionCursor[];
   readonly #clock: Clock;
   readonly #reportsBacklogs: boolean;
+  readonly #followsClock: boolean;
   readonly #invalid: InvalidRecords<KafkaRecord>;
   /** Whether `decode` has returned a promise. */
   #isAsync = false;
@@ -54,6 +56,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     this.#cursors = cursors;
     this.#clock = clock;
     this.#reportsBacklogs = context.hasIdleTimeout === true || context.isTable === true;
+    this.#followsClock = context.followsClock === true;
     this.#invalid = new InvalidRecords(options.onInvalid);
   }
 
@@ -122,7 +125,8 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     const { afterLoss = "fail", isolation } = this.#options;
     const isReadCommitted = isolation !== "uncommitted";
     const limits = { maxWaitMs, maxPartitionBytes, maxResponseBytes, isReadCommitted, afterLoss };
-    const reader = new PartitionReader(this.#client, this.#cursors, limits);
+    const clock = this.#followsClock ? this.#clock : undefined;
+    const reader = new PartitionReader(this.#client, this.#cursors, { ...limits, clock });
     const reports = this.#reportsBacklogs ? new BacklogReports(reader) : undefined;
     const empty = this.#partitions.skipsEmpty
       ? new EmptyPartitions(this.#client, this.#options.partitions, this.#clock)
@@ -135,6 +139,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
       if (reports && fetched) yield* reports.before(fetched, this.#cursors);
       const unread = new Set(fetched);
       for (const one of fetched ?? []) yield* this.#batchesOf(one, unread);
+      yield* caughtUpReports(reader.caughtUp);
       if (empty) yield* empty.check(this.#cursors);
       if (!fetched) {
         if (!this.#discoversPartitions) return;
@@ -249,6 +254,13 @@ function* announcements(
       isLast,
       ...(hasMore && !isLast && { hasMore }),
     };
+  }
+}
+
+function* caughtUpReports(partitions: readonly CaughtUp[]): Generator<Batch<never>> {
+  for (const { cursor, atMs: caughtUpAtMs } of partitions) {
+    if (isAtEnd(cursor)) continue;
+    yield { records: [], split: splitName(cursor), position: Number(cursor.offset), caughtUpAtMs };
   }
 }
 

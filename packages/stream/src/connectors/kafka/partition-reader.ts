@@ -1,5 +1,5 @@
 import { ResponseError } from "@platformatic/kafka";
-import { emitWarning } from "@quorate/runtime";
+import { type Clock, emitWarning } from "@quorate/runtime";
 import type { DroppedInput } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
 import { fetchApi, type FetchResponse } from "./fetch-api.ts";
@@ -18,6 +18,8 @@ export interface ReadOptions {
   readonly isReadCommitted: boolean;
   /** Where to resume when a cursor's offset no longer exists. @default "fail" */
   readonly afterLoss?: "fail" | "earliest" | "latest";
+  /** If set, the reader reports `caughtUp` by this clock. */
+  readonly clock?: Pick<Clock, "wallTime"> | undefined;
 }
 
 /** The next offset to read in a partition. The reader advances it up to `endOffset`. */
@@ -45,10 +47,17 @@ export interface Fetched {
   readonly dropped?: DroppedInput;
 }
 
+/** A partition that had nothing after its cursor at a wall time, not even an open transaction. */
+export interface CaughtUp {
+  readonly cursor: PartitionCursor;
+  readonly atMs: number;
+}
+
 interface BrokerResult {
   readonly node: number;
   readonly cursors: readonly PartitionCursor[];
   readonly fetched: readonly Fetched[];
+  readonly caughtUp?: readonly CaughtUp[];
 }
 
 /**
@@ -56,6 +65,8 @@ interface BrokerResult {
  * response, so at most two responses per broker are in memory.
  */
 export class PartitionReader {
+  /** The partitions that the last result of `next` has exhausted. */
+  caughtUp: readonly CaughtUp[] = [];
   readonly #client: KafkaClient;
   readonly #options: ReadOptions;
   /** Cursors that are not part of a request in flight. */
@@ -85,7 +96,8 @@ export class PartitionReader {
   async next(): Promise<readonly Fetched[] | undefined> {
     await this.#sendRequests();
     if (this.#inFlight.size === 0) return undefined;
-    const { node, cursors, fetched } = await Promise.race(this.#inFlight.values());
+    const { node, cursors, fetched, caughtUp = [] } = await Promise.race(this.#inFlight.values());
+    this.caughtUp = caughtUp;
     this.#inFlight.delete(node);
     for (const { cursor, nextOffset } of fetched) cursor.offset = nextOffset;
     for (const cursor of cursors) this.#free.add(cursor);
@@ -135,6 +147,7 @@ export class PartitionReader {
       }));
       const connection = await this.#client.connectionTo(node);
       const isolation = isReadCommitted ? 1 : 0;
+      const askedAtMs = this.#options.clock?.wallTime();
       try {
         const response = await fetchApi.async(
           connection,
@@ -148,7 +161,8 @@ export class PartitionReader {
           [],
           "",
         );
-        return { node, cursors, fetched: this.#fetched(byTopic, response) };
+        const caughtUp = askedAtMs === undefined ? [] : exhausted(byTopic, response, askedAtMs);
+        return { node, cursors, fetched: this.#fetched(byTopic, response), caughtUp };
       } catch (error) {
         const lost = outOfRange(byTopic, error);
         if (lost.length === 0) throw error;
@@ -227,12 +241,32 @@ export class PartitionReader {
         if (!last || !cursor) return [];
         const aborted = this.#options.isReadCommitted ? abortedTransactions : [];
         const batches = [...committedBatches(all, aborted)];
-        const nextOffset = last.firstOffset + BigInt(last.lastOffsetDelta) + 1n;
+        const nextOffset = offsetAfter(last);
         const hasMore = nextOffset < end;
         return [{ cursor, fromOffset: cursor.offset, nextOffset, batches, hasMore }];
       }),
     );
   }
+}
+
+function offsetAfter({ firstOffset, lastOffsetDelta }: RecordBatch): bigint {
+  return firstOffset + BigInt(lastOffsetDelta) + 1n;
+}
+
+/** Compares with the high watermark, because the records of open transactions are a backlog. */
+function exhausted(
+  byTopic: ReadonlyMap<string, readonly PartitionCursor[]>,
+  { responses }: FetchResponse,
+  atMs: number,
+): readonly CaughtUp[] {
+  return responses.flatMap(({ topicId, partitions }) =>
+    partitions.flatMap(({ partitionIndex, batches, highWatermark }) => {
+      const cursor = byTopic.get(topicId)?.find(({ partition }) => partition === partitionIndex);
+      const last = batches.at(-1);
+      const reached = last ? offsetAfter(last) : cursor?.offset;
+      return cursor && reached === highWatermark ? [{ cursor, atMs }] : [];
+    }),
+  );
 }
 
 /** Returns the cursors for which the broker reported OFFSET_OUT_OF_RANGE. */

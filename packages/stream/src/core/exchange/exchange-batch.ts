@@ -103,6 +103,11 @@ export class BatchCursor {
     return this.#marks[this.#mark] !== this.#at;
   }
 
+  /** The next record. Read it only if `isAtRecord`. */
+  get record(): never {
+    return this.#values[this.#at] as never;
+  }
+
   /** Returns true when all events are forwarded, or false as soon as `mustPause` returns true. */
   forward(to: Channel<never>, mustPause: () => boolean): boolean {
     while (this.#at < this.#values.length || this.#mark < this.#marks.length) {

@@ -5,7 +5,7 @@ import type { OperatorContext } from "../operator-context.ts";
 import { keyGroup, subtaskOfGroup } from "../state/key-groups.ts";
 import { encodeState, NO_GROUPS } from "../state/layer.ts";
 import { BatchCursor, type ExchangeBatch } from "./exchange-batch.ts";
-import { type Exchange, validKey } from "./exchange-output.ts";
+import { type Exchange, goesToAll, validKey } from "./exchange-output.ts";
 import { OvertakenEvents, type StoredEvent } from "./overtaken-events.ts";
 
 export type GateContext = Pick<
@@ -93,9 +93,10 @@ export class ExchangeGate {
     let isAny = this.#flow.blocked === 0;
     if (isAny && overtaken.isEmpty) isAny = this.#forwardBatch(this.#mustPause) !== undefined;
     else if (isAny) overtaken.flush(this.#flow);
-    // All subtasks must have the same broadcast state at a barrier.
+    // All subtasks must have received the same broadcasts and truncations at a barrier.
     const mustWait = (): boolean =>
-      this.#exchange.by === "broadcast" && this.#current?.cursor.isAtRecord === true;
+      this.#current?.cursor.isAtRecord === true &&
+      goesToAll(this.#exchange, this.#current.cursor.record);
     overtaken.isQueueing = true;
     while (this.#lastBarrier < overdue && this.#forwardBatch(mustWait)) isAny = true;
     overtaken.isQueueing = false;

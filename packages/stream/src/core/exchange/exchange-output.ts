@@ -6,7 +6,12 @@ import { BatchBuilder, type ExchangeBatch, usesCredit } from "./exchange-batch.t
 
 /** Routes each record to the subtask that owns its key group, or to all subtasks. */
 export type Exchange =
-  | { readonly by: "key"; readonly keyOf: (value: never) => Key }
+  | {
+      readonly by: "key";
+      readonly keyOf: (value: never) => Key;
+      /** Selects records that concern every key, and so go to all subtasks. */
+      readonly isForAllKeys?: ((value: never) => boolean) | undefined;
+    }
   | { readonly by: "broadcast" };
 
 export interface ExchangeOutputOptions {
@@ -53,7 +58,7 @@ export class ExchangeOutput implements Channel<never> {
   record(value: never, timestampMs: number): void {
     const { exchange } = this.#options;
     this.recordsOut++;
-    if (exchange.by === "broadcast") {
+    if (exchange.by === "broadcast" || goesToAll(exchange, value)) {
       this.#builders.forEach((_, target) => this.#add(target, value, timestampMs));
     } else {
       this.#add(this.#ownerOf(value, exchange.keyOf), value, timestampMs);
@@ -118,6 +123,15 @@ export class ExchangeOutput implements Channel<never> {
 
   #applyBackpressure(): void {
     this.#options.backpressure.set(this.#credits.some((left) => left <= 0));
+  }
+}
+
+/** Whether every subtask receives the record. If the test throws, its one reader reports that. */
+export function goesToAll(exchange: Exchange, value: never): boolean {
+  try {
+    return exchange.by === "broadcast" || Boolean(exchange.isForAllKeys?.(value));
+  } catch {
+    return false;
   }
 }
 

@@ -1,7 +1,5 @@
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
-import { checkKey } from "../../check-values.ts";
 import { validate } from "../../stream-error.ts";
-import { checkingFirstResult } from "../../warnings.ts";
 import { shallowCopy } from "../aggregate.ts";
 import type { CoProcessFactory } from "../co-process.ts";
 import type { ProcessFactory } from "../process.ts";
@@ -18,6 +16,13 @@ export interface TableRows<T, Id extends Key = Key> {
    * @default no record does
    */
   readonly isDeleted?: (record: T) => boolean;
+  /**
+   * Whether the record deletes all rows of this side, as SQL's `TRUNCATE` does. No other function
+   * of the join is called with such a record, so it needs neither an ID nor a join key.
+   *
+   * @default no record does
+   */
+  readonly isTruncated?: (record: T) => boolean;
 }
 
 /** A change of one row in the result of a `tableJoin` with row IDs. */
@@ -59,6 +64,7 @@ const UNSUPPORTED: Rule = { expected: "omitted in a join with idOf", accepts: ()
 const SIDE = is.options<TableRows<never> & { keep?: unknown; ttl?: unknown }>({
   idOf: required(is.function),
   isDeleted: critical(is.function, ["deleted", "isDelete"]),
+  isTruncated: critical(is.function, ["truncated", "isTruncate", "isTruncation"]),
   keep: UNSUPPORTED,
   ttl: UNSUPPORTED,
 });
@@ -72,35 +78,10 @@ export function rowJoinOptions<Left, Right>(
   options: object,
 ): RowJoinOptions<Left, Right> | undefined {
   const { left, right } = Object(options) as Partial<RowJoinOptions<Left, Right>>;
-  if (![left, right].some((side) => side?.idOf ?? side?.isDeleted)) return undefined;
+  if (![left, right].some((side) => side?.idOf ?? side?.isDeleted ?? side?.isTruncated))
+    return undefined;
   validate.options("tableJoin", options as RowJoinOptions<never, never>, RULES);
   return options as RowJoinOptions<Left, Right>;
-}
-
-/** The first stage, keyed by row ID. It sends a row to its join key, and removes it from the last. */
-export function routeRows<T>(
-  keyOf: (record: T) => Key | null | undefined,
-  side: TableRows<T>,
-): ProcessFactory<Key, T, RowUpdate<T>> {
-  const isDeleted = side.isDeleted && checkingFirstResult("isDeleted of tableJoin", side.isDeleted);
-  return (context) => {
-    const lastKey = context.state.value<Key>("join key");
-    return {
-      onRecord(row) {
-        // As in SQL, a null join key matches nothing.
-        const key = isDeleted?.(row) ? undefined : (keyOf(row) ?? undefined);
-        if (key !== undefined) checkKey(key);
-        const id = context.key;
-        const last = lastKey.get();
-        if (key !== last) {
-          if (key === undefined) lastKey.clear();
-          else lastKey.set(key);
-          if (last !== undefined) context.emit({ key: last, id });
-        }
-        if (key !== undefined) context.emit({ key, id, row });
-      },
-    };
-  };
 }
 
 /**

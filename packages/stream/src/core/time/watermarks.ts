@@ -1,11 +1,11 @@
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { checkFunction } from "../../check-function.ts";
 import { POSITIVE_OR_INFINITY } from "../../check-values.ts";
-import { validate } from "../../stream-error.ts";
+import { StreamError, validate } from "../../stream-error.ts";
 
 /**
- * Extracts event time from records and derives watermarks. It depends only on the records, not on
- * batches or clocks, so a replay produces the same watermarks at the same positions.
+ * Extracts event time from records and derives watermarks. Without `followClock`, it depends only
+ * on the records, so a replay produces the same watermarks at the same positions.
  */
 export interface WatermarkStrategy<T> {
   /** Returns a record's event time, in milliseconds. */
@@ -24,6 +24,8 @@ export interface WatermarkStrategy<T> {
   readonly hasDefaultIdleness?: boolean;
   /** The same for `maxAheadMs`. @internal */
   readonly hasDefaultMaxAhead?: boolean;
+  /** Returns the watermark of a split that was caught up at this wall time. @internal */
+  readonly atClock?: (caughtUpAtMs: number) => number;
 }
 
 export interface WatermarkOptions {
@@ -55,6 +57,15 @@ export interface BoundedDisorderOptions extends WatermarkOptions {
    * @default 1
    */
   readonly everyMs?: number;
+  /**
+   * Event time follows the clock, `boundMs` behind it, while the source has verified that it is
+   * caught up, so windows close on a quiet stream. A record that reaches the source more than
+   * `boundMs` after its timestamp can then be late, although a replay would count it.
+   * It cannot be combined with `idleAfterMs`.
+   *
+   * @default false
+   */
+  readonly followClock?: boolean;
 }
 
 const RULES: OptionRules<WatermarkOptions> = {
@@ -64,6 +75,7 @@ const RULES: OptionRules<WatermarkOptions> = {
 const DISORDER_RULES: OptionRules<BoundedDisorderOptions> = {
   ...RULES,
   everyMs: is.positiveNumber,
+  followClock: is.boolean,
 };
 
 /**
@@ -78,18 +90,26 @@ export function boundedDisorder<T>(
   checkFunction("timestampOf", timestampOf);
   validate.argument("boundMs", boundMs, is.number({ min: 0 }));
   const checked = validate.options("boundedDisorder", options, DISORDER_RULES);
-  const { idleAfterMs = Infinity, everyMs = 1, maxAheadMs = 900_000 } = checked;
+  const { idleAfterMs = Infinity, everyMs = 1, maxAheadMs = 900_000, followClock } = checked;
+  if (followClock && idleAfterMs < Infinity) {
+    const message =
+      "followClock cannot be combined with idleAfterMs, which would let event time pass an " +
+      "unreachable split. Remove idleAfterMs: with followClock, a quiet split holds nothing back";
+    throw new StreamError("invalid-option", message);
+  }
+  // Rounding down to a multiple needs no state, so a replay gives the same watermarks.
+  const after: (value: unknown, timestampMs: number) => number =
+    everyMs === 1
+      ? (_, timestampMs) => timestampMs - boundMs - 1
+      : (_, timestampMs) => Math.floor((timestampMs - boundMs) / everyMs) * everyMs - 1;
   return {
     timestampOf,
     idleAfterMs,
-    hasDefaultIdleness: checked.idleAfterMs === undefined,
+    hasDefaultIdleness: checked.idleAfterMs === undefined && !followClock,
     maxAheadMs,
     hasDefaultMaxAhead: checked.maxAheadMs === undefined,
-    // Rounding down to a multiple needs no state, so a replay gives the same watermarks.
-    after:
-      everyMs === 1
-        ? (_, timestampMs) => timestampMs - boundMs - 1
-        : (_, timestampMs) => Math.floor((timestampMs - boundMs) / everyMs) * everyMs - 1,
+    after,
+    ...(followClock && { atClock: (caughtUpAtMs: number) => after(undefined, caughtUpAtMs) }),
   };
 }
 

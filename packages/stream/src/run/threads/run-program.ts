@@ -8,6 +8,7 @@ import type { StoredLayer } from "../../core/state/layer.ts";
 import { layerOfSubtask } from "../../core/state/restored-layers.ts";
 import { validate } from "../../stream-error.ts";
 import type { SubtaskFactory } from "../attempt.ts";
+import { isDurable } from "../../checkpoint/checkpoint-store.ts";
 import { PipelineRun } from "../pipeline-run.ts";
 import {
   type CheckedRunOptions,
@@ -109,7 +110,17 @@ function threadOptionsOf(
 ): Omit<ThreadOptions, "batchRecords" | "credits"> {
   const { keyGroups, sinkRecords, maxDriftMs, tickMs, isObserved, onError, allowDropped } = options;
   const state = options.state && { module: options.state.module, options: options.state.options };
-  return { keyGroups, sinkRecords, maxDriftMs, tickMs, isObserved, onError, allowDropped, state };
+  return {
+    keyGroups,
+    sinkRecords,
+    maxDriftMs,
+    tickMs,
+    isObserved,
+    onError,
+    allowDropped,
+    state,
+    hasDurableCheckpoints: isDurable(options.checkpoints),
+  };
 }
 
 /** Creates a message channel between each pair of subtasks. */

@@ -111,6 +111,8 @@ export class ThreadHandle implements SubtaskHandle {
         return this.#isClosed ? undefined : this.#events.onEnded();
       case "part":
         return this.#isClosed ? undefined : this.#events.onPart(event.part);
+      case "deferring":
+        return this.#isClosed ? undefined : this.#events.onDeferring?.(event.isDeferring);
       case "committed":
         this.#committing.get(event.id)?.resolve();
         return void this.#committing.delete(event.id);

@@ -115,6 +115,7 @@ class ThreadSubtask {
       },
       {
         onPart: (part) => this.#report({ kind: "part", part }),
+        onDeferring: (isDeferring) => this.#report({ kind: "deferring", isDeferring }),
         onEnded: () => this.#report({ kind: "ended" }),
         onFailed: (error) => this.#fail(error),
       },

@@ -49,6 +49,7 @@ export interface ThreadOptions {
   readonly maxDriftMs: number;
   readonly tickMs: number;
   readonly isObserved: boolean;
+  readonly hasDurableCheckpoints?: boolean;
   readonly onError: ErrorPolicy;
   readonly allowDropped: readonly string[];
   /** The module and options from which the thread creates the state backend. */
@@ -70,6 +71,7 @@ export type ThreadEvent =
   | { readonly kind: "started" | "ended" | "closed" }
   | { readonly kind: "read"; readonly call: number; readonly rows: RowsPlace }
   | { readonly kind: "part"; readonly part: CheckpointPart }
+  | { readonly kind: "deferring"; readonly isDeferring: boolean }
   | { readonly kind: "committed"; readonly id: number }
   | { readonly kind: "metrics"; readonly metrics: SubtaskMetrics }
   | { readonly kind: "log"; readonly line: LogLine }

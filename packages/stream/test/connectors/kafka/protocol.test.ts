@@ -10,6 +10,34 @@ import { FakeBroker } from "./fake-broker.ts";
 import { batchesOf, contentOf, fill, textsOf } from "./topics.ts";
 
 describe("kafkaSource", () => {
+  it("is caught up only without an open transaction, as of the time of its request", async () => {
+    await using broker = await FakeBroker.start();
+    await fill(broker.address, "t", ["a"]);
+    await fill(broker.address, "t", ["of an open transaction"]);
+    broker.lastStableOffset = 1;
+    let fetches = 0;
+    broker.isSilentTo = (apiKey) => {
+      if (apiKey === 1 && ++fetches === 5) broker.lastStableOffset = undefined;
+      return false;
+    };
+    const clock = Object.assign(new VirtualClock(), { wallTime: () => fetches });
+    const source = kafkaSource(
+      { brokers: [broker.address], topics: ["t"], decode: ({ offset }) => offset },
+      { clock },
+    );
+    const { signal } = new AbortController();
+    const context = { id: "t", subtask: 0, subtasks: 1, positions: new Map(), signal };
+    const events: unknown[] = [];
+    for await (const { records, caughtUpAtMs } of await source.open({
+      ...context,
+      followsClock: true,
+    })) {
+      events.push(...records);
+      if (caughtUpAtMs !== undefined && events.push({ caughtUpAtMs }) >= 4) break;
+    }
+    expect(events).toEqual([0, 1, { caughtUpAtMs: 4 }, { caughtUpAtMs: 5 }]);
+  });
+
   it("with until: end, stops at the end offset for its isolation level", async () => {
     await using broker = await FakeBroker.start();
     await fill(broker.address, "t", ["a", "b"]);

@@ -1,5 +1,5 @@
 import type { Channel } from "../../../core/channel.ts";
-import { type Exchange, validKey } from "../../../core/exchange/exchange-output.ts";
+import { type Exchange, goesToAll, validKey } from "../../../core/exchange/exchange-output.ts";
 import { Inputs } from "../../../core/inputs.ts";
 import type { OperatorContext } from "../../../core/operator-context.ts";
 import type { OutputTag } from "../../../core/output-tag.ts";
@@ -133,7 +133,7 @@ export class Repartition {
   #route(value: never, timestampMs: number): void {
     const { exchange, task, tasks } = this.#options;
     this.#isUnused = false;
-    if (exchange.by === "key") {
+    if (exchange.by === "key" && !goesToAll(exchange, value)) {
       const key = validKey(value, exchange.keyOf);
       // Without a key, the local reader hits the same error and applies its error policy.
       this.#deliver(key === undefined ? task : taskOf(key, tasks), value, timestampMs);
