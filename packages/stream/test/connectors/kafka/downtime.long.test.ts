@@ -79,3 +79,30 @@ describe.each(["runPipeline", "runOnKafka"])("%s keeps the backlog of a downtime
     );
   });
 });
+
+it("runOnKafka closes the last window with followClock, and truncates a table in every task", async () => {
+  const brokers = [broker.address];
+  for (const topic of ["quiet", "quiet-out"]) await broker.createTopic(topic, 3);
+  await fill(broker.address, "quiet", ["1", "2", "3", "4", "5", "6", "0", "7"], 0);
+  const source = kafkaSource({
+    brokers,
+    topics: ["quiet"],
+    maxWaitMs: 50,
+    decode: ({ value }) => Number(String(value)),
+  });
+  const watermarks = boundedDisorder<number>(Number, 10, { followClock: true });
+  const ids = createPipeline().from(source, { watermarks }).keyBy(Number);
+  const side = { idOf: Number, isTruncated: (id: number) => id === 0 };
+  const sums: number[] = [];
+  const pipeline = ids
+    .tableJoin(ids, Number, { left: side, right: side })
+    .map(({ before = 0, after = 0 }) => after - before)
+    .keyBy(() => 0)
+    .window(tumbling(10))
+    .reduce((sum, change) => sum + change)
+    .map((sum) => sums.push(sum))
+    .to(kafkaSink({ brokers, topic: "quiet-out", encode: () => ({ value: "" }) }), "out");
+  const run = await runOnKafka(pipeline, { brokers, application: "quiet", commitEveryMs: 50 });
+  onTestFinished(async () => void (await run.stop()));
+  await expect.poll(() => sums, WAIT).toEqual([7]);
+});
