@@ -40,6 +40,16 @@ describe("a program on threads", () => {
     expect(resultsOf(directory).toSorted()).toEqual(counts(words));
   });
 
+  it("stops without a checkpoint while one thread reads a snapshot", async () => {
+    await using run = await runProgram(new URL("./programs/endless-snapshot.ts", import.meta.url), {
+      parallelism: 2,
+      checkpoints: fileCheckpoints({ directory }),
+    });
+    const written = async () => (await run.metrics()).operators.get("sink")?.recordsIn;
+    await expect.poll(written, { timeout: 30_000 }).toBe(1);
+    expect(await run.stop()).toBe("cancelled");
+  });
+
   it.each([
     ["a function fails", { poison: "word 5" }, "record-failed"],
     ["a thread dies", { exit: "word 8" }, "worker-failed"],
