@@ -172,7 +172,7 @@ async function headOf(
   try {
     // Any single key gives the revision, without a count of the whole prefix.
     const options = { consistency: "linearizable", countOnly: true, signal } as const;
-    const { revision } = await kv.range({ key: withPrefix(prefix).key }, options);
+    const { revision } = await kv.range({ key: `${prefix}\0`, rangeEnd: `${prefix}\0\0` }, options);
     return { revision, atMs };
   } catch (error) {
     if (error instanceof KvError && ["unavailable", "overloaded"].includes(error.code))

@@ -63,7 +63,7 @@ describe("a store as a source", () => {
     const client = await store.client({ watchProgressMs: 5 });
     let probes = 0;
     const range: KvClient["range"] = async (keys, options) => {
-      if ("rangeEnd" in Object(keys)) return client.range(keys, options);
+      if (options?.consistency !== "linearizable") return client.range(keys, options);
       if (++probes < 3) throw new KvError("unavailable", "no leader");
       if (probes === 3) await write("new");
       return client.range(keys, options);

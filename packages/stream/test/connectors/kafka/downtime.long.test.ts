@@ -103,6 +103,6 @@ it("runOnKafka closes the last window with followClock, and truncates a table in
     .map((sum) => sums.push(sum))
     .to(kafkaSink({ brokers, topic: "quiet-out", encode: () => ({ value: "" }) }), "out");
   const run = await runOnKafka(pipeline, { brokers, application: "quiet", commitEveryMs: 50 });
-  onTestFinished(async () => void (await run.stop()));
+  onTestFinished(() => run.stop());
   await expect.poll(() => sums, WAIT).toEqual([7]);
 });
