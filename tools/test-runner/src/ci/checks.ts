@@ -26,6 +26,7 @@ const OTHER_PARTS = [
   "node-20",
   "node-22",
   "node-26",
+  "postgres-18",
   "e2e",
   "windows",
   "benchmarks",

@@ -1,16 +1,10 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import {
-  critical,
-  is,
-  type OptionRules,
-  required,
-  type Rule,
-  secret,
-} from "@quorate/runtime/options";
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import type { Pool } from "pg";
 import type { Source, SourceContext } from "../../../connector.ts";
 import { StreamError, validate } from "../../../stream-error.ts";
 import { foreignPosition } from "../../failures.ts";
+import { POOL } from "../option-rules.ts";
 import type { PostgresChange } from "./change.ts";
 import { ChangesReader, type ReaderOptions } from "./changes-reader.ts";
 import { type ChangesPosition, positionLost, START_OVER } from "./position.ts";
@@ -67,9 +61,6 @@ const RULES: OptionRules<PostgresChangesOptions> = {
   pollMs: is.positiveNumber,
   timeoutMs: TIMEOUT,
 };
-
-/** Marked as secret because a connection string is often passed by mistake. */
-const POOL = secret(is.object("a pg.Pool", ["connect", "Client"]));
 
 /**
  * Reads the existing rows of tables, and then their changes in commit order, through logical

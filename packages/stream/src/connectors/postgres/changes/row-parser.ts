@@ -10,7 +10,7 @@ export function rowParser(
   table: string,
   columns: readonly { readonly name: string; readonly parse: ValueParser }[],
 ): RowParser {
-  const nulls = { ...Object.fromEntries(columns.map(({ name }) => [name, null])) };
+  const nulls = Object.fromEntries(columns.map(({ name }) => [name, null]));
   return (tuple) => {
     const row: Record<string, unknown> = { ...nulls };
     let at = 0;

@@ -1,4 +1,4 @@
-import type { Client, ClientConfig, Connection, FieldDef, Pool } from "pg";
+import type { Client, Connection, FieldDef, Pool } from "pg";
 import { CONNECTION_ADVICE, withAdvice } from "../transactions.ts";
 import type { Tuple } from "./pgoutput.ts";
 import type { ValueParser } from "./row-parser.ts";
@@ -55,7 +55,7 @@ export class Session {
       query_timeout: 0,
       pipeline: false,
       ...config,
-    } as ClientConfig);
+    });
     this.#client.on("error", (error) => this.fail(error));
   }
 
@@ -78,7 +78,9 @@ export class Session {
   }
 
   parserOf(oid: number): ValueParser {
-    return this.#client.getTypeParser(oid, "text") as ValueParser;
+    // The declarations of `pg` list only the built-in OIDs.
+    const types: { getTypeParser(oid: number, format: "text"): ValueParser } = this.#client;
+    return types.getTypeParser(oid, "text");
   }
 
   /** Runs a command, and returns its first row as text. */

@@ -70,7 +70,10 @@ export class SlotStream {
   /** Lets the server discard the transactions before `lsn`. */
   acknowledge(lsn: bigint): void {
     // Advancing the slot now would remove the evidence of a restore.
-    if (!this.#log.isReplaying) this.#sendStatus(lsn, false);
+    if (this.#log.isReplaying) return;
+    this.#sendStatus(lsn, false);
+    // A reader with a flush position can be chosen as a synchronous standby, and delay commits.
+    this.#sendStatus(0n, false);
   }
 
   #receive(bytes: Buffer): void {

@@ -2,7 +2,7 @@ import { StreamError } from "../../../stream-error.ts";
 import { type ChangesPosition, parseLsn, positionLost } from "./position.ts";
 import { quoteText, type Session, sqlStateOf } from "./session.ts";
 
-const LOCK_NOT_AVAILABLE = "55P03";
+const QUERY_CANCELED = "57014";
 
 interface Slot {
   /** Whether it is a pgoutput slot of this database. Slot names are shared by all databases. */
@@ -31,9 +31,16 @@ export async function readSlot(sql: Session, slot: string): Promise<Slot | undef
 export async function lockSlot(session: Session, slot: string, timeoutMs: number): Promise<void> {
   const key = `hashtextextended(${quoteText(`quorate slot ${slot}`)}, 0)`;
   try {
-    await session.command(`SET LOCAL lock_timeout = ${timeoutMs}; SELECT pg_advisory_lock(${key})`);
+    // An exiting process releases its locks before its slot, and other programs take no lock.
+    await session.command(`SET LOCAL statement_timeout = ${timeoutMs}; SET LOCAL lock_timeout = 0;
+      DO $$ BEGIN
+        PERFORM pg_advisory_lock(${key});
+        WHILE (SELECT active FROM pg_replication_slots WHERE slot_name = ${quoteText(slot)}) LOOP
+          PERFORM pg_sleep(0.05);
+        END LOOP;
+      END $$`);
   } catch (cause) {
-    if (sqlStateOf(cause) !== LOCK_NOT_AVAILABLE) throw cause;
+    if (sqlStateOf(cause) !== QUERY_CANCELED) throw cause;
     const message = `another run is reading the replication slot ${slot}. Stop it, or use another slot`;
     throw new StreamError("unavailable", message, { cause });
   }

@@ -1,0 +1,497 @@
+import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { rename, rm, writeFile } from "node:fs/promises";
+import { renderMetrics } from "@quorate/runtime/metrics";
+import { type StartedServer, startPostgres } from "@quorate/servers";
+import pg from "pg";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import type { SourceContext } from "../../../src/connector.ts";
+import {
+  dropPostgresSlot,
+  type PostgresChange,
+  postgresChanges,
+  type PostgresChangesOptions,
+  postgresCheckpoints,
+  postgresSink,
+} from "../../../src/connectors/postgres/index.ts";
+import { createPipeline, runPipeline } from "../../../src/index.ts";
+import { missing } from "./server.ts";
+import { TestReader } from "./test-reader.ts";
+
+const WAIT = { timeout: 30_000, interval: 10 };
+const PARTITIONED = `DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY, v text) PARTITION BY LIST (id);
+  CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1); ALTER TABLE t REPLICA IDENTITY FULL`;
+
+const insert = (from: number, to = from): string =>
+  `INSERT INTO t SELECT n, repeat('x', 200) FROM generate_series(${from}, ${to}) n`;
+const rowsOf = (changes: readonly PostgresChange[]) => changes.map(({ row }) => row);
+const idsOf = (changes: readonly PostgresChange[]) => changes.map(({ row }) => row?.["id"]);
+const failure = (code: string, text: string) => ({ code, message: expect.stringContaining(text) });
+const lost = (text: string) => failure("position-lost", text);
+
+describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, () => {
+  let server: StartedServer;
+  let pool: pg.Pool;
+  let version: number;
+  let directory: string;
+  const readers: TestReader[] = [];
+  const warnings: string[] = [];
+
+  function poolWith(config: pg.PoolConfig = {}): pg.Pool {
+    const place = { host: "127.0.0.1", port: server.port, user: "postgres", database: "postgres" };
+    return new pg.Pool({ ...place, ...config }).on("error", () => {});
+  }
+
+  const select = async (text: string) => (await pool.query(text)).rows;
+  const value = async (text: string) => Object.values((await select(text))[0] ?? {})[0];
+  const eventually = (text: string) => expect.poll(() => value(text), WAIT).toBe(true);
+  const released = () => eventually("SELECT count(*) = 0 FROM pg_replication_slots WHERE active");
+
+  function open(
+    position?: unknown,
+    { from = pool, ...options }: Partial<PostgresChangesOptions> & { from?: pg.Pool } = {},
+    context?: Partial<SourceContext>,
+  ): TestReader {
+    const source = postgresChanges(from, { slot: "s", tables: ["t"], pollMs: 20, ...options });
+    readers.push(new TestReader(source, position, context));
+    return readers.at(-1)!;
+  }
+
+  /** Returns a reader that has finished its snapshot. */
+  async function started(options?: Parameters<typeof open>[1]): Promise<TestReader> {
+    const reader = open(undefined, options);
+    await reader.all();
+    return reader;
+  }
+
+  async function acknowledge(reader: TestReader): Promise<void> {
+    await reader.checkpoint();
+    const { lsn } = reader.position as { lsn: string };
+    await eventually(`SELECT confirmed_flush_lsn = '${lsn}' FROM pg_replication_slots`);
+  }
+
+  async function restart(whileStopped?: () => unknown): Promise<void> {
+    await pool.end();
+    process.kill(server.process.pid!, "SIGINT");
+    await expect.poll(() => existsSync(`${directory}/postmaster.pid`), WAIT).toBe(false);
+    await server.process.kill();
+    await whileStopped?.();
+    await server.process.start();
+    pool = poolWith();
+  }
+
+  /** Expects the start to fail, and runs the SQL in its message. */
+  async function applyFix(expected: string, from = pool): Promise<void> {
+    const error = await open(undefined, { from })
+      .all()
+      .catch((thrown: unknown) => thrown);
+    expect(error).toMatchObject(failure("invalid-option", expected));
+    expect(await select("SELECT FROM pg_replication_slots")).toEqual([]);
+    await pool.query((error as Error).message.split("Run: ")[1]!);
+  }
+
+  beforeAll(async () => {
+    server = await startPostgres({ fsync: "off", autovacuum: "off" });
+    pool = poolWith();
+    version = Number.parseInt(String(await value("SHOW server_version")), 10);
+    directory = String(await value("SHOW data_directory"));
+    await pool.query("ALTER SYSTEM SET wal_level = logical");
+    await server.process.kill();
+    await server.process.start();
+    await pool.end();
+    pool = poolWith();
+  });
+  afterAll(async () => {
+    await pool.end();
+    await server.stop();
+  });
+  beforeEach(async () => {
+    warnings.length = 0;
+    vi.spyOn(process, "emitWarning").mockImplementation((text) => void warnings.push(String(text)));
+    await pool.query(`DROP PUBLICATION IF EXISTS s; DROP SCHEMA public CASCADE; CREATE SCHEMA public;
+      GRANT USAGE ON SCHEMA public TO public; CREATE TABLE other (id int PRIMARY KEY);
+      CREATE TABLE t (id int PRIMARY KEY, v text); ALTER TABLE t REPLICA IDENTITY FULL`);
+  });
+  afterEach(async () => {
+    for (const reader of readers.splice(0)) await reader.close();
+    await dropPostgresSlot(pool, "s");
+    vi.restoreAllMocks();
+  });
+
+  describe("records", () => {
+    it("emits existing rows and then each change, with a new key as a delete and an insert", async () => {
+      await pool.query("INSERT INTO t VALUES (1, 'a')");
+      const reader = open();
+      expect(await reader.all()).toMatchObject([{ table: "t", op: "insert", isSnapshot: true }]);
+      await pool.query(`BEGIN; ${insert(9)}; ROLLBACK`);
+      await pool.query(
+        "UPDATE t SET v = 'b'; UPDATE t SET id = 2; DELETE FROM t; TRUNCATE t, other",
+      );
+      expect(await reader.all()).toMatchObject([
+        { op: "update", row: { id: 1, v: "b" }, before: { id: 1, v: "a" } },
+        { op: "delete", row: { id: 1, v: "b" } },
+        { op: "insert", row: { id: 2, v: "b" }, isSnapshot: false },
+        { op: "delete", row: { id: 2, v: "b" } },
+        { op: "truncate", table: "t" },
+      ]);
+    });
+
+    it("gives the values of a SELECT with the pool's parsers and settings, including unchanged TOAST", async () => {
+      const from = poolWith().on("connect", (client) => {
+        client.setTypeParser(pg.types.builtins.INT8, BigInt);
+        void client.query("SET TimeZone = 'Asia/Tokyo'");
+      });
+      await pool.query(`CREATE DOMAIN cents AS int; CREATE DOMAIN price AS cents; CREATE TYPE mood AS ENUM ('ok');
+        ALTER TABLE t ADD a price DEFAULT 5, ADD b int8 DEFAULT 9007199254740993, ADD c mood DEFAULT 'ok',
+          ADD d jsonb DEFAULT '{"a": [1]}', ADD e bytea DEFAULT '\\x00ff', ADD f timestamptz DEFAULT now(),
+          ADD g tstzrange DEFAULT '[2020-01-01,)', ADD h numeric DEFAULT 1.10, ADD i float8 DEFAULT pi(),
+          ADD j text[] DEFAULT '{a,NULL}', ADD k interval DEFAULT '1 day', ADD l bool, ADD m cents[] DEFAULT '{1}',
+          ADD "Odd ""name" char(3) DEFAULT '', ALTER v SET STORAGE EXTERNAL;
+        INSERT INTO t VALUES (1, '\uFEFF' || repeat('é😀', 50000))`);
+      const reader = open(undefined, { from });
+      expect(rowsOf(await reader.all())).toEqual((await from.query("TABLE t")).rows);
+      await pool.query("UPDATE t SET a = 6");
+      expect(rowsOf(await reader.all())).toEqual((await from.query("TABLE t")).rows);
+      await from.end();
+    });
+
+    it("reports a parser's exception as invalid-record", async () => {
+      const reader = await started({ from: poolWith({ types: { getTypeParser: () => BigInt } }) });
+      await pool.query(insert(1));
+      await expect(reader.all()).rejects.toMatchObject(failure("invalid-record", "column v of t"));
+    });
+
+    it("has the same generated columns in the snapshot and the changes", async () => {
+      await pool.query(`ALTER TABLE t ADD g int GENERATED ALWAYS AS (id * 2) STORED; ${insert(1)}`);
+      const reader = open();
+      const rows = await select(version >= 18 ? "TABLE t" : "SELECT id, v FROM t");
+      expect(rowsOf(await reader.all())).toEqual(rows);
+      await pool.query("UPDATE t SET v = v");
+      expect(rowsOf(await reader.all())).toEqual(rows);
+    });
+
+    it("reads only the named tables, and their published rows and columns", async () => {
+      await pool.query(
+        `CREATE PUBLICATION s FOR TABLE other, t (id) WHERE (id % 2 = 0); ${insert(1, 2)}`,
+      );
+      const reader = open();
+      expect(rowsOf(await reader.all())).toEqual([{ id: 2 }]);
+      await pool.query(`INSERT INTO other VALUES (6); ${insert(3, 4)}`);
+      expect(rowsOf(await reader.all())).toEqual([{ id: 4 }]);
+    });
+
+    it("follows an added column of a new domain, in a table with a quoted name", async () => {
+      await pool.query(`ALTER TABLE t RENAME TO "It's"`);
+      const reader = await started({ tables: [`public."It's"`] });
+      await pool.query(
+        `CREATE DOMAIN d AS int; ALTER TABLE "It's" ADD n d; INSERT INTO "It's" VALUES (1, '', 7)`,
+      );
+      expect(rowsOf(await reader.all())).toEqual([{ id: 1, v: "", n: 7 }]);
+    });
+  });
+
+  describe("exactly once", () => {
+    it("hands over from the snapshot under concurrent writes", async () => {
+      await pool.query(insert(1, 3_000));
+      const done = new AbortController();
+      const writing = (async () => {
+        for (let id = 3_001; !done.signal.aborted; id++) await pool.query(insert(id));
+      })();
+      const reader = open();
+      const changes = await reader.until(
+        (batch) => batch.records.length > 0 && !batch.defersCheckpoints,
+      );
+      done.abort();
+      await writing;
+      expect(rowsOf([...changes, ...(await reader.all())])).toEqual(await select("TABLE t"));
+    });
+
+    it.each([true, false])(
+      "resumes inside and between transactions (acknowledged: %s)",
+      async (isAcknowledged) => {
+        let reader = await started();
+        // COPY gives many rows one LSN, and the transaction that began first commits last.
+        const client = await pool.connect();
+        await client.query("BEGIN; COPY t (id) FROM PROGRAM 'seq 1001 12000'");
+        for (let id = 1; id < 1_000; id += 100) await pool.query(insert(id, id + 99));
+        await client.query("COMMIT");
+        client.release();
+        const ids: unknown[] = [];
+        while (ids.length < 12_000) {
+          ids.push(...idsOf(await reader.some()));
+          if (isAcknowledged) await acknowledge(reader);
+          reader = open(await reader.close());
+        }
+        expect(await reader.all()).toEqual([]);
+        expect(ids).toEqual(Array.from({ length: 12_000 }, (_, at) => at + 1));
+        expect(readers.length).toBeGreaterThan(3);
+      },
+    );
+
+    it("writes each row once when a run fails in the snapshot and in a transaction", async () => {
+      await pool.query(insert(1, 3_000));
+      const failAt = new Set([2_000, 5_000]);
+      const pipeline = createPipeline();
+      const sink = postgresSink<number>(pool, {
+        write: (client, ids) => client.query("INSERT INTO other SELECT unnest($1::int[])", [ids]),
+      });
+      pipeline
+        .from(postgresChanges<{ t: { id: number } }>(pool, { slot: "s", tables: ["t"] }), {
+          id: "in",
+        })
+        .map(({ row }) => {
+          if (failAt.delete(row!.id)) throw new Error("planned failure");
+          return row!.id;
+        })
+        .to(sink, "out");
+      const checkpoints = postgresCheckpoints(pool, { name: "copy" });
+      const run = runPipeline(pipeline, {
+        checkpoints,
+        checkpointIntervalMs: 10,
+        restart: { delayMs: () => 0 },
+      });
+      try {
+        await eventually("SELECT count(*) = 3000 FROM other");
+        await pool.query(insert(3_001, 6_000));
+        await eventually("SELECT count(*) = 6000 FROM other");
+        expect((await run.metrics()).restarts).toBe(2);
+        await expect
+          .poll(() => renderMetrics(run), WAIT)
+          .toMatch(/operator_retained_bytes\{operator="in"\} [1-9]/);
+        expect(warnings).toContainEqual(expect.stringContaining("has no checkpoint"));
+      } finally {
+        await run.stop();
+      }
+    });
+
+    it("makes a second reader wait, even during the snapshot", async () => {
+      await pool.query(insert(1));
+      const first = open();
+      await first.some();
+      await expect(dropPostgresSlot(pool, "s", { timeoutMs: 50 })).rejects.toMatchObject(
+        failure("unavailable", "another run"),
+      );
+      await first.all();
+      const second = open(first.position).some();
+      await eventually("SELECT count(*) = 1 FROM pg_locks WHERE NOT granted");
+      await pool.query(insert(2));
+      await first.close();
+      expect(idsOf(await second)).toEqual([2]);
+    });
+
+    it("reports a backlog while the server decodes the WAL of other tables", async () => {
+      const position = await (await started()).close();
+      await pool.query("INSERT INTO other SELECT generate_series(1, 50000)");
+      await pool.query(insert(1));
+      const changes = await open(position).until(
+        (batch) => !batch.hasMore || "caughtUpAtMs" in batch,
+      );
+      expect(idsOf(changes)).toEqual([1]);
+    });
+  });
+
+  describe("position-lost", () => {
+    const DROP = "SELECT pg_drop_replication_slot('s')";
+    it.each([
+      [DROP, "no longer exists"],
+      [`${DROP}, pg_create_logical_replication_slot('s', 'pgoutput')`, "has advanced"],
+      ["SELECT pg_replication_slot_advance('s', pg_current_wal_lsn())", "has advanced"],
+      ["ALTER PUBLICATION s DROP TABLE t; ALTER PUBLICATION s ADD TABLE t", "the publication s"],
+      ["ALTER PUBLICATION s SET (publish = 'insert')", "the publication s"],
+      ["DROP PUBLICATION s", "the publication s"],
+      ["DROP TABLE t; CREATE TABLE t (id int)", "dropped, renamed or replaced"],
+      [`ALTER TABLE t ALTER id TYPE int8; ${insert(2)}`, "changed its type"],
+      [
+        "ALTER TABLE t REPLICA IDENTITY DEFAULT; DELETE FROM t; ALTER TABLE t REPLICA IDENTITY FULL",
+        "IDENTITY FULL",
+      ],
+    ])("follows %s", async (statement, reason) => {
+      const position = await (await started()).close();
+      await released();
+      await pool.query(insert(1));
+      await pool.query(statement);
+      await expect(open(position).all()).rejects.toMatchObject(lost(reason));
+    });
+
+    it("follows unpublishing while it runs", async () => {
+      const reader = await started();
+      await pool.query("ALTER PUBLICATION s DROP TABLE t");
+      await expect(reader.all()).rejects.toMatchObject(lost("the publication s"));
+    });
+
+    it("follows the invalidation of the slot", async () => {
+      const position = await (await started()).close();
+      await pool.query("ALTER SYSTEM SET max_slot_wal_keep_size = 0");
+      await pool.query("SELECT pg_reload_conf()");
+      while ((await value("SELECT wal_status FROM pg_replication_slots")) !== "lost")
+        await pool.query("SELECT pg_switch_wal(); CHECKPOINT");
+      await pool.query("ALTER SYSTEM RESET max_slot_wal_keep_size");
+      await pool.query("SELECT pg_reload_conf()");
+      await expect(open(position).all()).rejects.toMatchObject(lost("wal_removed"));
+    });
+
+    it("follows a restore of the disk, even after the WAL has passed the position", async () => {
+      const before = await (await started()).close();
+      await restart(() => execFileSync("cp", ["-a", directory, `${directory}-copy`]));
+      await pool.query(insert(1, 500));
+      const reader = open(before);
+      await reader.all();
+      const position = await reader.close();
+      await restart(async () => {
+        await rm(directory, { recursive: true });
+        await rename(`${directory}-copy`, directory);
+      });
+      await expect(open(position).all()).rejects.toMatchObject(lost("the WAL ends"));
+      await pool.query("INSERT INTO other SELECT generate_series(1, 10000)");
+      await expect(open(position).all()).rejects.toMatchObject(lost("differ from those"));
+    });
+
+    it("follows a promotion, even if the slot survives", async () => {
+      const position = await (await started()).close();
+      await restart(() => writeFile(`${directory}/standby.signal`, ""));
+      await expect(open(position).all()).rejects.toMatchObject(failure("unavailable", "standby"));
+      await pool.query("SELECT pg_promote()");
+      await expect(open(position).all()).rejects.toMatchObject(lost("timeline 2"));
+    });
+  });
+
+  describe("startup", () => {
+    it("gives the SQL that fixes wal_level", async () => {
+      await pool.query("ALTER SYSTEM RESET wal_level");
+      await restart();
+      await applyFix("wal_level");
+      await restart();
+      expect(await open().all()).toEqual([]);
+    });
+
+    it("gives the SQL that fixes each privilege", async () => {
+      await pool.query(`CREATE USER app; ALTER TABLE t ENABLE ROW LEVEL SECURITY; ${insert(1)}`);
+      const from = poolWith({ user: "app" });
+      await applyFix("REPLICATION", from);
+      await applyFix("GRANT SELECT ON public.t TO app; ALTER ROLE app BYPASSRLS", from);
+      await applyFix("CREATE PUBLICATION", from);
+      const reader = open(undefined, { from });
+      expect(idsOf(await reader.all())).toEqual([1]);
+      await reader.close();
+      await pool.query("REVOKE USAGE ON SCHEMA public FROM public");
+      await expect(started({ from, tables: ["public.t"] })).rejects.toThrow(
+        "GRANT USAGE ON SCHEMA public TO app",
+      );
+    });
+
+    it("publishes no table whose updates would then fail", async () => {
+      await pool.query("CREATE TABLE keyless (id int)");
+      await expect(started({ tables: ["t", "keyless"] })).rejects.toThrow(
+        "ALTER TABLE keyless REPLICA IDENTITY FULL",
+      );
+      await expect(started({ tables: ["t", "absent"] })).rejects.toThrow("no table named absent");
+      expect(await select("TABLE pg_publication")).toEqual([]);
+    });
+
+    it("publishes no table with a virtual column", async ({ skip }) => {
+      skip(version < 18, "not applicable before PostgreSQL 18");
+      await pool.query("ALTER TABLE t ADD g int GENERATED ALWAYS AS (id) VIRTUAL");
+      await expect(started()).rejects.toThrow("virtual column g");
+      await pool.query("UPDATE t SET v = ''");
+      await pool.query(
+        "CREATE PUBLICATION s FOR TABLE t WITH (publish_generated_columns = stored)",
+      );
+      await expect(pool.query("UPDATE t SET v = ''")).rejects.toThrow("cannot update");
+    });
+
+    it("requires whole rows from every partition, including later ones", async () => {
+      await pool.query(`${PARTITIONED}; ${insert(1)}; CREATE PUBLICATION s FOR TABLE t`);
+      await applyFix("ALTER TABLE t1 REPLICA IDENTITY FULL");
+      await applyFix("publish_via_partition_root");
+      const reader = open();
+      expect(idsOf(await reader.all())).toEqual([1]);
+      await pool.query("CREATE TABLE t2 PARTITION OF t DEFAULT; UPDATE t SET id = 2");
+      expect(await reader.all()).toMatchObject([
+        { table: "t", op: "delete" },
+        { table: "t", op: "insert" },
+      ]);
+      await pool.query("DELETE FROM t");
+      await expect(reader.all()).rejects.toMatchObject(lost("IDENTITY FULL"));
+    });
+
+    it("rejects the checkpoint of other tables, another slot or another source", async () => {
+      const { position } = await started();
+      expect(() => open(position, { tables: ["t", "other"] })).toThrow("the tables t.");
+      expect(() => open(position, { slot: "z" })).toThrow("the slot s");
+      expect(() => open(7)).toThrow("did not store");
+    });
+
+    it("can be stopped while slot creation waits for a writer, and leaves no slot", async () => {
+      const client = await pool.connect();
+      await client.query(`BEGIN; ${insert(1)}`);
+      const reader = open();
+      const reading = reader.all();
+      await eventually("SELECT count(*) = 1 FROM pg_locks WHERE NOT granted");
+      await reader.close();
+      expect(await reading).toEqual([]);
+      await eventually("SELECT count(*) = 0 FROM pg_replication_slots");
+      client.release(true);
+    });
+  });
+
+  describe("the server", () => {
+    it("retains WAL only until a checkpoint while the tables are idle, and warns once", async () => {
+      const reader = await started({ warnAtRetainedBytes: 500_000 });
+      await pool.query("INSERT INTO other SELECT generate_series(1, 10000)");
+      await reader.all();
+      await reader.all();
+      expect(reader.reader.retainedBytes).toBeGreaterThan(500_000);
+      while (reader.reader.retainedBytes! > 10_000) {
+        // The server otherwise logs a restart point for slots every 15 seconds.
+        await pool.query("CHECKPOINT");
+        await reader.all();
+        await acknowledge(reader);
+      }
+      expect(warnings).toEqual([expect.stringContaining("bytes of WAL")]);
+    });
+
+    it("stays connected under backpressure, beyond every timeout", async () => {
+      const from = poolWith({ statement_timeout: 1_000, query_timeout: 1_000 });
+      const reader = await started({ from, timeoutMs: 1_500 });
+      await pool.query(insert(1, 20_000));
+      await eventually("SELECT reply_time > backend_start + '3 s' FROM pg_stat_replication");
+      expect(await reader.all()).toHaveLength(20_000);
+    });
+
+    it("is unavailable and not caught up if it hangs", async () => {
+      const reader = await started({ timeoutMs: 1_000 });
+      const pid = Number(await value("SELECT active_pid FROM pg_replication_slots"));
+      process.kill(pid, "SIGSTOP");
+      await pool.query(insert(1));
+      const reading = reader.all().finally(() => process.kill(pid, "SIGCONT"));
+      await expect(reading).rejects.toMatchObject(failure("unavailable", "did not respond"));
+    });
+
+    it("shuts down with unacknowledged changes, which are read afterwards", async () => {
+      const reader = open(undefined, { pollMs: 600_000, timeoutMs: 600_000 });
+      await reader.until(({ hasMore }) => !hasMore);
+      await acknowledge(reader);
+      await pool.query(insert(1));
+      await restart();
+      expect(idsOf(await open(reader.position).all())).toEqual([1]);
+    });
+
+    it("keeps no slot for a run without durable checkpoints", async () => {
+      const reader = open(undefined, {}, { hasDurableCheckpoints: false });
+      await reader.all();
+      await pool.query(insert(1));
+      expect(idsOf(await reader.all())).toEqual([1]);
+      const position = await reader.close();
+      await eventually("SELECT count(*) = 0 FROM pg_replication_slots");
+      expect(() => open(position)).toThrow("it was temporary");
+    });
+
+    it("loses the slot and only the source's own publication to dropPostgresSlot", async () => {
+      await (await started()).close();
+      expect(await dropPostgresSlot(pool, "s")).toBe(true);
+      await pool.query("CREATE PUBLICATION s");
+      expect(await dropPostgresSlot(pool, "s")).toBe(false);
+      expect(await select("TABLE pg_publication")).toHaveLength(1);
+    });
+  });
+});
