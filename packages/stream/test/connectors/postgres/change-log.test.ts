@@ -66,6 +66,13 @@ describe("ChangeLog", () => {
     fc.assert(property, { numRuns: 500 });
   });
 
+  it("resumes from a position in its stored format", () => {
+    const stored = { ...START, lsn: "0/1", last: { lsn: "0/1", timeUs: 0, messages: 2 } };
+    expect(read(stored, 0n, messagesOf([1, 3], 0n)).records).toMatchObject([
+      { row: { id: "1.2" } },
+    ]);
+  });
+
   it("rejects every other history before its position", () => {
     const history = fc.array(fc.nat(1), { minLength: 4, maxLength: 4 });
     const property = fc.property(history, history, (first, second) => {

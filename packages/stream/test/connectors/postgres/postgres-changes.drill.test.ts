@@ -50,9 +50,8 @@ describe.skipIf(missing !== "")(`postgresChanges with a stalling sink${missing}`
       };
       const pipeline = createPipeline();
       pipeline
-        .from(postgresChanges<{ t: { id: number } }>(pool, { slot: "s", tables: ["t"] }), {
-          id: "in",
-        })
+        .from(postgresChanges<{ t: { id: number } }>(pool, { slot: "s", tables: ["t"] }))
+        .named("in")
         .map(({ row }) => row!.id)
         .to({ recover() {}, open: () => ({ write, prepare() {}, commit() {} }) }, "out");
       const checkpoints = postgresCheckpoints(pool, { name: "drill" });

@@ -217,12 +217,14 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
         await client.query("COMMIT");
         client.release();
         const ids: unknown[] = [];
-        while (ids.length < 12_000) {
-          ids.push(...idsOf(await reader.some()));
+        while (ids.length < 6_000) {
+          let count = 0;
+          ids.push(...idsOf(await reader.until(({ records }) => (count += records.length) > 500)));
           if (isAcknowledged) await acknowledge(reader);
           reader = open(await reader.close());
         }
-        expect(await reader.all()).toEqual([]);
+        ids.push(...idsOf(await reader.all()));
+        expect(await open(await reader.close()).all()).toEqual([]);
         expect(ids).toEqual(Array.from({ length: 12_000 }, (_, at) => at + 1));
         expect(readers.length).toBeGreaterThan(3);
       },
@@ -236,9 +238,8 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
         write: (client, ids) => client.query("INSERT INTO other SELECT unnest($1::int[])", [ids]),
       });
       pipeline
-        .from(postgresChanges<{ t: { id: number } }>(pool, { slot: "s", tables: ["t"] }), {
-          id: "in",
-        })
+        .from(postgresChanges<{ t: { id: number } }>(pool, { slot: "s", tables: ["t"] }))
+        .named("in")
         .map(({ row }) => {
           if (failAt.delete(row!.id)) throw new Error("planned failure");
           return row!.id;
@@ -256,8 +257,8 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
         await eventually("SELECT count(*) = 6000 FROM other");
         expect((await run.metrics()).restarts).toBe(2);
         await expect
-          .poll(() => renderMetrics(run), WAIT)
-          .toMatch(/operator_retained_bytes\{operator="in"\} [1-9]/);
+          .poll(() => renderMetrics({ run }), WAIT)
+          .toMatch(/operator_retained_bytes\{.*operator="in".*\} [1-9]/);
         expect(warnings).toContainEqual(expect.stringContaining("has no checkpoint"));
       } finally {
         await run.stop();
@@ -397,6 +398,17 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
         "CREATE PUBLICATION s FOR TABLE t WITH (publish_generated_columns = stored)",
       );
       await expect(pool.query("UPDATE t SET v = ''")).rejects.toThrow("cannot update");
+    });
+
+    it("gives the SQL that publishes generated columns, which updates need", async ({ skip }) => {
+      skip(version < 18, "not applicable before PostgreSQL 18");
+      await pool.query(
+        "ALTER TABLE t ADD g int GENERATED ALWAYS AS (id) STORED; CREATE PUBLICATION s FOR TABLE t",
+      );
+      await expect(pool.query("UPDATE t SET v = ''")).rejects.toThrow("cannot update");
+      await applyFix("publish_generated_columns");
+      await pool.query("UPDATE t SET v = ''");
+      expect(await open().all()).toEqual([]);
     });
 
     it("requires whole rows from every partition, including later ones", async () => {

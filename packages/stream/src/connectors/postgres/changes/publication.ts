@@ -39,8 +39,21 @@ export async function publish(
     .map(({ sqlName }) => `ADD TABLE ONLY ${sqlName}`);
   if (tables.some(isHidden)) actions.push("SET (publish_via_partition_root = true)");
   if (!found.isComplete) actions.push("SET (publish = 'insert, update, delete, truncate')");
+  if (version >= 18 && (await omitsGenerated(sql, name, tables)))
+    actions.push("SET (publish_generated_columns = stored)");
   const fixes = actions.map((action) => `ALTER PUBLICATION ${quoteName(name)} ${action}`);
   if (fixes.length > 0) throw setupError(`would miss changes with the publication ${name}`, fixes);
+}
+
+async function omitsGenerated(
+  sql: Session,
+  name: string,
+  tables: readonly Table[],
+): Promise<boolean> {
+  const omitted = await sql.select(`SELECT FROM pg_publication, pg_attribute
+    WHERE pubname = ${quoteText(name)} AND pubgencols = 'n' AND attgenerated = 's'
+      AND attrelid IN (${tables.map(({ oid }) => oid).join()})`);
+  return omitted.length > 0;
 }
 
 async function create(
