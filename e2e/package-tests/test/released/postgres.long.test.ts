@@ -160,3 +160,13 @@ describe.each(releases("typed-work"))("typed values in PostgreSQL from $release"
     expect(bodies).toStrictEqual([TYPED, 7n]);
   });
 });
+
+describe.each(releases("postgres-checkpoints"))("stream checkpoints from $release", (recording) => {
+  it("restore the state, the position and the sink's last transaction", async () => {
+    const pool = await load({ ...recording, folder: await storedData(recording) }, "checkpoints");
+    const { countWords } = await import(`${recording.folder}/program.mjs`);
+    const committed: string[] = [];
+    await countWords(pool, 8, (lines) => void committed.push(...lines));
+    expect(committed).toEqual(["c 1", "b 3", "a 2", "c 2", "b 4"]);
+  });
+});
