@@ -10,7 +10,10 @@ import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished
 
 const ROOT = join(import.meta.dirname, "../../..");
 const GUIDE = readFileSync(join(ROOT, "docs/reference/stream-postgres.md"), "utf8");
-const [PREPARE, PROGRAM, QUERY, START_OVER] = Array.from(GUIDE.matchAll(/^```\w[^\n]*\n(.*?)^```/gms), ([, code]) => code);
+const [PREPARE, PROGRAM, QUERY, START_OVER] = Array.from(
+  GUIDE.matchAll(/^```\w[^\n]*\n(.*?)^```/gms),
+  ([, code]) => code,
+);
 /** Like the test itself, the program uses the build only if vitest has a `--mode`. */
 const CONDITION = process.env.MODE === "test" ? "@quorate/source" : "node";
 /** The timeout catches hangs only. */
@@ -53,19 +56,24 @@ async function openShop() {
     }
     await server.process.start();
   };
-  execFileSync("psql", ["-X", "-v", "ON_ERROR_STOP=1", url("postgres")], { input: PREPARE, stdio: "pipe" });
+  execFileSync("psql", ["-X", "-v", "ON_ERROR_STOP=1", url("postgres")], {
+    input: PREPARE,
+    stdio: "pipe",
+  });
   await restart("clean");
   const pool = new pg.Pool({ connectionString: url("postgres") }).on("error", () => {});
   onTestFinished(() => pool.end());
   const sql = async (text: string) => (await pool.query(text)).rows;
-  const totals = (query: string) => sql(`SELECT * FROM (${query.replace(";", "")}) t WHERE cents <> 0 ORDER BY region`);
+  const totals = (query: string) =>
+    sql(`SELECT * FROM (${query.replace(";", "")}) t WHERE cents <> 0 ORDER BY region`);
   const revenue = () => totals("TABLE revenue");
   return {
     sql,
     restart,
     revenue,
     start: () => startProgram(url("pipeline")),
-    until: (query: string) => expect.poll(() => sql(query), { ...WAIT, message: query }).not.toEqual([]),
+    until: (query: string) =>
+      expect.poll(() => sql(query), { ...WAIT, message: query }).not.toEqual([]),
     progress: async () => expect.poll(revenue, WAIT).not.toEqual(await revenue()),
     async expectQueryResult() {
       const expected = await totals(QUERY);
@@ -78,18 +86,29 @@ async function openShop() {
         // Writes fail while the server is down. The pause sets their rate.
         while (!done.signal.aborted) await Promise.allSettled([sql(RANDOM_WRITES), sleep(20)]);
       })();
-      await faults().finally(() => (done.abort(), writing));
+      await faults().finally(() => done.abort());
+      await writing;
     },
   };
 }
 
 function isRunning(pid: number): boolean {
-try { return process.kill(pid, 0); } catch { return false; }
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
 }
 
 function startProgram(url: string) {
   const env = { ...process.env, DATABASE_URL: url };
-  const args = ["-C", CONDITION, "--import", "@oxc-node/core/register", join(directory, "revenue.mts")];
+  const args = [
+    "-C",
+    CONDITION,
+    "--import",
+    "@oxc-node/core/register",
+    join(directory, "revenue.mts"),
+  ];
   const child = spawn(process.execPath, args, { cwd: ROOT, env });
   let output = "";
   child.stderr.on("data", (more) => (output += more));
@@ -101,7 +120,8 @@ function startProgram(url: string) {
 }
 
 const FENCED = { code: 1, output: expect.stringContaining("another run has taken over") };
-const STAGING = "SELECT FROM pg_stat_activity WHERE query LIKE 'INSERT INTO quorate_stream_progress_rows%' AND xact_start IS NOT NULL";
+const STAGING =
+  "SELECT FROM pg_stat_activity WHERE query LIKE 'INSERT INTO quorate_stream_progress_rows%' AND xact_start IS NOT NULL";
 const IN_SNAPSHOT = `SELECT FROM pg_stat_activity WHERE backend_type = 'walsender' AND query LIKE 'SELECT % FROM ONLY public.orders%'`;
 
 it("the guide's program passes a strict type check", { timeout: WAIT.timeout }, () => {
@@ -114,7 +134,9 @@ it("the guide's program passes a strict type check", { timeout: WAIT.timeout }, 
 });
 
 describe("the guide's table equals its query", { timeout: 600_000 }, () => {
-  it("after kills, truncations, restarts of the server and overlapping instances", async ({ skip }) => {
+  it("after kills, truncations, restarts of the server and overlapping instances", async ({
+    skip,
+  }) => {
     if (noPostgres) skip(noPostgres);
     const shop = await openShop();
     let program = shop.start();
@@ -139,7 +161,9 @@ describe("the guide's table equals its query", { timeout: 600_000 }, () => {
         const [{ epoch }] = await shop.sql("TABLE pipeline.quorate_stream_checkpoints");
         void old.kill("SIGSTOP");
         program = shop.start();
-        await shop.until(`SELECT FROM pipeline.quorate_stream_checkpoints WHERE epoch <> '${epoch}'`);
+        await shop.until(
+          `SELECT FROM pipeline.quorate_stream_checkpoints WHERE epoch <> '${epoch}'`,
+        );
         expect(await old.kill("SIGCONT")).toEqual(FENCED);
       },
     ];
@@ -162,7 +186,9 @@ describe("the guide's table equals its query", { timeout: 600_000 }, () => {
     await shop.expectQueryResult();
   });
 
-  it("after a kill and a takeover inside the snapshot, and a kill inside a transaction", async ({ skip }) => {
+  it("after a kill and a takeover inside the snapshot, and a kill inside a transaction", async ({
+    skip,
+  }) => {
     if (noPostgres) skip(noPostgres);
     const shop = await openShop();
     await shop.sql(`
