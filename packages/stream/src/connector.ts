@@ -215,13 +215,13 @@ export interface Sink<T> {
   recover(
     context: Pick<SinkContext, "id"> & {
       /**
-       * The run has a durable checkpoint store, but found no checkpoint, and has no savepoint.
+       * The run has a checkpoint store with a lock, but found no checkpoint, and has no savepoint.
        *
        * @internal
        */
       readonly isFirstStart?: boolean;
       /**
-       * The checkpoint that the run resumes from, if its store is durable.
+       * The checkpoint that the run resumes from, if its store has a lock.
        *
        * @internal
        */

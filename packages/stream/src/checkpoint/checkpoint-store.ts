@@ -51,11 +51,6 @@ export interface CheckpointStore {
   committing(id: number): Promise<void>;
 }
 
-/** Whether the checkpoints outlive the process. Only such a store needs a lock. */
-export function isDurable(store: CheckpointStore): boolean {
-  return store.acquire !== undefined;
-}
-
 /** @internal */
 export interface SavedCheckpoint {
   /** Number of bytes that the checkpoint added. */

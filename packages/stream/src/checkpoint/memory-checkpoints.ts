@@ -20,6 +20,11 @@ export function memoryCheckpoints(codec: StateCodec = v8Codec): CheckpointStore 
   return new MemoryCheckpoints(codec);
 }
 
+/** Whether the checkpoints outlive the process, as `save` requires of every other store. */
+export function isDurable(store: CheckpointStore): boolean {
+  return store.acquire !== undefined || !(store instanceof MemoryCheckpoints);
+}
+
 class MemoryCheckpoints implements CheckpointStore {
   readonly #codec: StateCodec;
   #latest: Checkpoint | undefined;

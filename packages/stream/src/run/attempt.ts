@@ -1,7 +1,6 @@
 import type { Abortable } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
-import { isDurable } from "../checkpoint/checkpoint-store.ts";
 import type { Sink } from "../connector.ts";
 import type { StoredLayer } from "../core/state/layer.ts";
 import type { Graph } from "../graph.ts";
@@ -47,7 +46,7 @@ export class Attempt {
   ) {
     this.#graph = graph;
     this.#from = from;
-    const isStored = isDurable(options.checkpoints);
+    const isStored = options.checkpoints.acquire !== undefined;
     const isFirstStart = isStored && !from && savepoint.length === 0;
     this.#origin = {
       ...(isFirstStart && { isFirstStart }),

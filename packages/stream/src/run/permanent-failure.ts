@@ -70,9 +70,6 @@ export function isPermanentFailure(failure: unknown, hasCheckpointed: boolean): 
   for (let depth = 0; depth < MAX_CAUSES && WRAPPER_CODES.has(error.code); depth++) {
     error = error.cause ?? {};
   }
-  // A restart may fix any other failure of a store, for example by skipping a corrupt checkpoint.
-  if (error.code === "checkpoint-failed" && (error.cause as ErrorFields)?.code === "fenced")
-    return true;
   if (PERMANENT_CODES.has(error.code) || brokenStreamErrors.has(error)) return true;
   // The system's code, such as ENOENT, is in the cause.
   if (error.name === "FileSystemError") error = error.cause ?? {};

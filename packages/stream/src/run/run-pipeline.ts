@@ -1,5 +1,5 @@
 import { is } from "@quorate/runtime/options";
-import { isDurable } from "../checkpoint/checkpoint-store.ts";
+import { isDurable } from "../checkpoint/memory-checkpoints.ts";
 import type { Graph } from "../graph.ts";
 import type { Pipeline } from "../pipeline.ts";
 import { validate } from "../stream-error.ts";

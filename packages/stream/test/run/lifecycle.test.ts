@@ -192,14 +192,14 @@ describe("a run with unlimited restarts", () => {
     expect(isPermanentFailure(receivedError(structuredClone(sentError(error))), false)).toBe(true);
   });
 
-  it("fails immediately if the checkpoint store is fenced", async () => {
+  it("restarts after a fenced save, unless the store aborts its fenced signal", async () => {
     const checkpoints = memoryCheckpoints();
     checkpoints.save = throwing(new StreamError("fenced", "replaced"));
     const run = runPipeline(copy(fromArray([1])), {
       checkpoints,
-      onRestart: throwing("restarted"),
+      onRestart: throwing(new Error("restarted")),
     });
-    await expect(run.done).rejects.toMatchObject({ cause: { code: "fenced" } });
+    await expect(run.done).rejects.toThrow("restarted");
   });
 
   it.each(["x".repeat(300), "missing/file"])(

@@ -94,8 +94,12 @@ describe("a source that defers checkpoints", () => {
 it.each([false, true])(
   "a source learns whether checkpoints are durable (%s)",
   async (isDurable) => {
-    const acquire = async () => ({ async [Symbol.asyncDispose]() {} });
-    const checkpoints = Object.assign(memoryCheckpoints(), isDurable && { acquire });
+    const custom = {
+      latest: async () => undefined,
+      save: async () => ({ bytes: 0 }),
+      async committing() {},
+    };
+    const checkpoints = isDurable ? custom : memoryCheckpoints();
     const open = (context: SourceContext) => [
       { records: [context.hasDurableCheckpoints], position: 1 },
     ];

@@ -8,7 +8,7 @@ import type { StoredLayer } from "../../core/state/layer.ts";
 import { layerOfSubtask } from "../../core/state/restored-layers.ts";
 import { validate } from "../../stream-error.ts";
 import type { SubtaskFactory } from "../attempt.ts";
-import { isDurable } from "../../checkpoint/checkpoint-store.ts";
+import { isDurable } from "../../checkpoint/memory-checkpoints.ts";
 import { PipelineRun } from "../pipeline-run.ts";
 import {
   type CheckedRunOptions,
