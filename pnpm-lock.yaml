@@ -377,6 +377,9 @@ importers:
       '@quorate/records':
         specifier: workspace:^
         version: link:../../packages/records
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../../packages/runtime
       '@quorate/servers':
         specifier: workspace:^
         version: link:../../tools/servers

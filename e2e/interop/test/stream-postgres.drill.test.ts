@@ -1,9 +1,11 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { seededRandom } from "@quorate/runtime";
 import { noPostgres, startPostgres } from "@quorate/servers";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from "vitest";
@@ -21,9 +23,8 @@ const WAIT = { timeout: 120_000, interval: 50 };
 /** More than the sink's `maxRecords`, so that it stages output during the snapshot. */
 const ORDERS = 160_000;
 
-const pick = (count: number) => `(SELECT floor(random() * ${count})::int)`;
 /** One transaction of the application. */
-const RANDOM_WRITES = `
+const randomWrites = (pick: (count: number) => number) => `
   INSERT INTO orders VALUES (${pick(300)}, ${pick(40)}, ${pick(9_999)}) ON CONFLICT DO NOTHING;
   INSERT INTO customers VALUES (${pick(40)}, 'r' || ${pick(7)}) ON CONFLICT DO NOTHING;
   UPDATE orders SET cents = ${pick(9_999)} WHERE id = ${pick(300)};
@@ -46,7 +47,9 @@ afterAll(() => rmSync(directory, { recursive: true }));
 async function openShop() {
   const server = await startPostgres();
   onTestFinished(() => server.stop());
-  const url = (user: string) => `postgres://${user}@127.0.0.1:${server.port}/postgres`;
+  const random = seededRandom("writes");
+  const pick = (count: number) => Math.floor(random.next() * count);
+  const url = (user: string, port = server.port) => `postgres://${user}@127.0.0.1:${port}/postgres`;
   const restart = async (how: "clean" | "crash") => {
     const { pid } = server.process;
     if (how === "crash") await server.process.kill();
@@ -72,6 +75,8 @@ async function openShop() {
     restart,
     revenue,
     start: () => startProgram(url("pipeline")),
+    startStalling: async (bytes: number) =>
+      startProgram(url("pipeline", await stallingProxy(server.port, bytes))),
     until: (query: string) =>
       expect.poll(() => sql(query), { ...WAIT, message: query }).not.toEqual([]),
     progress: async () => expect.poll(revenue, WAIT).not.toEqual(await revenue()),
@@ -84,12 +89,28 @@ async function openShop() {
       const done = new AbortController();
       const writing = (async () => {
         // Writes fail while the server is down. The pause sets their rate.
-        while (!done.signal.aborted) await Promise.allSettled([sql(RANDOM_WRITES), sleep(20)]);
+        while (!done.signal.aborted) await Promise.allSettled([sql(randomWrites(pick)), sleep(20)]);
       })();
       await faults().finally(() => done.abort());
       await writing;
     },
   };
+}
+
+/** Returns the port of a proxy that stalls each replication connection after about `bytes`. */
+async function stallingProxy(port: number, bytes: number): Promise<number> {
+  const proxy = createServer((client) => {
+    const server = connect(port, "127.0.0.1").on("error", () => client.destroy());
+    client.on("error", () => {}).on("close", () => server.destroy());
+    client.pipe(server).pipe(client);
+    client.once("data", (startup) => {
+      if (startup.includes("replication"))
+        server.on("data", () => server.bytesRead > bytes && server.unpipe(client));
+    });
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void proxy.close());
+  return (proxy.address() as AddressInfo).port;
 }
 
 function isRunning(pid: number): boolean {
@@ -139,6 +160,7 @@ describe("the guide's table equals its query", { timeout: 600_000 }, () => {
   }) => {
     if (noPostgres) skip(noPostgres);
     const shop = await openShop();
+    await shop.sql("ALTER TABLE orders ADD euros int GENERATED ALWAYS AS (cents / 100) STORED");
     let program = shop.start();
     const replace = async () => {
       const old = program;
@@ -167,11 +189,12 @@ describe("the guide's table equals its query", { timeout: 600_000 }, () => {
         expect(await old.kill("SIGCONT")).toEqual(FENCED);
       },
     ];
+    const random = seededRandom("faults");
     for (const fault of faults) {
       await shop.whileWriting(async () => {
         await shop.progress();
         // The fault falls anywhere between two checkpoints.
-        await sleep(Math.random() * 1_000);
+        await sleep(random.next() * 1_000);
         await fault();
         await shop.progress();
       });
@@ -181,6 +204,7 @@ describe("the guide's table equals its query", { timeout: 600_000 }, () => {
     await shop.whileWriting(shop.progress);
     await shop.expectQueryResult();
     expect(await program.kill("SIGTERM")).toMatchObject({ code: 0 });
+    await shop.until("SELECT FROM pg_replication_slots WHERE NOT active");
     await shop.sql(START_OVER);
     shop.start();
     await shop.expectQueryResult();
@@ -211,6 +235,9 @@ describe("the guide's table equals its query", { timeout: 600_000 }, () => {
     });
     await shop.expectQueryResult();
 
+    await program.kill("SIGTERM");
+    // An update takes more than 50 bytes, so only a part of the transaction arrives.
+    program = await shop.startStalling(ORDERS * 25);
     await shop.sql("UPDATE orders SET customer = customer + 10000 WHERE id > 1000");
     const moved = "SELECT cents::int FROM revenue WHERE region = 'bulk'";
     await shop.until(moved);

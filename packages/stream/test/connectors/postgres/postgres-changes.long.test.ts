@@ -14,7 +14,13 @@ import {
   postgresCheckpoints,
   postgresSink,
 } from "../../../src/connectors/postgres/index.ts";
-import { createPipeline, runPipeline } from "../../../src/index.ts";
+import {
+  boundedDisorder,
+  createPipeline,
+  MemorySink,
+  runPipeline,
+  tumbling,
+} from "../../../src/index.ts";
 import { missing } from "./server.ts";
 import { TestReader } from "./test-reader.ts";
 
@@ -324,7 +330,10 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       const position = await (await started()).close();
       await pool.query("ALTER SYSTEM SET max_slot_wal_keep_size = 0");
       await pool.query("SELECT pg_reload_conf()");
-      while ((await value("SELECT wal_status FROM pg_replication_slots")) !== "lost")
+      while (
+        (await value("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 's'")) !==
+        "lost"
+      )
         await pool.query("SELECT pg_switch_wal(); CHECKPOINT");
       await pool.query("ALTER SYSTEM RESET max_slot_wal_keep_size");
       await pool.query("SELECT pg_reload_conf()");
@@ -356,7 +365,88 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
     });
   });
 
+  describe("commands that send no changes", () => {
+    const FULL = "ALTER TABLE t3 REPLICA IDENTITY FULL";
+    const CREATE = `CREATE TABLE t3 (LIKE t); ${FULL}`;
+    const ATTACH = "ALTER TABLE t ATTACH PARTITION t3 DEFAULT";
+    const REWRITE = "ALTER TABLE t ALTER v TYPE text USING upper(v)";
+
+    it.each([
+      ["DROP TABLE t1", "t1 was detached or dropped"],
+      ["ALTER TABLE t DETACH PARTITION t1 CONCURRENTLY", "t1 was detached or dropped"],
+      ["TRUNCATE t1", "t1 was truncated"],
+      [`${CREATE}; INSERT INTO t3 VALUES (3); ${ATTACH}`, "t3 was attached"],
+      [REWRITE, "column v was rewritten"],
+      [`${CREATE}; ${ATTACH}`, ""],
+      [`CREATE TABLE t3 PARTITION OF t DEFAULT; ${FULL}; ${insert(3)}`, ""],
+      ["VACUUM FULL t1", ""],
+      ["VACUUM FULL t", ""],
+      ["TRUNCATE t", ""],
+      ["ALTER TABLE t ALTER v SET NOT NULL, ADD w int", ""],
+    ])("warn once, and only if rows may be affected: %s", async (statement, trace) => {
+      await pool.query(`${PARTITIONED}; CREATE TABLE t2 PARTITION OF t FOR VALUES IN (2);
+        ALTER TABLE t1 REPLICA IDENTITY FULL; ALTER TABLE t2 REPLICA IDENTITY FULL;
+        ALTER TABLE t ALTER v SET DEFAULT ''; ${insert(1, 2)}; ANALYZE t`);
+      const position = await (await started()).close();
+      await pool.query(statement);
+      const reader = open(position);
+      await reader.all();
+      await open(await reader.close()).all();
+      expect(warnings).toEqual(trace ? [expect.stringContaining(trace)] : []);
+    });
+
+    it("are found while the source runs, which does not wait for a locked table", async () => {
+      const reader = await started();
+      const client = await pool.connect();
+      await client.query(`BEGIN; ${REWRITE}`);
+      await pool.query("INSERT INTO other VALUES (1)");
+      await reader.all();
+      await client.query("COMMIT");
+      client.release();
+      await reader.all();
+      expect(warnings).toEqual([expect.stringContaining("column v was rewritten")]);
+    });
+  });
+
+  it("closes windows on a quiet table with followClock, and loses no row of a backlog", async () => {
+    const sink = new MemorySink<number>();
+    const source = postgresChanges(pool, { slot: "s", tables: ["t"], pollMs: 20 });
+    const watermarks = boundedDisorder(({ timeMs }: PostgresChange) => timeMs, 100, {
+      followClock: true,
+    });
+    const pipeline = createPipeline()
+      .from(source, { watermarks })
+      .keyBy(({ table }) => table)
+      .window(tumbling(50))
+      .aggregate(
+        { create: () => 0, add: (count) => count + 1, result: (count) => count },
+        (count) => count,
+      )
+      .to(sink, "out");
+    const checkpoints = postgresCheckpoints(pool, { name: "windows" });
+    for (const total of [2_000, 4_000]) {
+      await pool.query(insert(total - 1_999, total));
+      const writtenAt = await value("SELECT now()::text");
+      await eventually(`SELECT now() - '${String(writtenAt)}' > '200 ms'`);
+      await using run = runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 20 });
+      await expect.poll(() => sink.committed.reduce((a, b) => a + b, 0), WAIT).toBe(total);
+      await run.stop();
+    }
+  });
+
   describe("startup", () => {
+    it.each(["checkpointed", "resumed"])("never replaces a slot that was %s", async (how) => {
+      let owner = await started();
+      if (how === "checkpointed") await owner.checkpoint();
+      else await (owner = open(await owner.close())).all();
+      // Another pipeline with the same slot name, or a fenced instance that found no checkpoint.
+      const other = started().catch((error: unknown) => error);
+      await pool.query(insert(1));
+      const position = await owner.close();
+      expect(await other).toMatchObject(failure("invalid-option", "existing replication slot s"));
+      expect(idsOf(await open(position).all())).toEqual([1]);
+    });
+
     it("gives the SQL that fixes wal_level", async () => {
       await pool.query("ALTER SYSTEM RESET wal_level");
       await restart();
@@ -472,7 +562,7 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
 
     it("is unavailable and not caught up if it hangs", async () => {
       const reader = await started({ timeoutMs: 1_000 });
-      const pid = Number(await value("SELECT active_pid FROM pg_replication_slots"));
+      const pid = Number(await value("SELECT active_pid FROM pg_replication_slots WHERE active"));
       process.kill(pid, "SIGSTOP");
       await pool.query(insert(1));
       const reading = reader.all().finally(() => process.kill(pid, "SIGCONT"));
@@ -501,6 +591,7 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
     it("loses the slot and only the source's own publication to dropPostgresSlot", async () => {
       await (await started()).close();
       expect(await dropPostgresSlot(pool, "s")).toBe(true);
+      expect(await select("TABLE pg_replication_slots")).toEqual([]);
       await pool.query("CREATE PUBLICATION s");
       expect(await dropPostgresSlot(pool, "s")).toBe(false);
       expect(await select("TABLE pg_publication")).toHaveLength(1);

@@ -5,13 +5,20 @@ import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";
 import { ChangeLog } from "./change-log.ts";
 import type { PostgresChange } from "./change.ts";
-import { type ChangesPosition, parseLsn, type TrackedTable } from "./position.ts";
+import {
+  type ChangesPosition,
+  parseLsn,
+  type TableStorage,
+  type TrackedTable,
+} from "./position.ts";
 import { checkStillPublished, describePublished, publish } from "./publication.ts";
 import type { ValueParser } from "./row-parser.ts";
 import { INSUFFICIENT_PRIVILEGE, quoteName, quoteText, Session, sqlStateOf } from "./session.ts";
+import { markSlot, unmarkMissingSlot, unmarkSlot } from "./slot-marker.ts";
 import { SlotStream } from "./slot-stream.ts";
 import { checkSlot, dropSlot, identifyServer, lockSlot, readSlot } from "./slot.ts";
 import { beginSnapshot, readTable } from "./snapshot.ts";
+import { checkStorage, readStorage } from "./storage.ts";
 import { checkServer, checkTables, readBaseTypes, setupError } from "./tables.ts";
 
 export interface ReaderOptions {
@@ -52,6 +59,8 @@ export class ChangesReader {
   #timer: Timer | undefined;
   /** The ticks that connecting or the current poll has taken. Unset between polls. */
   #busyTicks: number | undefined = 0;
+  #storage: readonly TableStorage[] = [];
+  #isMarked = false;
   #hasWarned = false;
   #closed: Promise<void> | undefined;
 
@@ -70,9 +79,13 @@ export class ChangesReader {
     this.#start = start;
   }
 
-  checkpointed(positions: ReadonlyMap<string, unknown>): void {
+  async checkpointed(positions: ReadonlyMap<string, unknown>): Promise<void> {
     const position = positions.get("") as ChangesPosition | undefined;
-    if (position && this.#isDurable) this.#stream?.acknowledge(parseLsn(position.lsn));
+    if (!position || !this.#isDurable) return;
+    this.#stream?.acknowledge(parseLsn(position.lsn));
+    if (!this.#isMarked) return;
+    this.#isMarked = false;
+    await unmarkSlot(this.#sql, this.#slot).catch((error: unknown) => this.#fail(error));
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Batch<PostgresChange>> {
@@ -104,6 +117,8 @@ export class ChangesReader {
     await this.#sql.connect();
     await this.#sql.runHooks();
     const version = await checkServer(this.#sql);
+    // Compiling a poll's queries would cost far more than running them.
+    await this.#sql.command("SET jit = off");
     const pid = await this.#connectReplication();
     this.#waitingPid = pid;
     this.#busyTicks = undefined;
@@ -115,12 +130,20 @@ export class ChangesReader {
     this.#waitingPid = undefined;
     const slotLsn = await checkSlot(replication, start);
     await checkStillPublished(replication, publication, start);
-    if (isResuming) await checkTables(replication, tables);
+    if (isResuming) {
+      await unmarkSlot(replication, this.#slot);
+      await checkTables(replication, tables);
+    }
+    this.#storage = start.storage ?? [];
     const types = { oids: await readBaseTypes(replication), parserOf: this.#parserOf };
     yield { records: [], position: start, hasMore: true };
     this.#stream = new SlotStream(replication, new ChangeLog(start, slotLsn, types), clock);
     void this.#poll();
-    yield* this.#stream.batches(start, publication);
+    for await (const batch of this.#stream.batches(start, publication))
+      yield {
+        ...batch,
+        position: { ...(batch.position as ChangesPosition), storage: this.#storage },
+      };
   }
 
   /** Returns the ID of the server process. */
@@ -152,11 +175,13 @@ export class ChangesReader {
     const tables = await checkTables(replication, this.#options.tables);
     // Decoding uses the catalog as of each change, so the publication must precede the slot.
     await publish(replication, publication, tables, version);
+    if (!isTemporary) await markSlot(replication, slot);
+    this.#isMarked = !isTemporary;
     if (await dropSlot(replication, slot)) {
       this.#warn(
         "QUORATE_STREAM_SLOT_REPLACED",
         "has no checkpoint, so it is replaced and the tables are read again. This is expected after " +
-          "an interrupted snapshot. If checkpoints were lost, the output may have outdated rows",
+          "an interrupted snapshot",
       );
     }
     const { history } = await identifyServer(replication);
@@ -176,8 +201,9 @@ export class ChangesReader {
           defersCheckpoints: true,
         };
     }
+    const storage = await readStorage(replication, tracked);
     await replication.command("COMMIT");
-    return { slot, isTemporary, history, tables: tracked, lsn };
+    return { slot, isTemporary, history, tables: tracked, storage, lsn };
   }
 
   /** Silence is counted in ticks, so that a blocked event loop is not taken for an outage. */
@@ -209,6 +235,7 @@ export class ChangesReader {
         const atMs = this.#options.clock.wallTime();
         const { lsn } = await this.#sql.command<"lsn">("SELECT pg_current_wal_flush_lsn() AS lsn");
         await checkStillPublished(this.#sql, this.#options.publication, this.#start);
+        this.#storage = await checkStorage(this.#sql, this.#start.tables, this.#storage);
         this.#stream.expect({ lsn: parseLsn(lsn), atMs });
       }
       this.#busyTicks = undefined;
@@ -246,7 +273,9 @@ export class ChangesReader {
     // A process that waits for a lock does not notice a closed socket, and would create the slot.
     if (this.#waitingPid && !this.#replication.failure) {
       this.#busyTicks ??= 0;
-      await this.#sql.command(`SELECT pg_terminate_backend(${this.#waitingPid})`).catch(() => {});
+      const terminate = `SELECT pg_terminate_backend(${this.#waitingPid}, ${this.#options.timeoutMs})`;
+      await this.#sql.command(terminate).catch(() => {});
+      if (this.#isMarked) await unmarkMissingSlot(this.#sql, this.#slot).catch(() => {});
     }
     this.#timer?.cancel();
     this.#replication.close();

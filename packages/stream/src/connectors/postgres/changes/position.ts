@@ -13,6 +13,22 @@ export interface TrackedTable {
   readonly types: Readonly<Record<string, number>>;
 }
 
+/** The catalog entries of a table that change when its rows change without a message. */
+export interface TableStorage {
+  readonly oid: number;
+  /** The transaction that last altered each column, by name. */
+  readonly columns: Readonly<Record<string, string>> | null;
+  /** The partitions that hold rows, or the table itself, by OID. */
+  readonly leaves: Readonly<Record<string, Leaf>>;
+}
+
+interface Leaf {
+  readonly name: string;
+  readonly file: string;
+  /** Whether it has a row estimate, which `TRUNCATE` removes and `VACUUM FULL` sets. */
+  readonly isCounted: boolean;
+}
+
 /** The position of `postgresChanges`. Checkpoints store it. */
 export interface ChangesPosition {
   readonly slot: string;
@@ -20,6 +36,8 @@ export interface ChangesPosition {
   /** The server's system ID and timeline. */
   readonly history: string;
   readonly tables: readonly TrackedTable[];
+  /** As of the last poll, which can be later than `lsn`. */
+  readonly storage?: readonly TableStorage[];
   /** Every transaction whose commit record starts before this LSN has been delivered. */
   readonly lsn: string;
   /** The last transaction that was delivered, at least in part. */
@@ -42,7 +60,7 @@ export function formatLsn(lsn: bigint): string {
 }
 
 export const START_OVER =
-  "To read the tables again, clear the pipeline's output and start without its checkpoints";
+  "To read the tables again, clear the pipeline's output, call dropPostgresSlot and start without its checkpoints";
 
 export function positionLost(slot: string, reason: string): StreamError {
   const message = `cannot continue from the replication slot ${slot}: ${reason}. ${START_OVER}`;

@@ -10,6 +10,7 @@ import { ChangesReader, type ReaderOptions } from "./changes-reader.ts";
 import { type ChangesPosition, positionLost, START_OVER } from "./position.ts";
 import { unpublish } from "./publication.ts";
 import { Session } from "./session.ts";
+import { unmarkSlot } from "./slot-marker.ts";
 import { dropSlot, lockSlot } from "./slot.ts";
 
 /** Options for `postgresChanges`. */
@@ -135,6 +136,7 @@ export async function dropPostgresSlot(
     await session.connect();
     await lockSlot(session, slot, checked.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     const existed = await dropSlot(session, slot);
+    await unmarkSlot(session, slot);
     await unpublish(session, slot);
     return existed;
   } finally {

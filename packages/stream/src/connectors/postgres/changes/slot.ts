@@ -24,17 +24,21 @@ export async function readSlot(sql: Session, slot: string): Promise<Slot | undef
   return found;
 }
 
+/** SQL for the key of the slot's advisory lock. */
+export function lockKeyOf(slot: string): string {
+  return `hashtextextended(${quoteText(`quorate slot ${slot}`)}, 0)`;
+}
+
 /**
  * Reserves the slot until the session ends. The server's own exclusion starts only with streaming,
  * so it would let a second instance replace the slot during a snapshot.
  */
 export async function lockSlot(session: Session, slot: string, timeoutMs: number): Promise<void> {
-  const key = `hashtextextended(${quoteText(`quorate slot ${slot}`)}, 0)`;
   try {
     // An exiting process releases its locks before its slot, and other programs take no lock.
     await session.command(`SET LOCAL statement_timeout = ${timeoutMs}; SET LOCAL lock_timeout = 0;
       DO $$ BEGIN
-        PERFORM pg_advisory_lock(${key});
+        PERFORM pg_advisory_lock(${lockKeyOf(slot)});
         WHILE (SELECT active FROM pg_replication_slots WHERE slot_name = ${quoteText(slot)}) LOOP
           PERFORM pg_sleep(0.05);
         END LOOP;

@@ -1,0 +1,39 @@
+// A slot may be replaced only until a checkpoint depends on it. For that time it has a marker: an
+// unused physical slot, which survives a crash, retains no WAL and needs no further privilege.
+import { createHash } from "node:crypto";
+import { quoteText, type Session } from "./session.ts";
+import { lockKeyOf, readSlot } from "./slot.ts";
+import { setupError } from "./tables.ts";
+
+/** A slot's name has at most 63 characters. */
+function markerOf(slot: string): string {
+  return `${slot.slice(0, 50)}_new_${createHash("sha256").update(slot).digest("hex").slice(0, 8)}`;
+}
+
+/** Marks a slot that is about to be created. Fails if it exists without a marker. */
+export async function markSlot(sql: Session, slot: string): Promise<void> {
+  const marker = markerOf(slot);
+  if (await readSlot(sql, marker)) return;
+  if (await readSlot(sql, slot)) {
+    throw setupError(
+      `has no checkpoint for the existing replication slot ${slot}. If another pipeline or program ` +
+        "owns it, use another name. Otherwise restore the checkpoints, or clear the output and " +
+        "call dropPostgresSlot to start over",
+    );
+  }
+  // A server that refuses the marker is usable, but an interrupted snapshot then fails as above.
+  await sql
+    .command(`SELECT pg_create_physical_replication_slot(${quoteText(marker)})`)
+    .catch(() => {});
+}
+
+export async function unmarkSlot(sql: Session, slot: string): Promise<void> {
+  await sql.command(`SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
+    WHERE slot_name = ${quoteText(markerOf(slot))}`);
+}
+
+/** Removes the marker of a slot that was not created, unless another run is creating it. */
+export async function unmarkMissingSlot(sql: Session, slot: string): Promise<void> {
+  const locked = await sql.select(`SELECT WHERE pg_try_advisory_lock(${lockKeyOf(slot)})`);
+  if (locked.length > 0 && !(await readSlot(sql, slot))) await unmarkSlot(sql, slot);
+}
