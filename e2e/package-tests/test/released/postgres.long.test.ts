@@ -1,6 +1,7 @@
+import { readFile } from "node:fs/promises";
 import { createPostgresStore } from "@quorate/distributed-lock/postgres";
 import { noPostgres, type StartedServer, startPostgres } from "@quorate/servers";
-import { postgresSink } from "@quorate/stream/postgres";
+import { dropPostgresSlot, postgresSink } from "@quorate/stream/postgres";
 import { postgres, postgresDecisions, postgresOutbox, postgresUndo } from "@quorate/transactions";
 import pg from "pg";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -32,7 +33,7 @@ async function load({ folder, release }: Recording, name: string): Promise<pg.Po
 
 beforeAll(async () => {
   if (noPostgres) return;
-  server = await startPostgres({ max_prepared_transactions: 10 });
+  server = await startPostgres({ max_prepared_transactions: 10, wal_level: "logical" });
 });
 
 beforeEach(({ skip }) => skip(noPostgres !== undefined, noPostgres));
@@ -168,5 +169,38 @@ describe.each(releases("postgres-checkpoints"))("stream checkpoints from $releas
     const committed: string[] = [];
     await countWords(pool, 8, (lines) => void committed.push(...lines));
     expect(committed).toEqual(["c 1", "b 3", "a 2", "c 2", "b 4"]);
+  });
+});
+
+describe.each(releases("postgres-position"))("a slot position from $release", (recording) => {
+  it("resumes inside its transaction, and remembers the partitions", async () => {
+    const folder = await storedData(recording);
+    const pool = await load({ ...recording, folder }, "position");
+    const { INSERT, readUntil } = await import(`${recording.folder}/program.mjs`);
+    const { position, lastId } = JSON.parse(await readFile(`${folder}/read.json`, "utf8"));
+    await pool.query("select pg_create_logical_replication_slot('s', 'pgoutput')");
+    onTestFinished(async () => void (await dropPostgresSlot(pool, "s")));
+    await pool.query(`${INSERT}; drop table old`);
+    // A dump has no slot, so the IDs, LSNs and times become those of this server.
+    const { rows } = await pool.query(`select system_identifier, prrelid, prpubid, r.oid, data
+      from pg_control_system(), pg_publication_rel r, pg_logical_slot_peek_binary_changes(
+        's', null, null, 'proto_version', '1', 'publication_names', 's')
+      where get_byte(data, 0) = ascii('B')`);
+    const [{ system_identifier: system, prrelid, prpubid, oid, data: begin }] = rows;
+    position.history = position.history.replace(/\d+/, system);
+    position.tables[0].oid = position.storage[0].oid = prrelid;
+    position.tables[0].membership = `${prpubid}/${oid}`;
+    position.lsn = position.last.lsn = `0/${begin.toString("hex", 5, 9)}`;
+    position.last.timeUs = Number(begin.readBigUInt64BE(9));
+
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const ids: number[] = [];
+    await readUntil(pool, position, ({ records, hasMore }) => {
+      ids.push(...records.map(({ row }) => row.id));
+      return !hasMore;
+    });
+    expect(ids).toEqual(Array.from({ length: 10_000 - lastId }, (_, at) => lastId + 1 + at));
+    expect(JSON.stringify(warn.mock.calls)).toContain("old was detached or dropped");
   });
 });

@@ -1,3 +1,4 @@
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { releases, storedData } from "./releases.ts";
@@ -32,5 +33,19 @@ describe.each(releases("table-joins"))("a table join of $release", (recording) =
     const all = Array.from({ length: 3_000 }, (_, order) => `${order} Bern`);
     const joined = await resume({ customer: 2, city: "Bern", atMs: 4_000 });
     expect(joined).toEqual({ all, last: all, expiring: all });
+  });
+});
+
+describe.each(releases("join-truncation"))("a truncation that $release began", (recording) => {
+  it("deletes each remaining row once", async () => {
+    const stored = await storedData(recording);
+    const { joinRows } = await import(join(recording.folder, "program.mjs"));
+    const deleted: number[] = JSON.parse(await readFile(join(stored, "deleted.json"), "utf8"));
+    const changes: { before: number }[] = [];
+    await joinRows(join(stored, "checkpoints"), changes.push.bind(changes)).done;
+    expect(changes.pop()).toMatchObject({ before: undefined, after: 7 });
+    expect(changes.length).toBeGreaterThan(100);
+    const all = [...deleted, ...changes.map(({ before }) => before)];
+    expect(all.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 200 }, (_, id) => id));
   });
 });
