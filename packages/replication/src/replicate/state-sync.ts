@@ -13,6 +13,7 @@ import { initialState, migrate, type VersionedState } from "./migration.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
+import { SourceOrder } from "./source-order.ts";
 import type { StateSender, StateToSend } from "./state-sender.ts";
 import type { StopRecordFile } from "./stop-record.ts";
 import {
@@ -55,8 +56,11 @@ export class StateSync {
   readonly stop: Unsubscribe;
   readonly #parts: Parts;
   readonly #replica: Replica;
+  readonly #sources = new SourceOrder(REQUEST_TIMEOUT_MS);
   #nextPollMs = 0;
   #nextRepairMs = 0;
+  /** Whether a state was installed during the last repair that this node served. */
+  #hasRepaired = false;
   #lastCopyMs = -Infinity;
   #divergences = 0;
   #wasAskedForRepair = false;
@@ -110,6 +114,7 @@ export class StateSync {
   /** Call this whenever the state is replaced. */
   replaced(): void {
     this.#lastCopyMs = this.#parts.clock.now();
+    this.#sources.resetDeadline();
     this.#tryMigration();
   }
 
@@ -255,24 +260,26 @@ export class StateSync {
       await sender.send(() => this.#migrated(index), peers.migrationPauseMs);
   }
 
-  /** Asks the members for their state. Resolves to undefined if one of them will send it. */
+  /** Asks the members for their state. Resolves to undefined if one of them offers it. */
   async #findSource(hold: boolean): Promise<Survey | undefined> {
-    const { log, transport } = this.#parts;
+    const { log, transport, clock } = this.#parts;
     const { voters, learners } = log.status();
     const unreachable: string[] = [];
     const reports = new Map<string, ReplicaReport | undefined>();
-    for (const node of [...voters, ...learners]) {
+    for (const node of this.#sources.arrange([...voters, ...learners])) {
       const response = await transport
         .request(node, REPAIR_PROTOCOL, Uint8Array.of(Number(hold)), {
           timeoutMs: REQUEST_TIMEOUT_MS,
         })
         .catch(() => undefined);
-      if (response?.[0] === SOURCE.trusted) return undefined;
+      const report = response && (parseObject(response.subarray(1)) as ReplicaReport | undefined);
+      if (response?.[0] === SOURCE.trusted) {
+        if (report?.isResting) this.#sources.resetDeadline();
+        else this.#sources.offered(node, clock.now());
+        return undefined;
+      }
       if (response?.[0] !== SOURCE.untrusted) unreachable.push(node);
-      reports.set(
-        node,
-        response && (parseObject(response.subarray(1)) as ReplicaReport | undefined),
-      );
+      reports.set(node, report);
     }
     return { unreachable, reports };
   }
@@ -280,10 +287,12 @@ export class StateSync {
   #encodeReport(): Uint8Array {
     const { intactIndex, deferredCallers, version } = this.#replica;
     const { record } = this.#parts.stopFile;
+    const isResting = this.#hasRepaired && this.#parts.clock.now() < this.#nextRepairMs;
     const report: ReplicaReport = {
       intactIndex,
       deferredCallers,
       stop: record?.stateVersion === version ? record : undefined,
+      ...(isResting && { isResting }),
     };
     return Buffer.from(JSON.stringify(report));
   }
@@ -297,7 +306,10 @@ export class StateSync {
     const startedMs = clock.now();
     if (!sender.isSending && !replica.transfer && startedMs >= this.#nextRepairMs) {
       this.sendTrustedState(hold).then(
-        () => (this.#nextRepairMs = clock.now() + REST_FACTOR * (clock.now() - startedMs)),
+        () => {
+          this.#hasRepaired = this.#lastCopyMs >= startedMs;
+          this.#nextRepairMs = clock.now() + REST_FACTOR * (clock.now() - startedMs);
+        },
         (error: unknown) => readiness.stop(error as Error),
       );
     }

@@ -9,6 +9,8 @@ export interface ReplicaReport {
   readonly deferredCallers: readonly string[] | undefined;
   /** Present if the member's last run with the state's version ended with `stop()`. */
   readonly stop: StopRecord | undefined;
+  /** Present while the member lets actions run after a successful repair, and serves no other. */
+  readonly isResting?: true;
 }
 
 /** The responses of all members, none of which has a trusted state. */

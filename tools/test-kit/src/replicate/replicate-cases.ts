@@ -10,6 +10,7 @@ import { inMemoryCases } from "./in-memory-cases.ts";
 import { editCases, newVersionCases } from "./edit-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
 import { restartCases } from "./restart-cases.ts";
+import { sourceCases } from "./source-cases.ts";
 import { timerCases } from "./timer-cases.ts";
 
 /** Declares the tests of `replicate()` on one algorithm. */
@@ -20,6 +21,7 @@ export function replicateCases(consensus: Consensus): void {
   describe("replicas that differ", () => {
     divergenceCases(consensus);
     editCases(consensus);
+    sourceCases(consensus);
   });
   describe("versions", () => {
     versionCases(consensus);

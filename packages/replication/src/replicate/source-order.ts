@@ -1,0 +1,31 @@
+/**
+ * The order in which a replica asks the members for their state. A member may offer its state and
+ * be unable to commit it, so one whose offer has no effect in time moves to the end.
+ */
+export class SourceOrder {
+  readonly #timeoutMs: number;
+  /** Least recently failed first. */
+  #failed: readonly string[] = [];
+  #deadlineMs: number | undefined;
+
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
+  }
+
+  arrange(members: readonly string[]): string[] {
+    this.#failed = this.#failed.filter((member) => members.includes(member));
+    return [...members.filter((member) => !this.#failed.includes(member)), ...this.#failed];
+  }
+
+  offered(member: string, nowMs: number): void {
+    this.#deadlineMs ??= nowMs + this.#timeoutMs;
+    if (nowMs < this.#deadlineMs) return;
+    this.#failed = [...this.#failed.filter((other) => other !== member), member];
+    this.resetDeadline();
+  }
+
+  /** Gives the next offer the full timeout. */
+  resetDeadline(): void {
+    this.#deadlineMs = undefined;
+  }
+}
