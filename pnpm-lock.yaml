@@ -446,6 +446,9 @@ importers:
       '@quorate/distributed-lock':
         specifier: workspace:^
         version: link:../../packages/distributed-lock
+      '@quorate/documents':
+        specifier: workspace:^
+        version: link:../../tools/documents
       '@quorate/encryption':
         specifier: workspace:^
         version: link:../../packages/encryption
@@ -1931,6 +1934,54 @@ importers:
         version: 1.1.1
 
   tools/command-line: {}
+
+  tools/documents:
+    dependencies:
+      '@quorate/consistent-hashing':
+        specifier: workspace:^
+        version: link:../../packages/consistent-hashing
+      '@quorate/distributed-lock':
+        specifier: workspace:^
+        version: link:../../packages/distributed-lock
+      '@quorate/leaderless-store':
+        specifier: workspace:^
+        version: link:../../packages/leaderless-store
+      '@quorate/load-balancer':
+        specifier: workspace:^
+        version: link:../../packages/load-balancer
+      '@quorate/mapreduce':
+        specifier: workspace:^
+        version: link:../../packages/mapreduce
+      '@quorate/packaging':
+        specifier: workspace:^
+        version: link:../packaging
+      '@quorate/paxos':
+        specifier: workspace:^
+        version: link:../../packages/paxos
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../../packages/raft
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../../packages/replication
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../../packages/runtime
+      '@quorate/stream':
+        specifier: workspace:^
+        version: link:../../packages/stream
+      '@quorate/transactions':
+        specifier: workspace:^
+        version: link:../../packages/transactions
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
+      '@quorate/zab':
+        specifier: workspace:^
+        version: link:../../packages/zab
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
 
   tools/linters:
     devDependencies:

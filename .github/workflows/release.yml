@@ -38,7 +38,7 @@ jobs:
         with:
           node-version: 24
       # changesets calls pnpm by its name. pnpm exchanges the job's ID token for one of npm, which
-      # trusts this file by its name: see "Releases" in CONTRIBUTING.md before you rename it.
+      # trusts this file by its name: see "Releases" in docs/ci-and-releases.md before you rename it.
       - run: npm install --global pnpm@12
       - run: pnpm install --frozen-lockfile
       - uses: changesets/action@v1

@@ -8,7 +8,7 @@ import { basename, join, resolve } from "node:path";
 import { examplesIn, withScopedNames } from "./code-blocks.ts";
 import { commandFlags } from "./command-flags.ts";
 import { gatewayRoutes } from "./gateway-routes.ts";
-import { publicSurface } from "./public-surface.ts";
+import { publicSurface } from "@quorate/documents/public-surface";
 import { isPermanent } from "@quorate/packaging/entry-points";
 import { publicPackages } from "@quorate/packaging/workspace";
 

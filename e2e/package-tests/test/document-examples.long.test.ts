@@ -3,7 +3,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { examplesIn } from "../src/code-blocks.ts";
-import { documents } from "../src/documents.ts";
+import { documents } from "@quorate/documents";
 import { createExampleDirectory, EXAMPLE_TIMEOUT_MS, runExample } from "../src/run-example.ts";
 import { checkStrictTypes } from "../src/strict-types.ts";
 import { instructionsIn } from "../src/tutorial.ts";

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { lexer, walkTokens } from "marked";
 import { describe, expect, it } from "vitest";
-import { documents } from "../src/documents.ts";
+import { documents } from "@quorate/documents";
 import { ROOT } from "@quorate/packaging/workspace";
 
 /** As GitHub and the site name a heading's anchor. */

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { lexer, walkTokens } from "marked";
 import { describe, expect, it } from "vitest";
-import { documents } from "../src/documents.ts";
+import { documents } from "@quorate/documents";
 import { ROOT } from "@quorate/packaging/workspace";
 
 /** The header row of every table in a document, as the text of its cells. */

@@ -3,9 +3,13 @@ import { dirname, join } from "node:path";
 import { ROOT } from "@quorate/packaging/workspace";
 import { expect, it } from "vitest";
 import { withScopedNames } from "../src/code-blocks.ts";
-import { documents } from "../src/documents.ts";
-import { withOptionTables } from "../src/option-tables.ts";
-import { documentedExports, permanentInternals, withProject } from "../src/public-surface.ts";
+import { documents } from "@quorate/documents";
+import { withOptionTables } from "@quorate/documents/option-tables";
+import {
+  documentedExports,
+  permanentInternals,
+  withProject,
+} from "@quorate/documents/public-surface";
 import { linesOf, listNames } from "./released/releases.ts";
 
 const texts = new Map(documents().map((path) => [path, readFileSync(path, "utf8")]));

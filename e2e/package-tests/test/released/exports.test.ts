@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { publicSurface } from "../../src/public-surface.ts";
+import { publicSurface } from "@quorate/documents/public-surface";
 import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 import { linesOf, listNames, missing } from "./releases.ts";
 
