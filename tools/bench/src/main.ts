@@ -27,7 +27,7 @@ async function measure(command: MeasureCommand): Promise<void> {
     throw new UsageError(filter ? `no case name contains "${filter}"` : "no case could run");
   }
   if (command.options.quick) return printLine(quickReport(command.package, rows, command.json));
-  const report = { package: command.package, machine, rows };
+  const report = { package: command.package, machine, runs: command.options.runs, rows };
   printLine(command.json ? JSON.stringify(report) : table(report, colors));
 }
 

@@ -45,6 +45,8 @@ export interface Case<Peer extends string> {
 export interface Row {
   readonly case: string;
   readonly value: number;
+  /** Our lowest and highest figure, if there were several runs. */
+  readonly range?: readonly [number, number];
   readonly unit: string;
   readonly p50Ms?: number;
   readonly p99Ms?: number;
@@ -93,11 +95,13 @@ function row<Peer extends string>(
   peers: Readonly<Record<Peer, number>>,
   limits: readonly number[],
 ): Row {
-  const value = median(ours.map((sample) => sample.value));
+  const values = ours.map((sample) => sample.value);
+  const value = median(values);
   const limit = limits.length > 0 ? median(limits) : Number.NaN;
   return {
     case: work.case,
     value,
+    ...(values.length > 1 && { range: [Math.min(...values), Math.max(...values)] as const }),
     unit: work.unit,
     ...latency("p50Ms", ours),
     ...latency("p99Ms", ours),

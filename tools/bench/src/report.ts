@@ -9,6 +9,8 @@ type Colors = ReturnType<typeof colorsOfTerminal.createColors>;
 export interface Report {
   readonly package: string;
   readonly machine: Machine;
+  /** The value of `--runs`. */
+  readonly runs?: number;
   readonly rows: readonly Row[];
 }
 

@@ -23,7 +23,14 @@ describe("measured", () => {
       limit: async () => 1,
     });
     expect(order).toEqual(["ours", "them", "ours", "them", "ours", "them"]);
-    expect(row).toEqual({ case: "work", value: 2, unit: "ms", peers: { them: 4 }, limit: 1 });
+    expect(row).toEqual({
+      case: "work",
+      value: 2,
+      range: [1, 9],
+      unit: "ms",
+      peers: { them: 4 },
+      limit: 1,
+    });
   });
 
   it("judges the goal by the medians", async () => {
@@ -44,7 +51,15 @@ describe("measured", () => {
       unit: "ms",
       ours: async () => ({ value: 1, p50Ms: 1, p99Ms: p99s.shift() ?? Number.NaN }),
     });
-    expect(row).toEqual({ case: "work", value: 1, unit: "ms", p50Ms: 1, p99Ms: 6, peers: {} });
+    expect(row).toEqual({
+      case: "work",
+      value: 1,
+      range: [1, 1],
+      unit: "ms",
+      p50Ms: 1,
+      p99Ms: 6,
+      peers: {},
+    });
   });
 
   it("does not run a case that --case excludes", async () => {

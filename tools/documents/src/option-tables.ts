@@ -1,4 +1,5 @@
 import { type Checker, type Symbol, SymbolFlags } from "typescript/unstable/sync";
+import { markdownTable } from "./markdown-table.ts";
 import type { DocumentedExport } from "./public-surface.ts";
 
 /**
@@ -36,7 +37,7 @@ export function withOptionTables(
       if (exported === undefined) throw new Error(`${owner} is not a documented export`);
       return paths.split(" ").map((path) => rowOf(exported.symbol, path, checker));
     });
-    return `${start}\n${table([["option", "default", "description"], ...rows])}\n\n${end}`;
+    return `${start}\n${markdownTable([["option", "default", "description"], ...rows])}\n\n${end}`;
   });
 }
 
@@ -67,17 +68,4 @@ function optionAt(owner: Symbol, path: string, checker: Checker): Symbol {
 function formatDefault(text: string): string {
   if (/^[\d_]+$/.test(text)) return Number(text.replaceAll("_", "")).toLocaleString("en-US");
   return LITERAL.test(text) ? `\`${text}\`` : text;
-}
-
-/** Pads the cells as the formatter does, so that it leaves the table unchanged. */
-function table(rows: readonly Row[]): string {
-  const [header = [], ...body] = rows.map((row) =>
-    row.map((cell) => cell.replaceAll(/\s+/g, " ").replaceAll("|", "\\|")),
-  );
-  const widths = header.map((heading, column) =>
-    Math.max(heading.length, ...body.map((row) => row[column]!.length)),
-  );
-  return [header, widths.map((width) => "-".repeat(width)), ...body]
-    .map((row) => `| ${row.map((cell, column) => cell.padEnd(widths[column]!)).join(" | ")} |`)
-    .join("\n");
 }
