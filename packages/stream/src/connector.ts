@@ -178,6 +178,12 @@ export interface SourceContext {
 export interface Source<T> {
   /** Called once per subtask, at the start and at each restart. */
   open(context: SourceContext): SourceReader<T> | Promise<SourceReader<T>>;
+  /**
+   * Throws if `open` would reject these positions. Called before a run takes over from another.
+   *
+   * @internal
+   */
+  checkPositions?(context: Pick<SourceContext, "id" | "positions">): void;
 }
 
 /** A sequence of batches. The run closes it by calling the iterator's `return()`. */

@@ -45,6 +45,12 @@ export interface CheckpointStore {
    * corruption is found when the rows are read, and the caller then calls again with `verify`.
    */
   open?(verify: boolean): Promise<StoredCheckpoint | undefined>;
+  /**
+   * Same as `open(false)`, but does not take over. Returns `undefined` once this run has.
+   *
+   * @internal
+   */
+  openBeforeTakeover?(): Promise<StoredCheckpoint | undefined>;
   /** Stores a checkpoint. Once this resolves, the checkpoint survives a crash of the machine. */
   save(checkpoint: NewCheckpoint): Promise<SavedCheckpoint>;
   /** Records that sinks are about to commit this checkpoint, which rules out all older ones. */

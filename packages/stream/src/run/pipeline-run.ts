@@ -17,6 +17,7 @@ import { writePipelineMetrics } from "./metric-tables.ts";
 import { type PipelineMetrics, pipelineMetrics, type SubtaskMetrics } from "./metrics.ts";
 import { isPermanentFailure } from "./permanent-failure.ts";
 import type { CheckedRunOptions } from "./run-options.ts";
+import { trialRestore } from "./trial-restore.ts";
 
 /** How a run ended: all sources `finished`, or the caller `stopped` or `cancelled` it. */
 export type RunOutcome = AttemptEnd | "cancelled";
@@ -237,8 +238,14 @@ export class PipelineRun implements AsyncDisposable {
   }
 
   /** Loads the newest checkpoint, or the savepoint if there is no checkpoint. */
-  async #loadStart(): Promise<StartingPoint> {
+  async #loadStart(): Promise<StartingPoint | "cancelled"> {
     const { checkpoints, from, state } = this.#options;
+    if (checkpoints.openBeforeTakeover) {
+      await trialRestore(this.#graph, this.#options, async () =>
+        checkpoints.openBeforeTakeover?.(),
+      );
+      if (this.#cancelled.signal.aborted) return "cancelled";
+    }
     const checkpoint = await this.#latest(this.#mustVerify);
     this.#failed.signal.throwIfAborted();
     // The sinks are about to commit this checkpoint's transactions, possibly for the first time.

@@ -58,6 +58,10 @@ export class CheckpointTables {
     return this.#fenced.signal;
   }
 
+  get hasClaimed(): boolean {
+    return this.#hasClaimed;
+  }
+
   /** Reads the catalog without taking over. */
   async peek(): Promise<Catalog> {
     const select = `SELECT ${CATALOG} AS value FROM ${this.#table} WHERE name = $1`;

@@ -129,6 +129,10 @@ class PostgresCheckpoints implements CheckpointStore {
     return this.#newest(async (layer) => (!verify || (await isWhole(layer)) ? layer : undefined));
   }
 
+  async openBeforeTakeover(): Promise<StoredCheckpoint | undefined> {
+    return this.#tables.hasClaimed ? undefined : this.#newest(async (layer) => layer, false);
+  }
+
   async save({ id, base, layers: added, transactions }: NewCheckpoint): Promise<SavedCheckpoint> {
     const tables = this.#tables;
     // The base is retained, because the next call names it again if this one appears to fail.
@@ -157,9 +161,9 @@ class PostgresCheckpoints implements CheckpointStore {
     }
   }
 
-  async #newest<L>(take: Take<L>): Promise<Loaded<L> | undefined> {
+  async #newest<L>(take: Take<L>, takesOver = this.#isAcquired): Promise<Loaded<L> | undefined> {
     const tables = this.#tables;
-    const { checkpoints, committing } = await (this.#isAcquired ? tables.settle() : tables.peek());
+    const { checkpoints, committing } = await (takesOver ? tables.settle() : tables.peek());
     for (const [at, files] of checkpoints.entries()) {
       const found = await this.#read(tables, files, take);
       if (typeof found !== "string") return found;

@@ -172,6 +172,9 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       const reader = open();
       const rows = await select(version >= 18 ? "TABLE t" : "SELECT id, v FROM t");
       expect(rowsOf(await reader.all())).toEqual(rows);
+      expect(warnings).toEqual(
+        version >= 18 ? [] : [expect.stringContaining("generated column g")],
+      );
       await pool.query("UPDATE t SET v = v");
       expect(rowsOf(await reader.all())).toEqual(rows);
     });
@@ -184,6 +187,21 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       expect(rowsOf(await reader.all())).toEqual([{ id: 2 }]);
       await pool.query(`INSERT INTO other VALUES (6); ${insert(3, 4)}`);
       expect(rowsOf(await reader.all())).toEqual([{ id: 4 }]);
+    });
+
+    it.each([
+      ["varchar(20)", "text", "7"],
+      ["varchar(20)", "varchar(30)", "7"],
+      ["smallint", "int", 7],
+      ["int", "bigint", 7],
+    ])("continues from %s to %s if the parsers agree", async (before, after, v) => {
+      const from = poolWith().on("connect", (client) =>
+        client.setTypeParser(pg.types.builtins.INT8, Number),
+      );
+      await pool.query(`ALTER TABLE t DROP v, ADD v ${before}`);
+      const reader = await started({ from });
+      await pool.query(`ALTER TABLE t ALTER v TYPE ${after}; INSERT INTO t VALUES (1, '7')`);
+      expect(rowsOf(await reader.all())).toEqual([{ id: 1, v }]);
     });
 
     it("follows an added column of a new domain, in a table with a quoted name", async () => {
@@ -377,6 +395,18 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       ["TRUNCATE t1", "t1 was truncated"],
       [`${CREATE}; INSERT INTO t3 VALUES (3); ${ATTACH}`, "t3 was attached"],
       [REWRITE, "column v was rewritten"],
+      ["ALTER TABLE t ALTER n TYPE numeric(10, 2)", "column n was rewritten"],
+      ["ALTER TABLE t ALTER n TYPE numeric(12, 4)", ""],
+      ["ALTER TABLE t RENAME v TO w", "column v was renamed"],
+      ["ALTER TABLE t DROP v", "column v was renamed, dropped"],
+      [
+        "ALTER TABLE t ADD w text, DROP v; ALTER TABLE t RENAME w TO v",
+        "column v was renamed, dropped or replaced",
+      ],
+      [
+        "ALTER TABLE t RENAME v TO w; DELETE FROM t; ALTER TABLE t RENAME w TO v",
+        "no longer have the column v",
+      ],
       [`${CREATE}; ${ATTACH}`, ""],
       [`CREATE TABLE t3 PARTITION OF t DEFAULT; ${FULL}; ${insert(3)}`, ""],
       ["VACUUM FULL t1", ""],
@@ -386,7 +416,7 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
     ])("warn once, and only if rows may be affected: %s", async (statement, trace) => {
       await pool.query(`${PARTITIONED}; CREATE TABLE t2 PARTITION OF t FOR VALUES IN (2);
         ALTER TABLE t1 REPLICA IDENTITY FULL; ALTER TABLE t2 REPLICA IDENTITY FULL;
-        ALTER TABLE t ALTER v SET DEFAULT ''; ${insert(1, 2)}; ANALYZE t`);
+        ALTER TABLE t ALTER v SET DEFAULT '', ADD n numeric(10, 4); ${insert(1, 2)}; ANALYZE t`);
       const position = await (await started()).close();
       await pool.query(statement);
       const reader = open(position);
@@ -516,6 +546,30 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       await expect(reader.all()).rejects.toMatchObject(lost("IDENTITY FULL"));
     });
 
+    it("leaves the running instance alone if a release does not fit its checkpoint", async () => {
+      const sink = new MemorySink<unknown>();
+      const deploy = ({ tables = ["t"], name = "state", initial = 0 as unknown }) => {
+        const pipeline = createPipeline()
+          .from(postgresChanges(pool, { slot: "s", tables }))
+          .map(({ row }) => Number(row!["id"]))
+          .keyBy((id) => id)
+          .aggregate({ create: () => initial, add: (state) => state, result: String }, String)
+          .named(name)
+          .to(sink, "out");
+        const checkpoints = postgresCheckpoints(pool, { name: "releases" });
+        return runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 600_000 });
+      };
+      await pool.query(insert(1, 20));
+      await using healthy = deploy({});
+      await eventually("SELECT count(*) = 1 FROM pg_stat_replication WHERE state = 'streaming'");
+      await healthy.savepoint({ write: async () => {} });
+      for (const release of [{ tables: ["t", "other"] }, { name: "new" }, { initial: [] }])
+        await expect(deploy(release).done).rejects.toMatchObject({ code: "incompatible-state" });
+      await pool.query(insert(21));
+      await healthy.savepoint({ write: async () => {} });
+      expect(await healthy.stop()).toBe("stopped");
+    });
+
     it("rejects the checkpoint of other tables, another slot or another source", async () => {
       const { position } = await started();
       expect(() => open(position, { tables: ["t", "other"] })).toThrow("the tables t.");
@@ -523,12 +577,16 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       expect(() => open(7)).toThrow("did not store");
     });
 
-    it("can be stopped while slot creation waits for a writer, and leaves no slot", async () => {
+    it("names the writer that slot creation waits for, and leaves no slot if stopped", async () => {
       const client = await pool.connect();
       await client.query(`BEGIN; ${insert(1)}`);
       const reader = open();
       const reading = reader.all();
       await eventually("SELECT count(*) = 1 FROM pg_locks WHERE NOT granted");
+      const { rows } = await client.query("SELECT pg_backend_pid() AS pid");
+      await expect
+        .poll(() => warnings, WAIT)
+        .toEqual([expect.stringContaining(`process ${rows[0].pid} `)]);
       await reader.close();
       expect(await reading).toEqual([]);
       await eventually("SELECT count(*) = 0 FROM pg_replication_slots");

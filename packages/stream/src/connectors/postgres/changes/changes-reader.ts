@@ -56,6 +56,8 @@ export class ChangesReader {
   #stream: SlotStream | undefined;
   /** The server process of the replication connection, while it may be waiting for a lock. */
   #waitingPid: string | undefined;
+  /** The process that the last warning named as blocking the snapshot. */
+  #blockingPid: number | undefined;
   #timer: Timer | undefined;
   /** The ticks that connecting or the current poll has taken. Unset between polls. */
   #busyTicks: number | undefined = 0;
@@ -231,6 +233,7 @@ export class ChangesReader {
     this.#busyTicks = 0;
     try {
       await this.#measureRetention();
+      if (this.#waitingPid) await this.#warnIfBlocked();
       if (this.#stream && this.#start) {
         const atMs = this.#options.clock.wallTime();
         const { lsn } = await this.#sql.command<"lsn">("SELECT pg_current_wal_flush_lsn() AS lsn");
@@ -257,6 +260,20 @@ export class ChangesReader {
       );
     }
     this.#hasWarned = isHigh;
+  }
+
+  /** The wait for the slot's advisory lock is part of a takeover, and has a timeout. */
+  async #warnIfBlocked(): Promise<void> {
+    const [blocking] = await this.#sql.select<{ pid: number }[]>(`
+      SELECT unnest(pg_blocking_pids(pid)) AS pid FROM pg_locks
+      WHERE pid = ${this.#waitingPid} AND NOT granted AND locktype <> 'advisory'`);
+    if (!blocking || blocking.pid === this.#blockingPid) return;
+    const { pid } = blocking;
+    this.#blockingPid = pid;
+    const cause = pid
+      ? `the open transaction of server process ${pid} (see pg_stat_activity)`
+      : "a prepared transaction (see pg_prepared_xacts)";
+    this.#warn("QUORATE_STREAM_SLOT_BLOCKED", `cannot start its snapshot until ${cause} ends`);
   }
 
   #warn(code: string, problem: string): void {

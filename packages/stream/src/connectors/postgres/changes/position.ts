@@ -18,6 +18,8 @@ export interface TableStorage {
   readonly oid: number;
   /** The transaction that last altered each column, by name. */
   readonly columns: Readonly<Record<string, string>> | null;
+  /** The `attnum` of each column, which differs for another column that takes its name. */
+  readonly numbers?: Readonly<Record<string, number>> | null;
   /** The partitions that hold rows, or the table itself, by OID. */
   readonly leaves: Readonly<Record<string, Leaf>>;
 }

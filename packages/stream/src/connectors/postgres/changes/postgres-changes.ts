@@ -86,6 +86,7 @@ export function postgresChanges<Tables = Record<string, Record<string, unknown>>
   } = validate.options<PostgresChangesOptions>("postgresChanges", options, RULES);
   const settings = { slot, tables, publication, warnAtRetainedBytes, pollMs, timeoutMs, clock };
   const source: Source<unknown> = {
+    checkPositions: (context) => void restoredPosition(context, settings),
     open: (context) =>
       context.subtask === 0
         ? new ChangesReader(pool, settings, context, restoredPosition(context, settings))
@@ -95,7 +96,7 @@ export function postgresChanges<Tables = Record<string, Record<string, unknown>>
 }
 
 function restoredPosition(
-  { id, positions }: SourceContext,
+  { id, positions }: Pick<SourceContext, "id" | "positions">,
   { slot, tables }: ReaderOptions,
 ): ChangesPosition | undefined {
   if ([...positions.values()].every((stored) => stored === undefined)) return undefined;

@@ -1,6 +1,8 @@
+import { isDeepStrictEqual } from "node:util";
+import { emitWarning } from "@quorate/runtime";
 import type { PostgresChange } from "./change.ts";
 import type { Relation, RowMessage, Tuple } from "./pgoutput.ts";
-import { type ChangesPosition, positionLost, type TrackedTable } from "./position.ts";
+import { type ChangesPosition, positionLost, START_OVER, type TrackedTable } from "./position.ts";
 import { type RowParser, rowParser, type ValueParser } from "./row-parser.ts";
 
 export interface Types {
@@ -14,6 +16,12 @@ interface Layout {
   readonly parse: RowParser;
   readonly keyIndexes: readonly number[];
 }
+
+/** Type OIDs, each of which holds all values of those before it with the same text. */
+const WIDENINGS = [
+  [21, 23, 20], // smallint, integer, bigint
+  [1043, 25], // varchar, text
+];
 
 /** Turns row messages into changes, using the table definitions that the server has sent. */
 export class Relations {
@@ -78,20 +86,38 @@ export class Relations {
     return columns.every(({ name }, at) => before[at] === null || !unlogged.has(name));
   }
 
+  /** The parsers must agree too: by default, an integer is a number and a bigint a string. */
+  #keepsValues(from: number, to: number): boolean {
+    if (from === to) return true;
+    const { parserOf } = this.#types;
+    const isWider = WIDENINGS.some(
+      (all) => all.includes(from) && all.indexOf(to) > all.indexOf(from),
+    );
+    return isWider && isDeepStrictEqual(parserOf(from)("1"), parserOf(to)("1"));
+  }
+
   /** Runs at the first delivered row, since a replay can contain outdated definitions. */
   #createLayout(oid: number): Layout | undefined {
     const table = this.tables.find((item) => item.oid === oid);
     if (!table) return undefined;
     const { columns } = this.#relations.get(oid) as Relation;
     for (const { name, type } of columns) {
-      if (Object.hasOwn(table.types, name) && table.types[name] !== type)
+      if (Object.hasOwn(table.types, name) && !this.#keepsValues(table.types[name] as number, type))
         throw positionLost(this.#slot, `the column ${name} of ${table.name} changed its type`);
     }
     const types = Object.fromEntries(columns.map(({ name, type }) => [name, type]));
     this.tables = this.tables.map((item) => (item === table ? { ...table, types } : item));
     const keyIndexes = table.key.map((key) => columns.findIndex(({ name }) => name === key));
     if (keyIndexes.includes(-1))
-      throw positionLost(this.#slot, `a key column of ${table.name} was renamed or dropped`);
+      throw positionLost(
+        this.#slot,
+        `a primary key column of ${table.name} was renamed or dropped`,
+      );
+    // The catalog shows nothing if the column has its name back by the next poll.
+    for (const column of Object.keys(table.types).filter((name) => !Object.hasOwn(types, name))) {
+      const message = `the rows of ${table.name} no longer have the column ${column}, so output that uses it is wrong. ${START_OVER}`;
+      emitWarning("QUORATE_STREAM_MISSING_COLUMN", message, { table: table.name, column });
+    }
     const parsers = columns.map(({ name, type }) => ({
       name,
       parse: this.#types.parserOf(this.#baseTypes.get(type) ?? type),

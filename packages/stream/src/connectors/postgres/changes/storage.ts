@@ -17,6 +17,8 @@ export function readStorage(
     SELECT root::int8 AS oid,
       (SELECT json_object_agg(attname, xmin::text) FROM pg_attribute
         WHERE attrelid = root AND NOT attisdropped AND attnum > 0) AS columns,
+      (SELECT json_object_agg(attname, attnum) FROM pg_attribute
+        WHERE attrelid = root AND NOT attisdropped AND attnum > 0) AS numbers,
       coalesce(json_object_agg(relid,
         json_build_object('name', relname, 'file', relfilenode, 'isCounted', reltuples >= 0))
         FILTER (WHERE relkind = 'r'), '{}') AS leaves
@@ -43,6 +45,9 @@ export async function checkStorage(
 }
 
 function* differences(before: TableStorage, after: TableStorage): Generator<string> {
+  for (const [name, number] of Object.entries(before.numbers ?? {}))
+    if (after.numbers?.[name] !== number)
+      yield `the column ${name} was renamed, dropped or replaced`;
   const rewritten = [];
   let isAnyUnchanged = false;
   for (const [oid, { name, file }] of Object.entries(before.leaves)) {

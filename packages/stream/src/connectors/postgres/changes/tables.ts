@@ -17,6 +17,8 @@ interface TableFacts extends Table {
   readonly isTable: boolean;
   readonly isKeyDeferrable: boolean | null;
   readonly virtualColumn: string | null;
+  /** The generated columns, if the server cannot publish them. */
+  readonly unpublished: readonly string[];
   /** The statements that must run before the table can be read. */
   readonly fixes: readonly string[];
 }
@@ -52,6 +54,8 @@ export async function checkTables(
       ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY(conkey)) AS key,
       (SELECT min(attname) FROM pg_attribute
         WHERE attrelid = c.oid AND attgenerated = 'v' AND NOT attisdropped) AS "virtualColumn",
+      ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attgenerated = 's'
+        AND NOT attisdropped AND current_setting('server_version_num')::int < 180000) AS unpublished,
       ARRAY(
         SELECT format('ALTER TABLE %s %s', part.oid::regclass, action)
           FROM pg_class part, LATERAL (VALUES
@@ -90,6 +94,10 @@ export async function checkTables(
         `cannot publish ${name}, because PostgreSQL would then reject its updates and deletes. ` +
           `Replace its virtual column ${virtualColumn} with a STORED one`,
       );
+    }
+    for (const column of table.unpublished) {
+      const message = `the rows of ${name} do not have the generated column ${column}, which needs PostgreSQL 18. Compute it in the pipeline`;
+      emitWarning("QUORATE_STREAM_MISSING_COLUMN", message, { table: name, column });
     }
     if (table.isKeyDeferrable) {
       const message = `the primary key of ${name} is deferrable, so it does not identify a row while a transaction shifts or swaps keys`;
