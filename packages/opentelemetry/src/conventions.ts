@@ -12,6 +12,8 @@ export interface Convention<Details> {
   /** For the span and the metric, so each has few distinct values. */
   readonly attributes: (details: Details) => Attributes;
   readonly spanAttributes?: (details: Details) => Attributes;
+  /** Replacements that apply with the option of this name. */
+  readonly lowCardinality?: Partial<Pick<Convention<Details>, "name" | "attributes">>;
   /** Recorded only with `recordKeys`. */
   readonly keys?: (details: Details) => Attributes;
   /** Gets a span even without a parent. */
@@ -32,6 +34,10 @@ const HTTP_METHODS = new Set(
 /** The `@GROUP` of a log or a store, or the `/NAME` of a Synod or a register. There may be thousands. */
 const GROUP_IN_PROTOCOL =
   /(?<=^quorate[/.][^@]*)@[^/]+|(?<=^quorate\/paxos(?:\/register)?)\/[^/]+(?=\/(?:admission|members)$)/;
+const RPC_WITHOUT_GROUP: Pick<Convention<{ readonly protocol: string }>, "name" | "attributes"> = {
+  name: ({ protocol }) => methodOf(protocol),
+  attributes: ({ protocol }) => rpc({ protocol: methodOf(protocol) }),
+};
 const decoder = new TextDecoder();
 
 export const CONVENTIONS: {
@@ -39,18 +45,20 @@ export const CONVENTIONS: {
 } = {
   "transport:request": {
     kind: SpanKind.CLIENT,
-    name: ({ protocol }) => methodOf(protocol),
+    name: ({ protocol }) => protocol,
     metric: ["rpc.client.call.duration", "Duration of a transport request."],
     attributes: rpc,
     spanAttributes: peerAndGroup,
+    lowCardinality: RPC_WITHOUT_GROUP,
     propagates: true,
   },
   "transport:handle": {
     kind: SpanKind.SERVER,
-    name: ({ protocol }) => methodOf(protocol),
+    name: ({ protocol }) => protocol,
     metric: ["rpc.server.call.duration", "Time spent handling a transport request."],
     attributes: rpc,
     spanAttributes: peerAndGroup,
+    lowCardinality: RPC_WITHOUT_GROUP,
   },
   "log:write": {
     kind: SpanKind.INTERNAL,
@@ -210,8 +218,9 @@ export const CONVENTIONS: {
     kind: SpanKind.INTERNAL,
     name: ({ job }) => `mapreduce ${job}`,
     metric: ["quorate.mapreduce.job.duration", "Duration of a MapReduce job."],
-    attributes: () => ({}),
+    attributes: ({ job }) => ({ "quorate.mapreduce.job": job }),
     // A master's job may have a new name in each run.
+    lowCardinality: { attributes: () => ({}) },
     spanAttributes: ({ job }) => ({ "quorate.mapreduce.job": job }),
     startsTraces: true,
   },
@@ -219,7 +228,11 @@ export const CONVENTIONS: {
     kind: SpanKind.INTERNAL,
     name: ({ phase }) => `${phase} task`,
     metric: ["quorate.mapreduce.task.duration", "Duration of one attempt of a MapReduce task."],
-    attributes: ({ phase }) => ({ "quorate.mapreduce.phase": phase }),
+    attributes: ({ job, phase }) => ({
+      "quorate.mapreduce.job": job,
+      "quorate.mapreduce.phase": phase,
+    }),
+    lowCardinality: { attributes: ({ phase }) => ({ "quorate.mapreduce.phase": phase }) },
     spanAttributes: ({ job, task, attempt, worker }) => ({
       "quorate.mapreduce.job": job,
       "quorate.mapreduce.task": task,
@@ -238,7 +251,7 @@ export const CONVENTIONS: {
 };
 
 function rpc({ protocol }: { readonly protocol: string }): Attributes {
-  return { "rpc.system.name": "quorate", "rpc.method": methodOf(protocol) };
+  return { "rpc.system.name": "quorate", "rpc.method": protocol };
 }
 
 function methodOf(protocol: string): string {

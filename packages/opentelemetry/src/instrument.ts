@@ -31,12 +31,20 @@ export interface InstrumentOptions {
    * @default false
    */
   readonly recordErrorMessages?: boolean;
+  /**
+   * Whether consensus groups and the names of MapReduce jobs add no metric series. `rpc.method` and
+   * the name of its span then omit the group, and `quorate.mapreduce.job` is only on spans.
+   *
+   * @default false
+   */
+  readonly lowCardinality?: boolean;
 }
 
 const RULES: OptionRules<InstrumentOptions> = {
   requireParentSpan: is.boolean,
   recordKeys: is.boolean,
   recordErrorMessages: is.boolean,
+  lowCardinality: is.boolean,
 };
 const validate = new Validator((message) => new RuntimeError("invalid-option", message));
 
@@ -53,7 +61,12 @@ const host = globalThis as { [UNDO]?: () => void };
  * @throws {RuntimeError} `invalid-option`.
  */
 export function instrument(options?: InstrumentOptions): () => void {
-  const defaults = { requireParentSpan: true, recordKeys: false, recordErrorMessages: false };
+  const defaults = {
+    requireParentSpan: true,
+    recordKeys: false,
+    recordErrorMessages: false,
+    lowCardinality: false,
+  };
   const settings = { ...defaults, ...validate.options("instrument", options, RULES) };
   host[UNDO]?.();
   const subscriptions = [followContextChanges()];

@@ -52,7 +52,7 @@ export class Recorder<Details> {
     barrier: FaultBarrier,
   ) {
     this.#barrier = barrier;
-    this.#convention = convention;
+    this.#convention = { ...convention, ...(settings.lowCardinality && convention.lowCardinality) };
     this.#settings = settings;
   }
 

@@ -146,9 +146,9 @@ it.each([
   ["quorate/paxos/ID/admission", "quorate/paxos/admission"],
   ["quorate/paxos/register/ID/members", "quorate/paxos/register/members"],
 ])(
-  "keys, groups, jobs and clients add no series, with the protocol %s",
+  "with lowCardinality, keys, groups, jobs and clients add no series for the protocol %s",
   async (protocol, method) => {
-    const sdk = startSdk({ requireParentSpan: false, recordKeys: true });
+    const sdk = startSdk({ requireParentSpan: false, recordKeys: true, lowCardinality: true });
     const unbounded = "key name id jobId job peer node group path endpoint host worker offset task";
     for (const [name, { metric }] of Object.entries(CONVENTIONS)) {
       for (const id of ["a", "b.1", "c-2"]) {
@@ -163,3 +163,16 @@ it.each([
     expect(sdk.named(method)[1].attributes["quorate.log.group"]).toBe("b.1");
   },
 );
+
+it.each([
+  ["transport:request", "rpc.method"],
+  ["transport:handle", "rpc.method"],
+  ["mapreduce:job", "quorate.mapreduce.job"],
+  ["mapreduce:task", "quorate.mapreduce.job"],
+])("by default, the metric of %s has the whole name in %s", async (name, label) => {
+  const sdk = startSdk();
+  const value = "quorate/raft@g1/read-index";
+  await run(name, { protocol: value, job: value });
+  const [point] = await sdk.points(CONVENTIONS[name].metric[0]);
+  expect(point.attributes[label]).toBe(value);
+});
