@@ -75,9 +75,7 @@ export const CLUSTER_OPTIONS: OptionRules<ClusterOptions> = {
  *
  * @throws {ClusterError} Any code; `bad-input` concerns a restore. No process is left running.
  */
-export async function startCluster(
-  options: ClusterOptions & Partial<Record<"dataDirectory", string | undefined>>,
-): Promise<Cluster> {
+export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const checked = validate.options("startCluster", options, CLUSTER_OPTIONS);
   const { shards, consensus, queue, services, dispatchers, live = true, ...start } = checked;
   const cluster = await TOPOLOGY.start({

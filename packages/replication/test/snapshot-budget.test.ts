@@ -10,8 +10,8 @@ const rhythms = fc.array(
 );
 
 /** Makes calls for two hours, and repeats the pauses between them. */
-function run(bytes: number, pausesMs: number[]) {
-  const budget = new SnapshotBudget();
+function run(bytes: number, pausesMs: number[], maxIdleMs?: number) {
+  const budget = new SnapshotBudget(maxIdleMs);
   let [nowMs, written] = [0, 0];
   for (let call = 0; nowMs < 7_200_000; call++) {
     const pauseMs = pausesMs[call % pausesMs.length]!;
@@ -41,6 +41,15 @@ test("when the calls end, a snapshot follows within twice their longest pause", 
       const { budget, nowMs } = run(bytes, pausesMs);
       const idleMs = Math.max(1_500, 2 * Math.max(...pausesMs));
       expect(budget.allows(nowMs + idleMs, idleMs)).toBe(true);
+    }),
+  );
+});
+
+test("with snapshotAfterIdleMs, that pause gets a snapshot after any size and rhythm", () => {
+  fc.assert(
+    fc.property(sizes, rhythms, (bytes, pausesMs) => {
+      const { budget, nowMs } = run(bytes, pausesMs, 1_500);
+      expect(budget.allows(nowMs + 1_500, 1_500)).toBe(true);
     }),
   );
 });

@@ -86,9 +86,7 @@ export class ClusterApp<
    *
    * @throws {ClusterError} Any code; `bad-input` concerns a restore. No process is left running.
    */
-  async start(
-    options: StartOptions & Partial<Record<"dataDirectory", string | undefined>>,
-  ): Promise<LocalCluster<Settings, Gateway>> {
+  async start(options: StartOptions): Promise<LocalCluster<Settings, Gateway>> {
     // Without this check, each child would start another cluster.
     if (applicationOf(process.argv.slice(2)) === this.name) {
       throw invalid(`a child process of ${this.name} called start; await defineCluster first`);
@@ -152,9 +150,7 @@ export class ClusterApp<
    *
    * @internal
    */
-  async openDataDirectory(
-    options: StartOptions & Partial<Record<"dataDirectory", string | undefined>>,
-  ): Promise<ClusterDirectory<Settings>> {
+  async openDataDirectory(options: StartOptions): Promise<ClusterDirectory<Settings>> {
     const { openDataDirectory } = await import("./local-cluster.ts");
     return (await openDataDirectory(this.#plan, options)) as ClusterDirectory<Settings>;
   }

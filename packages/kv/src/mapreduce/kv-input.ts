@@ -9,7 +9,7 @@ import { validate } from "../kv-error.ts";
 import { withPrefix } from "../prefix.ts";
 
 /** Selects the stores and the keys to read. */
-export type KvInputOptions<Address extends NetworkAddress = any> = {
+export interface KvInputOptions<Address extends NetworkAddress = any> {
   readonly clusterId: string;
   /** The address of each node by its ID, as reachable from the master and the workers. */
   readonly nodes: Readonly<Record<string, Address>>;
@@ -17,10 +17,7 @@ export type KvInputOptions<Address extends NetworkAddress = any> = {
   readonly stores: readonly string[];
   /** Only the values of keys with this prefix are read. */
   readonly prefix: string;
-} & {
-  // A value must fit both declarations of a property, whereas a read of it stays `any`.
-  readonly nodes: Readonly<Record<string, NetworkAddress | undefined>>;
-};
+}
 
 /** Everything that a worker needs to read a split. It is encoded in the split's name. */
 type SplitLocation = Pick<KvInputOptions<NetworkAddress>, "clusterId" | "nodes" | "prefix"> & {

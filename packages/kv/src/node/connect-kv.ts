@@ -23,20 +23,17 @@ import type { ExtendedKvClient } from "../client/kv-client.ts";
 import { KvError, validate } from "../kv-error.ts";
 
 /** Options for `connectKv`. `timeoutMs` also limits how long it retries the first connection. */
-export type ConnectKvOptions<Address extends NetworkAddress = any> = Omit<
+export interface ConnectKvOptions<Address extends NetworkAddress = any> extends Omit<
   KvClientOptions,
   "nodes" | "store"
-> & {
+> {
   /** The address of any node, or several. The client discovers the others. */
   readonly nodes: Address | readonly Address[];
   /** Must match the nodes' `clusterName`. @default "quorate" */
   readonly clusterName?: string | undefined;
   /** Required if the nodes use TLS. Any certificate that their CA signed is accepted. */
   readonly tls?: TlsOptions | undefined;
-} & {
-  // A value must fit both declarations of a property, whereas a read of it stays `any`.
-  readonly nodes: ArrayLike<NetworkAddress | undefined> | NetworkAddress | undefined;
-};
+}
 
 /** Replacements for the operating system, for tests and simulation. */
 export interface ConnectKvDependencies {

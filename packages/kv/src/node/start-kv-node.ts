@@ -23,20 +23,20 @@ import { type KvServer, serveKv } from "../serve-kv.ts";
 import { backUpNode, restoreNode } from "./node-backups.ts";
 
 /** Options for `startKvNode`. Those of `KvMachineOptions` must be the same on every node. */
-export type KvNodeOptions<Address extends NetworkAddress = any> = MemberOptions<Address> &
-  KvMachineOptions & {
-    /** Address on which the node serves other nodes and clients. */
-    readonly listen: Address;
-    /** `raftConsensus`, `paxosConsensus` or `zabConsensus`, the same on every node. @default raftConsensus */
-    readonly consensus?: Consensus;
-    /**
-     * The store retains between this many and twice this many past revisions, or fewer above three
-     * quarters of `quotaBytes`. With 0, it retains all of them until you call `compact`.
-     *
-     * @default 100_000
-     */
-    readonly keepRevisions?: number;
-  };
+export interface KvNodeOptions<Address extends NetworkAddress = any>
+  extends MemberOptions<Address>, KvMachineOptions {
+  /** Address on which the node serves other nodes and clients. */
+  readonly listen: Address;
+  /** `raftConsensus`, `paxosConsensus` or `zabConsensus`, the same on every node. @default raftConsensus */
+  readonly consensus?: Consensus;
+  /**
+   * The store retains between this many and twice this many past revisions, or fewer above three
+   * quarters of `quotaBytes`. With 0, it retains all of them until you call `compact`.
+   *
+   * @default 100_000
+   */
+  readonly keepRevisions?: number;
+}
 
 /** Dependencies of `startKvNode`. The caller closes an `engine` after the node has stopped. */
 export interface KvNodeDependencies extends MemberDependencies, KvMachineDependencies {}

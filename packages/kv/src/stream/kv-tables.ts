@@ -64,7 +64,7 @@ const RULES: OptionRules<KvTablesOptions<string>> = {
 export class KvTables<Table extends string = string> {
   readonly #options: KvTablesOptions<Table>;
 
-  constructor(options: KvTablesOptions<Table> & Partial<Record<"keptMs", number | undefined>>) {
+  constructor(options: KvTablesOptions<Table>) {
     this.#options = validate.options("KvTables", options, RULES);
   }
 

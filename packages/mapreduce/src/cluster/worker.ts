@@ -74,7 +74,7 @@ export interface Worker {
  * @throws {FileSystemError} If the worker's directory cannot be created.
  */
 export async function startWorker(
-  options: WorkerOptions & Partial<Record<"folder", string | undefined>>,
+  options: WorkerOptions,
   dependencies: WorkerDependencies,
 ): Promise<Worker> {
   const { transport } = validate.options("startWorker", dependencies, DEPENDENCY_RULES);

@@ -41,7 +41,7 @@ type AdvertisedAddress = string | { readonly host: string; readonly port?: numbe
  * @typeParam Address The form of `advertise`. The default lets code assign either form, and read the
  * one that it uses without narrowing.
  */
-export type KafkaOptions<Address extends AdvertisedAddress = any> = {
+export interface KafkaOptions<Address extends AdvertisedAddress = any> {
   /** `host` and `port` as one address. Ignored if either of them is set. */
   readonly listen?: NetworkAddress;
   /** The port to listen on; 0 picks a free one. @default 9_092 */
@@ -66,10 +66,7 @@ export type KafkaOptions<Address extends AdvertisedAddress = any> = {
   readonly onClientError?: (error: Error) => void;
   /** @deprecated Use `onClientError`. */
   readonly onRefusal?: (error: Error) => void;
-} & {
-  // A value must fit both declarations of a property, whereas a read of it stays `any`.
-  readonly advertise?: AdvertisedAddress | undefined;
-};
+}
 
 export interface KafkaServer extends AsyncDisposable {
   /** `host:port`, for a client's list of brokers. */

@@ -30,7 +30,7 @@ import type { MemberTransport } from "./member-transport.ts";
  * @typeParam Address The form of the addresses. Functions accept any `NetworkAddress`. The default
  * lets code assign either form, and read the one that it uses without narrowing.
  */
-export type MemberOptions<Address extends NetworkAddress = any> = {
+export interface MemberOptions<Address extends NetworkAddress = any> {
   /** This node's own data directory, which is created if missing and locked while in use. */
   readonly directory: string;
   /**
@@ -83,13 +83,7 @@ export type MemberOptions<Address extends NetworkAddress = any> = {
   readonly tls?: TlsOptions | undefined;
   /** Timeouts and limits of the replicated log. Use the same values on every node. */
   readonly log?: Omit<NodeOptions, "group"> | undefined;
-} & {
-  // A value must fit both declarations of a property, whereas a read of it stays `any`.
-  readonly listen?: NetworkAddress | undefined;
-  readonly advertise?: NetworkAddress | undefined;
-  readonly peers?: ArrayLike<NetworkAddress | undefined> | undefined;
-  readonly join?: ArrayLike<NetworkAddress | undefined> | NetworkAddress | undefined;
-};
+}
 
 /** Replacements for the operating system, for tests and simulation. */
 export interface MemberDependencies {

@@ -26,36 +26,43 @@ import { ReplicatedNode } from "./replicated-node.ts";
 import { PART_BYTES } from "./state-sender.ts";
 
 /** The definition of the state, and where this node stores it and finds its cluster. */
-export type ReplicateOptions<
+export interface ReplicateOptions<
   State extends object,
   A extends Actions<State, TimerContext>,
   Address extends NetworkAddress = any,
-> = Definition<State, A> &
-  MemberOptions<Address> & {
-    /** Time after which a call or a read times out, in milliseconds. @default 10_000 */
-    readonly timeoutMs?: number | undefined;
-    /**
-     * Whether the node serves the clients of `connect`, or its limits for them. Set it on all nodes.
-     *
-     * @default false
-     */
-    readonly serveClients?: boolean | ClientLimits | undefined;
-    /**
-     * Whether `readLocal` serves the state on this node's disk before the node has reached a majority.
-     * That state has only committed calls, but may lack some that this node has acknowledged.
-     *
-     * @default false
-     */
-    readonly readLocalBeforeReady?: boolean | undefined;
-    /**
-     * When results wait for a second commit, which makes them true even if nodes run different code.
-     * `"after-restarts"` means for ten minutes after any member has restarted, and while the source
-     * text of the members' actions differs.
-     *
-     * @default "after-restarts"
-     */
-    readonly confirmResults?: "after-restarts" | "always" | undefined;
-  };
+>
+  extends Definition<State, A>, MemberOptions<Address> {
+  /** Time after which a call or a read times out, in milliseconds. @default 10_000 */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Whether the node serves the clients of `connect`, or its limits for them. Set it on all nodes.
+   *
+   * @default false
+   */
+  readonly serveClients?: boolean | ClientLimits | undefined;
+  /**
+   * Whether `readLocal` serves the state on this node's disk before the node has reached a majority.
+   * That state has only committed calls, but may lack some that this node has acknowledged.
+   *
+   * @default false
+   */
+  readonly readLocalBeforeReady?: boolean | undefined;
+  /**
+   * When results wait for a second commit, which makes them true even if nodes run different code.
+   * `"after-restarts"` means for ten minutes after any member has restarted, and while the source
+   * text of the members' actions differs.
+   *
+   * @default "after-restarts"
+   */
+  readonly confirmResults?: "after-restarts" | "always" | undefined;
+  /**
+   * A pause in the calls of this length gets a snapshot even if that exceeds the average of 40 kB per
+   * second. Idle snapshots still take at most 2% of the time.
+   *
+   * @default Infinity
+   */
+  readonly snapshotAfterIdleMs?: number | undefined;
+}
 
 const RULES: OptionRules<ReplicateOptions<object, Actions<object>, NetworkAddress>> = {
   ...MEMBER_OPTION_RULES,
@@ -64,6 +71,7 @@ const RULES: OptionRules<ReplicateOptions<object, Actions<object>, NetworkAddres
   serveClients: is.either(is.boolean, CLIENT_LIMITS_RULE),
   readLocalBeforeReady: is.boolean,
   confirmResults: is.oneOf("after-restarts", "always"),
+  snapshotAfterIdleMs: is.either(is.number({ min: 0 }), is.oneOf(Infinity)),
 };
 const MIN_COMMAND_BYTES = 2 * PART_BYTES;
 
@@ -95,6 +103,7 @@ export async function replicateWith<
     serveClients = false,
     readLocalBeforeReady = false,
     confirmResults = "after-restarts",
+    snapshotAfterIdleMs,
     ...memberOptions
   } = nodeOptions;
   // Without clients, `queries` may be a property of the application's own, of any shape.
@@ -125,6 +134,7 @@ export async function replicateWith<
     clientLimits,
     readLocalBeforeReady,
     alwaysConfirms: confirmResults === "always",
+    snapshotAfterIdleMs,
     clock,
     random,
     fileSystem,

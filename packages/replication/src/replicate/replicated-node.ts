@@ -59,6 +59,7 @@ interface Settings {
   readonly clientLimits: ClientLimits | undefined;
   readonly readLocalBeforeReady: boolean;
   readonly alwaysConfirms: boolean;
+  readonly snapshotAfterIdleMs: number | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly fileSystem: FileSystem;
@@ -179,6 +180,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
       clientLimits: limits,
       readLocalBeforeReady,
       alwaysConfirms,
+      snapshotAfterIdleMs,
     } = this.#settings;
     const member = await startMember(this.#replica);
     if (readLocalBeforeReady) await this.#openStopFile(member);
@@ -209,7 +211,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
       return stopFile.open(program.version);
     };
     const timers = new TimerFiring({ ...shared, calls });
-    const upkeep = new Upkeep({ ...shared, sync, timers, beforeServing });
+    const upkeep = new Upkeep({ ...shared, sync, timers, beforeServing, snapshotAfterIdleMs });
     const server =
       limits &&
       new ClientServer({

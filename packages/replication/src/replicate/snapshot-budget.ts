@@ -13,16 +13,22 @@ const BYTES_PER_MS = 40;
  * stays within a few snapshots, because the pause that it requires soon repays more than it adds.
  */
 export class SnapshotBudget {
+  readonly #maxIdleMs: number;
   #restedMs = -Infinity;
   /** When the budget will have paid for all snapshots so far. */
   #paidMs = -Infinity;
   /** The time in which it pays for a snapshot like the last one. */
   #costMs = 1;
 
+  /** @param maxIdleMs a pause that gets a snapshot whatever the debt */
+  constructor(maxIdleMs: number = Infinity) {
+    this.#maxIdleMs = maxIdleMs;
+  }
+
   allows(nowMs: number, idleMs: number): boolean {
     const unpaid = Math.ceil((this.#paidMs - nowMs) / this.#costMs);
     const requiredMs = unpaid > 0 ? IDLE_ON_CREDIT_MS * 2 ** (unpaid - 1) : IDLE_MS;
-    return nowMs >= this.#restedMs && idleMs >= requiredMs;
+    return nowMs >= this.#restedMs && idleMs >= Math.min(requiredMs, this.#maxIdleMs);
   }
 
   spend(bytes: number, startedMs: number, nowMs: number): void {

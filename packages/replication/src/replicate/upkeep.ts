@@ -18,6 +18,7 @@ interface Parts {
   readonly timers: TimerFiring;
   /** Called once the log has caught up. The node serves when it has resolved. */
   readonly beforeServing: () => Promise<void>;
+  readonly snapshotAfterIdleMs: number | undefined;
   readonly clock: Clock;
 }
 
@@ -38,7 +39,7 @@ export class Upkeep {
   readonly #parts: Parts;
   readonly #replica: Replica;
   #lastEntry = { index: 0, atMs: 0 };
-  readonly #budget = new SnapshotBudget();
+  readonly #budget: SnapshotBudget;
   #hasSnapshotFailed = false;
   #isSnapshotting = false;
   #nextClockWarningMs = 0;
@@ -46,6 +47,7 @@ export class Upkeep {
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#replica = parts.log.machine;
+    this.#budget = new SnapshotBudget(parts.snapshotAfterIdleMs);
   }
 
   /** Runs until the node stops. */

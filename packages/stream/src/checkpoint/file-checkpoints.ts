@@ -78,7 +78,7 @@ const RULES: OptionRules<FileCheckpointsOptions> = {
  * @throws {StreamError} `invalid-option`
  */
 export function fileCheckpoints(
-  options: FileCheckpointsOptions & Partial<Record<"dir", string | undefined>>,
+  options: FileCheckpointsOptions,
   dependencies?: Pick<FileCheckpointsOptions, "fileSystem">,
 ): CheckpointStore {
   const given = validate.options("fileCheckpoints", options, RULES);

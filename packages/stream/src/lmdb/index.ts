@@ -38,9 +38,7 @@ checkPeerVersion("lmdb", import.meta.url);
  *
  * @throws {StreamError} `invalid-option`
  */
-export function lmdbState(
-  options: LmdbStateOptions & Partial<Record<"folder", string | undefined>>,
-): StateBackend {
+export function lmdbState(options: LmdbStateOptions): StateBackend {
   return lmdbBackend(options, moduleUrl(import.meta.url));
 }
 

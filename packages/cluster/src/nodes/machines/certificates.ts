@@ -67,7 +67,7 @@ const GIT_IGNORED = [`${CA_KEY}*`, `${KEY}*`];
  * different processes.
  */
 export async function makeCertificates(
-  options: CertificateOptions & Partial<Record<"folder", string | undefined>>,
+  options: CertificateOptions,
 ): Promise<readonly MachineCertificate[]> {
   const checked = validate.options("makeCertificates", options, RULES);
   const { cluster, machines, now = new Date() } = checked;

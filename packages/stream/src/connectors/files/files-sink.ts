@@ -93,8 +93,7 @@ export interface FilesSinkDependencies {
  * @throws {StreamError} `invalid-option`
  */
 export function filesSink<T>(
-  options: FilesSinkOptions<T, string | Uint8Array | PromiseLike<string | Uint8Array>> &
-    Partial<Record<"folder", string | undefined>>,
+  options: FilesSinkOptions<T, string | Uint8Array | PromiseLike<string | Uint8Array>>,
   {
     fileSystem = systemFileSystem,
     random = systemRandom,

@@ -149,7 +149,7 @@ export interface FilesSourceDependencies {
  * @throws {StreamError} `invalid-option`
  */
 export function filesSource<T>(
-  options: FilesSourceOptions<T> & Partial<Record<"folder", string | undefined>>,
+  options: FilesSourceOptions<T>,
   { fileSystem = systemFileSystem, clock = systemClock }: FilesSourceDependencies = {},
 ): Source<T> {
   const checked = { ...DEFAULTS, ...validate.options("filesSource", options, RULES) };
