@@ -1,8 +1,11 @@
 import fc from "fast-check";
 import { setLogger } from "@quorate/runtime";
 import { inspect } from "node:util";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { responseToError } from "../src/gateway/http/answers.ts";
+import { ClusterPlan } from "../src/app/cluster-plan.ts";
+import { declaredPart } from "../src/app/declared-part.ts";
+import { setUseLogger } from "../src/supervisor/application-logger.ts";
 import { createLog } from "../src/supervisor/log.ts";
 
 function logged(write: (log: ReturnType<typeof createLog>) => void, level?: "warn"): string[] {
@@ -66,7 +69,8 @@ it("both the logger of setLogger and a log get a handler's error and its causes 
   const lines: string[] = [];
   const write = (fields: object): void => void lines.push(inspect(fields, { depth: null }));
   setLogger({ warn: write, error: write });
-  onTestFinished(() => setLogger(undefined));
+  setUseLogger(true);
+  onTestFinished(() => (setLogger(undefined), setUseLogger()));
   const fields = { token: "hunter2", config: { headers: { "X-Api-Key": "hunter2" } } };
   const inner = Object.assign(new TypeError("declined"), fields, { code: "E_CARD" });
   const error = Object.assign(new Error("unpaid", { cause: new AggregateError([inner]) }), fields);
@@ -77,4 +81,19 @@ it("both the logger of setLogger and a log get a handler's error and its causes 
   expect(lines[1]).toMatch(/unpaid.*"type":"TypeError".*declined.*E_CARD/);
   expect(lines.join("")).not.toContain("hunter2");
   expect(error.token).toBe("hunter2");
+});
+
+it.each([
+  [{}, [1, 0]],
+  [{ useLogger: true }, [0, 1]],
+])("a handler's error leaves standard error only with useLogger: %j", (options, counts) => {
+  const logger = { warn: vi.fn<() => void>(), error: vi.fn<() => void>() };
+  const output = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  setLogger(logger);
+  onTestFinished(() => (setLogger(undefined), setUseLogger(), output.mockRestore()));
+  const services = { api: { fetch: () => new Response() } };
+  const declaration = { name: "shop", program: import.meta.url, stores: ["items"], services };
+  declaredPart(new ClusterPlan({ ...declaration, ...options }), "api");
+  responseToError(new Error("unpaid"), { method: "GET", url: "/" });
+  expect([output.mock.calls.length, logger.error.mock.calls.length]).toEqual(counts);
 });

@@ -9,6 +9,7 @@ import { requireSameShards, settings, STORES } from "./stores.ts";
 export const hotels = await defineCluster({
   name: "hotels",
   program: import.meta.url,
+  rereadEnvFiles: true, // A process that restarts gets the current values of `.env`.
 
   // Three nodes, each with a replica of every store. Only they load the consensus algorithms.
   stores: STORES,

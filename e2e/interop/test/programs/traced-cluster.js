@@ -13,6 +13,7 @@ api.put("/broken", () => Promise.reject(new Error("the handler has a bug")));
 const hotels = await defineCluster({
   name: "hotels",
   program: import.meta.url,
+  useLogger: true,
   stores: ["rooms"],
   beforeExit: () => sdk.shutdown(),
   services: {

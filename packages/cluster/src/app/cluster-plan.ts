@@ -96,6 +96,8 @@ const DECLARATION: OptionRules<AnyDeclaration> = {
   processes: critical(is.object()),
   requestTimeoutMs: is.integer({ min: 1, max: MAX_REQUEST_TIMEOUT_MS }),
   maxNodeBlockedMs: BLOCKED_MS,
+  rereadEnvFiles: is.boolean,
+  useLogger: is.boolean,
   locks: is.either(is.object(), is.oneOf(false)),
   settings: is.options<SettingsDeclaration<object>>({
     schemas: is.object(),

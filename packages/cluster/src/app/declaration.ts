@@ -65,6 +65,20 @@ export interface ClusterDeclaration<
    */
   readonly maxNodeBlockedMs?: number;
   /**
+   * Whether a process that `up` or `start` restarts gets the current values of `--env-file`, instead
+   * of those with which the cluster started. `watch` implies it.
+   *
+   * @default false
+   */
+  readonly rereadEnvFiles?: boolean;
+  /**
+   * Whether the errors of handlers and `context.warn` go to the logger of `setLogger`, instead of
+   * the output of their service or background process.
+   *
+   * @default false
+   */
+  readonly useLogger?: boolean;
+  /**
    * Called in each process after a graceful stop, for example to flush traces. It may take 2 s.
    * Processes end with `process.exit`, so Node.js emits no `beforeExit` event.
    */

@@ -5,6 +5,7 @@ import { describeValue, messageOf } from "@quorate/runtime/options";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import type { ServiceAddress } from "../gateway/http/fetch-service.ts";
 import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";
+import { setUseLogger } from "../supervisor/application-logger.ts";
 import { spareOutsideRequests } from "../supervisor/spared-work.ts";
 import {
   handleUncaught,
@@ -33,6 +34,7 @@ export function declaredPart(
   name: string,
   address: ServiceAddress = ANY_LOCAL_PORT,
 ): Part<object> {
+  setUseLogger(plan.declaration.useLogger);
   const { service, process } = plan.kind(name);
   const part = pauseDuringRestore<object>(async (cluster) => {
     const cleanup = new CleanupStack();

@@ -22,6 +22,7 @@ import {
 } from "../nodes/index.ts";
 import { requireNoRestore } from "../nodes/parts.ts";
 import { lockDirectory } from "../supervisor/directory-lock.ts";
+import { rereadEnvFiles } from "../supervisor/env-files.ts";
 import { listenLocally, requireFree } from "../supervisor/free-ports.ts";
 import { stderrPrinter } from "../supervisor/process-output.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
@@ -108,6 +109,7 @@ export async function startLocalCluster(
   if (inspected) ids.set(inspected.name, [inspected.id]);
   checkPackageFile(plan.program, (message) => new ClusterError("node-failed", message));
   const cleanup = new CleanupStack();
+  if (options.watch || plan.declaration.rereadEnvFiles) cleanup.add(rereadEnvFiles());
   try {
     const path = await makeFolder(options.directory!);
     const lock = await lockDirectory(path);

@@ -5,13 +5,14 @@
  * @packageDocumentation
  * @internal
  */
-import { systemFileSystem, tryToLog } from "@quorate/runtime";
+import { systemFileSystem } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { join } from "node:path";
 import { connectCoordination } from "./coordination.ts";
 import type { JoinedCluster, Part } from "./joined-cluster.ts";
 import { KnownNodes, type NodeAddresses } from "./known-nodes.ts";
 import type { OwnProcess } from "./machines/own-process.ts";
+import { tryApplicationLogger } from "../supervisor/application-logger.ts";
 import { redactError } from "../supervisor/redaction.ts";
 import {
   hooksOf,
@@ -54,11 +55,12 @@ function filesOf(
   };
 }
 
-/** Returns a function that reports to the logger of `setLogger`, or else to `fallback`. */
+/** Returns a function that reports to the application's logger, or else to `fallback`. */
 function warnerOf(instance: string, fallback: JoinedCluster["warn"]): JoinedCluster["warn"] {
   return (error) => {
     const fields = { instance, ...(error instanceof Error && { err: redactError(error) }) };
-    if (!tryToLog("warn", "QUORATE_INSTANCE_WARNING", messageOf(error), fields)) fallback(error);
+    if (!tryApplicationLogger("warn", "QUORATE_INSTANCE_WARNING", messageOf(error), fields))
+      fallback(error);
   };
 }
 

@@ -15,6 +15,15 @@ const ownFiles = envFilesOf(process.execArgv);
 /** Read at startup, before the files change. */
 const firstTexts = ownFiles.map((file) => readRegularFile(file) ?? "");
 
+/** The running clusters that have requested current values. */
+let requests = 0;
+
+/** Gives this process's children the files' current values, until the result is called. */
+export function rereadEnvFiles(): () => void {
+  requests++;
+  return () => void requests--;
+}
+
 /** A second read of a pipe could block forever. */
 function readRegularFile(path: string): string | undefined {
   try {
@@ -29,10 +38,11 @@ function parseAll(texts: readonly string[]): NodeJS.Dict<string> {
 }
 
 /**
- * Returns this process's environment, with the current values of the variables that came from files.
+ * Returns this process's environment. After `rereadEnvFiles`, variables from files are current.
  * A child would load some of them too late, such as `NODE_EXTRA_CA_CERTS` and `LD_LIBRARY_PATH`.
  */
 export function inheritedEnvironment(nodeFlags: readonly string[]): NodeJS.ProcessEnv {
+  if (requests === 0) return process.env;
   const files = envFilesOf(nodeFlags);
   if (ownFiles.length === 0 || !ownFiles.every((file) => files.includes(file))) return process.env;
   const loaded = parseAll(firstTexts);

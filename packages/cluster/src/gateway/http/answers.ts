@@ -1,9 +1,9 @@
 import { KvError } from "@quorate/kv";
-import { tryToLog } from "@quorate/runtime";
 import { QuorateError } from "@quorate/runtime/errors";
 import { messageOf } from "@quorate/runtime/options";
 import type { FastifyReply } from "fastify";
 import { ClusterError } from "../../cluster-error.ts";
+import { tryApplicationLogger } from "../../supervisor/application-logger.ts";
 import { createLog, type Log } from "../../supervisor/log.ts";
 import { redactError } from "../../supervisor/redaction.ts";
 import { isReadMethod } from "./route-name.ts";
@@ -170,7 +170,7 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
   const logged = error instanceof Error ? error : messageOf(error);
   const message = `${method} ${url} failed`;
   const err = error instanceof Error ? redactError(error) : logged;
-  if (log || !tryToLog("error", "QUORATE_REQUEST_FAILED", message, { err })) {
+  if (log || !tryApplicationLogger("error", "QUORATE_REQUEST_FAILED", message, { err })) {
     (log ?? standardErrorLog()).error(message, { error: logged });
   }
   const detail = "internal error; the server's log has the details";
