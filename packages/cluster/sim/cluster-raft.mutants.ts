@@ -9,8 +9,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a repaired node waits for initial voters that have been replaced",
       file: `${NODES}/joined-parts.ts`,
-      original: "[NOBODY], bootstrap: true }",
-      planted: "[NOBODY] }",
+      original: "[ABSENT_VOTER], bootstrap: true }",
+      planted: "[ABSENT_VOTER] }",
     },
     {
       bug: "a repaired node is never added to the logs, so their leaders send it nothing",

@@ -12,8 +12,12 @@ interface JoinedRecord {
 }
 
 const FILE = "joined.json";
-/** A log needs at least one initial voter. This one never responds. */
-const NOBODY = "(nobody)";
+/**
+ * The initial voter of a node that created the cluster alone and now joins it again. With its own
+ * name there, it would elect itself on an empty log. Raft stores the initial voters and compares them
+ * at a restart, so this name is part of the stored format.
+ */
+const ABSENT_VOTER = "(nobody)";
 
 /** Returns the parts in which the node votes only because the other nodes have added it. */
 export async function readJoinedParts(
@@ -67,7 +71,7 @@ export function joiningOptions(
   initialVoters: readonly string[],
 ): { readonly voters: readonly string[]; readonly bootstrap: true } {
   const others = initialVoters.filter((voter) => voter !== nodeId);
-  return { voters: others.length > 0 ? others : [NOBODY], bootstrap: true };
+  return { voters: others.length > 0 ? others : [ABSENT_VOTER], bootstrap: true };
 }
 
 async function record(

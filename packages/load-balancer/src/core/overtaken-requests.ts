@@ -7,6 +7,17 @@ interface Cohort {
 /**
  * Counts one endpoint's requests in flight that a much later one has overtaken, such as long polls.
  * New requests evidently do not queue behind them. An endpoint that hangs overtakes nothing.
+ *
+ * Two cohorts replace a list of start times. For example, if "much later" is 50 ms, and three long
+ * polls start at 0 ms:
+ *
+ * | event                                 | `#overtaken` | `#next`     |
+ * | ------------------------------------- | ------------ | ----------- |
+ * | a request from 5 to 10 ms succeeds    | 0            | 3, by 10 ms |
+ * | a request from 30 to 35 ms succeeds   | 0            | 3, by 10 ms |
+ * | a fourth poll starts at 40 ms         | 0            | 3, by 10 ms |
+ * | a request from 70 to 75 ms succeeds   | 3, by 10 ms  | 4, by 75 ms |
+ * | one of the first polls ends           | 2, by 10 ms  | 3, by 75 ms |
  */
 export class OvertakenRequests {
   readonly #overtaken: Cohort = { untilMs: -Infinity, count: 0 };

@@ -20,8 +20,8 @@ const ACCUMULATOR_BYTES = 96;
 const HEAP_BYTES_PER_ENCODED_BYTE = 8;
 /** An accumulator up to this size is copied for every pair. */
 const SMALL_BYTES = 1_024;
-/** The number of larger results that are inspected before `combine` is trusted. */
-const PROBATION_RESULTS = 32;
+/** The number of larger results that are inspected before `combine` works in place. */
+const INSPECTED_RESULTS = 32;
 
 /**
  * Beyond this many accumulators, only values with a long encoding become objects. Replacing the
@@ -31,7 +31,7 @@ const FEW_KEYS = 4_096;
 const SHORT_ENCODED_BYTES = 128;
 /** With fewer pairs per accumulator, decoding the accumulators has not paid off. */
 const MIN_PAIRS_PER_ACCUMULATOR = 4;
-const MAX_RELUCTANCE = 32;
+const MAX_THRESHOLD_FACTOR = 32;
 
 /** The combined value of one key. Its entry's value address is its index in `#accumulators`. */
 interface Accumulator<V> {
@@ -56,10 +56,18 @@ interface Accumulator<V> {
  * their share of the heap, they are encoded into the table, or spilled with it.
  *
  * `combine` must see what it would see if every value and result were encoded and decoded, so they
- * are copied. Copying a large accumulator for each pair would take quadratic time. It is therefore
- * copied only when it may have doubled, provided that `combine` is trusted: it has never thrown,
- * returned something that the codec changes, or returned the same object twice. If it then throws,
- * or a copy finds what the codec changes, the accumulator is computed again from its log.
+ * are copied. Copying a large accumulator for each pair would take quadratic time, so the handling
+ * of large ones depends on what `combine` has done so far:
+ *
+ * | `#mode`    | `combine` gets   | result is copied         | next mode                          |
+ * | ---------- | ---------------- | ------------------------ | ---------------------------------- |
+ * | inspecting | a copy           | always                   | in-place after `INSPECTED_RESULTS` |
+ * | in-place   | the value itself | once it may have doubled |                                    |
+ * | copying    | a copy           | always                   | none                               |
+ *
+ * The mode becomes `copying` when `combine` throws, returns something that the codec changes, or is
+ * seen to return the same object twice. An affected in-place accumulator is then computed again from
+ * its log. If that throws, the task fails, because the pair's `emit` has already returned.
  */
 export class ObjectPairs<V> implements TablePairs<V> {
   readonly keys: KeyTable;
@@ -76,11 +84,11 @@ export class ObjectPairs<V> implements TablePairs<V> {
   /** The number of pairs combined into the current accumulators. */
   #pairsOnHeap = 0;
   /** Divides `FEW_KEYS` and multiplies `SHORT_ENCODED_BYTES`. Grows if objects do not pay off. */
-  #reluctance = 1;
+  #thresholdFactor = 1;
   /** The most that an accumulator has grown per byte that was combined with it. */
   #growth = 1;
-  /** The large results that remain to be inspected. Infinite once `combine` is distrusted. */
-  #probation = PROBATION_RESULTS;
+  #mode: "inspecting" | "in-place" | "copying" = "inspecting";
+  #inspectedResults = 0;
   /** The arrays and objects of the inspected results. */
   readonly #returned = new WeakSet<object>();
   /** Set if a pair failed after its `emit` had returned. */
@@ -103,7 +111,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
     const right = this.#copyEmitted(value);
     const rightBytes = this.#report.bytes;
     const accumulator = this.#accumulatorOf(ref);
-    if (this.#probation === 0 && accumulator.copiedBytes > SMALL_BYTES) {
+    if (this.#mode === "in-place" && accumulator.copiedBytes > SMALL_BYTES) {
       this.#combineInPlace(accumulator, right, rightBytes);
     } else {
       this.#check(accumulator);
@@ -144,8 +152,10 @@ export class ObjectPairs<V> implements TablePairs<V> {
   /** True for a value that is already on the heap, because `VALUE_ON_HEAP` is a large length. */
   #belongsOnHeap(ref: number): boolean {
     const length = this.keys.words[2 * ref + VALUE_LENGTH_WORD]!;
-    if (length > SHORT_ENCODED_BYTES * this.#reluctance) return true;
-    return !this.#report.hasIntegerKeys && this.#accumulators.length < FEW_KEYS / this.#reluctance;
+    if (length > SHORT_ENCODED_BYTES * this.#thresholdFactor) return true;
+    return (
+      !this.#report.hasIntegerKeys && this.#accumulators.length < FEW_KEYS / this.#thresholdFactor
+    );
   }
 
   #accumulatorOf(ref: number): Accumulator<V> {
@@ -181,7 +191,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
       into.addedBytes = rightBytes;
       this.#setCopy(into, copy);
     } catch (error) {
-      this.#probation = Infinity;
+      this.#mode = "copying";
       throw error;
     }
   }
@@ -216,7 +226,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
 
   /** Replaces the value with the combination of `values`, and copies every result on the way. */
   #recompute(accumulator: Accumulator<V>, values: readonly V[]): void {
-    this.#probation = Infinity;
+    this.#mode = "copying";
     accumulator.log = undefined;
     accumulator.addedBytes = 0;
     try {
@@ -255,14 +265,16 @@ export class ObjectPairs<V> implements TablePairs<V> {
     return copy;
   }
 
-  /** Copies a large result, and ends the probation of `combine` if there have been enough. */
+  /** Copies a large result, and checks that it shares no object with an earlier one. */
   #inspect(result: V): V {
-    if (this.#probation === 0 || this.#probation === Infinity) return this.#copyResult(result);
+    if (this.#mode !== "inspecting") return this.#copyResult(result);
     const report = this.#report;
     report.seen = this.#returned;
     try {
       const copy = this.#copyResult(result);
-      this.#probation = report.isShared ? Infinity : this.#probation - 1;
+      if (report.isShared) this.#mode = "copying";
+      if (this.#mode === "inspecting" && ++this.#inspectedResults === INSPECTED_RESULTS)
+        this.#mode = "in-place";
       return copy;
     } finally {
       report.seen = undefined;
@@ -280,7 +292,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
   #copyResult(value: V): V {
     const copy = this.#tryCopy(value);
     if (copy !== NOT_COPIED) return copy as V;
-    this.#probation = Infinity;
+    this.#mode = "copying";
     this.#sink.length = 0;
     writeCombined(this.#codec, value, this.#sink);
     return this.#decodeSink();
@@ -307,7 +319,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
   /** Moves the accumulators into the table. Returns false if it is full and some remain. */
   #encodeAll(): boolean {
     if (this.#pairsOnHeap < MIN_PAIRS_PER_ACCUMULATOR * this.#accumulators.length) {
-      this.#reluctance = Math.min(MAX_RELUCTANCE, 2 * this.#reluctance);
+      this.#thresholdFactor = Math.min(MAX_THRESHOLD_FACTOR, 2 * this.#thresholdFactor);
     }
     const sink = this.#sink;
     for (let last = this.#accumulators.at(-1); last; last = this.#accumulators.at(-1)) {

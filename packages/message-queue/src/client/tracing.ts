@@ -14,6 +14,10 @@ export const JOB: OperationChannel<"queue:job"> = new OperationChannel("queue:jo
 /**
  * The number of running jobs that received each `traceparent`. A handler that publishes its job's
  * headers does not mean to link the new job to the publisher of the old one.
+ *
+ * A copied header is an ordinary string, so forwarding is a guess: a `traceparent` counts as
+ * forwarded while a job that received it runs. The map is process-wide because a handler can publish
+ * through any client. A wrong guess changes only the trace headers.
  */
 const receivedByJobs = new Map<string | undefined, number>();
 

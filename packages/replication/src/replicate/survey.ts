@@ -3,9 +3,12 @@ import type { StopRecord } from "./stop-record.ts";
 
 /** A member's description of its replica. Earlier releases send none. */
 export interface ReplicaReport {
-  /** Same as in `Replica`. */
+  /** The last log index at which the member's state was known to be right. */
   readonly intactIndex: number;
-  /** Same as in `Replica`. */
+  /**
+   * The callers of the committed batches that the member has set aside without running them.
+   * Undefined if its state is no longer the one at `intactIndex`.
+   */
   readonly deferredCallers: readonly string[] | undefined;
   /** Present if the member's last run with the state's version ended with `stop()`. */
   readonly stop: StopRecord | undefined;
