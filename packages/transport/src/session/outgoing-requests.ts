@@ -93,7 +93,9 @@ export class OutgoingRequests {
     const nowMs = this.#context.clock.now();
     if (nowMs >= patience.endMs) {
       const isAlive = nowMs - this.#heardAtMs < Math.min(timeoutMs, patience.maxTimeoutMs);
-      const hint = isAlive ? ", although it is alive; it may be waiting for other nodes, or need more time for this much data" : "";
+      const hint = isAlive
+        ? ", although it is alive; it may be waiting for other nodes, or need more time for this much data"
+        : "";
       return this.cancel(id, this.#timeoutError(Math.round(patience.maxTimeoutMs), hint));
     }
     const waitUntil = (atMs: number): void =>
