@@ -17,6 +17,16 @@ export function warnNoSink(id: string): void {
   );
 }
 
+export function warnDiscardedState(id: string, states: readonly string[]): void {
+  emitWarning(
+    "QUORATE_STREAM_DISCARDED_STATE",
+    `${id} starts without its stored state (${states.join(", ")}), because it is now another ` +
+      "kind of operator or has other state names. If you need that state, run the earlier " +
+      "program from a savepoint, or process the input again",
+    { operator: id, states },
+  );
+}
+
 export function warnNoEventTime(id: string, source: string): void {
   emitWarning(
     "QUORATE_STREAM_EVENT_TIME",

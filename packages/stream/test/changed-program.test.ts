@@ -1,5 +1,6 @@
+import { setLogger } from "@quorate/runtime";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { CheckpointLayer } from "../src/core/state/layer.ts";
 import {
   createPipeline,
@@ -144,6 +145,42 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
       expect(left).toEqual([1, 0]);
     },
   );
+
+  const reduced: Version = (stream) => stream.reduce((first) => first).named("sums");
+  const paired: Version = (stream) =>
+    stream
+      .countWindow(2)
+      .reduce((first) => first)
+      .named("sums");
+  const listedIn =
+    (...names: readonly string[]): Version =>
+    (stream) =>
+      stream
+        .process(({ state }) => {
+          const lists = names.map((name) => state.list<Event>(name));
+          return { onRecord: (event) => lists.forEach((list) => list.add(event)) };
+        })
+        .named("sums");
+
+  it.each([
+    ["a reduce becomes a window", 1, reduced, paired, 1],
+    ["an open window becomes a reduce", 1, paired, reduced, 2],
+    ["a closed window becomes a reduce", 0, paired, reduced, 1],
+    ["a large list is renamed", 1, listedIn("a"), listedIn("b"), 5_000],
+    ["one of two states is removed", 0, listedIn("a", "b"), listedIn("b"), 1],
+  ])("losing all state is reported: if %s, %i time(s)", async (_, times, one, other, records) => {
+    const warn = vi.fn<(...event: unknown[]) => void>();
+    setLogger({ ...console, warn });
+    onTestFinished(() => setLogger(undefined));
+    await runVersions(backend, [
+      [one, at(0)],
+      [one, at(...Array.from({ length: records }, () => 1))],
+      [other, []],
+      [other, []],
+    ]);
+    const logged = warn.mock.calls.map((event) => JSON.stringify(event));
+    expect(logged).toEqual(Array(times).fill(expect.stringContaining("sums starts without")));
+  });
 
   it("count windows may grow", async () => {
     const counted =

@@ -1,6 +1,6 @@
 import { messageOf } from "@quorate/runtime/options";
 import { StreamError } from "../stream-error.ts";
-import { warnIfNotMilliseconds } from "../warnings.ts";
+import { warnDiscardedState, warnIfNotMilliseconds } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
@@ -89,7 +89,11 @@ export abstract class KeyedCore<K extends Key, Out> {
     try {
       const own = restoredOwn(restored, codec);
       let isFilling = false;
-      const filled = function* (filling: Filling, check: () => void): Filling {
+      const check = (): void => {
+        this.#checkFits(own[0]);
+        this.#warnIfReplaced(own[0]?.names ?? []);
+      };
+      const filled = function* (filling: Filling): Filling {
         try {
           yield* filling;
           check();
@@ -99,12 +103,12 @@ export abstract class KeyedCore<K extends Key, Out> {
       };
       const checkpointedMs = restoreKeyed(this.rows, this.timers, restored, codec, (filling) => {
         isFilling = true;
-        this.context.restoring(filled(filling, () => this.#checkFits(own[0])));
+        this.context.restoring(filled(filling));
       });
       this.watermarkMs = resumedWatermarkMs(checkpointedMs, this.context.horizonMs);
       this.#isWatermarkHeld = this.watermarkMs > -Infinity && own.some((one) => one.isFiring);
       if (this.#isWatermarkHeld) this.#stop();
-      if (!isFilling) this.#checkFits(own[0]);
+      if (!isFilling) check();
       if (own.some(({ more }) => more !== undefined)) this.restoreOwn(own.map(({ more }) => more));
     } catch (cause) {
       throw failed(cause);
@@ -121,6 +125,14 @@ export abstract class KeyedCore<K extends Key, Out> {
     const current = isMigrated || keeps === undefined ? rest : definition;
     const mismatch = misfit(own.definition, current, this.context.isNamed);
     if (mismatch) throw new Error(mismatch);
+  }
+
+  /** Removing some states is an ordinary change. Sharing none suggests another kind of operator. */
+  #warnIfReplaced(storedNames: readonly string[]): void {
+    const { id, names, discardedStates } = this.rows;
+    if (storedNames.some((name) => names.includes(name))) return;
+    const lost = storedNames.filter((name) => discardedStates.has(name));
+    if (lost.length > 0) warnDiscardedState(id, lost);
   }
 
   /** Returns the unkeyed state, if any. Every checkpoint stores it in full. */

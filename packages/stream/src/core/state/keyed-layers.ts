@@ -149,6 +149,8 @@ export interface Form extends RowForm {
   readonly places: readonly number[];
   readonly migrations: readonly (((value: unknown) => unknown) | undefined)[];
   readonly isOld: boolean;
+  /** Receives the name of each removed state that had a value. */
+  readonly discarded: Set<string>;
 }
 
 export function formOf<K>({ names, versions = {} }: RowForm, rows: KeyedRows<K>): Form {
@@ -161,6 +163,7 @@ export function formOf<K>({ names, versions = {} }: RowForm, rows: KeyedRows<K>)
     places: names.map((name) => rows.names.indexOf(name)),
     migrations,
     isOld: migrations.some((migrate) => migrate !== undefined),
+    discarded: rows.discardedStates,
   };
 }
 
@@ -194,7 +197,7 @@ function adopt<K extends Key>(
 /** Converts a stored row to the running program's schema, without its timers. */
 export function restoredRow<K extends Key>(
   { key, slots = [], parts }: JoinedRow,
-  { places, migrations, isOld }: Form,
+  { names, places, migrations, isOld, discarded }: Form,
   length: number,
 ): Row<K> {
   const row = new Row(key as K, length);
@@ -202,7 +205,8 @@ export function restoredRow<K extends Key>(
   // A migration may modify entries in place.
   if (isOld) parts?.exposeAll();
   places.forEach((slot, at) => {
-    if (slot < 0 || slots[at] === undefined) return;
+    if (slots[at] === undefined) return;
+    if (slot < 0) return void discarded.add(names[at] as string);
     const migrate = migrations[at];
     const value = migrate ? migrate(slots[at]) : slots[at];
     if (value === undefined) return;

@@ -38,6 +38,8 @@ export class KeyedRows<K> {
   definition: StateDefinition | undefined;
   /** Whether the operator started from a checkpoint. */
   isRestored = false;
+  /** The undeclared states of which the restore has discarded a value. */
+  readonly discardedStates: Set<string> = new Set();
   #changed: Row<K>[] = [];
   #dropped = new Set<K>();
   #droppedParts: (readonly EncodedRow[])[] = [];
