@@ -1,6 +1,7 @@
 import { embedPlaygrounds } from "@quorate/playground/embed";
 import { PLAYGROUND_BUNDLES } from "@quorate/playground/vite-plugin";
 import { type DefaultTheme, defineConfig } from "vitepress";
+import { NESTED_PAGES, PREFIX } from "./addresses.ts";
 import { type PackageContents, readContents } from "./contents.ts";
 import { entryPointsOf, PUBLIC_DIRECTORY } from "./entry-points.ts";
 import { linkWithinSite } from "./links.ts";
@@ -26,6 +27,7 @@ export default defineConfig({
     ["link", { rel: "icon", href: ICON }],
     ["style", {}, TABLE_STYLES],
   ],
+  base: `${PREFIX}/`,
   cleanUrls: true,
   // READMEs and designs are stored with their packages; `rewrites` gives them their URLs.
   srcDir: "..",
@@ -36,9 +38,10 @@ export default defineConfig({
     "e2e/**",
     "docs/public/**",
     "packages/*/!(README|DESIGN).md",
-    "packages/*/*/**",
+    "packages/*/!(src|recipe)/**/*.md",
   ],
   rewrites: {
+    ...NESTED_PAGES,
     "docs/:page*": ":page*",
     "packages/:name/README.md": "packages/:name.md",
     "packages/:name/DESIGN.md": "design/:name.md",
@@ -61,7 +64,7 @@ export default defineConfig({
         miniSearch: {
           searchOptions: {
             // Many options start with a word such as "timeout", and must not displace its guides.
-            boostDocument: (id: string) => (id.startsWith("/options/") ? 0.5 : 1),
+            boostDocument: (id: string) => (id.includes("/options/") ? 0.5 : 1),
           },
           options: {
             // This function is sent to the browser as text, so it must use nothing outside itself.
@@ -86,6 +89,7 @@ export default defineConfig({
         items: [
           { text: "Getting started", link: "/getting-started" },
           { text: "Installing", link: "/installing" },
+          { text: "The recipe", link: "/recipe" },
           { text: "Glossary", link: "/glossary" },
         ],
       },
@@ -144,7 +148,13 @@ export default defineConfig({
           { text: "Chaos on real processes", link: "/chaos" },
         ],
       },
-      { text: "Releases", items: [{ text: "Upgrading", link: "/upgrading" }] },
+      {
+        text: "Releases",
+        items: [
+          { text: "Upgrading", link: "/upgrading" },
+          { text: "CI and releases", link: "/ci-and-releases" },
+        ],
+      },
     ],
     outline: [2, 3],
   },
@@ -168,6 +178,9 @@ function pagesOf({ name, guides }: PackageContents): DefaultTheme.SidebarItem {
       ...guides,
       { text: "All options", link: `/options/${name}` },
       { text: "Design", link: `/design/${name}` },
+      ...(name === "replication"
+        ? [{ text: "Design of replicate()", link: "/design/replicate" }]
+        : []),
       {
         text: "API",
         items: entryPointsOf(name).map(({ importPath, page }) => ({

@@ -20,6 +20,7 @@ import {
   TypeScript,
   OptionDefaults,
 } from "typedoc";
+import { PREFIX } from "./addresses.ts";
 import { type ApiPage, writeApiPages } from "./api-pages.ts";
 import { readContents } from "./contents.ts";
 import {
@@ -47,6 +48,7 @@ const internalExports = new Map<DeclarationReflection, readonly string[]>();
 
 const typedoc = await Application.bootstrap({
   options: join(REPOSITORY, "docs/typedoc.json"),
+  navigationLinks: { Guides: `${PREFIX}/getting-started` },
   // Knip reads `@alias`, which marks a second export of the same value as intended.
   blockTags: [...OptionDefaults.blockTags, "@alias"],
   excludeTags: [...OptionDefaults.excludeTags, "@alias"],

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { posix, relative } from "node:path";
 import type { MarkdownRenderer } from "vitepress";
+import { NESTED_PAGES, PREFIX } from "./addresses.ts";
 import { apiPageOf } from "./api-pages.ts";
 import { REPOSITORY } from "./entry-points.ts";
 
@@ -38,8 +39,11 @@ export function linkWithinSite(markdown: MarkdownRenderer): void {
         withoutTarget = target === undefined;
         if (target === undefined) Object.assign(token, { tag: "span", attrs: [] });
         else token.attrSet("href", target);
+        if (!target?.startsWith("/api/")) continue;
         // API pages are static files, so links to them must bypass the VitePress router.
-        if (target?.startsWith("/api/")) token.attrSet("target", "_self");
+        token.attrSet("target", "_self");
+        // VitePress adds no prefix to a link that has a target.
+        token.attrSet("href", PREFIX + target);
       }
     }
   });
@@ -53,6 +57,7 @@ function destination(directory: string, href: string, code: string): string | un
   if (!existsSync(posix.join(REPOSITORY, file))) throw new Error(`No ${file} to link to`);
   if (API_NAME.test(code) && PACKAGE_SOURCE.test(file)) return apiPageOf(file, code);
   const hash = fragment === undefined ? "" : `#${fragment}`;
+  if (file in NESTED_PAGES) return `/${NESTED_PAGES[file]}${hash}`;
   const [, name, page] = /^packages\/([a-z-]+)\/(README|DESIGN)\.md$/.exec(file) ?? [];
   if (name) return `/${page === "README" ? "packages" : "design"}/${name}${hash}`;
   const [, guide] = /^docs\/(.+)\.md$/.exec(file) ?? [];

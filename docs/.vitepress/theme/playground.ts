@@ -5,17 +5,17 @@ import "./playground.css";
 
 /** Reserves the place of a playground, whose code is loaded when that place is shown. */
 export const Playground = defineComponent(
-  (props: { readonly name: PlaygroundName }) => {
+  (props: { readonly name: PlaygroundName; readonly scenarios?: string }) => {
     const host = ref<HTMLElement>();
     let stop: (() => void) | undefined;
-    onMounted(() => (stop = mountWhenShown(host.value!, props.name)));
+    onMounted(() => (stop = mountWhenShown(host.value!, props.name, props.scenarios?.split(" "))));
     onUnmounted(() => stop?.());
     return () =>
       h(
         "div",
-        { ref: host, class: "playground" },
+        { ref: host, class: ["playground", { guided: props.scenarios }] },
         "Loading the playground, which needs JavaScript…",
       );
   },
-  { props: ["name"] },
+  { props: ["name", "scenarios"] },
 );

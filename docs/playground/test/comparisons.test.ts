@@ -1,5 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { measure, POLICIES, type Policy } from "../src/balancing/experiment.ts";
+import {
+  DURATION_MS,
+  measure,
+  MEASURED_MS,
+  POLICIES,
+  type Policy,
+} from "../src/balancing/experiment.ts";
 import { hasMoved, placeKeys } from "../src/hashing/placement.ts";
 
 describe("the hashing playground", () => {
@@ -20,6 +26,19 @@ describe("the hashing playground", () => {
 
 describe("the balancing playground", () => {
   const conditions = { slowdowns: [10, 1, 1, 1, 1], requestsPerSecond: 100, seed: 1 };
+
+  it.each(Object.keys(POLICIES) as Policy[])(
+    "replays the requests that it measured with %s",
+    (policy) => {
+      const { servers, p50Ms } = measure(policy, conditions);
+      const latencies = servers
+        .flatMap(({ requests }) => requests)
+        .filter(({ startMs }) => startMs >= DURATION_MS - MEASURED_MS)
+        .map(({ startMs, endMs }) => endMs - startMs)
+        .sort((a, b) => a - b);
+      expect(latencies[Math.floor(latencies.length / 2)]).toBeCloseTo(p50Ms, 6);
+    },
+  );
 
   it.each(Object.keys(POLICIES) as Policy[])(
     "overloads a slow server only if %s is blind to load",

@@ -1,5 +1,7 @@
+import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { ALGORITHMS } from "../src/consensus/model/run.ts";
 import { bundlePlayground } from "../src/site/bundle.ts";
 import { embedPlaygrounds } from "../src/site/embed.ts";
 
@@ -32,3 +34,14 @@ describe("a playground's comment in a page", () => {
     expect(() => embedded("html_block", "<!-- playground: gossip -->")).toThrow('"gossip"');
   });
 });
+
+it.each(Object.entries(ALGORITHMS))(
+  "the page of %s embeds each guided scenario once",
+  (name, { scenarios: [, ...guided] }) => {
+    const page = readFileSync(new URL(`../../how-it-works/${name}.md`, import.meta.url), "utf8");
+    const ids = [...page.matchAll(/<!-- playground: \w+ (.+) -->/g)].flatMap(([, list = ""]) =>
+      list.split(" "),
+    );
+    expect(ids.sort()).toEqual(guided.map(({ id }) => id).sort());
+  },
+);

@@ -15,7 +15,7 @@ let browser: Browser;
 
 /** Opens an empty page. The test fails if the page logs an error. */
 async function newPage(options: BrowserContextOptions = {}): Promise<Page> {
-  const context = await browser.newContext({ baseURL: site.origin, ...options });
+  const context = await browser.newContext(options);
   const page = await context.newPage();
   const complaints = complaintsOf(page);
   onTestFinished(async () => {
@@ -25,20 +25,25 @@ async function newPage(options: BrowserContextOptions = {}): Promise<Page> {
   return page;
 }
 
+/** The playground under "Try it", or on the front page. */
+function main(page: Page): Locator {
+  return page.locator(".playground:not(.guided)");
+}
+
 async function show(page: Page): Promise<void> {
-  await page.locator(".playground").scrollIntoViewIfNeeded();
-  await page.locator(".playground .frame").waitFor();
+  await main(page).scrollIntoViewIfNeeded();
+  await main(page).locator(".frame").waitFor();
 }
 
 async function open(path: string, options: BrowserContextOptions = {}): Promise<Page> {
   const page = await newPage(options);
-  await page.goto(path);
+  await page.goto(site.url + path);
   await show(page);
   return page;
 }
 
 function button(page: Page, name: string | RegExp): Locator {
-  return page.locator(".playground").getByRole("button", { name, exact: true });
+  return main(page).getByRole("button", { name, exact: true });
 }
 
 /** Presses Step with the keyboard until `goal` exists. */
@@ -53,7 +58,7 @@ async function stepUntil(page: Page, goal: Locator): Promise<void> {
 /** Moves the focus from the playground's first control to `target`, with the Tab key. */
 async function tabTo(page: Page, target: Locator): Promise<void> {
   const element = await target.elementHandle();
-  await page.locator(".playground button, .playground input").first().focus();
+  await main(page).locator("button, input").first().focus();
   for (let tabs = 0; tabs < 40; tabs++) {
     if (await element.evaluate((each) => each.matches(":focus"))) return;
     await page.keyboard.press("Tab");
@@ -67,7 +72,9 @@ async function press(page: Page, name: string | RegExp): Promise<void> {
 }
 
 function cells(page: Page, node: string, name: RegExp): Locator {
-  return page.getByRole("row", { name: `Log of ${node}` }).getByRole("cell", { name });
+  return main(page)
+    .getByRole("row", { name: `Log of ${node}` })
+    .getByRole("cell", { name });
 }
 
 function numberIn(text: string | null, pattern: RegExp): number {
@@ -89,7 +96,7 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
     ["/how-it-works/zab", "committed"],
   ])("elects a new leader that has the committed value on %s, by keyboard", async (path, word) => {
     const page = await open(path);
-    await tabTo(page, page.getByRole("textbox", { name: "Value" }));
+    await tabTo(page, main(page).getByRole("textbox", { name: "Value" }));
     await page.keyboard.type("42");
     await page.keyboard.press("Enter");
     const committed = new RegExp(`^42, [^,]+, ${word}$`);
@@ -99,7 +106,9 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
     const leader = button(page, /^Node [B-E]: leader/);
     await stepUntil(page, leader);
     const name = await leader.locator("b").innerText();
-    expect(await page.locator(".narration").innerText()).toContain(`${name} became the leader`);
+    expect(await main(page).locator(".narration").innerText()).toContain(
+      `${name} became the leader`,
+    );
     await stepUntil(page, cells(page, name, committed));
   });
 
@@ -124,22 +133,24 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
   it("plays figure 8 to its end, where the entry is gone", async () => {
     const page = await newPage();
     await page.clock.install();
-    await page.goto("/how-it-works/raft");
+    await page.goto(`${site.url}/how-it-works/raft`);
     await show(page);
-    await page.getByLabel("Scenario").selectOption("Figure 8: a majority is not enough");
-    await stepUntil(page, page.getByText("on three of five nodes"));
-    expect(await page.getByRole("cell", { name: "x, term 1, not committed" }).count()).toBe(3);
+    await main(page).getByLabel("Scenario").selectOption("Figure 8: a majority is not enough");
+    await stepUntil(page, main(page).getByText("on three of five nodes"));
+    expect(await main(page).getByRole("cell", { name: "x, term 1, not committed" }).count()).toBe(
+      3,
+    );
     await button(page, "Play").click();
     await page.clock.runFor(600_000);
-    expect(await page.locator(".guide").innerText()).toContain("gone from every log");
-    expect(await page.getByRole("cell", { name: /^x,/ }).count()).toBe(0);
+    expect(await main(page).locator(".guide").innerText()).toContain("gone from every log");
+    expect(await main(page).getByRole("cell", { name: /^x,/ }).count()).toBe(0);
     expect(await button(page, "Play").count()).toBe(1);
   });
 
   it("makes a Paxos proposer adopt an earlier value", async () => {
     const page = await open("/how-it-works/paxos");
-    await page.getByLabel("Scenario").selectOption("Adopting an earlier value");
-    await stepUntil(page, page.getByText("Slot 1 holds"));
+    await main(page).getByLabel("Scenario").selectOption("Adopting an earlier value");
+    await stepUntil(page, main(page).getByText("Slot 1 holds"));
     expect(await cells(page, "E", /^x, ballot 2\.E, decided$/).count()).toBe(1);
   });
 
@@ -150,12 +161,14 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
     await press(page, "Isolate A");
     await stepUntil(page, button(page, /^Node [B-E]: leader/));
     await press(page, "Copy link");
-    await page.getByText("was copied").waitFor();
+    await main(page).getByText("was copied").waitFor();
     const copy = await newPage();
     await copy.goto(await page.evaluate(() => navigator.clipboard.readText()));
-    await copy.locator(".playground .frame").waitFor();
+    await main(copy).locator(".frame").waitFor();
     for (const part of [".diagram", ".logs", ".story", ".messages"]) {
-      expect(await copy.locator(part).ariaSnapshot()).toBe(await page.locator(part).ariaSnapshot());
+      expect(await main(copy).locator(part).ariaSnapshot()).toBe(
+        await main(page).locator(part).ariaSnapshot(),
+      );
     }
   });
 
@@ -167,19 +180,87 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
     await page.goBack();
     await show(page);
     expect(await button(page, "Restart A").count()).toBe(1);
-    expect(await page.getByText("appears only on the documentation site").count()).toBe(0);
+    expect(await page.getByText("In a clone, run").count()).toBe(0);
   });
 
-  it("shows the nodes, Step and the story together on a phone", async () => {
-    const page = await open("/how-it-works/raft", PHONE);
-    const nodes = (await page.locator(".diagram").boundingBox())!;
-    const story = (await page.locator(".story").boundingBox())!;
-    expect(story.y + story.height - nodes.y).toBeLessThan(PHONE.viewport.height - 100);
+  it.each(["raft", "paxos", "zab"])(
+    "shows nodes, logs, story, Step and Crash together on a phone, throughout the scenarios of %s",
+    async (name) => {
+      const page = await open(`/how-it-works/${name}`, { ...PHONE, reducedMotion: "reduce" });
+      const menu = (await page.locator(".VPLocalNav").boundingBox())!;
+      for (const title of await main(page)
+        .getByLabel("Scenario")
+        .locator("option")
+        .allTextContents()) {
+        await main(page).getByLabel("Scenario").selectOption(title);
+        const heightPx = await main(page)
+          .locator(".frame")
+          .evaluate((frame) => {
+            const parts = [
+              ...frame.querySelectorAll(".diagram, .process, table, .playback, .story"),
+            ];
+            const heights: number[] = [];
+            do {
+              const boxes = parts.map((part) => part.getBoundingClientRect());
+              heights.push(
+                Math.max(...boxes.map(({ bottom }) => bottom)) -
+                  Math.min(...boxes.map(({ top }) => top)),
+              );
+              frame.querySelector<HTMLElement>(".primary")!.click();
+            } while (frame.querySelector(".guide b"));
+            return Math.max(...heights);
+          });
+        expect(heightPx).toBeLessThanOrEqual(PHONE.viewport.height - menu.height);
+      }
+    },
+  );
+
+  it("runs a scenario in its section, where the node with the shortest timer stands first", async () => {
+    const page = await open("/how-it-works/raft#run=raft.free.1.s3-cA");
+    const guided = page.locator("#electing-a-leader ~ .guided:has(+ #writing)");
+    await guided.scrollIntoViewIfNeeded();
+    await guided.getByRole("heading", { name: "An election" }).waitFor();
+    const timers = (await guided.locator(".time-left").allTextContents()).map((text) =>
+      numberIn(text, /(\d+) ms/),
+    );
+    expect(timers).toHaveLength(5);
+    await guided.getByRole("button", { name: "Step" }).click();
+    expect(await guided.locator(".narration").innerText()).toContain(
+      `${Math.min(...timers)} ms passed. A heard from no leader`,
+    );
+    expect(await button(page, "Restart A").count()).toBe(1);
+  });
+
+  it.each([
+    ["no-preference", true],
+    ["reduce", false],
+  ] as const)(
+    "with the motion setting %s, moves requests unasked: %s",
+    async (reducedMotion, moves) => {
+      const page = await newPage({ reducedMotion });
+      await page.clock.install();
+      await page.goto(`${site.url}/how-it-works/load-balancer`);
+      await show(page);
+      const queues = page.locator(".queues").first();
+      await queues.locator("circle").first().waitFor();
+      const before = await queues.innerHTML();
+      await page.clock.runFor(1_000);
+      expect((await queues.innerHTML()) !== before).toBe(moves);
+    },
+  );
+
+  it("grows a queue at the slow server only with round-robin", async () => {
+    const page = await open("/how-it-works/load-balancer");
+    await page.getByRole("slider", { name: "Time" }).press("End");
+    const waiting = async (at: number): Promise<number> =>
+      numberIn(await main(page).getByRole("img").nth(at).getAttribute("aria-label"), /(\d+)/);
+    expect(await waiting(0)).toBeGreaterThan(100);
+    expect(await waiting(1)).toBeLessThan(3);
   });
 
   it("explains a bad link, and still works", async () => {
     const page = await open("/#run=raft.free.1.s3-rA");
-    expect(await page.locator(".notice").innerText()).toContain("A is running, not crashed");
+    expect(await main(page).locator(".notice").innerText()).toContain("A is running, not crashed");
     await stepUntil(page, cells(page, "A", /^z, term 1, committed/));
   });
 
@@ -198,31 +279,31 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
   it("moves few keys on the ring, and most with modulo hashing", async () => {
     const page = await open("/how-it-works/consistent-hashing");
     const moved = async (name: string): Promise<number> => {
-      const heading = page.getByRole("group", { name, exact: true }).getByRole("heading");
+      const heading = main(page).getByRole("group", { name, exact: true }).getByRole("heading");
       return numberIn(await heading.textContent(), /\((\d+)%\)/);
     };
-    await tabTo(page, page.getByRole("slider"));
+    await tabTo(page, main(page).getByRole("slider"));
     await page.keyboard.press("End");
     for (const change of ["Add node F", "Remove node B"]) {
       await press(page, change);
       expect(await moved("Hash ring")).toBeLessThan(25);
       expect(await moved("Modulo hashing")).toBeGreaterThan(70);
     }
-    expect(await page.locator(".summary").innerText()).toContain("Removing B moved");
+    expect(await main(page).locator(".summary").innerText()).toContain("Removing B moved");
   });
 
   it("takes requests from a slowed server with the default policy, but not with round-robin", async () => {
     const page = await open("/how-it-works/load-balancer");
     const share = async (name: string): Promise<number> => {
-      const bar = page.getByRole("group", { name }).getByRole("listitem").nth(2);
+      const bar = main(page).getByRole("group", { name }).getByRole("listitem").nth(2);
       return numberIn(await bar.textContent(), /(\d+)%/);
     };
     expect(await share("Second policy")).toBeGreaterThan(10);
-    await tabTo(page, page.getByRole("slider", { name: "Server 3" }));
+    await tabTo(page, main(page).getByRole("slider", { name: "Server 3" }));
     await page.keyboard.press("End");
     expect(await share("First policy")).toBe(20);
     expect(await share("Second policy")).toBeLessThan(5);
-    await page.getByRole("combobox", { name: "First policy" }).selectOption("least-requests");
+    await main(page).getByRole("combobox", { name: "First policy" }).selectOption("least-requests");
     expect(await share("First policy")).toBeLessThan(10);
   });
 
@@ -232,7 +313,7 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
     page.on("request", (request) => {
       if (request.url().includes("-playground.")) chunks.push(request.url());
     });
-    await page.goto(path, { waitUntil: "networkidle" });
+    await page.goto(site.url + path, { waitUntil: "networkidle" });
     expect(chunks).toEqual([]);
     await show(page);
     expect(chunks).toHaveLength(1);
@@ -240,11 +321,11 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
 
   it.each(["/", ...PAGES])("fits %s on a phone, with no text under 11 px", async (path) => {
     const page = await open(path, { ...PHONE, colorScheme: "dark" });
-    const frame = page.locator(".playground .frame");
+    const frame = main(page).locator(".frame");
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(375);
     expect(await frame.evaluate((each) => each.scrollWidth - each.clientWidth)).toBe(0);
-    const sizes = await frame.locator("*").evaluateAll((all) =>
-      all.map((each) => {
+    const sizes = await frame.evaluate((whole) =>
+      [...whole.querySelectorAll("*")].map((each) => {
         const scale = each instanceof SVGTextElement ? each.getScreenCTM()!.a : 1;
         return scale * Number.parseFloat(getComputedStyle(each).fontSize);
       }),

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { type Action, InvalidRunError } from "../src/consensus/model/action.ts";
 import type { Cluster } from "../src/consensus/model/cluster.ts";
 import { formatLink, MAX_LINK_CHARACTERS, parseLink } from "../src/consensus/model/link.ts";
-import { NODES } from "../src/consensus/model/replica.ts";
+import { type NodeId, NODES } from "../src/consensus/model/replica.ts";
 import { ALGORITHMS, Run } from "../src/consensus/model/run.ts";
 
 const ACTIONS_PER_RUN = 200;
@@ -40,6 +40,30 @@ function pictureOf({ cluster }: Run): unknown {
   const nodes = NODES.map((id) => [cluster.status(id), cluster.state(id)]);
   return [nodes, cluster.inFlight.map(({ id, label }) => [id, label]), cluster.sentences];
 }
+
+it.each(["raft", "paxos", "zab"] as const)(
+  "a follower of %s that hears nothing stands exactly when its timer said, after any run",
+  (algorithm) => {
+    const [scenario] = ALGORITHMS[algorithm].scenarios;
+    const choices = fc.array(CHOICE, { maxLength: 60, size: "max" });
+    const property = fc.property(choices, (chosen) => {
+      const { cluster } = new Run({ algorithm, scenario });
+      for (const choice of chosen) cluster.apply(actionOf(cluster, choice));
+      for (const node of NODES) cluster.apply({ type: "split", nodes: [node] });
+      const follows = (id: NodeId): boolean =>
+        cluster.status(id) === "running" && cluster.state(id).role === "follower";
+      const due = NODES.filter(follows).map((id) => ({
+        id,
+        atMs: cluster.nowMs + cluster.electionTimerMs(id)!,
+      }));
+      for (const { id, atMs } of due.toSorted((a, b) => a.atMs - b.atMs)) {
+        while (follows(id) && cluster.nowMs <= atMs) cluster.apply({ type: "step" });
+        expect(cluster.nowMs).toBe(atMs);
+      }
+    });
+    fc.assert(property, { seed: 1, numRuns: 15 });
+  },
+);
 
 describe.each(["raft", "paxos", "zab"] as const)("a random run of %s", (algorithm) => {
   it("never disagrees on a committed entry, describes every action, and replays from its link", () => {

@@ -1,6 +1,6 @@
 /** Tests the site that `pnpm docs:build` has built. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { extname, join } from "node:path";
 import { ROOT } from "@quorate/packaging/workspace";
 import { launch } from "@quorate/test-kit/browser";
 import { serveBuiltSite, SITE_DIRECTORY as SITE } from "@quorate/test-kit/built-site";
@@ -14,7 +14,7 @@ afterAll(() => browser.close());
 async function open(path, width = 1_280) {
   const page = await browser.newPage({ viewport: { width, height: 800 } });
   onTestFinished(() => page.close());
-  await page.goto(site.origin + path);
+  await page.goto(site.url + path);
   // Vue sets this property once it has taken over the page.
   await page.waitForFunction(() => "__vue_app__" in document.querySelector("#app"));
   return page;
@@ -70,7 +70,31 @@ it("llms.txt lists every guide, and each of its links leads to a file of the sit
   const guides = readdirSync(join(ROOT, "docs/reference"));
   expect(text).toMatch(/^# Quorate\n\n> /);
   expect(links).toEqual(
-    expect.arrayContaining(guides.map((name) => `/source/docs/reference/${name}`)),
+    expect.arrayContaining(guides.map((name) => `${site.prefix}/source/docs/reference/${name}`)),
   );
-  expect(links.filter((href) => !existsSync(join(SITE, href)))).toEqual([]);
+  expect(links.filter((href) => !existsSync(join(SITE, href.slice(site.prefix.length))))).toEqual(
+    [],
+  );
+});
+
+it("every link and image of every page leads to a file under the site's prefix", () => {
+  const files = readdirSync(SITE, { recursive: true, encoding: "utf8" }).filter(
+    (file) => extname(file) !== "",
+  );
+  const served = new Set(
+    files
+      .flatMap((file) => [file, file.replace(/(index)?\.html$/, "")])
+      .map((path) => `${site.prefix}/${path}`),
+  );
+  const broken = files
+    .filter((file) => file.endsWith(".html") && !file.startsWith("source/"))
+    .flatMap((file) => {
+      const links = readFileSync(join(SITE, file), "utf8").matchAll(
+        /<(?:a|img|link|script)\b[^>]*? (?:href|src)="(?![a-z]+:)([^"#]+)/g,
+      );
+      return [...new Set(Array.from(links, ([, href]) => href))]
+        .filter((href) => !served.has(new URL(href, `${site.url}/${file}`).pathname))
+        .map((href) => `${file}: ${href}`);
+    });
+  expect(broken.slice(0, 20)).toEqual([]);
 });

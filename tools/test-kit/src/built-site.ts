@@ -17,26 +17,33 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 };
 
 export interface BuiltSite {
-  readonly origin: string;
+  /** The path prefix for which the site was built, such as `/quorate`. It can be empty. */
+  readonly prefix: string;
+  /** The origin and the prefix. Nothing is served outside it. */
+  readonly url: string;
   close(): void;
 }
 
 /** Serves the output of `pnpm docs:build` on loopback. `vitepress preview` listens everywhere. */
 export async function serveBuiltSite(): Promise<BuiltSite> {
   if (!existsSync(SITE_DIRECTORY)) throw new Error("The site is not built. Run `pnpm docs:build`.");
+  const front = await readFile(join(SITE_DIRECTORY, "index.html"), "utf8");
+  const [, prefix = ""] = /src="([^"]*)\/assets\/app\./.exec(front) ?? [];
   const server = createServer((request, response) => {
     const { pathname } = new URL(request.url!, "http://127.0.0.1");
+    if (!pathname.startsWith(`${prefix}/`)) return void response.writeHead(404).end();
     const page = pathname.endsWith("/") ? `${pathname}index.html` : `${pathname}.html`;
     const file = extname(pathname) === "" ? page : pathname;
     const type = CONTENT_TYPES[extname(file)] ?? "application/octet-stream";
-    readFile(join(SITE_DIRECTORY, file)).then(
+    readFile(join(SITE_DIRECTORY, file.slice(prefix.length))).then(
       (body) => response.writeHead(200, { "content-type": type }).end(body),
       () => response.writeHead(404).end(),
     );
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return {
-    origin: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    prefix,
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}${prefix}`,
     close: () => void server.close(),
   };
 }

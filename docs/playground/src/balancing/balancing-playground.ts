@@ -11,7 +11,10 @@ import {
   POLICIES,
   type Policy,
 } from "./experiment.ts";
+import { queuePicture, serverColor } from "./queue-picture.ts";
+import { Replay, SLOW_MOTION } from "./replay.ts";
 
+const POSITIONS = ["First policy", "Second policy"];
 const SLOWDOWNS = [1, 1.5, 2, 3, 5, 10];
 const REQUEST_RATES = [50, 100, 150, 200, 250, 300, 350, 400];
 const PERCENTILES = [
@@ -26,34 +29,57 @@ interface Settings extends Conditions {
 
 type Update = (change: Partial<Settings>) => void;
 
-export function mount(root: ShadowRoot): void {
+export function mount(root: ShadowRoot, signal: AbortSignal): void {
   adoptStyles(root, styles);
-  const draw = (settings: Settings): void => {
-    render(
-      page(settings, (change) => draw({ ...settings, ...change })),
-      root,
-    );
-  };
-  draw({
-    slowdowns: [3, 1, 1, 1, 1],
+  let settings: Settings = {
+    slowdowns: [5, 1, 1, 1, 1],
     requestsPerSecond: 150,
     seed: 1,
     policies: ["round-robin", "adaptive"],
-  });
+  };
+  let outcomes: readonly Outcome[] = [];
+  const replay = new Replay(root.host, signal, drawFrame);
+
+  function update(change: Partial<Settings>): void {
+    settings = { ...settings, ...change };
+    outcomes = settings.policies.map((policy) => measure(policy, settings));
+    render(page(settings, outcomes, update), root);
+    drawFrame();
+  }
+
+  function drawFrame(): void {
+    render(replay.controls(), root.querySelector<HTMLElement>(".replay")!);
+    for (const [at, place] of root.querySelectorAll<HTMLElement>(".queues").entries()) {
+      render(queuePicture(outcomes[at]!, settings.slowdowns, replay.nowMs), place);
+    }
+  }
+
+  update({});
 }
 
-function page(settings: Settings, update: Update): TemplateResult {
-  const outcomes = settings.policies.map((policy) => measure(policy, settings));
-  const choose = (at: number) => (policy: Policy) =>
-    update({ policies: settings.policies.with(at, policy) });
+function page(settings: Settings, outcomes: readonly Outcome[], update: Update): TemplateResult {
+  const contender = (policy: Policy, at: number): TemplateResult =>
+    html`<div class="contender card">
+      ${select({
+        name: POSITIONS[at]!,
+        values: Object.keys(POLICIES) as Policy[],
+        value: policy,
+        labelOf: String,
+        onChange: (chosen) => update({ policies: settings.policies.with(at, chosen) }),
+      })}
+      <div class="queues"></div>
+    </div>`;
   return html`<section class="frame" aria-label="Load balancing playground">
+    <div class="replay"></div>
+    <div class="race">${settings.policies.map(contender)}</div>
     ${conditions(settings, update)}
     <p class="summary card" aria-live="polite">${summary(settings, outcomes)}</p>
-    ${outcomes.map((outcome, at) => result(outcome, outcomes, settings, at, choose(at)))}
+    ${outcomes.map((outcome, at) => result(outcome, outcomes, settings, at))}
     <p class="footnote quiet">
       Both policies get the same ${MEASURED_MS / 1_000} seconds of requests from ${CLIENTS} clients,
-      in virtual time. A server handles one request at a time and queues the rest. Timeouts and
-      outlier detection are off. p99 is the latency that 99% of the requests stay below.
+      after a warm-up. Each dot is a request, replayed ${SLOW_MOTION} times slower. A server handles
+      one request at a time and queues the rest. Timeouts and outlier detection are off. p99 is the
+      latency that 99% of the requests stay below.
     </p>
   </section>`;
 }
@@ -98,19 +124,11 @@ function result(
   all: readonly Outcome[],
   { slowdowns }: Conditions,
   position: number,
-  onChange: (policy: Policy) => void,
 ): TemplateResult {
   const maxShare = Math.max(...all.flatMap(({ servers }) => servers.map(({ share }) => share)));
   const maxMs = Math.max(...all.map(({ p999Ms }) => p999Ms));
-  const name = position === 0 ? "First policy" : "Second policy";
-  return html`<div class="result card" role="group" aria-label=${name}>
-    ${select({
-      name,
-      values: Object.keys(POLICIES) as Policy[],
-      value: outcome.policy,
-      labelOf: String,
-      onChange,
-    })}
+  return html`<div class="result card" role="group" aria-label=${POSITIONS[position]!}>
+    <h3>${outcome.policy}</h3>
     <p class="quiet">${POLICIES[outcome.policy]}</p>
     <h3>Share of the requests</h3>
     <ul>
@@ -159,10 +177,6 @@ function summary({ slowdowns }: Conditions, outcomes: readonly Outcome[]): strin
   });
   const speeds = isEven ? "All servers are equally fast." : `Server ${slowest + 1} is the slowest.`;
   return [speeds, ...sentences].join(" ");
-}
-
-function serverColor(slowdown: number): string {
-  return colorStyle(slowdown > 1 ? 1 : 0);
 }
 
 function formatDuration(ms: number): string {

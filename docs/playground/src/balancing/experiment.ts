@@ -1,9 +1,10 @@
-import { policyOf, simulate } from "@quorate/load-balancer/simulation";
+import { type MakePolicy, policyOf, simulate } from "@quorate/load-balancer/simulation";
 
 export const MEAN_SERVICE_MS = 10;
 export const CLIENTS = 4;
 export const MEASURED_MS = 20_000;
 const WARM_UP_MS = 2_000;
+export const DURATION_MS: number = WARM_UP_MS + MEASURED_MS;
 
 /** The policies that need neither weights nor keys. */
 export const POLICIES = {
@@ -26,6 +27,11 @@ export interface Conditions {
   readonly seed: number;
 }
 
+export interface Request {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
 export interface Outcome {
   readonly policy: Policy;
   readonly servers: readonly {
@@ -33,6 +39,8 @@ export interface Outcome {
     readonly share: number;
     /** Whether the server received more than it can serve, so that its queue grows. */
     readonly isOverloaded: boolean;
+    /** The requests that the server handled, in order, including those of the warm-up. */
+    readonly requests: readonly Request[];
   }[];
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -48,13 +56,27 @@ export function measure(policy: Policy, conditions: Conditions): Outcome {
     servers: slowdowns.map((slowdown) => ({ speed: 1 / slowdown })),
     meanServiceMs: MEAN_SERVICE_MS,
     requestsPerSecond,
-    durationMs: WARM_UP_MS + MEASURED_MS,
+    durationMs: DURATION_MS,
     warmUpMs: WARM_UP_MS,
   };
-  const { shares, p50Ms, p99Ms, p999Ms } = simulate(scenario, policyOf({ kind: policy }), { seed });
+  const requests = slowdowns.map((): Request[] => []);
+  const recorded: MakePolicy = (fleet, random) => {
+    const instance = policyOf({ kind: policy })(fleet, random);
+    const finished = instance.finished?.bind(instance);
+    instance.finished = (server, endMs, latencyMs, ...rest) => {
+      requests[server]!.push({ startMs: endMs - latencyMs, endMs });
+      finished?.(server, endMs, latencyMs, ...rest);
+    };
+    return instance;
+  };
+  const { shares, p50Ms, p99Ms, p999Ms } = simulate(scenario, recorded, { seed });
   const servers = slowdowns.map((slowdown, at) => {
     const share = shares[at]! / slowdowns.length;
-    return { share, isOverloaded: share * requestsPerSecond * MEAN_SERVICE_MS * slowdown > 1_000 };
+    return {
+      share,
+      isOverloaded: share * requestsPerSecond * MEAN_SERVICE_MS * slowdown > 1_000,
+      requests: requests[at]!,
+    };
   });
   return { policy, servers, p50Ms, p99Ms, p999Ms };
 }

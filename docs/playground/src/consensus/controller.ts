@@ -24,8 +24,8 @@ export class Controller {
   #writes = 0;
   readonly #onChange: () => void;
 
-  constructor(algorithm: Algorithm, onChange: () => void, run?: Run) {
-    this.run = run ?? new Run({ algorithm, scenario: ALGORITHMS[algorithm].scenarios[0] });
+  constructor(run: Run, onChange: () => void) {
+    this.run = run;
     this.#onChange = onChange;
   }
 

@@ -4,7 +4,7 @@ import { RUN_FRAGMENT } from "./run-fragment.ts";
 export type { PlaygroundName };
 
 /** Draws a playground into `root`, and runs it until `signal` aborts. */
-type Mount = (root: ShadowRoot, signal: AbortSignal) => void;
+type Mount = (root: ShadowRoot, signal: AbortSignal, scenarios?: readonly string[]) => void;
 
 const LOADERS: Readonly<Record<PlaygroundName, () => Promise<Mount>>> = {
   raft: () => loadConsensus("raft"),
@@ -16,22 +16,27 @@ const LOADERS: Readonly<Record<PlaygroundName, () => Promise<Mount>>> = {
 
 async function loadConsensus(algorithm: "raft" | "paxos" | "zab"): Promise<Mount> {
   const { mount } = await import("../consensus/consensus-playground.ts");
-  return (root, signal) => mount(root, signal, algorithm);
+  return (root, signal, scenarios) => mount(root, signal, algorithm, scenarios);
 }
 
 /**
  * Downloads and starts a playground when `host` scrolls into view. A shadow root keeps its styles
  * apart from the site's.
  *
+ * @param scenarios The IDs of the guided scenarios to which a consensus playground is limited.
  * @returns A function that stops the playground.
  */
-export function mountWhenShown(host: HTMLElement, name: PlaygroundName): () => void {
+export function mountWhenShown(
+  host: HTMLElement,
+  name: PlaygroundName,
+  scenarios?: readonly string[],
+): () => void {
   const stopping = new AbortController();
   const { signal } = stopping;
   const start = async (): Promise<void> => {
     const mount = await LOADERS[name]();
     if (signal.aborted) return;
-    mount(host.attachShadow({ mode: "open" }), signal);
+    mount(host.attachShadow({ mode: "open" }), signal, scenarios);
     host.classList.add("loaded");
   };
   const observer = new IntersectionObserver((entries) => {
@@ -43,7 +48,7 @@ export function mountWhenShown(host: HTMLElement, name: PlaygroundName): () => v
     });
   });
   observer.observe(host);
-  if (name === "raft" || name === "paxos" || name === "zab") {
+  if (!scenarios && (name === "raft" || name === "paxos" || name === "zab")) {
     const showLinkedRun = (): void => {
       if (location.hash.startsWith(RUN_FRAGMENT)) host.scrollIntoView();
     };

@@ -1,6 +1,7 @@
-import { type Random, seededRandom } from "@quorate/runtime";
+import { seededRandom } from "@quorate/runtime";
 import { type Action, InvalidRunError } from "./action.ts";
 import { explainCommit, explainRole } from "./explain-change.ts";
+import { Machine, type Status } from "./machine.ts";
 import {
   ELECTION_TIMEOUT_MS,
   type MessageLabel,
@@ -9,7 +10,6 @@ import {
   type NodeState,
   type Note,
   type Protocol,
-  type Replica,
   type Sent,
 } from "./replica.ts";
 import { listOf, mergeNotes, nameOfValue } from "./wording.ts";
@@ -23,22 +23,12 @@ const MAX_WAITING_MESSAGES = 12;
 /** A leader with a log of this length rejects writes. */
 const MAX_LOG_ENTRIES = 30;
 
-export type Status = "running" | "paused" | "crashed";
-
 export interface Envelope {
   readonly id: number;
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: unknown;
   readonly label: MessageLabel;
-}
-
-interface Machine {
-  readonly start: (random: Random) => Replica<unknown>;
-  /** After a crash, this only shows what is on the disk. */
-  replica: Replica<unknown>;
-  status: Status;
-  starts: number;
 }
 
 /** Five cores and the network between them, in virtual time. Equal actions give equal results. */
@@ -50,23 +40,18 @@ export class Cluster {
   delivered: readonly Envelope[] = [];
   /** The description of the last action. */
   sentences: readonly string[] = ["Five nodes started as followers with empty logs."];
-  readonly #random: Random;
   readonly #machines: Readonly<Record<NodeId, Machine>>;
   readonly #cutLinks = new Set<string>();
   #lastMessageId = 0;
 
   constructor(protocol: Protocol<unknown>, seed: number) {
     this.protocol = protocol;
-    this.#random = seededRandom(seed);
-    const machines = NODES.map((id): [NodeId, Machine] => {
-      const start = protocol.install(id);
-      return [id, { start, replica: start(this.#random.fork(id)), status: "running", starts: 1 }];
-    });
+    const machines = NODES.map((id) => [id, new Machine(protocol, id, seededRandom(seed))]);
     this.#machines = Object.fromEntries(machines) as Record<NodeId, Machine>;
   }
 
   state(id: NodeId): NodeState {
-    return this.#machines[id].replica.state();
+    return this.#machines[id].state();
   }
 
   status(id: NodeId): Status {
@@ -96,6 +81,21 @@ export class Cluster {
   apply(action: Action): void {
     this.delivered = [];
     this.sentences = action.type === "step" ? this.#step() : [this.#intervene(action)];
+  }
+
+  /**
+   * The time after which a follower starts an election, unless a message arrives. The cores keep
+   * their timers private, so this lets a copy of the core time out.
+   */
+  electionTimerMs(id: NodeId): number | undefined {
+    if (this.status(id) === "crashed" || this.state(id).role !== "follower") return undefined;
+    const copy = this.#machines[id].copyReplica();
+    for (let waitedMs = HOP_MS; waitedMs <= MAX_IDLE_MS; waitedMs += HOP_MS) {
+      copy.core.tick(HOP_MS);
+      copy.flush();
+      if (copy.state().role !== "follower") return waitedMs;
+    }
+    return undefined;
   }
 
   #intervene(action: Exclude<Action, { readonly type: "step" }>): string {
@@ -139,8 +139,7 @@ export class Cluster {
 
   #restart(id: NodeId): string {
     this.#change(id, ["crashed"], "running");
-    const machine = this.#machines[id];
-    machine.replica = machine.start(this.#random.fork(`${id} ${++machine.starts}`));
+    this.#machines[id].restart();
     const { term, committed } = this.protocol.words;
     return `${id} restarted as a follower, with the ${term} and the log from its disk. A leader will tell it how much is ${committed}.`;
   }
@@ -172,7 +171,7 @@ export class Cluster {
     if (length >= MAX_LOG_ENTRIES) {
       return `The playground takes no writes once a log has ${MAX_LOG_ENTRIES} entries. Reset it to write again.`;
     }
-    const index = this.#machines[id].replica.core.propose(new TextEncoder().encode(value));
+    const index = this.#machines[id].input((core) => core.propose(new TextEncoder().encode(value)));
     if (typeof index !== "number")
       return `${id} rejected ${name}, because only a leader takes writes.`;
     this.#flush(id);
@@ -214,7 +213,7 @@ export class Cluster {
         continue;
       }
       const before = this.state(to);
-      this.#machines[to].replica.core.receive(from, message);
+      this.#machines[to].input((core) => core.receive(from, message));
       const reply = this.#flush(to).find((sent) => sent.to === from)?.message;
       const after = this.state(to);
       this.delivered = [...this.delivered, envelope];
@@ -234,7 +233,7 @@ export class Cluster {
     this.nowMs += HOP_MS;
     return NODES.filter((id) => this.status(id) === "running").flatMap((id) => {
       const before = this.state(id);
-      this.#machines[id].replica.core.tick(HOP_MS);
+      this.#machines[id].input((core) => core.tick(HOP_MS));
       const sent = this.#flush(id);
       const after = this.state(id);
       const changes = explainRole(this.protocol, before, after, "timer");
@@ -248,7 +247,7 @@ export class Cluster {
   }
 
   #flush(from: NodeId): readonly Sent<unknown>[] {
-    const sent = this.#machines[from].replica.flush();
+    const sent = this.#machines[from].flush();
     for (const { to, message } of sent) {
       const waiting = this.inFlight.filter((envelope) => envelope.to === to).length;
       if (this.status(to) === "paused" && waiting >= MAX_WAITING_MESSAGES) continue;

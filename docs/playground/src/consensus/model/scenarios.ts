@@ -1,4 +1,3 @@
-import type { NodeId } from "./replica.ts";
 import type { Script } from "./script.ts";
 
 export interface Scenario {
@@ -30,12 +29,7 @@ export const PAXOS_SCENARIOS: Scenarios = [
 export const ZAB_SCENARIOS: Scenarios = [
   { id: "free", title: "Free play", seed: 1, play: freePlay },
   { id: "election", title: "The four phases", seed: 1, play: zabPhases },
-  {
-    id: "minority",
-    title: "A leader in a minority",
-    seed: 1,
-    play: (script) => minority(script, "C"),
-  },
+  { id: "minority", title: "A leader in a minority", seed: 1, play: minority },
 ];
 
 function startWithLeader(script: Script, ...values: readonly string[]): void {
@@ -88,7 +82,9 @@ function paxosPhases(script: Script): void {
   script.settle();
   script.do({ type: "write", node: "A", value: "x" });
   script.converge();
-  script.say("“x” is decided, because a majority accepted it in one ballot. Write another value.");
+  script.say(
+    "“x” is decided (chosen), because a majority accepted it in one ballot. Write another value.",
+  );
 }
 
 function zabPhases(script: Script): void {
@@ -120,7 +116,9 @@ function zabPhases(script: Script): void {
   script.say("“z” is committed, after everything that the earlier leader got through.");
 }
 
-function minority(script: Script, successor: NodeId = "E"): void {
+function minority(script: Script): void {
+  // The first of the majority to time out.
+  const successor = "C";
   const { cluster } = script;
   const { term, committed } = cluster.protocol.words;
   startWithLeader(script, "x");

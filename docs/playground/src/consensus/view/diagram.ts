@@ -3,7 +3,7 @@ import { repeat } from "lit-html/directives/repeat.js";
 import { colorStyle } from "../../controls.ts";
 import type { Controller } from "../controller.ts";
 import type { Envelope } from "../model/cluster.ts";
-import { type MessageLabel, type NodeId, NODES } from "../model/replica.ts";
+import { ELECTION_TIMEOUT_MS, type MessageLabel, type NodeId, NODES } from "../model/replica.ts";
 
 const WIDTH = 340;
 const HEIGHT = 304;
@@ -18,6 +18,8 @@ const CENTERS: Readonly<Record<NodeId, Point>> = {
 const NODE_RADIUS = 40;
 /** Messages travel this far to the right of their link, so that opposite ones do not overlap. */
 const LANE_OFFSET = 6;
+/** The longest random timeout fills the ring of a timer. */
+const FULL_TIMER_MS = 2 * ELECTION_TIMEOUT_MS;
 const LINKS = NODES.flatMap((node, at) => NODES.slice(at + 1).map((peer) => [node, peer] as const));
 
 interface Point {
@@ -50,6 +52,7 @@ export function messageShape({ topic, kind }: MessageLabel): TemplateResult {
 function nodeButton(controller: Controller, id: NodeId): TemplateResult {
   const { cluster } = controller.run;
   const { role, term, termLabel } = cluster.state(id);
+  const timerMs = cluster.electionTimerMs(id);
   const status = cluster.status(id);
   const { x, y } = CENTERS[id];
   const termText =
@@ -60,15 +63,31 @@ function nodeButton(controller: Controller, id: NodeId): TemplateResult {
   const color = term === 0 ? "--color: var(--vp-c-text-3)" : colorStyle(term - 1);
   return html`<button
     type="button"
+    data-node=${id}
     class="node ${role} ${status}"
     style="left: ${(100 * x) / WIDTH}%; top: ${(100 * y) / HEIGHT}%; ${color}"
     aria-label="Node ${id}: ${status === "paused" ? `paused ${role}` : condition}, ${termText}"
+    title=${timerMs === undefined ? nothing : `Election timer: ${timerMs} ms left`}
     aria-pressed=${id === controller.selected}
     @click=${() => controller.select(id)}
   >
     <b>${id}</b><span>${condition === "pre-candidate" ? "pre-vote" : condition}</span>
     <small>${termText}</small>
+    ${timerMs === undefined ? nothing : timer(timerMs)}
   </button>`;
+}
+
+function timer(leftMs: number): TemplateResult {
+  return html`<svg class="timer" viewBox="0 0 80 80" aria-hidden="true">
+      <circle
+        cx="40"
+        cy="40"
+        r="37.5"
+        pathLength=${FULL_TIMER_MS}
+        style="stroke-dasharray: ${leftMs} ${FULL_TIMER_MS}"
+      />
+    </svg>
+    <small class="time-left">${leftMs} ms</small>`;
 }
 
 function link(controller: Controller, node: NodeId, peer: NodeId): TemplateResult {

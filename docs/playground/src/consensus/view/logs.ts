@@ -43,6 +43,7 @@ export function logs(cluster: Cluster): TemplateResult {
       <span><i class="cell committed"></i>known to be ${words.committed}</span>
       <span><i class="cell"></i>only stored</span>
       <span>color and small print: ${words.term}</span>
+      <span><i class="ring"></i>election timer</span>
     </p>
   </div>`;
 }

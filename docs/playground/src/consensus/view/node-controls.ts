@@ -27,7 +27,7 @@ export function nodeControls(controller: Controller): TemplateResult {
     </button>`;
   };
   return html`<div class="faults" role="group" aria-label="Faults of node ${node}">
-    <div class="row">
+    <div class="row process">
       ${status === "crashed" ? fault("Restart", "restart") : fault("Crash", "crash")}
       ${status === "paused" ? fault("Resume", "resume") : fault("Pause", "pause")}
       ${button({
@@ -36,7 +36,7 @@ export function nodeControls(controller: Controller): TemplateResult {
         onClick: () => controller.act({ type: "split", nodes: [node] }),
       })}
     </div>
-    <div class="row">
+    <div class="row links">
       <span class="quiet">Cut link to</span>
       ${peers.map(link)}
       ${button({

@@ -4,10 +4,11 @@ import { button, select } from "../../controls.ts";
 import { type Controller, SPEEDS } from "../controller.ts";
 import { VALUE_PATTERN } from "../model/action.ts";
 import { type Algorithm, ALGORITHMS } from "../model/run.ts";
+import type { Scenario } from "../model/scenarios.ts";
 
 /** The choice of algorithm and scenario, and the link to the run. */
 export function header(controller: Controller): TemplateResult {
-  const { algorithm, scenario } = controller.run;
+  const { algorithm } = controller.run;
   const choice = (each: Algorithm): TemplateResult =>
     html`<button
       type="button"
@@ -21,13 +22,7 @@ export function header(controller: Controller): TemplateResult {
       <div class="choices" role="group" aria-label="Algorithm">
         ${choice("raft")}${choice("paxos")}${choice("zab")}
       </div>
-      ${select({
-        name: "Scenario",
-        values: ALGORITHMS[algorithm].scenarios,
-        value: scenario,
-        labelOf: ({ title }) => title,
-        onChange: (chosen) => controller.open(algorithm, chosen),
-      })}
+      ${scenarioChoice(controller, ALGORITHMS[algorithm].scenarios)}
       <div class="row">
         ${button({ label: "Reset", onClick: () => controller.open(algorithm) })}
         ${button({ label: "Copy link", onClick: () => void controller.copyLink() })}
@@ -35,6 +30,32 @@ export function header(controller: Controller): TemplateResult {
     </div>
     <p class="notice" role="status">${controller.notice || nothing}</p>
   </header>`;
+}
+
+/** The header of a playground that illustrates one section of a page. */
+export function guidedHeader(
+  controller: Controller,
+  scenarios: readonly Scenario[],
+): TemplateResult {
+  const { algorithm, scenario } = controller.run;
+  return html`<header>
+    <div class="row title">
+      ${scenarios.length > 1 ? scenarioChoice(controller, scenarios) : html`<h3>${scenario.title}</h3>`}
+      ${button({ label: "Reset", onClick: () => controller.open(algorithm) })}
+    </div>
+    <p class="notice" role="status">${controller.notice || nothing}</p>
+  </header>`;
+}
+
+function scenarioChoice(controller: Controller, scenarios: readonly Scenario[]): TemplateResult {
+  const { algorithm, scenario } = controller.run;
+  return select({
+    name: "Scenario",
+    values: scenarios,
+    value: scenario,
+    labelOf: ({ title }) => title,
+    onChange: (chosen) => controller.open(algorithm, chosen),
+  });
 }
 
 export function playback(controller: Controller): TemplateResult {

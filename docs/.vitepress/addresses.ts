@@ -1,0 +1,8 @@
+/** The path under which the site is served, such as `/quorate`. It is empty at the root of a host. */
+export const PREFIX: string = (process.env["SITE_PREFIX"] ?? "").replace(/\/$/, "");
+
+/** The pages whose documents are below the top directory of their package. */
+export const NESTED_PAGES: Readonly<Record<string, string>> = {
+  "packages/reference-cluster/recipe/README.md": "recipe.md",
+  "packages/replication/src/replicate/DESIGN.md": "design/replicate.md",
+};
