@@ -44,7 +44,7 @@ describe.skipIf(missing !== "")(`postgresChanges with a stalling sink${missing}`
         for (const id of ids) {
           seen.sum += id;
           if (seen.count++ % (rows / 4) !== 0) continue;
-          await delay(1_000);
+          await delay(1_000); // A slow sink, behind which an unbounded reader would fill the memory.
           samples.push(liveBytes());
         }
       };
