@@ -18,8 +18,14 @@ const kvPuts = (peer?) => rounded(measured("kv", "puts of 256 B through", peer))
 const kvGets = (peer?) => rounded(measured("kv", "linearizable gets", peer));
 const failover = (peer?) => measured("raft", "failover after the leader's process is killed", peer);
 const frozen = (peer?) => measured("raft", "failover after the leader's process is frozen", peer);
-const paxosRatio = (prefix, raft) =>
-  `× ${rounded(measured("paxos", prefix) / measured("paxos", prefix, raft), 2)}`;
+const ratio = (report, prefix, peer) =>
+  rounded(measured(report, prefix) / measured(report, prefix, peer), 2);
+const ONE_COMMIT = ["raft-libraries", "commits inside the leader, 1 out"] as const;
+const MANY_COMMITS = ["raft-libraries-1000", "commits inside the leader, 1,000"] as const;
+const POSTGRES = "PostgreSQL, synchronous standby";
+const orders = (peer?) => rounded(measured("reference-cluster", "orders", peer));
+const groupedSum = (peer?) =>
+  rounded(measured("mapreduce-everyday", "everyday job: Q1 on Parquet, wall", peer));
 const wordCount = (peer?) => rounded(measured("mapreduce", "word count of 500 MB, built-in", peer));
 const ringLookups = (peer?) =>
   rounded(measured("consistent-hashing", "lookups, ring, 1,000", peer), 2);
@@ -30,6 +36,14 @@ const REDIS_LOCK =
 /** The phrases that each README must contain, by its directory. */
 const PHRASES = {
   ".": [
+    `${rounded(measured(...ONE_COMMIT))}/s`,
+    `hashicorp/raft: ${rounded(measured(...ONE_COMMIT, "hashicorp/raft"))}/s`,
+    `${rounded(measured(...MANY_COMMITS))}/s`,
+    `Dragonboat: ${rounded(measured(...MANY_COMMITS, "Dragonboat"))}/s`,
+    `${orders()}/s`,
+    `PostgreSQL: ${orders(POSTGRES)}/s`,
+    `${groupedSum()} s`,
+    `DuckDB: ${groupedSum("DuckDB")} s`,
     `${kvPuts()}/s`,
     `etcd: ${kvPuts(ETCD)}/s`,
     `${rounded(failover(), 2)} ms`,
@@ -45,11 +59,11 @@ const PHRASES = {
     `${rounded(1_000 * measured("transport", "round trip"), 2)} µs per round trip`,
   ],
   "packages/paxos": [
-    paxosRatio("log: commits", "Raft, same set-up"),
-    paxosRatio("log: commit,", "Raft, same set-up"),
-    paxosRatio("register: updates of 10,000 keys, each from one", "@quorate/raft, commit"),
+    `${ratio("paxos", "register: updates of 10,000 keys, each from one", "@quorate/raft, commit")} of Raft`,
   ],
   "packages/raft": [
+    `${ratio(...MANY_COMMITS, "Dragonboat")} of Dragonboat`,
+    `${ratio(...ONE_COMMIT, "hashicorp/raft")} of hashicorp/raft`,
     `${rounded(measured("raft", "replicate(), 1,000 calls"))} calls`,
     `${rounded(measured("raft", "replicate(), 1 call"))} ms`,
     `replaced in ${rounded(failover(), 2)} ms`,
@@ -59,14 +73,39 @@ const PHRASES = {
     `${ringLookups("consistent-hash")} million and ${ringLookups("hashring")} million`,
   ],
   "packages/distributed-lock": [`${rounded(measured("distributed-lock", REDIS_LOCK), 2)} ms`],
-  "packages/mapreduce": [`${wordCount()} MB/s`, `DuckDB at ${wordCount("DuckDB, 2 threads")} MB/s`],
+  "packages/mapreduce": [
+    `${groupedSum()} s, and ${groupedSum("DuckDB")} s`,
+    `${wordCount()} MB/s`,
+    `DuckDB at ${wordCount("DuckDB, 2 threads")} MB/s`,
+  ],
   "packages/stream": [`${keyedSum()} million records`, `RxJS ${keyedSum("rxjs")} million`],
   "packages/kv": [
     `${kvPuts()} synced writes`,
     `${kvGets()} linearizable reads`,
     `${kvPuts(ETCD)} and ${kvGets(ETCD)}`,
   ],
-  "packages/reference-cluster": [`${rounded(measured("reference-cluster", "orders"))} orders`],
+  "packages/reference-cluster": [`${orders()} orders`, `PostgreSQL places ${orders(POSTGRES)}`],
+  "packages/leaderless-store": [`${rounded(measured("leaderless-store", "writes"))} writes`],
+  "packages/message-queue": [
+    `${rounded(measured("message-queue-jobs", "jobs: process"))} jobs per second, ${ratio("message-queue-jobs", "jobs: process", "BullMQ")} times`,
+  ],
+  "packages/records": [
+    `CSV at ${ratio("records", "rows of CSV", "papaparse")} times`,
+    `lines at ${ratio("records", "lines of JSON", "split and JSON.parse")} times`,
+    `Parquet at ${ratio("records", "rows of Parquet", "hyparquet")} times`,
+  ],
+  "packages/sharding": [
+    `${ratio("sharding", "writes of", "the store's own client")} times`,
+    `fall to ${rounded(measured("sharding", "processes: writes"), 2)}`,
+  ],
+  "packages/simulation": [
+    `${rounded(measured("simulation", "five Raft nodes, 100"), 2)} times faster`,
+  ],
+  "packages/transactions": [`${ratio("transactions", "transfers between", "2PC by hand")} of the`],
+  "packages/wal": [
+    `${rounded(measured("wal", "durable append of"))} ms`,
+    `${rounded(measured("wal", "durable appends"))} MB/s`,
+  ],
 };
 
 describe("the headline figures of a README equal the stored benchmark reports", () => {

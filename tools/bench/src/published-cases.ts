@@ -7,13 +7,22 @@ export interface PublishedCase {
   readonly name?: string;
   /** Labels for peers, by their names in the report. */
   readonly peerNames?: Readonly<Record<string, string>>;
+  /** Peers that are not drawn, because another case gives their figure. */
+  readonly omit?: readonly string[];
+  /** If set, the bars are multiples of this peer's figure. */
+  readonly relativeTo?: string;
   /** If set, the case's `limit` is drawn as a bar with this label. */
   readonly limitName?: string;
 }
 
-const PAXOS_LOG = { name: "Multi-Paxos", peerNames: { "Raft, same set-up": "Raft" } };
+const PAXOS_LOG = {
+  name: "Multi-Paxos",
+  peerNames: { "Raft, same set-up": "Raft" },
+  relativeTo: "Raft, same set-up",
+};
+const OTHER_LOGS = ["Quorate's Paxos", "Quorate's Zab"];
 
-/** The cases that the Performance page shows for each package. */
+/** The cases that the Performance page shows in each chart. */
 export const PUBLISHED_CASES: Readonly<Record<string, readonly PublishedCase[]>> = {
   transport: [
     { prefix: "one-way" },
@@ -21,9 +30,14 @@ export const PUBLISHED_CASES: Readonly<Record<string, readonly PublishedCase[]>>
     { prefix: "requests" },
     { prefix: "one stream" },
   ],
+  "raft-libraries": [
+    { prefix: "commits inside the leader, 1 outstanding", omit: OTHER_LOGS },
+    { prefix: "commits inside the leader, 64 outstanding", omit: OTHER_LOGS },
+    { prefix: "commits inside the leader, 1,000 outstanding", omit: OTHER_LOGS },
+  ],
   raft: [
-    { prefix: "replicate(), 1,000 calls" },
-    { prefix: "replicate(), 1 call" },
+    { prefix: "replicate(), 1,000 calls", omit: ["Raft's byte-level API"] },
+    { prefix: "replicate(), 1 call", omit: ["Raft's byte-level API"] },
     { prefix: "failover after the leader's process is killed", name: "Quorate's Raft" },
     { prefix: "failover after the leader's process is frozen", name: "Quorate's Raft" },
   ],
@@ -34,6 +48,7 @@ export const PUBLISHED_CASES: Readonly<Record<string, readonly PublishedCase[]>>
       prefix: "register: updates of 10,000 keys, each from one",
       name: "Paxos register",
       peerNames: { "@quorate/raft, commit": "Raft log" },
+      relativeTo: "@quorate/raft, commit",
     },
   ],
   "consistent-hashing": [
@@ -59,6 +74,12 @@ export const PUBLISHED_CASES: Readonly<Record<string, readonly PublishedCase[]>>
     { prefix: "proxy, POST of 16 KiB," },
     { prefix: "GET by undici's fetch" },
   ],
+  "mapreduce-everyday": [
+    { prefix: "everyday job: Q1 on CSV, wall" },
+    { prefix: "everyday job: Q1 on Parquet, wall" },
+    { prefix: "everyday job: inverted index without combine, wall" },
+    { prefix: "everyday job: PageRank, wall" },
+  ],
   mapreduce: [
     { prefix: "word count of 500 MB, built-in" },
     { prefix: "small job" },
@@ -70,7 +91,7 @@ export const PUBLISHED_CASES: Readonly<Record<string, readonly PublishedCase[]>>
     { prefix: "read a Kafka topic" },
   ],
   kv: [
-    { prefix: "puts of 256 B through" },
+    { prefix: "puts of 256 B through", omit: ["bare Raft"] },
     { prefix: "linearizable gets" },
     {
       prefix: "put of 256 B over 100000 keys on LMDB",

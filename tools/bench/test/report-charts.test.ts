@@ -41,6 +41,12 @@ it("a case's limit is drawn only if it has a label", () => {
   expect(reportChart(report, [{ prefix: "rate", limitName: "loop" }])).toMatch(/>loop<.*>77</s);
 });
 
+it("a peer can be left out, or be the unit of the bars", () => {
+  const peer = "a <b> & c";
+  expect(reportChart(report, [{ prefix: "rate", omit: [peer] }])).not.toContain(">20<");
+  expect(reportChart(report, [{ prefix: "rate", relativeTo: peer }])).toMatch(/>0\.5<.*>1</s);
+});
+
 it("a long title is broken into lines without losing a word", () => {
   const title = "updates of 10,000 keys, each from one node, 1,000 outstanding";
   const svg = reportChart(report, [{ prefix: "rate", title }]);

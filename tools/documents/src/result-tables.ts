@@ -14,9 +14,9 @@ import { markdownTable } from "./markdown-table.ts";
  * -->
  * ```
  *
- * A cell shows the first case whose name contains the text of both its selectors. Brackets in either
- * choose the figure: `ours` (the default), `range`, `limit`, `p50`, `p99`, the start of a peer's
- * name, a ratio, or `peers` for a list of all peers.
+ * Brackets in either selector choose a cell's figure: `ours` (the default), `limit`, `p50`, `p99`,
+ * the start of a peer's name, a ratio, or `peers` for a list of all peers. It comes from the first
+ * case that has that figure and whose name contains the remaining text of both selectors.
  */
 const TABLE = /(<!-- results (.+)\nrows: (.+)\ncolumns: (.+)\n-->\n\n)((?:\|.*\n)+)|<!-- results /g;
 
@@ -25,7 +25,6 @@ interface Result {
   readonly case: string;
   readonly value: number;
   readonly peers: Readonly<Record<string, number>>;
-  readonly range?: readonly number[];
   readonly limit?: number;
   readonly p50Ms?: number;
   readonly p99Ms?: number;
@@ -72,9 +71,11 @@ function cellsOf(line: string): readonly string[] {
 function cell(results: readonly Result[], selectors: readonly string[]): string {
   const texts = selectors.map((selector) => selector.replace(/ ?\[.*\]/, ""));
   const choice = /\[(.*?)\]/.exec(selectors.join())?.[1] ?? "ours";
-  const result = results.find((each) => texts.every((text) => each.case.includes(text)));
-  if (!result) return "";
-  if (choice === "range") return result.range?.map((value) => rounded(value)).join(" to ") ?? "";
+  const matches = results.filter((each) => texts.every((text) => each.case.includes(text)));
+  return matches.map((result) => formatted(result, choice)).find(Boolean) ?? "";
+}
+
+function formatted(result: Result, choice: string): string {
   if (choice === "peers") {
     const peers = Object.entries(result.peers);
     return peers.map(([name, value]) => `${name}: ${rounded(value)}`).join("; ");

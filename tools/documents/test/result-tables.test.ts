@@ -4,7 +4,7 @@ import { documents } from "../src/documents.ts";
 import { storedResults, withResultTables } from "../src/result-tables.ts";
 
 const RESULTS = [
-  { case: "sort, time", value: 12_345, range: [9, 20_000], peers: { "GNU sort": 50_000 } },
+  { case: "sort, time", value: 12_345, peers: { "GNU sort": 50_000 } },
   { case: "sort, memory", value: 0.5, limit: 0.25, peers: {} },
 ];
 
@@ -28,7 +28,7 @@ it.each([
   ["[GNU]", "time", "50,000"],
   ["time", "[ours / GNU]", "× 0.25"],
   ["time", "[peers]", "GNU sort: 50,000"],
-  ["time", "[range]", "9 to 20,000"],
+  ["sort", "[limit]", "0.25"],
 ])("row %s and column %s show %s", (row, column, figure) => {
   expect(regenerate(row, column)).toContain(`| label | ${figure} |`);
 });
