@@ -33,8 +33,8 @@ export async function checkStorage(
 ): Promise<readonly TableStorage[]> {
   const current = await readStorage(sql, tables);
   for (const { oid, name: table } of tables) {
-    const before = earlier.find((table) => table.oid === oid);
-    const after = current.find((table) => table.oid === oid);
+    const before = earlier.find((each) => each.oid === oid);
+    const after = current.find((each) => each.oid === oid);
     if (!before || !after) continue;
     const added = Object.keys(after.leaves).filter((leaf) => !before.leaves[leaf]);
     const traces = [...differences(before, after), ...(await attachments(sql, added))];
