@@ -22,6 +22,24 @@ export function operationCases(consensus: Consensus, recover: Recover): void {
   describe("a recovered cluster", () => {
     rivalCases(consensus, recover);
   });
+  test("a member that has a leader and cannot complete a read says so until it can", async () => {
+    const { world, members, start, leader, follower } = await createMemberLab(consensus);
+    let isLate = true;
+    start(follower.address, { peers: PEERS }, async ({ transport }) => {
+      const request = transport.request.bind(transport);
+      transport.request = async (to, protocol, ...rest) => {
+        if (isLate && protocol.includes("/read")) await world.sleep(20_000);
+        return request(to, protocol, ...rest);
+      };
+    });
+    await world.run(10_000);
+    const member = members.get(follower.address)!;
+    expect(member.health().isCaughtUp).toBe(false);
+    expect(member.explain()).toEqual([expect.stringContaining(`that ${leader.address} leads`)]);
+    isLate = false;
+    await world.run(30_000);
+    expect([member.health().isCaughtUp, member.explain()]).toEqual([true, []]);
+  });
 }
 
 function forwardingCases(consensus: Consensus): void {
