@@ -8,6 +8,7 @@ import {
   type SwarmRun,
   swarmTarget,
 } from "@quorate/simulation";
+import { withoutFrames } from "@quorate/test-kit/without-frames";
 import assert from "node:assert/strict";
 import { batchesIn } from "../src/core/record-batch.ts";
 import { keyOf } from "../src/core/state.ts";
@@ -167,7 +168,7 @@ class QueueRun implements SwarmRun<MessageQueue> {
           this.#context.world.fail(new Error(`job ${value} has attempt ${attempt}`));
         await pause(clock, 50 * random.next(), []);
         if (value % 11 !== 0 && (value % 3 !== 0 || attempt > 1)) return this.#done.add(value);
-        throw new Error("it fails");
+        throw withoutFrames(new Error("it fails"));
       },
     );
     const subscribe = async (): Promise<void> => {

@@ -14,6 +14,7 @@ import {
   type SwarmRun,
   swarmTarget,
 } from "@quorate/simulation";
+import { withoutFrames } from "@quorate/test-kit/without-frames";
 import { TransportError } from "@quorate/transport";
 import assert from "node:assert/strict";
 import type { Broker } from "../src/broker.ts";
@@ -320,7 +321,12 @@ class JobsRun implements SwarmRun<MessageQueue> {
     // A crash comes before any other job can finish.
     await pause(clock, job.behavior === "crashing" ? 50 : 100 + 200 * random.next(), []);
     if (job.behavior === "failing" || (job.behavior === "flaky" && run === 1))
-      throw pick(random, [new Error("failed"), "failed", undefined, Object.create(null)]);
+      throw pick(random, [
+        withoutFrames(new Error("failed")),
+        "failed",
+        undefined,
+        Object.create(null),
+      ]);
     if (job.behavior === "crashing") node.kill();
     if (job.behavior === "crashing" || job.behavior === "hanging") await new Promise(() => {});
     if (job.behavior === "blocking") {

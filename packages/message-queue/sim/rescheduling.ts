@@ -2,6 +2,7 @@
 // groups fail, stop and die. Both groups must run the last stored version of each job, and no other.
 import { integerBetween, pause, pick } from "@quorate/runtime";
 import type { NodeEnvironment, SimulatedNode, SwarmContext } from "@quorate/simulation";
+import { withoutFrames } from "@quorate/test-kit/without-frames";
 import assert from "node:assert/strict";
 import type { MessageQueue, QueueClient } from "../src/index.ts";
 import { collect, persistently } from "./persistent-calls.ts";
@@ -126,7 +127,7 @@ export class Rescheduling {
           run.groups.add(group);
           if (run.version !== value) world.fail(new Error(`two versions of ${jobId} have run`));
           await pause(clock, 400 * random.next(), []);
-          if (attempt === 1 && random.next() < 0.3) throw new Error("failed");
+          if (attempt === 1 && random.next() < 0.3) throw withoutFrames(new Error("failed"));
         },
       );
     worker.done.catch((error: unknown) => world.fail(error));

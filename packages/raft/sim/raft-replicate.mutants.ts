@@ -92,6 +92,12 @@ const mutants: MutantsOfTarget = {
       planted: "(isRecent && false)",
     },
     {
+      bug: "a member does not explain that its leader confirms no read",
+      file: "packages/replication/src/member/member.ts",
+      original: "this.#failedCheckTerm = term;",
+      planted: "",
+    },
+    {
       bug: "replicate() keeps no record of a failed timer",
       file: "packages/replication/src/replicate/run-call.ts",
       original: "if (timer && result.isRolledBack) {",

@@ -33,6 +33,7 @@ import {
   type View,
 } from "./journal.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
+import { withFixedSource } from "./with-fixed-source.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
 type Client = ReplicatedClient<typeof journal>;
@@ -108,6 +109,7 @@ class ClientsRun implements SwarmRun<Instance> {
       this.#isLarge ? this.#checkingSnapshots() : this.#consensus,
       {
         ...journal,
+        actions: withFixedSource(journal.actions),
         state: { count: 0, padding: this.#isLarge ? PADDING : "", steps: [] },
         version,
         migrate: (state: Journal) => state,

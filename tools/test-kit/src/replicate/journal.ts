@@ -1,6 +1,7 @@
 /** A state that records every action, and the checks of what its clients and listeners have seen. */
 import { isDeepStrictEqual } from "node:util";
 import type { ActionEvent, TimerContext } from "@quorate/replication/replicate";
+import { withoutFrames } from "../without-frames.ts";
 
 export interface Step {
   readonly action: "append" | "hold" | "release" | "expire";
@@ -50,7 +51,7 @@ export const journal = {
     },
     holdThenThrow(this: TimerContext, state: Journal, id: number, name: string): number {
       hold.call(this, state, id, name, 0);
-      throw new RangeError("planned");
+      throw withoutFrames(new RangeError("planned"));
     },
   },
   queries: { view: ({ count, steps }: Journal): View => ({ count, steps }) },

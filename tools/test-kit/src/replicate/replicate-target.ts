@@ -21,6 +21,7 @@ import { skipPreallocation } from "../skip-preallocation.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
 import { SurveyWatch } from "./survey-watch.ts";
+import { withFixedSource } from "./with-fixed-source.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
 interface State {
@@ -209,7 +210,7 @@ class ReplicateRun implements SwarmRun<Instance> {
         log: { snapshotAfterBytes: this.#snapshotAfterBytes, catchUpEntries: 10 },
         timeoutMs: 4_000,
         state: initialState(version),
-        actions: actionsOn(name, version, isDeployed && !isEdited, refuses),
+        actions: withFixedSource(actionsOn(name, version, isDeployed && !isEdited, refuses)),
         confirmResults: this.#alwaysConfirms ? "always" : undefined,
         version,
         migrate: !this.#migrates
@@ -387,6 +388,7 @@ class ReplicateRun implements SwarmRun<Instance> {
   /** Whether all replicas have been ready and equal for longer than a checkpoint takes. */
   isSettled(core: readonly SimulatedNode<Instance>[]): boolean {
     this.#completeFirstStart(core);
+    this.#speedUpIfAsked(core);
     const states = nodesInReach(this.#context, core, this.leader()).map(({ instance }) =>
       instance?.isDeployed === this.#isDeployed &&
       instance.node.health().isCaughtUp &&
@@ -425,6 +427,24 @@ class ReplicateRun implements SwarmRun<Instance> {
     if (!this.#migrates) return this.#context.cover("versions without migrate", this.#version - 1);
     if (migrations !== this.#version - 1) throw new Error(`${migrations} migrations have run`);
     this.#context.cover("migrations", migrations);
+  }
+
+  /**
+   * A leader outside the core keeps leading while a majority responds, however late. If a node in
+   * its reach reports that, the operator restores the bandwidth of its links, and nothing else.
+   */
+  #speedUpIfAsked(core: readonly SimulatedNode<Instance>[]): void {
+    const leader = this.leader();
+    if (leader === undefined || core.some(({ name }) => name === leader)) return;
+    const advice = nodesInReach(this.#context, core, leader).flatMap(
+      ({ instance }) => instance?.node.explain() ?? [],
+    );
+    if (!advice.some((line) => line.includes("links to a majority are slow"))) return;
+    const { world, swarm } = this.#context;
+    for (const other of swarm.names.filter((name) => name !== leader)) {
+      world.network.slow(leader, other, undefined);
+      world.network.slow(other, leader, undefined);
+    }
   }
 
   /** A node's first start may need all its peers, so they are healed if it cannot do without. */
