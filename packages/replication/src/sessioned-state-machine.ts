@@ -91,9 +91,10 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
     return this.#clusterId;
   }
 
-  /** Same as `StateMachine.concurrentSnapshots` of the wrapped machine. */
+  /** Whether the wrapped machine sets `concurrentSnapshots`, and its `snapshot` is no generator. */
   get concurrentSnapshots(): boolean {
-    return this.machine.concurrentSnapshots === true;
+    const kind = Object.prototype.toString.call(Reflect.get(this.machine, "snapshot"));
+    return this.machine.concurrentSnapshots === true && !kind.includes("GeneratorFunction");
   }
 
   /** Returns the result of a command that was already applied, if it is still retained. */

@@ -17,7 +17,8 @@ export interface StateMachine {
   /**
    * Lets the node apply commands while it reads a snapshot's chunks. Set it only if `snapshot()`
    * captures the state before it returns, so that a later `apply` or `restore` cannot affect the
-   * chunks. An `async *snapshot()` never does: its body runs when the first chunk is requested.
+   * chunks. An `async *snapshot()` never does, because its body runs when the first chunk is
+   * requested, so the node still pauses for it.
    *
    * @default false
    */

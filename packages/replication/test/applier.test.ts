@@ -218,3 +218,25 @@ it("a snapshot of a machine with concurrentSnapshots does not defer entries", ()
   subject.apply(11, [noop]);
   expect(subject.last.index).toBe(11);
 });
+
+it.each(["async", "sync", "bound"] as const)(
+  "a snapshot from a generator (%s) has no later entry, even with concurrentSnapshots",
+  async (kind) => {
+    const chunk = () => new Uint8Array(100_000).fill(subject.last.index);
+    function* sync() {
+      for (let at = 0; at < 5; at++) yield chunk();
+    }
+    async function* async() {
+      yield* sync();
+    }
+    const snapshot = { sync, async, bound: async.bind(undefined) }[kind];
+    const { applier: subject } = applier(undefined, Object.assign(new Ledger(), { snapshot }));
+    const blocks: Uint8Array[] = [];
+    const writing = subject.snapshot(async (chunks) => {
+      for await (const block of chunks) blocks.push(block);
+    });
+    subject.apply(11, [noop]);
+    await writing;
+    expect([Buffer.concat(blocks).at(-1), subject.last.index]).toEqual([10, 11]);
+  },
+);

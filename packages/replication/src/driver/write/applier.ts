@@ -120,8 +120,7 @@ export class Applier {
    * Must not be called during a restore or a pause.
    */
   async snapshot<R>(write: (chunks: AsyncIterable<Uint8Array>) => Promise<R>): Promise<R> {
-    const resume =
-      this.#machine.machine.concurrentSnapshots === true ? () => {} : this.#startPause();
+    const resume = this.#machine.concurrentSnapshots ? () => {} : this.#startPause();
     let blocks: AsyncGenerator<Uint8Array> | undefined;
     try {
       blocks = inBlocks(this.#machine.snapshot(), resume);
@@ -151,7 +150,8 @@ export class Applier {
     if (pausedMs < LONG_PAUSE_MS) return [];
     return [
       `applying commands has been paused for ${pausedMs} ms while a snapshot is written; ` +
-        "a byte-level state machine can set concurrentSnapshots to avoid this pause",
+        "a byte-level state machine can set concurrentSnapshots to avoid this pause, if its " +
+        "snapshot() captures the state before it returns and is not a generator",
     ];
   }
 
