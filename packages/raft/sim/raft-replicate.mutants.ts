@@ -93,8 +93,8 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a member does not explain that its leader confirms no read",
-      file: "packages/replication/src/member/member.ts",
-      original: "this.#failedCheckTerm = term;",
+      file: "packages/replication/src/driver/driven-log.ts",
+      original: "...reads.explain(status.leader, nowMs),",
       planted: "",
     },
     {

@@ -1,6 +1,6 @@
 import { type Clock, pause } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Ledger } from "../src/compliance/index.ts";
 import { Applier } from "../src/driver/write/applier.ts";
 import { createEntry } from "../src/core/entry.ts";
@@ -230,7 +230,9 @@ it.each(["async", "sync", "bound"] as const)(
       yield* sync();
     }
     const snapshot = { sync, async, bound: async.bind(undefined) }[kind];
+    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     const { applier: subject } = applier(undefined, Object.assign(new Ledger(), { snapshot }));
+    expect(String(warn.mock.lastCall?.[0])).toContain("despite concurrentSnapshots");
     const blocks: Uint8Array[] = [];
     const writing = subject.snapshot(async (chunks) => {
       for await (const block of chunks) blocks.push(block);

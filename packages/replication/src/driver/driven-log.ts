@@ -206,12 +206,18 @@ export class DrivenLog<
   explain(): string[] {
     if (this.#failure) return [`the node has stopped: ${this.#failure.message}`];
     if (!this.#running || this.#ended) return ["the node is not running"];
-    const { core, applier, admission, snapshots, gate } = this.#running;
+    const { core, applier, admission, snapshots, gate, reads } = this.#running;
     if (admission?.isOpen === false) return admission.explain();
     const status = this.status();
-    const stalls = this.#stalls.sample(status, this.#dependencies.clock.now());
+    const nowMs = this.#dependencies.clock.now();
+    const stalls = this.#stalls.sample(status, nowMs);
     const standing = { status, stalls, isRestoring: applier.isRestoring };
-    return [...gate.explain(), ...this.#algorithm.explain(core, standing), ...snapshots.explain()];
+    return [
+      ...gate.explain(),
+      ...this.#algorithm.explain(core, standing),
+      ...reads.explain(status.leader, nowMs),
+      ...snapshots.explain(),
+    ];
   }
 
   metrics(): NodeMetrics {

@@ -123,8 +123,6 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
   readonly #parts: RunningParts<S>;
   readonly #errorListeners = new Listeners<[error: ReplicationError]>();
   #progress: "behind" | "checking" | "caught-up" = "behind";
-  /** The term in which the last failed check of `#progress` began. */
-  #failedCheckTerm: number | undefined;
   #pendingLeaves = 0;
   /** Set once the node must stop permanently. `saved` resolves when that is stored. */
   #final: { readonly state: FinalState; readonly saved: Promise<void> } | undefined;
@@ -172,7 +170,6 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
     return [
       ...lifecycle.watch.conflicts,
       ...this.log.explain(),
-      ...this.#explainProgress(),
       ...lifecycle.explain(),
       ...connections,
     ];
@@ -262,25 +259,12 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
   async #catchUp(): Promise<void> {
     if (this.#progress === "checking") return;
     this.#progress = "checking";
-    this.#failedCheckTerm = undefined;
     await Promise.resolve(); // A listener runs in the middle of the log's work.
     while (this.log.status().leader !== undefined) {
-      const { term } = this.log.status();
       if (await this.log.read(() => (this.#progress = "caught-up")).catch(() => false)) return;
-      this.#failedCheckTerm = term;
       await pause(this.#parts.link.clock, RETRY_MS);
     }
     this.#progress = "behind";
-  }
-
-  #explainProgress(): string[] {
-    const { leader, term } = this.log.status();
-    const isStuck = this.#progress === "checking" && this.#failedCheckTerm === term;
-    if (!isStuck || leader === undefined) return [];
-    return [
-      `${this.address} has not completed a read since it learned that ${leader} leads: either it ` +
-        "is far behind, or the leader's links to a majority are slow",
-    ];
   }
 
   async #stopWhenFinal(): Promise<void> {

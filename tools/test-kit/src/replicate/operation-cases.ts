@@ -22,23 +22,25 @@ export function operationCases(consensus: Consensus, recover: Recover): void {
   describe("a recovered cluster", () => {
     rivalCases(consensus, recover);
   });
-  test("a member that has a leader and cannot complete a read says so until it can", async () => {
-    const { world, members, start, leader, follower } = await createMemberLab(consensus);
-    let isLate = true;
-    start(follower.address, { peers: PEERS }, async ({ transport }) => {
-      const request = transport.request.bind(transport);
-      transport.request = async (to, protocol, ...rest) => {
-        if (isLate && protocol.includes("/read")) await world.sleep(20_000);
-        return request(to, protocol, ...rest);
+  test("a node explains why its read waits, however slowly the followers respond", async () => {
+    const reasons: string[] = [];
+    for (const bytesPerSecond of [200, 250, 300, 400, 4_000]) {
+      const { world, leader, follower, third } = await createMemberLab(consensus);
+      const slow = (rate: number | undefined): Promise<unknown> => {
+        for (const { address } of [follower, third])
+          world.network.slow(address, leader.address, rate);
+        return world.run(20_000);
       };
-    });
-    await world.run(10_000);
-    const member = members.get(follower.address)!;
-    expect(member.health().isCaughtUp).toBe(false);
-    expect(member.explain()).toEqual([expect.stringContaining(`that ${leader.address} leads`)]);
-    isLate = false;
-    await world.run(30_000);
-    expect([member.health().isCaughtUp, member.explain()]).toEqual([true, []]);
+      await slow(bytesPerSecond);
+      const waiting = new Set([leader, follower]);
+      for (const node of waiting) node.log.read(() => waiting.delete(node)).catch(() => {});
+      await world.run(2_000);
+      reasons.push(...[...waiting].map((node) => node.explain().join()));
+      await slow(undefined);
+      expect([...leader.explain(), ...follower.explain()]).toEqual([]);
+    }
+    expect(reasons).not.toContain("");
+    expect(reasons.join()).toContain("reads are waiting for");
   });
 }
 

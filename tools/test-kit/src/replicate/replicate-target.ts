@@ -430,17 +430,22 @@ class ReplicateRun implements SwarmRun<Instance> {
   }
 
   /**
-   * A leader outside the core keeps leading while a majority responds, however late. If a node in
-   * its reach reports that, the operator restores the bandwidth of its links, and nothing else.
+   * A leader outside the core keeps leading while a majority responds, however late. If it has no
+   * majority on healthy links and a node reports waiting reads, the operator restores the bandwidth
+   * of its links, and nothing else.
    */
   #speedUpIfAsked(core: readonly SimulatedNode<Instance>[]): void {
     const leader = this.leader();
-    if (leader === undefined || core.some(({ name }) => name === leader)) return;
+    const { world, swarm } = this.#context;
+    if (leader === undefined) return;
+    const healthy = this.#context
+      .running()
+      .filter((node) => node.name === leader || !this.#context.isBeyondReach(node, leader));
+    if (healthy.length > swarm.names.length / 2 || core.some(({ name }) => name === leader)) return;
     const advice = nodesInReach(this.#context, core, leader).flatMap(
       ({ instance }) => instance?.node.explain() ?? [],
     );
-    if (!advice.some((line) => line.includes("links to a majority are slow"))) return;
-    const { world, swarm } = this.#context;
+    if (!advice.some((line) => line.includes("reads are waiting for"))) return;
     for (const other of swarm.names.filter((name) => name !== leader)) {
       world.network.slow(leader, other, undefined);
       world.network.slow(other, leader, undefined);

@@ -1,3 +1,4 @@
+import { STALL_MS } from "../stalls.ts";
 import type { ReadIndexListener } from "./read-index-service.ts";
 
 /** A read that waits until this node has applied everything committed before the read started. */
@@ -25,6 +26,8 @@ export class LinearizableReads {
   readonly #toRetry = new Set<PendingRead>();
   #confirmed: Confirmed[] = [];
   #appliedIndex: number;
+  /** Since when reads have been waiting for a known leader, which has confirmed none of them. */
+  #unconfirmedSinceMs: number | undefined;
 
   /** `ask` returns false if no leader is known. It may call its listener synchronously. */
   constructor(appliedIndex: number, ask: (listener: ReadIndexListener) => boolean) {
@@ -37,6 +40,7 @@ export class LinearizableReads {
   }
 
   add(read: PendingRead): void {
+    if (this.#reads.size === 0) this.#unconfirmedSinceMs = undefined;
     this.#reads.add(read);
     this.#request(read);
   }
@@ -64,7 +68,15 @@ export class LinearizableReads {
       read.fail("timeout");
     }
     this.#confirmed = this.#confirmed.filter(({ read }) => this.#reads.has(read));
+    if (this.#reads.size > this.#confirmed.length) this.#unconfirmedSinceMs ??= nowMs;
+    else this.#unconfirmedSinceMs = undefined;
     for (const read of Array.from(this.#toRetry)) this.#request(read);
+  }
+
+  explain(leader: string | undefined, nowMs: number): string[] {
+    const waitedMs = nowMs - (this.#unconfirmedSinceMs ?? nowMs);
+    if (leader === undefined || this.#reads.size === 0 || waitedMs < STALL_MS) return [];
+    return [`reads are waiting for ${leader} to confirm with a majority that it still leads`];
   }
 
   stop(): void {
@@ -78,11 +90,14 @@ export class LinearizableReads {
     this.#toRetry.delete(read);
     const asked = this.#requestIndex((index) => {
       if (!this.#reads.has(read)) return;
+      if (index !== undefined) this.#unconfirmedSinceMs = undefined;
       if (index === undefined) this.#toRetry.add(read);
       else if (index <= this.#appliedIndex) this.#serve(read);
       else this.#confirmed.push({ index, read });
     });
-    if (!asked) this.#toRetry.add(read);
+    if (asked) return;
+    this.#toRetry.add(read);
+    this.#unconfirmedSinceMs = undefined;
   }
 
   #serve(read: PendingRead): void {

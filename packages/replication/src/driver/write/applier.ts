@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "@quorate/runtime";
+import { type Clock, emitWarning, type Timer } from "@quorate/runtime";
 import { ByteWriter } from "../../core/byte-writer.ts";
 import { type Entry, HEADER_BYTES, type LogPosition } from "../../core/entry.ts";
 import { ReplicationError } from "../../replication-error.ts";
@@ -68,6 +68,14 @@ export class Applier {
     this.#clock = clock;
     this.#last = applied;
     this.#events = events;
+    if (machine.machine.concurrentSnapshots === true && !machine.concurrentSnapshots) {
+      emitWarning(
+        "QUORATE_SNAPSHOT_GENERATOR",
+        "commands wait for each snapshot despite concurrentSnapshots, because snapshot() is a " +
+          "generator and could include later commands. Copy the state in a plain method, and " +
+          "return a generator that reads the copy",
+      );
+    }
   }
 
   /** Position of the last applied entry. */
