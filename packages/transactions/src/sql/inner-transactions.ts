@@ -79,6 +79,8 @@ export class InnerTransactions {
   readonly #waiting = new Set<Waiter>();
   /** The same waiters, by session. */
   readonly #waitingIn = new WeakMap<object, Set<Waiter>>();
+  /** One iterator for each set of waiters, because a new one would scan all deleted entries. */
+  readonly #cursors = new WeakMap<Set<Waiter>, Iterator<Waiter, undefined>>();
   #isBusy = false;
   #onDrained: (() => void) | undefined;
   #stallTimer: Timer | undefined;
@@ -162,8 +164,12 @@ export class InnerTransactions {
 
   #startNext(): void {
     const exclusive = this.#exclusiveSession();
-    const [waiter] = exclusive ? (this.#waitingIn.get(exclusive) ?? []) : this.#waiting;
-    if (!waiter) return this.#waiting.size > 0 ? this.#watchForStall() : this.#onDrained?.();
+    const eligible = exclusive ? this.#waitingIn.get(exclusive) : this.#waiting;
+    if (!eligible?.size)
+      return this.#waiting.size > 0 ? this.#watchForStall() : this.#onDrained?.();
+    const cursor = this.#cursors.get(eligible) ?? eligible.values();
+    this.#cursors.set(eligible, cursor);
+    const waiter = cursor.next().value!;
     this.#waiting.delete(waiter);
     this.#waitingIn.get(waiter.session)?.delete(waiter);
     this.#occupy();
