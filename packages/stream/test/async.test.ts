@@ -14,6 +14,7 @@ import {
   runPipeline,
   StreamError,
 } from "../src/index.ts";
+import { LookupCache } from "../src/async/lookup-cache.ts";
 import { Job } from "../src/job.ts";
 import { v8Codec } from "../src/v8-codec.ts";
 import { events, inBound, sorted } from "./events.ts";
@@ -353,6 +354,23 @@ describe("a call that stays outstanding", () => {
 });
 
 describe("lookupJoin", () => {
+  it.each([1, 30, 1_000])("evicts from a cache of %i keys without rescanning it", (maxEntries) => {
+    const keys = fc.sample(fc.nat(3 * maxEntries), { seed: 1, numRuns: 20 * maxEntries });
+    const cache = new LookupCache<number, number>({ maxEntries });
+    const { signal } = new AbortController();
+    const lookups: number[] = [];
+    using scans = vi.spyOn(Map.prototype, "keys");
+    for (const key of keys)
+      cache.get(
+        key,
+        0,
+        () => lookups.push(key),
+        () => signal,
+      );
+    expect(scans.mock.calls.length).toBeLessThanOrEqual(keys.length / maxEntries);
+    expect(lookups).toEqual(leastRecentlyUsed(keys, maxEntries));
+  });
+
   it("joins each record with its value, and looks a cached key up only once", async () => {
     await fc.assert(
       fc.asyncProperty(

@@ -22,6 +22,9 @@ export class LookupCache<K, V> {
   readonly #entries = new Map<K, Cached<V>>();
   readonly #maxEntries: number;
   readonly #ttlMs: number;
+  /** Yields the least recently used key. A new iterator would first scan all deleted entries. */
+  #oldest: Iterator<K> | undefined;
+  #gets = 0;
 
   constructor({ maxEntries, ttlMs = Infinity }: LookupCacheOptions) {
     this.#maxEntries = maxEntries;
@@ -39,6 +42,8 @@ export class LookupCache<K, V> {
     lookUp: () => V | PromiseLike<V>,
     getSignal: () => AbortSignal,
   ): V | PromiseLike<V> {
+    // An iterator that does not advance retains every table that the map has since replaced.
+    if (++this.#gets % this.#maxEntries === 0) this.#oldest = undefined;
     const cached = this.#entries.get(key);
     if (cached) this.#entries.delete(key);
     if (cached && cached.expiresAtMs > nowMs) {
@@ -54,8 +59,8 @@ export class LookupCache<K, V> {
 
   #put(key: K, cached: Cached<V>, getSignal: () => AbortSignal): void {
     if (this.#entries.size >= this.#maxEntries) {
-      const [oldest] = this.#entries.keys();
-      this.#entries.delete(oldest as K);
+      this.#oldest ??= this.#entries.keys();
+      this.#entries.delete(this.#oldest.next().value as K);
     }
     this.#entries.set(key, cached);
     const { value } = cached;
