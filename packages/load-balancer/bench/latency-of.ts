@@ -14,6 +14,8 @@ export interface Subject {
   readonly policy: PolicyName | "oracle";
   /** Whether each client ejects outliers, with the default settings. */
   readonly ejects: boolean;
+  /** Replaces the scenario's number of clients. */
+  readonly clients?: number;
 }
 
 export interface Batch {
@@ -33,12 +35,15 @@ export interface Medians {
 
 const QUICK_TIMES = { durationMs: 100, warmUpMs: 0 };
 
-function mediansOf({ scenario, policy, ejects }: Subject, { seeds, quick }: Batch): Medians {
+function mediansOf(
+  { scenario, policy, ejects, clients }: Subject,
+  { seeds, quick }: Batch,
+): Medians {
   const make = SCENARIOS.find((one) => one(1).name === scenario) ?? SCENARIOS[0];
   const options: SimulateOptions = ejects ? { outlierDetection: {} } : {};
   const results = Array.from({ length: seeds }, (_, at) =>
     simulate(
-      { ...make(at + 1), ...(quick && QUICK_TIMES) },
+      { ...make(at + 1), ...(clients && { clients }), ...(quick && QUICK_TIMES) },
       policy === "oracle" ? policy : policyOf({ kind: policy }),
       { ...options, seed: at + 1 },
     ),

@@ -19,20 +19,19 @@ const BY_KEY: readonly PolicyName[] = ["ring-hash", "maglev", "bounded-load"];
 const PROGRAM = fileURLToPath(new URL("latency-of.ts", import.meta.url));
 
 const bench: Bench = defineBench(async (options) => {
-  const all = subjects();
+  const all = [...subjects(), ...coldStarts()];
   const wanted = all.filter((subject) => isWanted(options, subject));
-  const scenarios = [...new Set(wanted.map(({ scenario }) => scenario))];
-  const oracles = scenarios.map((scenario): Subject => {
-    return { scenario, policy: "oracle", ejects: false };
-  });
+  const setups = new Map<string, Subject>();
+  for (const one of wanted) setups.set(setupOf(one), { ...one, policy: "oracle", ejects: false });
+  const oracles = [...setups.values()];
   const needed = [...oracles, ...wanted];
   const found = options.quick
     ? await inProcess({ subjects: needed, seeds: 1, quick: true })
     : await simulated(needed, SEEDS_PER_RUN * options.runs);
-  const oracleOf = new Map(scenarios.map((name, at) => [name, found[at] as Medians]));
+  const oracleOf = new Map(oracles.map((one, at) => [setupOf(one), found[at] as Medians]));
   const rows = wanted.flatMap((subject, at) => {
     const ours = found[oracles.length + at] as Medians;
-    return rowsOf(subject, ours, oracleOf.get(subject.scenario) as Medians);
+    return rowsOf(subject, ours, oracleOf.get(setupOf(subject)) as Medians);
   });
   if (options.imagesDirectory !== undefined && wanted.length === all.length) {
     await writeFile(join(options.imagesDirectory, "load-balancer.svg"), plot(rows));
@@ -49,6 +48,14 @@ function subjects(): readonly Subject[] {
     (scenario.includes("black hole") ? [false, true] : [false]).flatMap((ejects) =>
       policies.map((policy) => ({ scenario, policy, ejects })),
     ),
+  );
+}
+
+/** The more clients share a load, the fewer measurements each has to choose by. */
+function coldStarts(): readonly Subject[] {
+  const policies = [DEFAULT, "two-choices", "peak-ewma", "prequal"] as const;
+  return [1, 5, 100].flatMap((clients) =>
+    policies.map((policy) => ({ scenario: "cold start", policy, ejects: false, clients })),
   );
 }
 
@@ -75,8 +82,13 @@ async function inProcess(batch: Batch): Promise<readonly Medians[]> {
   return JSON.parse(stdout) as Medians[];
 }
 
-function caseOf({ scenario, policy, ejects }: Subject, percentile: string): string {
-  return `simulated ${percentile}, ${scenario}, ${policy}${ejects ? " with ejection" : ""}`;
+function setupOf({ scenario, clients }: Subject): string {
+  return clients === undefined ? scenario : `${clients}-client ${scenario}`;
+}
+
+function caseOf(subject: Subject, percentile: string): string {
+  const { policy, ejects } = subject;
+  return `simulated ${percentile}, ${setupOf(subject)}, ${policy}${ejects ? " with ejection" : ""}`;
 }
 
 function isWanted({ case: filter = "" }: BenchOptions, subject: Subject): boolean {
