@@ -15,8 +15,9 @@ import { markdownTable } from "./markdown-table.ts";
  * ```
  *
  * Brackets in either selector choose a cell's figure: `ours` (the default), `limit`, `p50`, `p99`,
- * the start of a peer's name, a ratio, or `peers` for a list of all peers. It comes from the first
- * case that has that figure and whose name contains the remaining text of both selectors.
+ * the start of a peer's name, a ratio, a list such as `ours; nginx`, or `peers` for all peers. It
+ * comes from the first case that has that figure and whose name contains the remaining text of both
+ * selectors.
  */
 const TABLE = /(<!-- results (.+)\nrows: (.+)\ncolumns: (.+)\n-->\n\n)((?:\|.*\n)+)|<!-- results /g;
 
@@ -79,6 +80,10 @@ function formatted(result: Result, choice: string): string {
   if (choice === "peers") {
     const peers = Object.entries(result.peers);
     return peers.map(([name, value]) => `${name}: ${rounded(value)}`).join("; ");
+  }
+  if (choice.includes("; ")) {
+    const figures = choice.split("; ").map((name) => formatted(result, name));
+    return figures.includes("") ? "" : figures.join(" / ");
   }
   const [value = Number.NaN, divisor] = choice.split(" / ").map((name) => figure(result, name));
   if (Number.isNaN(value) || Number.isNaN(divisor)) return "";

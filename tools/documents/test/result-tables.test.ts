@@ -28,6 +28,7 @@ it.each([
   ["[GNU]", "time", "50,000"],
   ["time", "[ours / GNU]", "× 0.25"],
   ["time", "[peers]", "GNU sort: 50,000"],
+  ["time", "[ours; GNU]", "12,300 / 50,000"],
   ["sort", "[limit]", "0.25"],
 ])("row %s and column %s show %s", (row, column, figure) => {
   expect(regenerate(row, column)).toContain(`| label | ${figure} |`);
@@ -36,6 +37,7 @@ it.each([
 it.each([
   ["an unknown case", "merge", "time", "selects nothing"],
   ["a peer that was not measured", "memory", "[ours / GNU]", "selects nothing"],
+  ["a list with a missing figure", "memory", "[ours; GNU]", "selects nothing"],
   ["a row without a label", "time | memory", "[ours]", "one selector for each"],
   ["a malformed comment", "time\n", "[ours]", "needs rows, columns"],
 ])("%s is an error", (_, rows, columns, message) => {
