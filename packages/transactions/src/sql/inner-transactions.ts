@@ -170,6 +170,8 @@ export class InnerTransactions {
     const cursor = this.#cursors.get(eligible) ?? eligible.values();
     this.#cursors.set(eligible, cursor);
     const waiter = cursor.next().value!;
+    // The other set's iterator does not advance, so it would retain every table that set replaces.
+    this.#cursors.delete(exclusive ? this.#waiting : this.#waitingIn.get(waiter.session)!);
     this.#waiting.delete(waiter);
     this.#waitingIn.get(waiter.session)?.delete(waiter);
     this.#occupy();
