@@ -354,22 +354,25 @@ describe("a call that stays outstanding", () => {
 });
 
 describe("lookupJoin", () => {
-  it.each([1, 30, 1_000])("evicts from a cache of %i keys without rescanning it", (maxEntries) => {
-    const keys = fc.sample(fc.nat(3 * maxEntries), { seed: 1, numRuns: 20 * maxEntries });
-    const cache = new LookupCache<number, number>({ maxEntries });
-    const { signal } = new AbortController();
-    const lookups: number[] = [];
-    using scans = vi.spyOn(Map.prototype, "keys");
-    for (const key of keys)
-      cache.get(
-        key,
-        0,
-        () => lookups.push(key),
-        () => signal,
-      );
-    expect(scans.mock.calls.length).toBeLessThanOrEqual(keys.length / maxEntries);
-    expect(lookups).toEqual(leastRecentlyUsed(keys, maxEntries));
-  });
+  it.each([1, 30, 1_000])(
+    "evicts the least recently used of %i keys without a scan",
+    (maxEntries) => {
+      const keys = fc.sample(fc.nat(3 * maxEntries), { seed: 1, numRuns: 20 * maxEntries });
+      const cache = new LookupCache<number, number>({ maxEntries });
+      const { signal } = new AbortController();
+      const lookups: number[] = [];
+      using scans = vi.spyOn(Map.prototype, "keys");
+      for (const key of keys)
+        cache.get(
+          key,
+          0,
+          () => lookups.push(key),
+          () => signal,
+        );
+      expect(scans).not.toHaveBeenCalled();
+      expect(lookups).toEqual(leastRecentlyUsed(keys, maxEntries));
+    },
+  );
 
   it("joins each record with its value, and looks a cached key up only once", async () => {
     await fc.assert(

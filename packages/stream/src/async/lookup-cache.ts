@@ -11,20 +11,23 @@ export interface LookupCacheOptions {
   readonly ttlMs?: number;
 }
 
-interface Cached<V> {
+interface Cached<K, V> {
+  readonly key: K;
   readonly expiresAtMs: number;
   /** A promise until the lookup resolves, so that concurrent records of one key share it. */
   value: V | PromiseLike<V>;
+  older: Cached<K, V> | undefined;
+  newer: Cached<K, V> | undefined;
 }
 
 /** An LRU cache of lookup results. It is not checkpointed, and does not cache failures. */
 export class LookupCache<K, V> {
-  readonly #entries = new Map<K, Cached<V>>();
+  readonly #entries = new Map<K, Cached<K, V>>();
   readonly #maxEntries: number;
   readonly #ttlMs: number;
-  /** Yields the least recently used key. A new iterator would first scan all deleted entries. */
-  #oldest: Iterator<K> | undefined;
-  #gets = 0;
+  /** A list by last use. The map's own order is slow, because V8 scans its deleted entries. */
+  #oldest: Cached<K, V> | undefined;
+  #newest: Cached<K, V> | undefined;
 
   constructor({ maxEntries, ttlMs = Infinity }: LookupCacheOptions) {
     this.#maxEntries = maxEntries;
@@ -42,33 +45,52 @@ export class LookupCache<K, V> {
     lookUp: () => V | PromiseLike<V>,
     getSignal: () => AbortSignal,
   ): V | PromiseLike<V> {
-    // An iterator that does not advance retains every table that the map has since replaced.
-    if (++this.#gets % this.#maxEntries === 0) this.#oldest = undefined;
     const cached = this.#entries.get(key);
-    if (cached) this.#entries.delete(key);
     if (cached && cached.expiresAtMs > nowMs) {
-      this.#entries.set(key, cached);
+      this.#unlink(cached);
+      this.#append(cached);
       return cached.value;
     }
+    if (cached) this.#evict(cached);
     const value = lookUp();
     if (this.#maxEntries > 0) {
-      this.#put(key, { value, expiresAtMs: nowMs + this.#ttlMs }, getSignal);
+      const expiresAtMs = nowMs + this.#ttlMs;
+      this.#put({ key, value, expiresAtMs, older: undefined, newer: undefined }, getSignal);
     }
     return value;
   }
 
-  #put(key: K, cached: Cached<V>, getSignal: () => AbortSignal): void {
-    if (this.#entries.size >= this.#maxEntries) {
-      this.#oldest ??= this.#entries.keys();
-      this.#entries.delete(this.#oldest.next().value as K);
-    }
+  #put(cached: Cached<K, V>, getSignal: () => AbortSignal): void {
+    const { key, value } = cached;
+    if (this.#entries.size >= this.#maxEntries) this.#evict(this.#oldest!);
     this.#entries.set(key, cached);
-    const { value } = cached;
+    this.#append(cached);
     if (!isPromiseLike(value)) return;
     const evict = (): void => {
-      if (this.#entries.get(key) === cached) this.#entries.delete(key);
+      if (this.#entries.get(key) === cached) this.#evict(cached);
     };
     getSignal().addEventListener("abort", evict, { once: true });
     value.then((found) => void (cached.value = found), evict);
+  }
+
+  #evict(cached: Cached<K, V>): void {
+    this.#entries.delete(cached.key);
+    this.#unlink(cached);
+  }
+
+  #append(cached: Cached<K, V>): void {
+    cached.older = this.#newest;
+    if (this.#newest) this.#newest.newer = cached;
+    else this.#oldest = cached;
+    this.#newest = cached;
+  }
+
+  #unlink(cached: Cached<K, V>): void {
+    const { older, newer } = cached;
+    if (older) older.newer = newer;
+    else this.#oldest = newer;
+    if (newer) newer.older = older;
+    else this.#newest = older;
+    cached.older = cached.newer = undefined;
   }
 }
