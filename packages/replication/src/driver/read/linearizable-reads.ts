@@ -28,6 +28,10 @@ export class LinearizableReads {
   #appliedIndex: number;
   /** Since when reads have been waiting for a known leader, which has confirmed none of them. */
   #unconfirmedSinceMs: number | undefined;
+  /** The last tick with such a read. A retry soon after a timeout continues the same wait. */
+  #lastUnconfirmedMs = -Infinity;
+  /** Whether there was a moment without reads since that tick. */
+  #wasIdle = false;
 
   /** `ask` returns false if no leader is known. It may call its listener synchronously. */
   constructor(appliedIndex: number, ask: (listener: ReadIndexListener) => boolean) {
@@ -40,7 +44,7 @@ export class LinearizableReads {
   }
 
   add(read: PendingRead): void {
-    if (this.#reads.size === 0) this.#unconfirmedSinceMs = undefined;
+    this.#wasIdle ||= this.#reads.size === 0;
     this.#reads.add(read);
     this.#request(read);
   }
@@ -68,13 +72,16 @@ export class LinearizableReads {
       read.fail("timeout");
     }
     this.#confirmed = this.#confirmed.filter(({ read }) => this.#reads.has(read));
-    if (this.#reads.size > this.#confirmed.length) this.#unconfirmedSinceMs ??= nowMs;
-    else this.#unconfirmedSinceMs = undefined;
+    if (this.#reads.size > this.#confirmed.length) {
+      this.#unconfirmedSinceMs = this.#waitStartMs(nowMs);
+      this.#lastUnconfirmedMs = nowMs;
+      this.#wasIdle = false;
+    } else if (this.#reads.size > 0) this.#unconfirmedSinceMs = undefined;
     for (const read of Array.from(this.#toRetry)) this.#request(read);
   }
 
   explain(leader: string | undefined, nowMs: number): string[] {
-    const waitedMs = nowMs - (this.#unconfirmedSinceMs ?? nowMs);
+    const waitedMs = nowMs - this.#waitStartMs(nowMs);
     if (leader === undefined || this.#reads.size === 0 || waitedMs < STALL_MS) return [];
     return [`reads are waiting for ${leader} to confirm with a majority that it still leads`];
   }
@@ -84,6 +91,11 @@ export class LinearizableReads {
     this.#reads.clear();
     this.#toRetry.clear();
     this.#confirmed = [];
+  }
+
+  #waitStartMs(nowMs: number): number {
+    const isNew = this.#wasIdle && nowMs - this.#lastUnconfirmedMs > STALL_MS;
+    return isNew ? nowMs : (this.#unconfirmedSinceMs ?? nowMs);
   }
 
   #request(read: PendingRead): void {
