@@ -22,6 +22,8 @@ const ratio = (report, prefix, peer) =>
   rounded(measured(report, prefix) / measured(report, prefix, peer), 2);
 const ONE_COMMIT = ["raft-libraries", "commits inside the leader, 1 out"] as const;
 const MANY_COMMITS = ["raft-libraries-1000", "commits inside the leader, 1,000"] as const;
+const ONE_BROKER = ["message-queue-kafka", "records of 100 bytes, one node"] as const;
+const THREE_BROKERS = ["message-queue-kafka", "records of 100 bytes, 3 nodes"] as const;
 const POSTGRES = "PostgreSQL, synchronous standby";
 const orders = (peer?) => rounded(measured("reference-cluster", "orders", peer));
 const groupedSum = (peer?) =>
@@ -88,6 +90,16 @@ const PHRASES = {
   "packages/leaderless-store": [`${rounded(measured("leaderless-store", "writes"))} writes`],
   "packages/message-queue": [
     `${rounded(measured("message-queue-jobs", "jobs: process"))} jobs per second, ${ratio("message-queue-jobs", "jobs: process", "BullMQ")} times`,
+    `${rounded(measured(...ONE_BROKER))} records per second to one node and ${rounded(measured(...THREE_BROKERS))}`,
+    ...["Kafka, flush.messages=1", "Kafka, which never syncs"].map(
+      (peer) => `${ratio(...ONE_BROKER, peer)} and ${ratio(...THREE_BROKERS, peer)} times`,
+    ),
+  ],
+  "packages/file-system": [
+    `creates small files ${ratio("file-system", "create", "HDFS")} times`,
+    `reads them ${ratio("file-system", "read 4 KB", "HDFS")} times`,
+    `large files ${ratio("file-system", "read 256 MB", "HDFS")} times`,
+    `writes them at ${ratio("file-system", "write", "HDFS")} of`,
   ],
   "packages/records": [
     `CSV at ${ratio("records", "rows of CSV", "papaparse")} times`,
