@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { turn } from "../src/compliance/events.ts";
 import { AcceptPriority } from "../src/tcp/accept-priority.ts";
 import { Inbox } from "../src/tcp/inbox.ts";
+import { NODE_PLATFORM as platform } from "../src/tcp/platform.ts";
 
 const MIB = 1_024 * 1_024;
 
@@ -11,7 +12,7 @@ const MIB = 1_024 * 1_024;
 function receiving(count, workMs) {
   const passed = [];
   const clock = { nowMs: 0, now: () => clock.nowMs + passed.length * workMs };
-  const context = { clock, acceptPriority: new AcceptPriority(clock), readAhead: { bytes: 0 } };
+  const context = { clock, platform, acceptPriority: new AcceptPriority(clock, platform), readAhead: { bytes: 0 } };
   const chunks = Array.from({ length: count }, (_, at) => ({ at, length: MIB }));
   const socket = Readable.from(chunks);
   const aheadBytes = [];

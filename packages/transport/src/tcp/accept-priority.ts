@@ -1,4 +1,5 @@
 import type { Clock } from "@quorate/runtime";
+import type { Platform } from "./platform.ts";
 
 /** The longest time for which established connections wait, plus one iteration of the loop. */
 const MAX_PRIORITY_MS = 50;
@@ -9,19 +10,21 @@ const MAX_PRIORITY_MS = 50;
  */
 export class AcceptPriority {
   readonly #clock: Clock;
+  readonly #platform: Platform;
   readonly #waiting: (() => void)[] = [];
   #untilMs: number | undefined;
   #hasAccepted = false;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, platform: Platform) {
     this.#clock = clock;
+    this.#platform = platform;
   }
 
   accepted(): void {
     this.#hasAccepted = true;
     if (this.isActive) return;
     this.#untilMs = Infinity;
-    setImmediate(() => this.#endIteration());
+    this.#platform.setImmediate(() => this.#endIteration());
   }
 
   get isActive(): boolean {
@@ -31,7 +34,7 @@ export class AcceptPriority {
   /** Calls `work` after this iteration's I/O, or when new connections lose their priority. */
   later(work: () => void): void {
     if (this.isActive) this.#waiting.push(work);
-    else setImmediate(work);
+    else this.#platform.setImmediate(work);
   }
 
   #endIteration(): void {
@@ -39,7 +42,7 @@ export class AcceptPriority {
     this.#untilMs = Math.min(this.#untilMs!, nowMs + MAX_PRIORITY_MS);
     if (this.#hasAccepted && nowMs < this.#untilMs) {
       this.#hasAccepted = false;
-      setImmediate(() => this.#endIteration());
+      this.#platform.setImmediate(() => this.#endIteration());
       return;
     }
     this.#untilMs = undefined;

@@ -10,7 +10,6 @@ import { refusedChannel, violationChannel } from "./diagnostics.ts";
 import { PROTOCOL_VERSION } from "./greeting.ts";
 import { type Identity, readGreeting, respondAndClose } from "./handshake.ts";
 import { Incoming } from "./incoming.ts";
-import { createListener } from "./sockets.ts";
 
 /** Maximum number of out-of-date certificates that `explain` reports. The oldest is evicted. */
 const MAX_REJECTIONS = 16;
@@ -40,7 +39,8 @@ export class Acceptor {
     this.#identity = identity;
     this.#clock = clock;
     this.#onIncoming = onIncoming;
-    this.#server = createListener(identity.credentials, identity.options.handshakeTimeoutMs, {
+    const { platform, credentials, options } = identity;
+    this.#server = platform.createListener(credentials, options.handshakeTimeoutMs, {
       onSocket: (socket) => this.#awaitGreeting(socket),
       onUntrusted: (socket, problem) => this.#rejectCertificate(socket, problem),
     });

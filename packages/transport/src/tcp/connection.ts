@@ -24,7 +24,7 @@ export class Connection {
   /** The peer's greeting. */
   readonly remote: Greeting;
   readonly #socket: Socket;
-  readonly #context: SessionContext;
+  readonly #context: ConnectionContext;
   readonly #keepAliveMs: number;
   readonly #inbox: Inbox;
   readonly #outbox: Outbox;
@@ -55,7 +55,7 @@ export class Connection {
     this.#context = context;
     this.#keepAliveMs = keepAliveMs;
     this.#onClosed = onClosed;
-    this.#outbox = new Outbox(socket, () => this.session.drained());
+    this.#outbox = new Outbox(socket, context.platform, () => this.session.drained());
     this.session = new Session(remote.from, this.#outbox, context, remote, dialed);
     this.#decoder = new FrameDecoder(
       context.limits.maxMessageBytes,
@@ -183,7 +183,7 @@ export class Connection {
     if (this.#bytesReceived === this.#bytesAtLastCheck) {
       if (this.#pinged) {
         // If this process was stalled, the reply may be waiting in the kernel. Read it first.
-        setImmediate(() => this.#closeIfSilent());
+        this.#context.platform.setImmediate(() => this.#closeIfSilent());
         return;
       }
       this.#pinged = true;

@@ -6,7 +6,6 @@ import { describeAddress, type TcpAddress } from "./address.ts";
 import { encodeGreeting, type Greeting, type Refusal } from "./greeting.ts";
 import { type Identity, readGreeting } from "./handshake.ts";
 import { lookUp } from "./name-lookup.ts";
-import { dial } from "./sockets.ts";
 
 export interface DialOutcome {
   onEstablished(socket: Socket, remote: Greeting, rest: Uint8Array): void;
@@ -57,7 +56,8 @@ export class DialAttempt {
       });
     };
     // The socket comes first, so that no timer is left running if creating it throws.
-    this.#socket = dial(address, identity.credentials, lookup, () => this.#greet());
+    const { platform, credentials } = identity;
+    this.#socket = platform.dial(address, credentials, lookup, () => this.#greet());
     if (identity.options.unref) this.#socket.unref();
     this.#socket.on("error", (cause) => this.#socketFailed(cause));
     this.#socket.prependOnceListener("connect", () => this.#connected());

@@ -13,18 +13,21 @@ import {
   type Refusal,
 } from "./greeting.ts";
 import type { CheckedTcpOptions } from "./options.ts";
+import type { Platform } from "./platform.ts";
 
 /** This node's side of every handshake: creates its greetings and checks those of other nodes. */
 export class Identity {
   readonly options: CheckedTcpOptions;
+  readonly platform: Platform;
   /** The TLS credentials for new connections. Replaced by `reloadTls`. */
   credentials: Credentials | undefined;
   readonly #incarnation = globalThis.crypto.randomUUID();
   #sequence = 0;
 
   /** @throws {TransportError} `invalid-option` if the TLS credentials are unusable. */
-  constructor(options: CheckedTcpOptions) {
+  constructor(options: CheckedTcpOptions, platform: Platform) {
     this.options = options;
+    this.platform = platform;
     this.credentials = options.tls && new Credentials(options.tls);
   }
 

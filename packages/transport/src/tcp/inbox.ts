@@ -1,17 +1,17 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@quorate/runtime";
 import type { AcceptPriority } from "./accept-priority.ts";
+import type { Platform } from "./platform.ts";
 
 /** After one connection's listeners have run for this long, the event loop gets a turn. */
 const SLICE_MS = 100;
 /** Listeners this fast empty the kernels' buffers in a moment, so their time does not count. */
 const FAST_BYTES_PER_MS = 50_000;
-/** Limit on the chunks in all inboxes of a transport. Beyond it, sockets are paused. */
-const MAX_READ_AHEAD_BYTES = 32 * 1_024 * 1_024;
 
 /** The state that all inboxes of one transport share. */
 export interface InboxContext {
   readonly clock: Clock;
+  readonly platform: Platform;
   readonly acceptPriority: AcceptPriority;
   readonly readAhead: { bytes: number };
 }
@@ -47,12 +47,12 @@ export class Inbox {
   }
 
   #add(chunk: Uint8Array): void {
-    const { acceptPriority, readAhead } = this.#context;
+    const { acceptPriority, platform, readAhead } = this.#context;
     if (this.isEmpty && this.#busyMs < SLICE_MS && !acceptPriority.isActive)
       return this.#pass(chunk);
     if (this.#chunks.push(chunk) === 1) this.#scheduleSlice();
     readAhead.bytes += chunk.length;
-    if (readAhead.bytes >= MAX_READ_AHEAD_BYTES) this.#socket.pause();
+    if (readAhead.bytes >= platform.maxReadAheadBytes) this.#socket.pause();
   }
 
   #pass(chunk: Uint8Array): void {
@@ -69,13 +69,13 @@ export class Inbox {
   }
 
   #runSlice(): void {
-    const { readAhead } = this.#context;
+    const { platform, readAhead } = this.#context;
     for (this.#busyMs = 0; !this.isEmpty && this.#busyMs < SLICE_MS;) {
       const chunk = this.#chunks.shift()!;
       readAhead.bytes -= chunk.length;
       this.#pass(chunk);
     }
-    if (this.isEmpty || readAhead.bytes < MAX_READ_AHEAD_BYTES) this.#socket.resume();
+    if (this.isEmpty || readAhead.bytes < platform.maxReadAheadBytes) this.#socket.resume();
     if (this.isEmpty) this.#onEmpty?.();
     else this.#scheduleSlice();
   }

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import { FRAME, type FrameKind, type Link } from "../session/frame.ts";
 import { HEADER_BYTES, writeHeader } from "./frame-header.ts";
+import type { Platform } from "./platform.ts";
 
 /** Size of the buffer in which frames are batched. A full buffer is written immediately. */
 const SLAB_BYTES = 64 * 1_024;
@@ -16,6 +17,7 @@ const UNACKNOWLEDGED_KINDS =
 export class Outbox implements Link {
   readonly pacesStreams = true;
   readonly #socket: Socket;
+  readonly #platform: Platform;
   readonly #onDrain: () => void;
   #slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
   #view = new DataView(this.#slab.buffer);
@@ -28,8 +30,9 @@ export class Outbox implements Link {
   #closed = false;
 
   /** `onDrain` is called whenever the kernel has accepted a write. */
-  constructor(socket: Socket, onDrain: () => void) {
+  constructor(socket: Socket, platform: Platform, onDrain: () => void) {
     this.#socket = socket;
+    this.#platform = platform;
     this.#onDrain = onDrain;
   }
 
@@ -62,7 +65,7 @@ export class Outbox implements Link {
     this.#bytesSent += HEADER_BYTES + payload.length;
     if (this.#scheduled) return;
     this.#scheduled = true;
-    setImmediate(this.#flushLater);
+    this.#platform.setImmediate(this.#flushLater);
   }
 
   flush(): void {

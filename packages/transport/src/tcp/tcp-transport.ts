@@ -22,6 +22,7 @@ import {
   TCP_OPTION_RULES,
   type TcpTransportOptions,
 } from "./options.ts";
+import { NODE_PLATFORM, type Platform } from "./platform.ts";
 import { TcpPeer } from "./tcp-peer.ts";
 
 /** Replaceable dependencies of a TCP transport. */
@@ -112,7 +113,7 @@ export function createTcpTransport(
     dependencies,
     DEPENDENCY_RULES,
   );
-  return new SocketTransport(checkedTcpOptions(checked), clock, random);
+  return new SocketTransport(checkedTcpOptions(checked), clock, random, NODE_PLATFORM);
 }
 
 const IDENTIFY_RULES: OptionRules<IdentifyOptions> = {
@@ -132,7 +133,7 @@ const NEXT_TURN: LinkClock = {
   },
 };
 
-class SocketTransport extends SessionTransport implements TcpTransport {
+export class SocketTransport extends SessionTransport implements TcpTransport {
   readonly #options: CheckedTcpOptions;
   readonly #clock: Clock;
   readonly #random: Random;
@@ -141,19 +142,20 @@ class SocketTransport extends SessionTransport implements TcpTransport {
   readonly #addresses: Map<NodeId, TcpAddress>;
   readonly #self: MemoryConnection;
   readonly #queries: IdentifyQueries;
-  readonly #acceptPriority = new AcceptPriority(this.context.clock);
+  readonly #acceptPriority: AcceptPriority;
   readonly #readAhead = { bytes: 0 };
   #acceptor: Acceptor | undefined;
   #stoppedBy: TransportError | undefined;
   #isOpen = false;
   #isCutOff = false;
 
-  constructor(options: CheckedTcpOptions, clock: Clock, random: Random) {
+  constructor(options: CheckedTcpOptions, clock: Clock, random: Random, platform: Platform) {
     super(options.nodeId, options.limits, clock);
     this.#options = options;
     this.#clock = clock;
     this.#random = random;
-    this.#identity = new Identity(options);
+    this.#identity = new Identity(options, platform);
+    this.#acceptPriority = new AcceptPriority(clock, platform);
     this.#queries = new IdentifyQueries(this.#identity, clock);
     this.#addresses = new Map(options.peers);
     this.#self = new MemoryConnection(this.context, this.context, NEXT_TURN, () => 0);
@@ -273,7 +275,7 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     const { flushTimeoutMs } = this.#options;
     if (flushTimeoutMs > 0) {
       // The flush waits for real sockets, so an injected clock that stands still must not block it.
-      const deadline = systemClock.setTimer(flushTimeoutMs, removeAll);
+      const deadline = this.#identity.platform.clock.setTimer(flushTimeoutMs, removeAll);
       await Promise.all(peers.map((peer) => peer.flush(error)));
       deadline.cancel();
     } else {
@@ -312,6 +314,7 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     };
     const context = {
       ...this.context,
+      platform: this.#identity.platform,
       acceptPriority: this.#acceptPriority,
       readAhead: this.#readAhead,
     };
