@@ -38,8 +38,7 @@ export interface Transport {
    * @returns true if the message was queued; it may still be lost. False if it was dropped, because
    * the queue to the peer is full or there is no connection.
    * @throws {TransportError} `too-large`, `unknown-peer`, `not-started` or `stopped`.
-   * `invalid-option` if the message is not a `Uint8Array`, the protocol name is invalid, or too
-   * many protocols are in use.
+   * `invalid-option` if the message is not a `Uint8Array` or the protocol name is invalid.
    */
   send(to: NodeId, protocol: string, message: Uint8Array): boolean;
 

@@ -3,8 +3,8 @@ import { MAX_NAME_BYTES, NAME, validate } from "../validate.ts";
 import { FRAME, type Link } from "./frame.ts";
 
 /**
- * Maximum number of protocols that one side can use during a connection's lifetime. This is enough
- * for about 3,000 replicated log groups.
+ * The number of names that one side of a connection remembers. After that many, the numbers start
+ * again at 0, and each name is sent again at its next use.
  */
 const MAX_PROTOCOLS = 16_384;
 
@@ -20,17 +20,15 @@ export class OutgoingNames {
     this.#link = link;
   }
 
-  /** @throws {TransportError} `invalid-option` if the name is invalid or there are too many. */
+  /** @throws {TransportError} `invalid-option` if the name is invalid. */
   numberOf(protocol: string): number {
     return this.#numbers.get(protocol) ?? this.#assign(protocol);
   }
 
   #assign(protocol: string): number {
     validate.argument("protocol", protocol, NAME);
+    if (this.#numbers.size === MAX_PROTOCOLS) this.#numbers.clear();
     const number = this.#numbers.size;
-    if (number === MAX_PROTOCOLS) {
-      throw new TransportError("invalid-option", `more than ${MAX_PROTOCOLS} protocols are in use`);
-    }
     this.#numbers.set(protocol, number);
     this.#link.push(FRAME.NAME, number, 0, encoder.encode(protocol));
     return number;
@@ -43,7 +41,8 @@ export class IncomingNames {
 
   /** @throws {TransportError} `protocol-violation`. */
   register(number: number, name: Uint8Array): void {
-    if (number !== this.#names.length || number >= MAX_PROTOCOLS) {
+    if (this.#names.length === MAX_PROTOCOLS) this.#names.length = 0;
+    if (number !== this.#names.length) {
       throw new TransportError("protocol-violation", `unexpected protocol number ${number}`);
     }
     if (name.length < 1 || name.length > MAX_NAME_BYTES) {

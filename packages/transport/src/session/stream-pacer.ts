@@ -7,7 +7,7 @@ const MIN_TRANSIT_BYTES = 32 * 1_024;
 /** TLS delivers a whole record at once, so a measurement can include that much earlier data. */
 const RECORD_BYTES = 16 * 1_024;
 const PARTS = 8;
-/** All other pings have the ID 0. */
+/** All other pings have other IDs. */
 const PING_ID = 1;
 
 /**
@@ -60,7 +60,12 @@ export class StreamPacer {
     // A period starts with an acknowledgement, so latency and pauses do not count as slowness.
     if (nowMs - this.#periodStartMs > (this.#minRoundTripMs + QUEUE_MS) / 2) {
       this.#periodStartMs = nowMs;
-      this.#bytesInLastPeriod = this.#bytesInPeriod;
+      // Without a queue, a low rate shows only that there was little to send.
+      const hasQueued = nowMs - atMs > this.#minRoundTripMs + QUEUE_MS / 2;
+      this.#bytesInLastPeriod = Math.max(
+        this.#bytesInPeriod,
+        hasQueued ? 0 : this.#bytesInLastPeriod,
+      );
       this.#bytesInPeriod = 0;
     }
     this.#bytesInPeriod += bytes;

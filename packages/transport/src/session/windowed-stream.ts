@@ -120,7 +120,10 @@ export class WindowedStream implements TransportStream {
     if (chunk.length === 0) return;
     const read = this.#reads.shift();
     if (!read) {
-      this.#received.push(chunk);
+      // A small view would retain the whole buffer that it shares with other frames.
+      this.#received.push(
+        2 * chunk.length < chunk.buffer.byteLength ? new Uint8Array(chunk) : chunk,
+      );
       this.#unread += chunk.length;
       return;
     }
@@ -186,10 +189,8 @@ export class WindowedStream implements TransportStream {
     return new Promise((resolve, reject) => {
       const write: Write = { rest, resolve, reject };
       if (this.#writes.push(write) === 1) this.#continueWrites();
-      // The caller may at once reuse a chunk that fits in the window, even if it awaits its turn.
-      if (write.rest?.length && write.rest.length <= this.#credit) {
-        write.rest = new Uint8Array(write.rest);
-      }
+      // The caller may reuse its buffer at once.
+      if (write.rest?.length) write.rest = new Uint8Array(write.rest);
     });
   }
 
