@@ -8,13 +8,25 @@ import { NODE_PLATFORM as platform } from "../src/tcp/platform.ts";
 
 const MIB = 1_024 * 1_024;
 
-/** A socket with chunks of 1 MiB that are all available, and a listener that takes `workMs`. */
-function receiving(count, workMs) {
+async function* arriving(chunks, perTurn) {
+  for (const chunk of chunks) {
+    yield chunk;
+    if ((chunk.at + 1) % perTurn === 0) await turn();
+  }
+}
+
+/** A socket with chunks of 1 MiB, and a listener that takes `workMs`. */
+function receiving(count, workMs, perTurn = Infinity) {
   const passed = [];
   const clock = { nowMs: 0, now: () => clock.nowMs + passed.length * workMs };
-  const context = { clock, platform, acceptPriority: new AcceptPriority(clock, platform), readAhead: { bytes: 0 } };
+  const context = {
+    clock,
+    platform,
+    acceptPriority: new AcceptPriority(clock, platform),
+    readAhead: { bytes: 0, inboxes: 0 },
+  };
   const chunks = Array.from({ length: count }, (_, at) => ({ at, length: MIB }));
-  const socket = Readable.from(chunks);
+  const socket = Readable.from(arriving(chunks, perTurn));
   const aheadBytes = [];
   const inbox = new Inbox(socket, context, (chunk) => {
     passed.push(chunk);
@@ -27,10 +39,10 @@ function receiving(count, workMs) {
 
 describe("an inbox", () => {
   it.each([5, 50, 3_000])("passes all chunks in order, at %i ms each", async (workMs) => {
-    const { chunks, passed, aheadBytes, done, readAhead } = receiving(200, workMs);
+    const { chunks, passed, aheadBytes, done, readAhead } = receiving(80, workMs, 2);
     await done;
     expect(passed).toEqual(chunks);
-    expect(Math.max(...aheadBytes)).toBeLessThanOrEqual(workMs === 5 ? 0 : 32 * MIB);
+    expect(Math.max(...aheadBytes)).toBeLessThanOrEqual((workMs === 5 ? 2 : 32) * MIB);
     expect(readAhead.bytes).toBe(0);
   });
 

@@ -6,14 +6,12 @@ import { Session } from "../session/session.ts";
 import type { SessionContext } from "../session/session-context.ts";
 import { TransportError } from "../transport-error.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
-import type { Greeting } from "./greeting.ts";
+import { type Greeting, PROGRESS_INTERVAL_MS } from "./greeting.ts";
 import { Inbox, type InboxContext } from "./inbox.ts";
 import { Outbox } from "./outbox.ts";
 
-/** How often a caller hears that its large request is still arriving. */
-const REQUEST_PROGRESS_MS = 100;
-/** A chunk may hold thousands of frames, and reading the clock for each would slow them down. */
-const FRAMES_PER_PROGRESS_CHECK = 16;
+/** Keep-alives and the pacer use the ping IDs up to this one. */
+const LAST_RESERVED_PING_ID = 1;
 
 /** The state that all connections of one transport share. */
 export type ConnectionContext = SessionContext & InboxContext;
@@ -32,7 +30,8 @@ export class Connection {
   readonly #onClosed: (error: TransportError) => void;
   #bytesReceived = 0;
   #bytesAtLastCheck = 0;
-  #framesReceived = 0;
+  /** The last ping of `probe` or `end`. Its reply shows that all earlier frames were handled. */
+  #challenge = { id: LAST_RESERVED_PING_ID, isAnswered: false };
   /** The time of the first input since the last write, and the number of writes by then. */
   #unansweredSinceMs = 0;
   #writesAtLastInput = -1;
@@ -61,10 +60,15 @@ export class Connection {
       context.limits.maxMessageBytes,
       (kind, number, id, payload) => {
         this.session.receive(kind, number, id, payload);
-        if (++this.#framesReceived % FRAMES_PER_PROGRESS_CHECK === 0) this.#reportProgress();
+        if (kind === FRAME.PONG && id === this.#challenge.id) this.#challenge.isAnswered = true;
       },
     );
-    this.#inbox = new Inbox(socket, context, (chunk) => outsideTraces(() => this.#receive(chunk)));
+    this.#inbox = new Inbox(socket, context, (chunk, untilMs) =>
+      outsideTraces(() => this.#receive(chunk, untilMs)),
+    );
+    // The peer's FIN is returned only after its frames are handled, not when they are read ahead.
+    socket.allowHalfOpen = true;
+    socket.on("end", () => this.#inbox.afterChunks(() => this.#sendFin()));
     const lose = (error: TransportError): void => this.#inbox.afterChunks(() => this.close(error));
     socket.on("error", (cause) => lose(this.#lost(cause.message, cause)));
     socket.on("close", () => lose(this.#lost("the peer closed it")));
@@ -88,25 +92,37 @@ export class Connection {
     return this.#outbox.queuedBytes;
   }
 
+  /** Whether messages or stream data were sent, and the peer has not confirmed them since `end`. */
+  get isInDoubt(): boolean {
+    return this.#outbox.hasSentOneWayData && !this.#challenge.isAnswered;
+  }
+
   /** Starts reading. `rest` holds the bytes that arrived together with the greeting. */
   start(rest: Uint8Array): void {
-    if (rest.length > 0) this.#receive(rest);
+    if (rest.length > 0) this.#inbox.add(rest);
     this.#socket.resume();
   }
 
-  /** Pings the peer, and reports after `timeoutMs` whether anything was received. */
+  /**
+   * Pings the peer. Reports that it is alive if it replies, and dead if it sends nothing for
+   * `timeoutMs`. Other input postpones the result, because it may have outlived its sender.
+   */
   probe(timeoutMs: number, onResult: (alive: boolean) => void): void {
-    const before = this.#bytesReceived;
-    this.#outbox.push(FRAME.PING, 0, 0, NO_BYTES);
+    const wait = (bytesBefore: number): void => {
+      this.#probe = this.#context.clock.setTimer(timeoutMs, () => {
+        const { isAnswered } = this.#challenge;
+        if (isAnswered || this.#isSilentSince(bytesBefore)) onResult(isAnswered);
+        else wait(this.#bytesReceived);
+      });
+    };
     this.#probe?.cancel();
-    this.#probe = this.#context.clock.setTimer(timeoutMs, () => {
-      onResult(this.#bytesReceived > before);
-    });
+    this.#sendChallenge();
+    wait(this.#bytesReceived);
   }
 
   /**
    * Closes gracefully: sends the queued frames and a FIN, and waits until the peer closes its side,
-   * which it does after reading everything. Incoming frames are read and discarded in the meantime,
+   * which it does after handling everything. Incoming frames are read and discarded in the meantime,
    * because closing a socket with unread data sends a reset that discards undelivered data.
    */
   end(error: TransportError): void {
@@ -114,8 +130,9 @@ export class Connection {
     if (this.#isClosed || this.#endedBy) return;
     this.#endedBy = error;
     this.session.flushStreams();
-    this.#stopSending();
-    this.#socket.end();
+    this.#sendChallenge();
+    this.#cancelTimers();
+    this.#sendFin();
     this.session.close(error);
   }
 
@@ -123,43 +140,56 @@ export class Connection {
   close(error: TransportError): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#stopSending();
+    this.#cancelTimers();
+    this.#outbox.close();
     this.#socket.destroy();
     this.session.close(error);
     this.#onClosed(this.#endedBy ?? error);
   }
 
-  #stopSending(): void {
-    this.#timer?.cancel();
-    this.#probe?.cancel();
-    this.#outbox.flush();
-    this.#outbox.close();
+  #sendChallenge(): void {
+    this.#challenge = { id: this.#challenge.id + 1, isAnswered: false };
+    this.#outbox.push(FRAME.PING, 0, this.#challenge.id, NO_BYTES);
   }
 
-  #receive(chunk: Uint8Array): void {
-    if (this.#isClosed) return;
+  #sendFin(): void {
+    this.#outbox.close();
+    this.#socket.end();
+  }
+
+  #cancelTimers(): void {
+    this.#timer?.cancel();
+    this.#probe?.cancel();
+  }
+
+  #receive(chunk: Uint8Array, untilMs: number): Uint8Array | undefined {
+    if (this.#isClosed) return undefined;
+    this.#reportProgress();
     this.#bytesReceived += chunk.length;
     try {
-      this.#decoder.push(chunk);
+      const rest = this.#decoder.push(chunk, () => this.#context.clock.now() >= untilMs);
+      this.#bytesReceived -= rest?.length ?? 0;
       if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
-      this.#reportProgress();
       this.#checkQueue();
+      return rest;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       this.close(error);
+      return undefined;
     }
   }
 
   /**
    * Sends a `PONG` after an interval with input but no output, because the peer's own ping waits
-   * behind its data. A timer would not fire while slow listeners work through a backlog.
+   * behind its data.
    */
   #reportProgress(): void {
     const nowMs = this.#context.clock.now();
     if (this.#outbox.writes === this.#writesAtLastInput) {
       const { keepAliveMs = this.#keepAliveMs } = this.remote;
+      // Older nodes ask for a long interval, but expect a short one within a request.
       const isRequest = this.#decoder.incompleteKind === FRAME.REQUEST;
-      const intervalMs = isRequest ? Math.min(REQUEST_PROGRESS_MS, keepAliveMs) : keepAliveMs;
+      const intervalMs = isRequest ? Math.min(PROGRESS_INTERVAL_MS, keepAliveMs) : keepAliveMs;
       if (nowMs - this.#unansweredSinceMs < intervalMs) return;
       this.#outbox.push(FRAME.PONG, 0, 0, NO_BYTES);
       this.#outbox.flush();
@@ -197,12 +227,16 @@ export class Connection {
 
   #closeIfSilent(): void {
     if (this.#isClosed || this.#endedBy) return;
-    if (this.#bytesReceived === this.#bytesAtLastCheck && this.#inbox.isEmpty) {
+    if (this.#isSilentSince(this.#bytesAtLastCheck)) {
       this.close(this.#lost(`the peer was silent for ${2 * this.#keepAliveMs} ms`));
     } else {
       this.#pinged = false;
       this.#scheduleKeepAlive();
     }
+  }
+
+  #isSilentSince(bytesReceived: number): boolean {
+    return this.#bytesReceived === bytesReceived && this.#inbox.isEmpty;
   }
 
   #lost(reason: string, cause?: Error): TransportError {

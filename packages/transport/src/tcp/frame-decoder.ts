@@ -27,27 +27,31 @@ export class FrameDecoder {
 
   /**
    * Adds a chunk and emits each frame that it completes. The chunk must not be modified afterwards.
+   * If `mustYield` is true between two frames, returns the rest, which must be pushed next.
    *
    * @throws {TransportError} `protocol-violation`. The decoder cannot be used after that.
    */
-  push(chunk: Uint8Array): void {
-    const size = chunk.length;
+  push(chunk: Uint8Array, mustYield?: () => boolean): Uint8Array | undefined {
+    const { buffer, byteOffset, length: size } = chunk;
     let at = this.#headerBytes > 0 ? this.#resume(chunk) : 0;
     while (chunk.length - at >= HEADER_BYTES) {
+      // The rest is copied, because a handler may transfer the chunk's buffer while it waits.
+      if (at > 0 && mustYield?.()) return new Uint8Array(chunk.subarray(at));
       const start = at + HEADER_BYTES;
       const length = this.#payloadLength(chunk, at);
       if (chunk.length - start < length) break;
       // `subarray` would return a Buffer, whose `slice` does not copy as a Uint8Array's does.
-      const payload = new Uint8Array(chunk.buffer, chunk.byteOffset + start, length);
+      const payload = new Uint8Array(buffer, byteOffset + start, length);
       this.#emit(chunk, at, payload);
       at = start + length;
     }
-    if (at === size) return;
+    if (at === size) return undefined;
     if (chunk.length === 0) {
       const message = "a handler transferred a buffer that holds other messages; transfer a copy";
       throw new TransportError("protocol-violation", message);
     }
     this.#collect(chunk, at);
+    return undefined;
   }
 
   /** Continues the frame that earlier chunks started. Returns the offset of the next frame. */

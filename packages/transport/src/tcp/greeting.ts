@@ -3,6 +3,9 @@ import { MAX_NAME_BYTES } from "../validate.ts";
 
 export const PROTOCOL_VERSION = 1;
 
+/** How often a node asks to hear from a peer that is working through its data. */
+export const PROGRESS_INTERVAL_MS = 100;
+
 /** The first bytes of every connection, in all protocol versions. */
 const MAGIC: Uint8Array = new TextEncoder().encode("quorate\n");
 const PREFIX_BYTES = MAGIC.length + 4;

@@ -9,6 +9,7 @@ import {
   encodeGreeting,
   type Greeting,
   GreetingDecoder,
+  PROGRESS_INTERVAL_MS,
   PROTOCOL_VERSION,
   type Refusal,
 } from "./greeting.ts";
@@ -44,7 +45,7 @@ export class Identity {
       maxMessageBytes: limits.maxMessageBytes,
       streamWindowBytes: limits.streamWindowBytes,
       acceptsTraces: true,
-      keepAliveMs,
+      keepAliveMs: Math.min(keepAliveMs, PROGRESS_INTERVAL_MS),
     };
   }
 
@@ -108,6 +109,7 @@ export function respondAndClose(
   clock: Clock,
   timeoutMs: number,
 ): void {
+  if (socket.destroyed) return;
   const timer = clock.setTimer(timeoutMs, () => socket.destroy());
   socket.once("close", () => timer.cancel());
   socket.end(encodeGreeting(response)).resume();

@@ -1,20 +1,25 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@quorate/runtime";
+import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import type { AcceptPriority } from "./accept-priority.ts";
 import type { Platform } from "./platform.ts";
 
-/** After one connection's listeners have run for this long, the event loop gets a turn. */
+/** After listeners have run for this long, the event loop gets a turn. Backlogs share this time. */
 const SLICE_MS = 100;
-/** Listeners this fast empty the kernels' buffers in a moment, so their time does not count. */
-const FAST_BYTES_PER_MS = 50_000;
+/** Time to empty the kernels' buffers after a call that has outlasted a stopping sender. */
+const CATCH_UP_MS = 20;
 
 /** The state that all inboxes of one transport share. */
 export interface InboxContext {
   readonly clock: Clock;
   readonly platform: Platform;
   readonly acceptPriority: AcceptPriority;
-  readonly readAhead: { bytes: number };
+  /** The size of all waiting chunks, and the number of inboxes that wait for a slice. */
+  readonly readAhead: { bytes: number; inboxes: number };
 }
+
+/** Handles at least one frame of a chunk, and more until `untilMs`. Returns the rest, if any. */
+type ChunkListener = (chunk: Uint8Array, untilMs: number) => Uint8Array | undefined;
 
 /**
  * Passes on a socket's chunks, normally at once. While listeners are slow, it reads ahead: the sender
@@ -23,60 +28,71 @@ export interface InboxContext {
 export class Inbox {
   readonly #socket: Socket;
   readonly #context: InboxContext;
-  readonly #onChunk: (chunk: Uint8Array) => void;
+  readonly #onChunk: ChunkListener;
   readonly #chunks: Uint8Array[] = [];
+  readonly #onEmpty: (() => void)[] = [];
+  /** The time that listeners have taken since this inbox last yielded. */
   #busyMs = 0;
-  #idleSinceMs = 0;
-  #onEmpty: (() => void) | undefined;
 
-  constructor(socket: Socket, context: InboxContext, onChunk: (chunk: Uint8Array) => void) {
+  constructor(socket: Socket, context: InboxContext, onChunk: ChunkListener) {
     this.#socket = socket;
     this.#context = context;
     this.#onChunk = onChunk;
-    socket.on("data", (chunk: Buffer) => this.#add(chunk));
+    socket.on("data", (chunk: Buffer) => this.add(chunk));
   }
 
   get isEmpty(): boolean {
     return this.#chunks.length === 0;
   }
 
-  /** Calls `then` after the chunks that have arrived, unless an earlier call is still waiting. */
+  /** Calls `then` after the chunks that have arrived. */
   afterChunks(then: () => void): void {
     if (this.isEmpty) then();
-    else this.#onEmpty ??= then;
+    else this.#onEmpty.push(then);
   }
 
-  #add(chunk: Uint8Array): void {
+  add(chunk: Uint8Array): void {
     const { acceptPriority, platform, readAhead } = this.#context;
-    if (this.isEmpty && this.#busyMs < SLICE_MS && !acceptPriority.isActive)
-      return this.#pass(chunk);
-    if (this.#chunks.push(chunk) === 1) this.#scheduleSlice();
-    readAhead.bytes += chunk.length;
+    const mustWait = !this.isEmpty || this.#leftMs <= 0 || acceptPriority.isActive;
+    const rest = mustWait ? chunk : this.#pass(chunk);
+    if (!rest) return;
+    if (this.#chunks.push(rest) === 1) this.#scheduleSlice();
+    readAhead.bytes += rest.length;
     if (readAhead.bytes >= platform.maxReadAheadBytes) this.#socket.pause();
   }
 
-  #pass(chunk: Uint8Array): void {
+  get #leftMs(): number {
+    return SLICE_MS / (1 + this.#context.readAhead.inboxes) - this.#busyMs;
+  }
+
+  #pass(chunk: Uint8Array): Uint8Array | undefined {
     const { clock } = this.#context;
     const startMs = clock.now();
-    const earlierMs = Math.max(0, this.#busyMs - (startMs - this.#idleSinceMs));
-    this.#onChunk(chunk);
-    this.#idleSinceMs = clock.now();
-    this.#busyMs = earlierMs + this.#idleSinceMs - startMs - chunk.length / FAST_BYTES_PER_MS;
+    const rest = this.#onChunk(chunk, startMs + this.#leftMs);
+    this.#busyMs += clock.now() - startMs;
+    return rest;
   }
 
   #scheduleSlice(): void {
-    this.#context.acceptPriority.later(() => this.#runSlice());
+    const { acceptPriority, platform, readAhead } = this.#context;
+    readAhead.inboxes++;
+    if (this.#busyMs < DEFAULT_FLUSH_TIMEOUT_MS) acceptPriority.later(() => this.#runSlice());
+    else platform.clock.setTimer(CATCH_UP_MS, () => this.#runSlice());
   }
 
   #runSlice(): void {
     const { platform, readAhead } = this.#context;
-    for (this.#busyMs = 0; !this.isEmpty && this.#busyMs < SLICE_MS;) {
+    readAhead.inboxes--;
+    for (this.#busyMs = 0; !this.isEmpty && this.#leftMs > 0;) {
       const chunk = this.#chunks.shift()!;
       readAhead.bytes -= chunk.length;
-      this.#pass(chunk);
+      const rest = this.#pass(chunk);
+      if (!rest) continue;
+      this.#chunks.unshift(rest);
+      readAhead.bytes += rest.length;
     }
     if (this.isEmpty || readAhead.bytes < platform.maxReadAheadBytes) this.#socket.resume();
-    if (this.isEmpty) this.#onEmpty?.();
+    if (this.isEmpty) for (const then of this.#onEmpty.splice(0)) then();
     else this.#scheduleSlice();
   }
 }

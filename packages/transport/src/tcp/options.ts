@@ -1,7 +1,6 @@
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { checkedLimits, LIMIT_RULES, type LimitOptions } from "../session/limit-options.ts";
 import type { SessionLimits } from "../session/session-context.ts";
-import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";
 import { MAX_TIMEOUT_MS, NAME, validate } from "../validate.ts";
@@ -63,8 +62,8 @@ export interface TcpTransportOptions<
    */
   readonly reconnectBackoffMs?: { readonly min: number; readonly max: number };
   /**
-   * A peer that sends nothing for this long is pinged, and its connection is closed if it sends
-   * nothing for as long again.
+   * Interval of the checks that ping a silent peer, and disconnect it after two to three intervals
+   * of silence.
    *
    * @default 5_000
    */
@@ -75,7 +74,7 @@ export interface TcpTransportOptions<
    * Longest time that `stop()` waits for queued messages to reach their peers, measured on the
    * system clock. 0 closes the connections without waiting.
    *
-   * @default 1_000
+   * @default 1 s, or up to 30 s with progress
    */
   readonly flushTimeoutMs?: number;
   /**
@@ -99,7 +98,7 @@ export interface CheckedTcpOptions {
   readonly reconnectBackoffMs: { readonly min: number; readonly max: number };
   readonly keepAliveMs: number;
   readonly unref: boolean;
-  readonly flushTimeoutMs: number;
+  readonly flushTimeoutMs: number | undefined;
   readonly tls: TlsOptions | undefined;
 }
 
@@ -157,7 +156,7 @@ export function checkedTcpOptions(options: TcpTransportOptions<NetworkAddress>):
     reconnectBackoffMs: { min, max },
     keepAliveMs: options.keepAliveMs ?? 5_000,
     unref: options.unref ?? false,
-    flushTimeoutMs: options.flushTimeoutMs ?? DEFAULT_FLUSH_TIMEOUT_MS,
+    flushTimeoutMs: options.flushTimeoutMs,
     tls: options.tls,
   };
 }

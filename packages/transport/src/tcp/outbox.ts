@@ -6,9 +6,8 @@ import type { Platform } from "./platform.ts";
 /** Size of the buffer in which frames are batched. A full buffer is written immediately. */
 const SLAB_BYTES = 64 * 1_024;
 
-/** Bit set of the frame kinds whose loss the sender would not notice. */
-const UNACKNOWLEDGED_KINDS =
-  (1 << FRAME.MESSAGE) | (1 << FRAME.RESPONSE) | (1 << FRAME.DATA) | (1 << FRAME.END);
+/** Bit set of the frame kinds for which no caller waits, on either side. */
+const ONE_WAY_KINDS = (1 << FRAME.MESSAGE) | (1 << FRAME.DATA) | (1 << FRAME.END);
 
 /**
  * Batches the frames of one event loop iteration and writes them together from `setImmediate`,
@@ -52,7 +51,11 @@ export class Outbox implements Link {
 
   /** Whether a message, response or stream data was ever pushed, and so may still be in transit. */
   get hasSentData(): boolean {
-    return (this.#kindsSent & UNACKNOWLEDGED_KINDS) !== 0;
+    return (this.#kindsSent & (ONE_WAY_KINDS | (1 << FRAME.RESPONSE))) !== 0;
+  }
+
+  get hasSentOneWayData(): boolean {
+    return (this.#kindsSent & ONE_WAY_KINDS) !== 0;
   }
 
   push(kind: FrameKind, number: number, id: number, payload: Uint8Array): void {
@@ -78,8 +81,9 @@ export class Outbox implements Link {
     if (this.#socket.writableLength === 0) this.#written = this.#filled = 0;
   }
 
-  /** Drops the frames that were not flushed, and all later ones. */
+  /** Flushes, and drops all later frames. */
   close(): void {
+    this.flush();
     this.#closed = true;
   }
 

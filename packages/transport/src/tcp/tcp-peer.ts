@@ -26,6 +26,12 @@ type State =
   | { readonly kind: "waiting"; readonly timer: Timer; readonly untilMs: number }
   | { readonly kind: "connected"; readonly connection: Connection; readonly sinceMs: number };
 
+interface Flush {
+  readonly error: TransportError;
+  readonly resolve: (doubt: string | undefined) => void;
+  doubt?: string | undefined;
+}
+
 const IDLE: State = { kind: "idle" };
 
 /** The largest multiple of its timeouts that a handshake gets. */
@@ -48,7 +54,7 @@ export class TcpPeer implements Route {
   #state: State = IDLE;
   #held: Incoming | undefined;
   #lastError: TransportError | undefined;
-  #flush: { readonly error: TransportError; readonly resolve: () => void } | undefined;
+  #flush: Flush | undefined;
   /** Doubles with each handshake that expires, because a retry rejoins the peer's listen queue. */
   #timeoutFactor = 1;
   #removed = false;
@@ -161,14 +167,15 @@ export class TcpPeer implements Route {
   /**
    * Rejects all calls with `error`, delivers the queued messages, and then removes the peer.
    * Messages that wait for a connection attempt are dropped if it fails. `remove` cuts the flush
-   * short.
+   * short. Resolves to the reason why messages may be lost, if they may.
    */
-  flush(error: TransportError): Promise<void> {
+  flush(error: TransportError): Promise<string | undefined> {
     this.#queue.rejectCalls(error);
     return new Promise((resolve) => {
       this.#flush = { error, resolve };
       if (this.#state.kind === "connected") this.#state.connection.end(error);
       else if (this.#queue.bytes === 0) this.remove(error, error);
+      else this.#flush.doubt = "no connection was established";
     });
   }
 
@@ -179,7 +186,7 @@ export class TcpPeer implements Route {
   remove(waiting: TransportError, connected: TransportError): void {
     this.#removed = true;
     this.#close(waiting, connected);
-    this.#flush?.resolve();
+    this.#flush?.resolve(this.#flush.doubt);
   }
 
   /** Same as `remove`, but `setAddress` makes the peer usable again. */
@@ -231,6 +238,7 @@ export class TcpPeer implements Route {
 
   #attemptFailed(error: TransportError): void {
     this.#lastError = error;
+    if (this.#flush) this.#flush.doubt = error.message;
     const channel = error.code === "refused" ? refusedChannel : unreachableChannel;
     this.#publish(channel, error.message);
     this.#state = IDLE;
@@ -284,6 +292,10 @@ export class TcpPeer implements Route {
     // After a short-lived connection the backoff continues, since the cause is likely to persist.
     if (lastedMs >= this.#identity.options.reconnectBackoffMs.max) this.#backoff.reset();
     this.#lastError = error;
+    if (this.#flush)
+      this.#flush.doubt = connection.isInDoubt
+        ? `${this.id} disconnected without confirming them`
+        : undefined;
     if (error.code === "protocol-violation") this.#publish(violationChannel, error.message);
     this.#publish(downChannel, error.message);
     this.#state = IDLE;

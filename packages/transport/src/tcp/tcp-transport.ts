@@ -12,6 +12,7 @@ import { Acceptor } from "./acceptor.ts";
 import { type NetworkAddress, type TcpAddress, toTcpAddress } from "./address.ts";
 import { nameProblem } from "./certificate.ts";
 import { Credentials, TLS_RULE, type TlsOptions } from "./credentials.ts";
+import { flushPeer } from "./flush.ts";
 import { Identity } from "./handshake.ts";
 import { type IdentifyOptions, IdentifyQueries } from "./identify.ts";
 import type { Incoming } from "./incoming.ts";
@@ -143,9 +144,10 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
   readonly #self: MemoryConnection;
   readonly #queries: IdentifyQueries;
   readonly #acceptPriority: AcceptPriority;
-  readonly #readAhead = { bytes: 0 };
+  readonly #readAhead = { bytes: 0, inboxes: 0 };
   #acceptor: Acceptor | undefined;
   #stoppedBy: TransportError | undefined;
+  #unconfirmed: readonly string[] = [];
   #isOpen = false;
   #isCutOff = false;
 
@@ -237,6 +239,7 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
       ...(own === undefined ? [] : [`${this.nodeId} needs a valid certificate: ${own}`]),
       ...[...this.#peers.values()].flatMap((peer) => peer.explain() ?? []),
       ...(this.#acceptor?.explain() ?? []),
+      ...this.#unconfirmed,
     ];
   }
 
@@ -268,19 +271,11 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     this.#stoppedBy = error;
     this.#queries.failAll(error);
     this.#self.close(() => error);
-    const peers = [...this.#peers.values()];
-    const removeAll = (): void => {
-      for (const peer of peers) peer.remove(error, error);
-    };
-    const { flushTimeoutMs } = this.#options;
-    if (flushTimeoutMs > 0) {
-      // The flush waits for real sockets, so an injected clock that stands still must not block it.
-      const deadline = this.#identity.platform.clock.setTimer(flushTimeoutMs, removeAll);
-      await Promise.all(peers.map((peer) => peer.flush(error)));
-      deadline.cancel();
-    } else {
-      removeAll();
-    }
+    const { clock } = this.#identity.platform;
+    const flushes = [...this.#peers.values()].map((peer) =>
+      flushPeer(peer, error, this.#options, clock),
+    );
+    this.#unconfirmed = (await Promise.all(flushes)).filter((report) => report !== undefined);
     this.#peers.clear();
     await this.#acceptor?.close();
   }
