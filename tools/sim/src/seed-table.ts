@@ -66,4 +66,5 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   "zab-members": 100,
   "zab-late": 500,
   "stream-tasks": 50,
+  tcp: 100,
 };

@@ -1,0 +1,262 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { seededRandom, setLogger } from "@quorate/runtime";
+import type { TransportDiagnostic } from "../src/tcp/diagnostics.ts";
+import { World } from "./event-loop.ts";
+import { RunLog } from "./run-log.ts";
+import { SimulatedSockets } from "./simulated-sockets.ts";
+import { MAX_ITERATION_MS, type Setting, TcpNode } from "./tcp-node.ts";
+import { generatePlan, NAMES, PLAN_MS, type Step } from "./tcp-plan.ts";
+import { Traffic } from "./traffic.ts";
+
+const CHANNELS = ["up", "down", "refused", "unreachable", "violation"];
+const CHECK_INTERVAL_MS = 250;
+/** Longer than all backlogs and pauses of a plan together. */
+const SETTLE_MS = 600_000;
+/** The default `handshakeTimeoutMs`, for which the greeting of a dead node can be on its way. */
+const HANDSHAKE_MS = 3_000;
+
+/** Runs one plan: starts and ends the processes, and judges what they conclude about each other. */
+export class TcpRun {
+  readonly setting: Setting;
+  readonly faults: Record<string, number> = {};
+  readonly #log: RunLog;
+  readonly #traffic: Traffic;
+  /** All processes except duplicates, in the order of their starts. */
+  readonly #nodes: TcpNode[] = [];
+  /** When all connections of a node, or one between two nodes, were last aborted. */
+  readonly #resetAtMs = new Map<string, number>();
+  readonly #duplicated = new Set<string>();
+
+  constructor(seed: string | number) {
+    const random = seededRandom(seed);
+    const world = new World();
+    const plan = generatePlan(random.fork("plan"));
+    const sockets = new SimulatedSockets(world, plan.link, random.fork("sockets"));
+    this.#log = new RunLog(world);
+    this.setting = { world, plan, sockets, random, log: this.#log };
+    this.#traffic = new Traffic(this.setting, (...call) => this.#isDisturbed(...call));
+  }
+
+  async run(only: readonly number[] | undefined): Promise<void> {
+    const observe = (event: unknown, channel: string | symbol): void =>
+      this.#observe(String(channel).split(":")[2]!, event as TransportDiagnostic);
+    const note = (_: unknown, message: string): void => this.#log.note(message);
+    for (const name of CHANNELS) subscribe(`quorate:transport:${name}`, observe);
+    setLogger({ warn: note, error: note });
+    try {
+      await this.#runSteps(
+        this.setting.plan.steps.filter(({ number }) => only?.includes(number) ?? true),
+      );
+    } finally {
+      setLogger(undefined);
+      for (const name of CHANNELS) unsubscribe(`quorate:transport:${name}`, observe);
+    }
+  }
+
+  async #runSteps(steps: readonly Step[]): Promise<void> {
+    const { world, plan, log } = this.setting;
+    const hasFailed = (): boolean => log.failure !== undefined;
+    for (const name of NAMES) this.#start(name);
+    for (const step of steps) {
+      world.at(step.atMs, () => this.#in(step.from, (node) => this.#take(node, step, steps)));
+    }
+    for (let atMs = plan.pollIntervalMs; atMs <= PLAN_MS; atMs += plan.pollIntervalMs) {
+      world.at(atMs, () => NAMES.forEach((name) => this.#in(name, (node) => this.#poll(node))));
+    }
+    while (!hasFailed() && (world.nowMs <= PLAN_MS || this.#unfinished())) {
+      await world.run(CHECK_INTERVAL_MS, hasFailed);
+      for (const node of this.#nodes.filter(({ isRunning }) => isRunning)) {
+        node.checkLimits();
+        this.#checkDeadPeers(node);
+      }
+      if (world.nowMs > SETTLE_MS) log.check(false, `in the end, ${this.#unfinished()}`);
+    }
+    for (const name of NAMES) this.#in(name, (node) => this.#stop(node));
+    await world.run(
+      SETTLE_MS,
+      () => hasFailed() || this.#nodes.every(({ loop }) => loop.hasExited),
+    );
+  }
+
+  #current(name: string): TcpNode {
+    return this.#nodes.findLast((node) => node.name === name)!;
+  }
+
+  #in(name: string, program: (node: TcpNode) => Promise<void>): void {
+    const node = this.#current(name);
+    node.run(() => (node.isRunning ? program(node) : undefined));
+  }
+
+  #start(name: string, program?: (node: TcpNode) => Promise<void>): void {
+    const node = new TcpNode(name, this.setting);
+    this.#log.note(`${name} starts`);
+    // The predecessor has lost what it had read ahead from senders that were told of the risk.
+    for (const sender of this.#nodes) {
+      if (sender.loop.hasExited && doubtOf(sender, name)) this.#traffic.excuse(sender, name);
+    }
+    this.#nodes.push(node);
+    this.#traffic.serve(node);
+    node.run(() => node.start().then(() => program?.(node)));
+  }
+
+  async #poll(node: TcpNode): Promise<void> {
+    const others = NAMES.filter((name) => name !== node.name);
+    await Promise.all(others.map((name) => this.#traffic.requests(node, name)));
+  }
+
+  async #take(node: TcpNode, step: Step, steps: readonly Step[]): Promise<void> {
+    const { kind, from, to, pauseMs } = step;
+    const { world } = this.setting;
+    this.#log.note(`step ${step.number}: ${kind}, from ${from} to ${to}`);
+    this.faults[kind] = (this.faults[kind] ?? 0) + 1;
+    switch (kind) {
+      case "messages":
+        this.#traffic.messages(node, to, step);
+        return this.#traffic.requests(node, to);
+      case "requests":
+        return this.#traffic.requests(node, to, step);
+      case "stream":
+        return this.#traffic.stream(node, to, step);
+      case "unread stream":
+        return this.#traffic.unreadStream(node, to);
+      case "protocols":
+        return this.#traffic.protocols(node, to);
+      case "script":
+        return this.#script(node, step, 2);
+      case "duplicate":
+        return this.#duplicate(node, to, steps);
+      case "reset":
+        this.#resetAtMs.set(from, world.nowMs);
+        for (const socket of node.sockets) socket.kernel.reset();
+        return;
+      case "stop":
+        await this.#stop(node);
+        break;
+      default:
+        this.#traffic.messages(node, to, step);
+        await node.wait(300);
+        if (!node.isRunning) return;
+        node.exit(kind === "power loss");
+        this.#traffic.excuse(node);
+    }
+    world.at(node.exitedAtMs + pauseMs, () => this.#start(from));
+  }
+
+  /** Sends a burst, stops, and starts again at once. */
+  async #script(node: TcpNode, step: Step, runs: number): Promise<void> {
+    if (runs === 0) return;
+    this.#traffic.messages(node, step.to, step);
+    await this.#stop(node);
+    this.#start(node.name, (next) => this.#script(next, step, runs - 1));
+  }
+
+  /** Dials with the ID of `node`. Skipped in runs with faults, where it could rightly get in. */
+  #duplicate(node: TcpNode, to: string, steps: readonly Step[]): void {
+    const hasFaults = steps.some(({ kind }) => /script|stop|kill|loss|reset/.test(kind));
+    if (hasFaults || !this.setting.plan.servers.includes(to)) return;
+    this.#duplicated.add(node.name);
+    const twin = new TcpNode(node.name, this.setting, to);
+    twin.run(async () => {
+      await twin.start();
+      await twin.wait(Math.min(4_000, PLAN_MS - twin.startedAtMs));
+      this.#log.check(twin.peers.size === 0, `${to} accepted a second ${node.name}`);
+      await twin.stop();
+    });
+  }
+
+  async #stop(node: TcpNode): Promise<void> {
+    const { link, options, maxReadAheadBytes } = this.setting.plan;
+    const isIdle = Object.values(node.transport.metrics().peers).every(
+      (peer) => peer.requestsInFlight === 0,
+    );
+    const isOverdue = await node.stop();
+    const reports = node.transport.explain();
+    node.hasStoppedCleanly = reports.length === 0 && isIdle;
+    if (reports.length === 0 && node.exitedAtMs - node.endedAtMs > 1_500) {
+      this.#log.reach("a stop delivered a backlog of over a second");
+    }
+    // Here, a second is enough to read everything ahead, however slow the listener is.
+    const isReadAhead =
+      link.bytesPerMs > 1e5 &&
+      link.bufferBytes > 1e6 &&
+      maxReadAheadBytes > 1e7 &&
+      options.flushTimeoutMs !== 0;
+    for (const peer of NAMES) {
+      const report = doubtOf(node, peer);
+      if (!report) continue;
+      this.#log.reach("a stop was unconfirmed");
+      const sinceMs = node.isConnectedTo(peer) ? node.peers.get(peer)!.atMs : 0;
+      const isDisturbed = this.#isDisturbed(node, peer, sinceMs);
+      this.#log.check(isOverdue || isDisturbed, `stop() gave up on a live peer: ${report}`);
+      if (isDisturbed || !isReadAhead || sinceMs === 0) this.#traffic.excuse(node, peer);
+    }
+  }
+
+  #observe(kind: string, { nodeId, peer = "", reason }: TransportDiagnostic): void {
+    if (!reason.includes("ECONNREFUSED")) this.#log.note(`${nodeId}: ${peer} ${kind} ${reason}`);
+    const node = this.#current(nodeId);
+    this.#log.check(kind !== "violation", reason);
+    if (kind === "refused") {
+      const isDuplicate = this.#duplicated.has(/another node named (\w+)/.exec(reason)?.[1] ?? "");
+      this.#log.check(isDuplicate, `a restarted node was refused: ${reason}`);
+      this.#log.reach("a duplicate was refused");
+    }
+    // The peer may accept this attempt before it learns that it was abandoned.
+    if (reason.includes("did not complete the handshake")) {
+      this.#resetAtMs.set(peer + nodeId, node.loop.now());
+    }
+    if (!node.isRunning) return;
+    if (kind === "down") {
+      const isDisturbed = this.#isDisturbed(node, peer, node.peers.get(peer)!.atMs);
+      this.#log.check(isDisturbed, `a live peer was taken for dead: ${reason}`);
+      if (reason.includes("silent")) this.#log.reach("a silent peer was found");
+    }
+    if (kind === "down" || (kind === "unreachable" && !node.isConnectedTo(peer))) {
+      this.#traffic.excuse(node, peer);
+    }
+  }
+
+  /** `sinceMs` is 0 for a node that is not connected. */
+  #isDisturbed(node: TcpNode, peer: string, sinceMs: number): boolean {
+    const fromMs = sinceMs - HANDSHAKE_MS;
+    const hasEnded = (other: TcpNode): boolean =>
+      other.endedAtMs < Infinity && other.exitedAtMs >= fromMs;
+    // The peer may still be working on the backlog of this node's predecessor, or probing it.
+    const isAwaited = (other: TcpNode): boolean =>
+      sinceMs === 0 && other !== node && other.name === node.name && !other.hasStoppedCleanly;
+    return (
+      [node.name, peer, node.name + peer].some(
+        (name) => (this.#resetAtMs.get(name) ?? -Infinity) >= fromMs,
+      ) || this.#nodes.some((other) => (other.name === peer && hasEnded(other)) || isAwaited(other))
+    );
+  }
+
+  /** A connection ends within three times `keepAliveMs` of the last thing that it delivers. */
+  #checkDeadPeers(node: TcpNode): void {
+    const { world, plan } = this.setting;
+    for (const { peer, state, atMs } of node.peers.values()) {
+      if (state === "down") continue;
+      const other = this.#nodes.findLast((each) => each.name === peer && each.startedAtMs <= atMs)!;
+      const lastMs = Math.max(atMs, other.exitedAtMs, node.servedAtMs.get(peer) ?? 0);
+      const limitMs = 3 * plan.options.keepAliveMs + 2 * MAX_ITERATION_MS;
+      this.#log.check(
+        world.nowMs - lastMs <= limitMs,
+        `${node.name} takes ${peer} for alive ${limitMs} ms after its exit`,
+      );
+    }
+  }
+
+  #unfinished(): string | undefined {
+    const { owed } = this.#traffic;
+    const [first] = owed;
+    if (first)
+      return `${owed.size} messages are silently lost, the first from ${first.sender.name} to ${first.to}`;
+    return NAMES.map((name) => this.#current(name).unfinished()).find(Boolean);
+  }
+}
+
+function doubtOf(stopped: TcpNode, peer: string): string | undefined {
+  return stopped.transport
+    .explain()
+    .find((each) => each.includes(`to ${peer} may not have arrived`));
+}

@@ -1,0 +1,159 @@
+import { buffer } from "node:stream/consumers";
+import { seededRandom, setLogger } from "@quorate/runtime";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { EventLoop, World } from "../sim/event-loop.ts";
+import { SimulatedSockets } from "../sim/simulated-sockets.ts";
+import { checkedTcpOptions } from "../src/tcp/options.ts";
+import { SocketTransport } from "../src/tcp/tcp-transport.ts";
+
+const LOOPBACK = { bytesPerMs: 1e6, delayMs: 0.01, bufferBytes: 2 ** 22, readsAfterReset: false };
+const PATIENT = { timeoutMs: 2_000, maxTimeoutMs: 60_000 };
+const EMPTY = new Uint8Array();
+
+/** A store whose listeners take `workMs` of virtual time, and clients that exit when they return. */
+function lab(workMs, link = {}) {
+  const world = new World();
+  const sockets = new SimulatedSockets(world, { ...LOOPBACK, ...link }, seededRandom(1));
+  const warnings = [];
+  setLogger({ warn: ({ code }) => warnings.push(code), error: () => {} });
+  onTestFinished(() => setLogger(undefined));
+  const spawn = (nodeId, options) => {
+    const loop = new EventLoop(world);
+    const checked = checkedTcpOptions({ nodeId, clusterId: "test", ...options });
+    return {
+      loop,
+      node: new SocketTransport(checked, loop, seededRandom(1), sockets.platform(loop, 2 ** 25)),
+    };
+  };
+  const store = { ...spawn("store", { listen: { port: 1 } }), received: 0 };
+  const handle = () => (store.loop.work(workMs), store.received++, EMPTY);
+  store.node.onMessage("m", handle);
+  store.node.onRequest("r", handle);
+  store.node.onRequest("ping", () => EMPTY);
+  store.loop.setImmediate(() => void store.node.start());
+  const clients = async (names, program, options?) => {
+    let running = names.length;
+    const results = names.map(async (name) => {
+      const { loop, node } = spawn(name, { peers: { store: { port: 1 } }, ...options });
+      await new Promise((resolve) => loop.setImmediate(resolve));
+      await node.start();
+      await node.request("store", "ping", EMPTY);
+      const result = await program(node, loop);
+      loop.exit(false);
+      running--;
+      return result;
+    });
+    return (await Promise.all([world.run(600_000, () => running === 0), ...results])).slice(1);
+  };
+  const client = async (program, options?) => (await clients(["client"], program, options))[0];
+  return { store, warnings, client, clients, settle: () => world.run(600_000, () => false) };
+}
+
+const sendAndStop = (count, bytes, before?) => async (node, loop) => {
+  const startMs = loop.now();
+  before?.();
+  for (let at = 0; at < count; at++) node.send("store", "m", new Uint8Array(bytes));
+  await node.stop();
+  return { seconds: Math.round((loop.now() - startMs) / 1_000), reports: node.explain() };
+};
+const unconfirmed = (reason) => [
+  expect.stringContaining(`to store may not have arrived: ${reason}`),
+];
+
+describe("stop()", () => {
+  it.each([
+    ["a slow listener", 120, 30_000, 100, {}],
+    ["a very slow listener", 15, 10, 800, {}],
+    ["a slow link", 1_200, 1_000, 0, { bytesPerMs: 100 }],
+  ])("waits for %s, each time that a script runs", async (_, count, bytes, workMs, link) => {
+    const { store, client, warnings } = lab(workMs, link);
+    for (const run of [1, 2]) {
+      expect(await client(sendAndStop(count, bytes))).toEqual({ seconds: 12, reports: [] });
+      expect(store.received).toBe(run * count);
+    }
+    expect(warnings).toEqual([]);
+  });
+
+  it.each([
+    ["its cap", 3_000, 100, undefined, 30, "stop() has waited for 30000 ms"],
+    ["flushTimeoutMs", 100, 100, 2_000, 2, "stop() has waited for 2000 ms"],
+    ["a call of 2 s", 100, 2_000, undefined, 1, "store was silent for 1000 ms"],
+  ])(
+    "warns at %s, and what was read ahead still arrives",
+    async (_, count, workMs, flushTimeoutMs, seconds, reason) => {
+      const { store, client, warnings, settle } = lab(workMs);
+      const result = await client(sendAndStop(count, 3e6 / count), { flushTimeoutMs });
+      expect(result).toEqual({ seconds, reports: unconfirmed(reason) });
+      expect(warnings).toEqual(["QUORATE_FLUSH_INCOMPLETE"]);
+      await settle();
+      expect(store.received).toBe(count);
+    },
+  );
+
+  it("waits through silence for as long as an explicit flushTimeoutMs allows", async () => {
+    const result = await lab(20_000).client(sendAndStop(2, 10), { flushTimeoutMs: 60_000 });
+    expect(result).toEqual({ seconds: 40, reports: [] });
+  });
+
+  it.each([
+    [0, []],
+    [3, ["QUORATE_FLUSH_INCOMPLETE"]],
+  ])("reports a peer that stops %i s later, with the warnings %j", async (seconds, expected) => {
+    const { store, client, warnings } = lab(10);
+    const stopLater = () => store.loop.setTimer(1_000 * seconds, () => void store.node.stop());
+    const result = await client(sendAndStop(1_000, 10, stopLater));
+    expect(result).toEqual({ seconds, reports: unconfirmed("store disconnected") });
+    expect(warnings).toEqual(expected);
+  });
+});
+
+describe("a request with maxTimeoutMs", () => {
+  it.each([1, 40])("survives in a backlog of 20 s from %i clients", async (count) => {
+    const { store, clients } = lab(10);
+    const names = Array.from({ length: count }, (_, at) => `client ${at}`);
+    await clients(names, (node) =>
+      Promise.all(
+        Array.from({ length: 2_000 / count }, () => node.request("store", "r", EMPTY, PATIENT)),
+      ),
+    );
+    expect(store.received).toBe(2_000);
+  });
+
+  it("survives behind a message that takes 4 s to arrive", async () => {
+    const { store, client } = lab(0, { bytesPerMs: 1_000 });
+    await client((node) => {
+      node.send("store", "m", new Uint8Array(4e6));
+      return node.request("store", "r", EMPTY, PATIENT);
+    });
+    expect(store.received).toBe(2);
+  });
+});
+
+it("tiny streams do not slow down the next large one", async () => {
+  const { store, client } = lab(0, { delayMs: 100 });
+  store.node.onStream("s", (_, stream) => buffer(stream).then(() => stream.end()));
+  const roundTrips = [];
+  await client(async (node, loop) => {
+    for (const bytes of [4e6, 1e6, 10, 10, 10, 1e6]) {
+      const startMs = loop.now();
+      const stream = await node.openStream("store", "s");
+      await Promise.all([stream.write(new Uint8Array(bytes)), stream.end(), buffer(stream)]);
+      roundTrips.push(Math.round((loop.now() - startMs) / 200));
+    }
+  });
+  expect(roundTrips.slice(1)).toEqual([2, 2, 2, 2, 2]);
+});
+
+it("a connection carries any number of protocols over time", async () => {
+  const { store, client } = lab(0);
+  await client(async (node) => {
+    for (let at = 0; at < 40_000; at++) {
+      for (const protocol of [`group ${at}`, "m"]) node.send("store", protocol, EMPTY);
+    }
+    await node.stop();
+  });
+  expect(store.node.metrics()).toMatchObject({
+    messagesReceived: 40_000,
+    messagesUnhandled: 40_000,
+  });
+});
