@@ -106,7 +106,7 @@ export interface Locator {
    * `createRing`, `createMaglev` and `createKetama`, and otherwise estimated from 65,536 hashes.
    */
   shares(): ReadonlyMap<string, number>;
-  /** Returns the size of the lookup tables in bytes, excluding node names. */
+  /** Returns the size of the lookup tables in bytes, excluding the names and records of nodes. */
   memoryBytes(): number;
   /** Returns the state as plain data for `fromJSON`. Equal locators have equal states. */
   toJSON(): LocatorState;

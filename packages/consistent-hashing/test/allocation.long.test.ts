@@ -4,6 +4,16 @@ import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
 
 describe("allocation", () => {
+  it("jump hashing retains under 200 bytes per node at its limit, also when restored", async () => {
+    const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+    const ran = await promisify(execFile)(
+      process.execPath,
+      ["--expose-gc", ...source, "test/heap-of-nodes.ts"],
+      { cwd: fileURLToPath(new URL("..", import.meta.url)) },
+    );
+    expect(Math.max(...JSON.parse(ran.stdout))).toBeLessThan(200);
+  });
+
   it("locate does not allocate for string and byte keys, with any algorithm", async () => {
     const script = fileURLToPath(new URL("allocation-of-lookups.ts", import.meta.url));
     // A large young generation prevents garbage collections from hiding allocations.

@@ -119,7 +119,7 @@ export class BucketPlacement implements Placement {
     for (const slot of buckets) {
       const bucket = this.#algorithm.add();
       this.#assign(bucket, slot ?? -1);
-      if (slot !== null) this.#bucketsOf[slot]?.push(bucket);
+      if (slot !== null) this.#append(slot, bucket);
     }
     for (const bucket of removed) this.#algorithm.remove(bucket);
     // Jump hashing never records a removal, and MementoHash does not record one from the end.
@@ -133,10 +133,16 @@ export class BucketPlacement implements Placement {
     for (let added = 0; added < extra; added++) {
       const bucket = this.#algorithm.add();
       this.#assign(bucket, slot);
-      this.#bucketsOf[slot]?.push(bucket);
+      this.#append(slot, bucket);
     }
     this.#bucketsOf[slot]?.sort((a, b) => a - b);
     this.#inUse += extra;
+  }
+
+  /** Most nodes have one bucket, and V8 would reserve 17 elements on the first `push`. */
+  #append(slot: number, bucket: number): void {
+    if (this.#bucketsOf[slot]?.length) this.#bucketsOf[slot].push(bucket);
+    else this.#bucketsOf[slot] = [bucket];
   }
 
   #assign(bucket: number, slot: number): void {
