@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { pause, seededRandom } from "@quorate/runtime";
 import { SlowLink } from "@quorate/servers/slow-link";
 import { createTcpTransport } from "@quorate/transport/tcp";
@@ -25,8 +26,18 @@ async function linked(bytesPerSecond) {
     link[Symbol.dispose]();
   });
   await link.until(client.put("first", ""));
-  return { clock, link, log, client };
+  return { clock, link, log, client, transport };
 }
+
+it.each([undefined, new Error("disk full")])(
+  "an export is released if its consumer closes before the first chunk (%s)",
+  async (error) => {
+    const { link, client, transport } = await linked(1e9);
+    const source = Readable.from(await link.until(client.exportFrom(0))).on("error", () => {});
+    await new Promise((resolve) => source.destroy(error).on("close", resolve));
+    expect(transport.metrics().peers.a.openStreams).toBe(0);
+  },
+);
 
 describe.each([100_000, 1_000_000])("at %i bytes per second", (rate) => {
   const value = new Uint8Array(1_400_000);

@@ -127,7 +127,21 @@ export class ClientExports {
   }
 }
 
-async function* chunks(
+/** A generator alone would not call `end` if it is closed before its first chunk. */
+function chunks(
+  next: () => Promise<Uint8Array>,
+  end: () => void,
+): AsyncIterableIterator<Uint8Array> {
+  const generator = readChunks(next, end);
+  return {
+    next: () => generator.next(),
+    return: (value) => generator.return(value).finally(end),
+    throw: (error) => generator.throw(error).finally(end),
+    [Symbol.asyncIterator]: () => generator,
+  };
+}
+
+async function* readChunks(
   next: () => Promise<Uint8Array>,
   end: () => void,
 ): AsyncGenerator<Uint8Array> {

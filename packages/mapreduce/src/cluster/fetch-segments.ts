@@ -207,6 +207,7 @@ class WorkerFetch {
       if (isRetryable(error)) return true;
       throw error;
     } finally {
+      end(); // Resets the stream if it is still open.
       timeout.cancel();
       unsubscribe();
       this.#signal.removeEventListener("abort", end);

@@ -2,7 +2,7 @@ import { buffer } from "node:stream/consumers";
 import { crc32 } from "node:zlib";
 import { systemClock } from "@quorate/runtime";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import {
   FetchError,
   fetchSegments,
@@ -245,3 +245,16 @@ function attemptIn(chunk: Uint8Array): number {
   };
   return attempt.task;
 }
+
+test("a reducer that cannot create its file releases the stream of the map worker", () =>
+  withWorkers(async (workers) => {
+    workers.serve();
+    const attempt = workers.add(0, [new Uint8Array(2 ** 21)]);
+    const create = vi.spyOn(workers.disks.to, "create").mockImplementation(() => {
+      throw new TypeError("cannot create");
+    });
+    for (let count = 0; count < 2; count++)
+      await expect(workers.fetch([attempt])).rejects.toThrow("cannot create");
+    create.mockRestore();
+    expect(await workers.fetch([attempt])).toHaveLength(1);
+  }));
