@@ -22,4 +22,9 @@ export interface TransportStream extends AsyncIterable<Uint8Array> {
    * then reject with `stream-reset` and this reason.
    */
   reset(reason: string): void;
+  /**
+   * Resets the stream. After `end()`, it does so only if data is unread or arrives later, so that
+   * the other side can finish reading. The streams of all built-in transports have this method.
+   */
+  [Symbol.asyncDispose]?(): Promise<void>;
 }

@@ -89,6 +89,12 @@ export class WindowedStream implements TransportStream {
     this.fail(new TransportError("stream-reset", message));
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    const reset = (): void => this.reset("the stream was disposed");
+    if (this.#ending) this.#read().then(({ done }) => done || reset(), reset);
+    else reset();
+  }
+
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
     // There is no `return` method, so the stream stays readable after a loop exits early.
     return { next: () => this.#read() };

@@ -38,6 +38,7 @@ export {
 } from "./address.ts";
 export { createClientId } from "./client-id.ts";
 export { describeWrongName, type TlsOptions } from "./credentials.ts";
+export { toDuplex } from "./to-duplex.ts";
 export type { IdentifyOptions } from "./identify.ts";
 export type { TcpTransportOptions } from "./options.ts";
 export type { TcpPeerMetrics, TcpTransportMetrics } from "./metrics.ts";

@@ -1,0 +1,214 @@
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { PassThrough, Readable, Writable } from "node:stream";
+import { buffer, text } from "node:stream/consumers";
+import { finished, pipeline } from "node:stream/promises";
+import { createGzip, gunzipSync } from "node:zlib";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { createMemoryNetwork, type Transport, type TransportStream } from "../src/index.ts";
+import { toDuplex } from "../src/tcp/index.ts";
+import { tcpClient, tcpNode } from "./tcp-node.ts";
+
+/** With so few streams, a leak makes `openStream` fail. */
+const LIMITS = { streamWindowBytes: 16_384, maxStreamsPerPeer: 4 };
+const DATA = randomBytes(20_000);
+const RESET = { code: "stream-reset" };
+
+function* endless(): Generator<Uint8Array> {
+  for (;;) yield DATA;
+}
+async function* copy(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  yield* chunks;
+}
+const fullDisk = () => new Writable({ write: (_, __, done) => done(new Error("disk full")) });
+const slowDisk = (chunks: Buffer[] = []) =>
+  new Writable({
+    highWaterMark: 1,
+    write: (chunk, _, done) => void (chunks.push(chunk), setImmediate(done)),
+  });
+
+async function overTcp(): Promise<Transport[]> {
+  const bob = tcpNode("bob", LIMITS);
+  await bob.start();
+  return [tcpClient("alice", { ...LIMITS, peers: { bob: bob.address } }), bob];
+}
+
+async function inMemory(): Promise<Transport[]> {
+  const network = createMemoryNetwork(LIMITS);
+  const nodes = [network.transport("alice"), network.transport("bob")];
+  for (const node of nodes) onTestFinished(() => node.stop());
+  return nodes;
+}
+
+describe.each([
+  ["TCP", overTcp],
+  ["memory", inMemory],
+])("a stream over %s", (_, create) => {
+  async function connect() {
+    const [alice, bob] = await create();
+    let accepted: TransportStream;
+    bob.onStream("data", (_from, stream) => void (accepted = stream));
+    bob.onRequest("echo", (_from, message) => message);
+    await Promise.all([alice.start(), bob.start()]);
+    return {
+      open: async (options = {}) => [await alice.openStream("bob", "data", options), accepted],
+      roundTrip: () => alice.request("bob", "echo", new Uint8Array()),
+    };
+  }
+
+  /** Runs 300 uploads and 300 downloads, on several connections to save time. */
+  async function repeat(transfer: (from: TransportStream, to: TransportStream) => Promise<void>) {
+    const run = async (_value: unknown, index: number) => {
+      const { open } = await connect();
+      for (let count = 0; count < 30; count++) {
+        const [near, far] = await open();
+        await (index % 2 ? transfer(near, far) : transfer(far, near));
+      }
+    };
+    await Promise.all(Array.from({ length: 20 }, run));
+  }
+
+  it("is released with its source when the destination fails", () =>
+    repeat(async (from, to) => {
+      const results = await Promise.allSettled([
+        pipeline(Readable.from(endless()), toDuplex(from)),
+        pipeline(toDuplex(to), fullDisk()),
+      ]);
+      expect(results).toMatchObject([
+        { reason: { ...RESET, message: "disk full" } },
+        { status: "rejected" },
+      ]);
+    }));
+
+  it("fails the destination when the source fails", () =>
+    repeat(async (from, to) => {
+      const source = new Readable({ read: () => void source.destroy(new Error("bad sector")) });
+      const results = await Promise.allSettled([
+        pipeline(source, toDuplex(from)),
+        pipeline(toDuplex(to), slowDisk()),
+      ]);
+      expect(results[1]).toMatchObject({ reason: { ...RESET, message: "bad sector" } });
+    }));
+
+  it("delivers all of a one-way pipeline, and is released", () =>
+    repeat(async (from, to) => {
+      const chunks: Buffer[] = [];
+      await Promise.all([
+        pipeline([DATA], toDuplex(from)),
+        pipeline(toDuplex(to), slowDisk(chunks)),
+      ]);
+      expect(DATA.equals(Buffer.concat(chunks))).toBe(true);
+    }));
+
+  it("is released after a for await loop", () =>
+    repeat(async (from, to) => {
+      toDuplex(from).end("all");
+      expect(await text(toDuplex(to))).toBe("all");
+    }));
+
+  it("stops its source while the destination is stalled, and still passes on an abort", async () => {
+    const { open, roundTrip } = await connect();
+    const [near, far] = await open();
+    const controller = new AbortController();
+    let reads = 0;
+    const source = new Readable({ read: () => void (reads++, source.push(DATA)) });
+    const results = Promise.allSettled([
+      pipeline(source, toDuplex(near), { signal: controller.signal }),
+      pipeline(toDuplex(far), new Writable({ write() {} })),
+    ]);
+    for (let count = 0; count < 60; count++) await roundTrip();
+    expect(reads).toBeLessThan(20);
+    controller.abort();
+    expect(await results).toMatchObject([{ reason: { name: "AbortError" } }, { reason: RESET }]);
+  });
+
+  it.each([false, true])(
+    "reports a reset while idle (after the end of its input: %s)",
+    async (ends) => {
+      const { open, roundTrip } = await connect();
+      const [near, far] = await open();
+      const sent = pipeline(new PassThrough(), toDuplex(far));
+      if (ends) await near.end();
+      await roundTrip();
+      near.reset("cancelled");
+      await expect(sent).rejects.toMatchObject({ ...RESET, message: "cancelled" });
+    },
+  );
+
+  it("is destroyed by the signal of openStream, and needs no error listener", async () => {
+    const controller = new AbortController();
+    const streams = await (await connect()).open({ signal: controller.signal });
+    const [near, far] = streams.map((stream) => toDuplex(stream));
+    controller.abort();
+    await once(far, "error");
+    await expect(finished(near)).rejects.toMatchObject(RESET);
+  });
+
+  it.each([text, (input: Readable) => pipeline(input, slowDisk())])(
+    "carries a reply after a half-close (%#)",
+    async (consume) => {
+      const { open, roundTrip } = await connect();
+      const [near, far] = await open();
+      const [client, server] = [toDuplex(near), toDuplex(far, { allowHalfOpen: true })];
+      await Promise.all([pipeline([DATA], client), consume(server)]);
+      await roundTrip();
+      await pipeline(["stored"], server);
+      expect(await text(client)).toBe("stored");
+      await expect.poll(() => [client.closed, server.closed]).toEqual([true, true]);
+    },
+  );
+
+  it("rejects a late reply without allowHalfOpen", async () => {
+    const { open, roundTrip } = await connect();
+    const [near, far] = await open();
+    const server = toDuplex(far);
+    await Promise.all([near.end(), text(server), roundTrip()]);
+    await expect(pipeline(Readable.from(["late"]), server)).rejects.toThrow(/allowHalfOpen|closed/);
+  });
+
+  it.each([false, true])(
+    "can be both ends of a pipeline (with a generator: %s)",
+    async (allowHalfOpen) => {
+      const [near, far] = await (await connect()).open();
+      const server = toDuplex(far, { allowHalfOpen });
+      const served = pipeline([server, createGzip(), ...(allowHalfOpen ? [copy] : []), server]);
+      const [reply] = await Promise.all([buffer(toDuplex(near).end(DATA)), served]);
+      expect(DATA.equals(gunzipSync(reply))).toBe(true);
+    },
+  );
+
+  it("adapts another implementation of TransportStream", async () => {
+    const [near, far] = await (await connect()).open();
+    const duplex = toDuplex({
+      write: (chunk) => far.write(chunk),
+      end: () => far.end(),
+      reset: (reason) => far.reset(reason),
+      [Symbol.asyncIterator]: () => far[Symbol.asyncIterator](),
+    });
+    near.reset("cancelled");
+    await expect(finished(duplex)).rejects.toMatchObject(RESET);
+  });
+
+  describe.each([false, true])("when disposed (as a Duplex: %s)", (isDuplex) => {
+    async function sendAndDispose(stream: TransportStream): Promise<void> {
+      await using own = isDuplex ? toDuplex(stream) : stream;
+      if (own instanceof Readable) await pipeline(["tail"], own);
+      else await Promise.all([own.write(Buffer.from("tail")), own.end()]);
+    }
+
+    it("is reset if it was not ended", async () => {
+      const [near, far] = await (await connect()).open();
+      await (isDuplex ? toDuplex(near) : near)[Symbol.asyncDispose]();
+      await expect(text(far)).rejects.toMatchObject(RESET);
+    });
+
+    it("delivers what was ended, and is reset if the peer writes", async () => {
+      const { open, roundTrip } = await connect();
+      const [near, far] = await open();
+      await sendAndDispose(near);
+      await roundTrip();
+      expect(await text(far)).toBe("tail");
+      await expect(pipeline(Readable.from(endless()), toDuplex(far))).rejects.toMatchObject(RESET);
+    });
+  });
+});
