@@ -8,18 +8,36 @@ export interface TestCertificate {
   readonly key: string;
 }
 
+interface Validity {
+  readonly from: Date;
+  readonly to: Date;
+}
+
 /** A throwaway certificate authority for one test. */
 export interface TestAuthority {
   /** Issues a certificate for a DNS name or an IP address. By default it is valid for a year. */
   issue(
     name: string,
-    validity?: { readonly from: Date; readonly to: Date },
+    validity?: Validity,
     usage?: "serverAuth" | "clientAuth",
   ): Promise<TestCertificate>;
+  /** Creates an intermediate authority. The certificates that it issues include their chain. */
+  intermediate(validity?: Validity): Promise<TestAuthority>;
 }
 
-export async function createAuthority(): Promise<TestAuthority> {
-  const ca = await generate([{ name: "commonName", value: "a test's authority" }], {
+/** Creates a root authority. By default it is valid for a year. */
+export function createAuthority(validity?: Validity): Promise<TestAuthority> {
+  return authority("a test's authority", validity);
+}
+
+async function authority(
+  commonName: string,
+  period?: Validity,
+  parent?: { key: string; cert: string; root: string; chain: string },
+): Promise<TestAuthority> {
+  const ca = await generate([{ name: "commonName", value: commonName }], {
+    ...(period && { notBeforeDate: period.from, notAfterDate: period.to }),
+    ...(parent && { ca: parent }),
     keyType: "ec",
     algorithm: "sha256",
     extensions: [
@@ -27,7 +45,16 @@ export async function createAuthority(): Promise<TestAuthority> {
       { name: "keyUsage", keyCertSign: true, digitalSignature: true, critical: true },
     ],
   });
+  const root = parent?.root ?? ca.cert;
+  const chain = parent ? `\n${ca.cert}${parent.chain}` : "";
   return {
+    intermediate: (validity) =>
+      authority(`intermediate of ${commonName}`, validity, {
+        key: ca.private,
+        cert: ca.cert,
+        root,
+        chain,
+      }),
     async issue(name, validity, usage) {
       const node = await generate([{ name: "commonName", value: name }], {
         keyType: "ec",
@@ -39,7 +66,7 @@ export async function createAuthority(): Promise<TestAuthority> {
           ...(usage ? [{ name: "extKeyUsage" as const, [usage]: true }] : []),
         ],
       });
-      return { ca: ca.cert, cert: node.cert, key: node.private };
+      return { ca: root, cert: node.cert + chain, key: node.private };
     },
   };
 }

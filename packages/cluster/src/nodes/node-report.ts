@@ -105,7 +105,8 @@ export async function fetchNodeReport<N extends Numbers = Numbers>(
 
 async function reportOf(sources: ReportSources): Promise<NodeReport> {
   const { shards, coordination, config, transport, count } = sources;
-  const { peers: _, ...counters } = transport.metrics();
+  // Gateways export every field as a counter.
+  const { peers: _, certificateExpiryTimestampMs: __, ...counters } = transport.metrics();
   const { user, system } = process.cpuUsage();
   const reasons = [...shards, [COORDINATION, coordination] as const].flatMap(([name, log]) =>
     [...log.explain(), ...log.machine.explain()].map((reason) => `${name}: ${reason}`),

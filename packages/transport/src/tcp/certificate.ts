@@ -91,6 +91,14 @@ export function validityProblem(certificate: X509Certificate): string | undefine
   return undefined;
 }
 
+export function expiryMs(certificate: X509Certificate): number {
+  return Date.parse(certificate.validTo);
+}
+
+export function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
+  return certificate.issuer === issuer.subject && certificate.verify(issuer.publicKey);
+}
+
 /** A short name for a certificate, for messages. */
 export function subjectOf(certificate: X509Certificate): string {
   const name = certificate.subject || certificate.subjectAltName || certificate.serialNumber;

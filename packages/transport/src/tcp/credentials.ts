@@ -2,7 +2,7 @@ import { constants, createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import { is, required, type Rule, secret } from "@quorate/runtime/options";
 import { TransportError } from "../transport-error.ts";
-import { nameProblem, validityProblem } from "./certificate.ts";
+import { expiryMs, isSignedBy, nameProblem, subjectOf, validityProblem } from "./certificate.ts";
 
 /** Credentials for mutual TLS, as PEM contents (not file paths). */
 export interface TlsOptions {
@@ -34,13 +34,18 @@ export class Credentials {
   readonly secureContext: SecureContext;
   /** The same settings for a TLS server, which cannot be given a `SecureContext`. */
   readonly serverOptions: SecureContextOptions;
+  /** The certificates whose expiry stops new connections: `certificate`, its issuers and a CA. */
+  readonly required: readonly X509Certificate[];
+  /** Set if `ca` did not sign `cert`. That works if the peers have another `ca`. */
+  readonly issuerMismatch: string | undefined;
   readonly #chain: readonly X509Certificate[];
 
   /** @throws {TransportError} `invalid-option`. The message never quotes the input. */
   constructor({ ca, cert, key }: TlsOptions) {
     const pem = { ca: Buffer.from(ca), cert: Buffer.from(cert), key: Buffer.from(key) };
     // Node.js silently ignores a `ca` that it cannot parse, and a key of another type than `cert`.
-    parseCertificates("tls.ca", pem.ca);
+    const trusted = parseCertificates("tls.ca", pem.ca);
+    trusted.sort((a, b) => expiryMs(b) - expiryMs(a));
     const chain = parseCertificates("tls.cert", pem.cert);
     const privateKey = orInvalid(
       "tls.key must contain an unencrypted private key in PEM format",
@@ -55,6 +60,16 @@ export class Credentials {
     this.secureContext = orInvalid("OpenSSL rejects tls", () => createSecureContext(options));
     this.serverOptions = options;
     this.#chain = chain;
+    const path = new Set([chain[0]]);
+    // The loop also visits the issuers that it adds. Like OpenSSL, it prefers trusted ones.
+    for (const link of path) {
+      path.add([...trusted, ...chain].find((issuer) => isSignedBy(link, issuer)) ?? link);
+    }
+    const isSigned = trusted.some((root) => path.has(root) && isSignedBy(root, root));
+    this.required = [...(isSigned ? path : path.add(trusted[0]))];
+    this.issuerMismatch = isSigned
+      ? undefined
+      : `tls.ca did not sign the certificate for ${subjectOf(chain[0])}, or its chain is incomplete`;
   }
 
   /** Describes the first certificate in `cert` that is expired or not yet valid. */

@@ -1,6 +1,8 @@
 import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
 import type { Counters } from "../session/counters.ts";
 import type { NodeId } from "../transport.ts";
+import { expiryMs } from "./certificate.ts";
+import type { Credentials } from "./credentials.ts";
 import type { TcpPeer } from "./tcp-peer.ts";
 
 /** The current state of one peer. */
@@ -19,9 +21,11 @@ export interface TcpPeerMetrics {
 /** A snapshot of the counters since the start, and of each peer's state. */
 export interface TcpTransportMetrics extends Readonly<Counters> {
   readonly peers: Readonly<Record<NodeId, TcpPeerMetrics>>;
+  /** With TLS, the earliest expiry of this node's certificate and its issuers, in ms since 1970. */
+  readonly certificateExpiryTimestampMs?: number;
 }
 
-const COUNTER_METRICS: MetricTable<Counters> = {
+const OWN_METRICS: MetricTable<TcpTransportMetrics> = {
   messagesSent: ["counter", "Messages queued for a peer."],
   messagesReceived: ["counter", "Messages passed to a listener."],
   messagesDropped: [
@@ -34,6 +38,7 @@ const COUNTER_METRICS: MetricTable<Counters> = {
   requestsFailed: ["counter", "Sent requests that failed or timed out."],
   streamsOpened: ["counter", "Streams that this node opened."],
   streamsAccepted: ["counter", "Streams that this node accepted."],
+  certificateExpiryTimestampMs: ["gauge", "When the TLS certificate or an issuer expires."],
 };
 
 /** Sums, because clients have random IDs, and a label for each would grow without bound. */
@@ -46,12 +51,17 @@ const PEER_METRICS: MetricTable<
   openStreams: ["gauge", "Open streams."],
 };
 
-export function transportMetrics(counters: Counters, all: Iterable<TcpPeer>): TcpTransportMetrics {
+export function transportMetrics(
+  counters: Counters,
+  all: Iterable<TcpPeer>,
+  tls?: Credentials,
+): TcpTransportMetrics {
   const peers = Object.fromEntries(Array.from(all, (peer) => [peer.id, peerMetrics(peer)]));
   const sum = (of: (peer: TcpPeerMetrics) => number): number =>
     Object.values(peers).reduce((total, peer) => total + of(peer), 0);
-  return describeMetrics({ ...counters, peers }, (writer, metrics) => {
-    writer.table("quorate_transport", COUNTER_METRICS, metrics);
+  const expiry = tls && { certificateExpiryTimestampMs: Math.min(...tls.required.map(expiryMs)) };
+  return describeMetrics({ ...counters, ...expiry, peers }, (writer, metrics) => {
+    writer.table("quorate_transport", OWN_METRICS, metrics);
     writer.table("quorate_transport", PEER_METRICS, {
       connectedPeers: sum((peer) => Number(peer.state === "connected")),
       queuedBytes: sum((peer) => peer.queuedBytes),

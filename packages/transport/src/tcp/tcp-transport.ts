@@ -1,5 +1,6 @@
-import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { type Clock, emitWarning, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { MemoryConnection } from "../memory/memory-connection.ts";
 import type { LinkClock } from "../memory/memory-link.ts";
 import type { Route } from "../session/route.ts";
@@ -13,6 +14,7 @@ import { type NetworkAddress, type TcpAddress, toTcpAddress } from "./address.ts
 import { nameProblem } from "./certificate.ts";
 import { Credentials, TLS_RULE, type TlsOptions } from "./credentials.ts";
 import { flushPeer } from "./flush.ts";
+import { watchExpiry } from "./expiry-warning.ts";
 import { Identity } from "./handshake.ts";
 import { type IdentifyOptions, IdentifyQueries } from "./identify.ts";
 import type { Incoming } from "./incoming.ts";
@@ -91,7 +93,8 @@ export interface TcpTransport extends Transport {
   /**
    * Returns one sentence for each unreachable peer, with the reason. Also reports if this node's
    * certificate, or one presented to it in the last minute, is expired or not yet valid, and if its
-   * certificate does not name it. Empty if there is no problem.
+   * certificate does not name it, or was reloaded although `tls.ca` did not sign it. After `stop`,
+   * names the peers that may have missed the last messages. Empty if there is no problem.
    */
   explain(): string[];
   /** Same as `stop`, for `await using`. */
@@ -148,6 +151,7 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
   #acceptor: Acceptor | undefined;
   #stoppedBy: TransportError | undefined;
   #unconfirmed: readonly string[] = [];
+  #unwatchExpiry: (() => void) | undefined;
   #isOpen = false;
   #isCutOff = false;
 
@@ -211,7 +215,16 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     const problem = this.#certificateProblem(credentials);
     if (problem !== undefined) throw invalid(problem);
     this.#acceptor?.setCredentials(credentials);
+    const { issuerMismatch } = credentials;
+    if (!issuerMismatch) {
+      this.#identity.issuerDoubt = undefined;
+    } else if (!this.#identity.credentials.issuerMismatch) {
+      const doubt = `${this.nodeId}: ${issuerMismatch}; peers with the same tls.ca cannot reconnect`;
+      this.#identity.issuerDoubt = doubt;
+      emitWarning("QUORATE_CERTIFICATE_ISSUER", doubt, { node: this.nodeId });
+    }
     this.#identity.credentials = credentials;
+    if (this.#isOpen) this.#watchExpiry();
   }
 
   cutOff(): void {
@@ -229,14 +242,19 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
   }
 
   metrics(): TcpTransportMetrics {
-    return transportMetrics(this.context.counters, this.#peers.values());
+    return transportMetrics(
+      this.context.counters,
+      this.#peers.values(),
+      this.#identity.credentials,
+    );
   }
 
   explain(): string[] {
-    const { credentials } = this.#identity;
+    const { credentials, issuerDoubt } = this.#identity;
     const own = credentials && this.#certificateProblem(credentials);
     return [
       ...(own === undefined ? [] : [`${this.nodeId} needs a valid certificate: ${own}`]),
+      ...(issuerDoubt === undefined ? [] : [issuerDoubt]),
       ...[...this.#peers.values()].flatMap((peer) => peer.explain() ?? []),
       ...(this.#acceptor?.explain() ?? []),
       ...this.#unconfirmed,
@@ -263,12 +281,14 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
       if (this.#identity.credentials) acceptor.setCredentials(this.#identity.credentials);
     }
     this.#isOpen = true;
+    this.#watchExpiry();
     if (!this.#isCutOff) this.#dialAll();
   }
 
   protected override async close(error: TransportError): Promise<void> {
     this.#isOpen = false;
     this.#stoppedBy = error;
+    this.#unwatchExpiry?.();
     this.#queries.failAll(error);
     this.#self.close(() => error);
     const { clock } = this.#identity.platform;
@@ -287,6 +307,12 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     if (!isWanted || this.#isCutOff) incoming.socket.destroy();
     else if (identify === true) incoming.identify();
     else this.#peer(from).offer(incoming);
+  }
+
+  #watchExpiry(): void {
+    const required = this.#identity.credentials?.required;
+    this.#unwatchExpiry?.();
+    this.#unwatchExpiry = required && outsideTraces(() => watchExpiry(this.nodeId, required));
   }
 
   #certificateProblem(credentials: Credentials): string | undefined {
