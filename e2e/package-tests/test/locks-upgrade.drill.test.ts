@@ -8,6 +8,8 @@ const noRedis = hasProgram("redis-server")
   ? undefined
   : "no redis-server (apt-get install redis-server)";
 
+const RELEASES = ["2b3ba1d", "8824a718", "63be3c9d"];
+
 const SERVERS = [
   { server: "Redis", missing: noRedis, start: () => startRedis([]) },
   { server: "PostgreSQL", missing: noPostgres, start: () => startPostgres() },
@@ -21,7 +23,7 @@ const CONFLICTS = [
   { held: ["semaphore", "semaphore"], blocked: "semaphore" },
 ];
 
-describe.each(["2b3ba1d", "8824a718"])("locks of %s and of the current code", (release) => {
+describe.each(RELEASES)("locks of %s and of the current code", (release) => {
   let scratch;
   beforeAll(async () => {
     scratch = await bundleBoth("upgrade-locks.mjs", release);

@@ -4,11 +4,12 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
+const RELEASES = ["8824a718", "63be3c9d"];
 const NAMES = ["n1", "n2", "n3"];
 const until = (check) => vi.waitFor(check, { timeout: 60_000, interval: 100 });
 
-test("the replicas of a queue of 8824a718 stay equal during an upgrade, and then replace its jobs", async () => {
-  const scratch = await bundleBoth("queue-process.mjs", "8824a718");
+test.each(RELEASES)("replicas of %s stay equal in an upgrade, then replace jobs", async (from) => {
+  const scratch = await bundleBoth("queue-process.mjs", from);
   onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
   const events = join(scratch, "events");
   const peers = {};
@@ -51,7 +52,9 @@ test("the replicas of a queue of 8824a718 stay equal during an upgrade, and then
     await nodes[index].stop();
     nodes[index] = await start("new", name);
     await useAndCompare(name);
-    if (index === 1) expect(await current.call("publish", [replacement])).toBe(false);
+    // The last old node cannot replace a job.
+    if (index === 1 && from === "8824a718")
+      expect(await current.call("publish", [replacement])).toBe(false);
   }
   expect(await current.call("publish", [replacement])).toBe(true);
   delayed--;

@@ -6,10 +6,10 @@ import { bundleBoth, startProcess } from "./two-releases.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 
-describe("a rolling upgrade of replicate() from 2b3ba1d", () => {
+describe.each(["2b3ba1d", "63be3c9d"])("a rolling upgrade of replicate() from %s", (release) => {
   let scratch;
   beforeAll(async () => {
-    scratch = await bundleBoth("upgrade-replica.mjs", "2b3ba1d");
+    scratch = await bundleBoth("upgrade-replica.mjs", release);
   });
   afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
@@ -179,12 +179,12 @@ describe.each(["raft", "paxos"])(
   },
 );
 
-test(
-  "nodes and clients of 8824a718 work through failed timers and a version without migrate",
+test.each(["8824a718", "63be3c9d"])(
+  "nodes and clients of %s work through failed timers and a version without migrate",
   { timeout: 240_000 },
-  async () => {
+  async (oldRelease) => {
     const SOON = { timeout: 30_000, interval: 100 };
-    const scratch = await bundleBoth("upgrade-timers.mjs", "8824a718");
+    const scratch = await bundleBoth("upgrade-timers.mjs", oldRelease);
     onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
     const peers = await Promise.all(NAMES.map(async () => `127.0.0.1:${await freePort()}`));
     const launch = (release, options) =>
