@@ -5,7 +5,7 @@ import { createRedisStore } from "@quorate/distributed-lock/redis";
 import { createRegistry } from "@quorate/registry";
 import { hasProgram, startServer } from "@quorate/servers";
 import { createClient } from "redis";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { expectLocksToHold } from "./held-locks.ts";
 import { releases, storedData } from "./releases.ts";
 import { openKv } from "./stored-kv.ts";
@@ -92,5 +92,20 @@ describe.each(releases("ticks"))("completed ticks and permits written by $releas
   it("open in Redis", async ({ skip }) => {
     skip(!hasProgram("redis-server"), "no redis-server (apt-get install redis-server)");
     await expectTicksAndPermits(await openRedis(await storedData(recording)));
+  });
+});
+
+describe.each(releases("undecided-try"))("an undecided try of $release", (recording) => {
+  it("does not count as a holder, so another try gets the permit when it withdraws", async () => {
+    await using store = createQuorateStore(
+      await openKv(join(await storedData(recording), "store")),
+    );
+    const [, contender] = await store.contenders("gpu", 2);
+    const [notice] = await store.contenders("gpu/!tries", 1);
+    vi.spyOn(store, "whenGone").mockImplementationOnce(async () => {
+      for (const place of [contender, notice]) await store.leave(place, place.token);
+    });
+    await using locks = createLocks(store);
+    expect(await locks.semaphore("gpu", 2).tryAcquire()).not.toBeNull();
   });
 });

@@ -175,3 +175,26 @@ describe.each(releases("chunked-entries"))(
     });
   },
 );
+
+describe.each(releases("moving-rows"))("a table join on two tasks of $release", (recording) => {
+  it("emits the results that were waiting or moving, with their timestamps", async () => {
+    const { MOVES, start } = await import(join(recording.folder, "program.mjs"));
+    await using queue = await createMessageQueue({
+      directory: join(await storedData(recording), "queue"),
+    });
+    const { address } = await serveKafka(queue, { port: 0 });
+    const prices = async () =>
+      new Map(
+        Object.entries(await read(address, "out")).map(([order, changes]) => [
+          order,
+          changes.reduce((sum, change) => sum + change),
+        ]),
+      );
+    const expected = new Map(MOVES.map(({ order, to }) => [order, 10 * to]));
+    expect(await prices()).not.toEqual(expected);
+
+    await using run = await start(address, 100);
+    await expect.poll(prices, WAIT).toEqual(expected);
+    expect(run.dropped.total).toBe(0);
+  });
+});

@@ -173,7 +173,7 @@ describe.each(releases("postgres-checkpoints"))("stream checkpoints from $releas
 });
 
 describe.each(releases("postgres-position"))("a slot position from $release", (recording) => {
-  it("resumes inside its transaction, and remembers the partitions", async () => {
+  it("resumes inside its transaction, and remembers the partitions and columns", async () => {
     const folder = await storedData(recording);
     const pool = await load({ ...recording, folder }, "position");
     const { INSERT, readUntil } = await import(`${recording.folder}/program.mjs`);
@@ -181,6 +181,8 @@ describe.each(releases("postgres-position"))("a slot position from $release", (r
     await pool.query("select pg_create_logical_replication_slot('s', 'pgoutput')");
     onTestFinished(async () => void (await dropPostgresSlot(pool, "s")));
     await pool.query(`${INSERT}; drop table old`);
+    const hasColumnNumbers = recording.release !== "b7963552";
+    if (hasColumnNumbers) await pool.query("alter table t drop replaced, add replaced text");
     // A dump has no slot, so the IDs, LSNs and times become those of this server.
     const { rows } = await pool.query(`select system_identifier, prrelid, prpubid, r.oid, data
       from pg_control_system(), pg_publication_rel r, pg_logical_slot_peek_binary_changes(
@@ -201,6 +203,9 @@ describe.each(releases("postgres-position"))("a slot position from $release", (r
       return !hasMore;
     });
     expect(ids).toEqual(Array.from({ length: 10_000 - lastId }, (_, at) => lastId + 1 + at));
-    expect(JSON.stringify(warn.mock.calls)).toContain("old was detached or dropped");
+    const warnings = JSON.stringify(warn.mock.calls);
+    expect(warnings).toContain("old was detached or dropped");
+    const changedColumns = warnings.match(/\w+(?= was renamed, dropped or replaced)/g);
+    expect(changedColumns).toEqual(hasColumnNumbers ? ["replaced"] : null);
   });
 });

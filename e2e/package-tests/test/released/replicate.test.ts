@@ -141,3 +141,35 @@ it("stored effects accept swapped statements, and reject an edit with another ef
   expect(await replay("")).toBe(2);
   await expect(replay("!")).rejects.toMatchObject({ code: "out-of-sync" });
 });
+
+describe.each(releases("unused-replicate"))("a snapshot of $release", (recording) => {
+  it("still accepts a restore if only timers have run", async () => {
+    const stored = await storedData(recording);
+    await using node = await raft.replicate({
+      directory: join(stored, "node"),
+      state: { rung: [] },
+      actions: { ring: (state, name) => state.rung.push(name) },
+    });
+    expect(await node.read((state) => state.rung)).toEqual(["timer"]);
+    await node.restore(join(stored, "state.backup"));
+    expect(await node.read((state) => state.rung)).toEqual(["backup"]);
+  });
+});
+
+describe.each(releases("restarted-replicate"))("a log of $release", (recording) => {
+  it("is replayed past the notice of a restart", async () => {
+    const stored = await storedData(recording);
+    const network = createMemoryNetwork();
+    const peers = ["a:1", "b:1"];
+    const code = { state: { ids: [] }, actions: { add: (state, id) => state.ids.push(id) } };
+    const start = (listen: string) =>
+      raft.replicate(
+        { ...code, directory: join(stored, listen[0]), listen, peers },
+        { createTransport: (address) => network.transport(address) },
+      );
+    await using first = await start("a:1");
+    await using second = await start("b:1");
+    await first.actions.add(3);
+    expect(await second.read((state) => state.ids)).toEqual([1, 2, 3]);
+  });
+});
