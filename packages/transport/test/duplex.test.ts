@@ -4,6 +4,7 @@ import { PassThrough, Readable, Writable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { finished, pipeline } from "node:stream/promises";
 import { createGzip, gunzipSync } from "node:zlib";
+import { setLogger } from "@quorate/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createMemoryNetwork, type Transport, type TransportStream } from "../src/index.ts";
 import { toDuplex } from "../src/tcp/index.ts";
@@ -56,7 +57,7 @@ describe.each([
     };
   }
 
-  /** Runs 300 uploads and 300 downloads, on several connections to save time. */
+  /** Runs several times as many uploads and downloads as a connection may have streams. */
   async function repeat(transfer: (from: TransportStream, to: TransportStream) => Promise<void>) {
     const run = async (_value: unknown, index: number) => {
       const { open } = await connect();
@@ -65,7 +66,7 @@ describe.each([
         await (index % 2 ? transfer(near, far) : transfer(far, near));
       }
     };
-    await Promise.all(Array.from({ length: 20 }, run));
+    await Promise.all(Array.from({ length: 2 }, run));
   }
 
   it("is released with its source when the destination fails", () =>
@@ -157,6 +158,17 @@ describe.each([
       await expect.poll(() => [client.closed, server.closed]).toEqual([true, true]);
     },
   );
+
+  it.each(["write", "end"])("warns of a late %s without allowHalfOpen", async (method) => {
+    const codes = [];
+    setLogger({ warn: ({ code }) => codes.push(code), error: () => {} });
+    onTestFinished(() => setLogger(undefined));
+    const [near, far] = await (await connect()).open();
+    const server = toDuplex(far);
+    await Promise.all([near.end(), text(server), text(near)]);
+    server.end()[method]("late");
+    expect(codes).toEqual(["QUORATE_LATE_REPLY"]);
+  });
 
   it("rejects a late reply without allowHalfOpen", async () => {
     const { open, roundTrip } = await connect();

@@ -1,9 +1,12 @@
 import { Duplex, finished } from "node:stream";
+import { emitWarning } from "@quorate/runtime";
 import { is, messageOf } from "@quorate/runtime/options";
 import { WindowedStream } from "../session/windowed-stream.ts";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import { validate } from "../validate.ts";
+
+const TOO_LATE = "the stream has ended; to reply after its input, pass allowHalfOpen to toDuplex";
 
 /**
  * Wraps a stream of any transport in a Node.js `Duplex`, which takes over reading and writing.
@@ -45,9 +48,9 @@ export function toDuplex(
   duplex.on("pipe", (source) => {
     duplex.allowHalfOpen = true;
     // On Node.js 20, `pipeline` would drop the data and succeed.
-    const message = "the stream has ended; to reply after its input, set allowHalfOpen";
-    if (duplex.writableEnded) source.destroy(new TransportError("stream-reset", message));
+    if (duplex.writableEnded) source.destroy(new TransportError("stream-reset", TOO_LATE));
   });
+  duplex.once("end", () => duplex.allowHalfOpen || warnOfLateData(duplex));
   finished(duplex, (error) => duplex.destroy(error ?? undefined));
   duplex[Symbol.asyncDispose] = async () => {
     // A reset would discard the data that the peer has not read yet.
@@ -61,4 +64,16 @@ export function toDuplex(
   }
   duplex.read(0);
   return duplex;
+}
+
+/** Node.js emits no error for a write to a stream that has already closed. */
+function warnOfLateData(duplex: Duplex): void {
+  for (const name of ["write", "end"] as const) {
+    const method = duplex[name].bind(duplex) as (...args: unknown[]) => never;
+    duplex[name] = (...args: unknown[]) => {
+      const hasData = args[0] && typeof args[0] !== "function";
+      if (hasData && duplex.writableEnded) emitWarning("QUORATE_LATE_REPLY", TOO_LATE);
+      return method(...args);
+    };
+  }
 }
