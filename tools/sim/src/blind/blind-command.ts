@@ -2,19 +2,21 @@ import { parsed, UsageError } from "@quorate/command-line";
 import { type Hunted, Hunter } from "../mutants/hunter.ts";
 import { mapPerCore } from "../per-core.ts";
 import { targetFile } from "../target-files.ts";
-import { type BlindMutant, shuffledMutants } from "./blind-sample.ts";
+import { type BlindMutant, shuffledMutants, TCP } from "./blind-sample.ts";
 
-export const BLIND_USAGE = "usage: pnpm sim blind [ID...] [--seed S] [--sample N] [--seconds CPU]";
+export const BLIND_USAGE =
+  "usage: pnpm sim blind [ID...] [--tcp] [--seed S] [--sample N] [--seconds CPU]";
 
 const OPTIONS = {
+  tcp: { type: "boolean" },
   seed: { type: "string", default: "1" },
   sample: { type: "string", default: "100" },
   seconds: { type: "string", default: "10" },
 } as const;
 
 /**
- * Runs the explorer on a sample of mechanical mutations, or on those with the given IDs. A survivor
- * is not a failure, because many mutations are harmless.
+ * Runs the explorer or the `tcp` target on a sample of mechanical mutations, or on those with the
+ * given IDs. A survivor is not a failure, because many mutations are harmless.
  *
  * @throws {UsageError}
  */
@@ -26,10 +28,10 @@ export async function runBlind(
   const command = parsed({ args: [...args], options: OPTIONS, allowPositionals: true });
   const { values, positionals: ids } = command;
   for (const [name, value] of Object.entries(values)) {
-    if (/^[1-9]\d*$/.test(value)) continue;
+    if (typeof value === "boolean" || /^[1-9]\d*$/.test(value)) continue;
     throw new UsageError(`--${name} must be a positive integer, not ${value}`);
   }
-  const all = shuffledMutants(Number(values.seed));
+  const all = shuffledMutants(Number(values.seed), values.tcp ? TCP : undefined);
   const named = ids.map((id) => {
     const mutant = all.find((each) => each.id === id);
     if (!mutant) throw new UsageError(`no mutation has the ID ${id}`);

@@ -6,7 +6,9 @@ import { REPOSITORY } from "../target-files.ts";
 import { mutationsOf } from "./mutations.ts";
 
 /** The directories that are mutated, and the targets that run them. */
-const TARGETS: Readonly<Record<string, readonly string[]>> = {
+type Targets = Readonly<Record<string, readonly string[]>>;
+
+const CONSENSUS: Targets = {
   "packages/raft/src/core": ["raft-late"],
   "packages/raft/src/storage": ["raft-late"],
   "packages/paxos/src/log/core": ["log-late"],
@@ -15,8 +17,13 @@ const TARGETS: Readonly<Record<string, readonly string[]>> = {
   "packages/zab/src/storage": ["zab-late"],
   "packages/replication/src/core": ["raft-late", "zab-late", "log-late"],
 };
-/** Wire formats and the offline recovery commands, which are not steps of a protocol. */
-const EXCLUDED_FILES = /\/(message-codec|byte-\w+|recover-[\w-]+)\.ts$/;
+export const TCP: Targets = { "packages/transport/src/tcp": ["tcp"] };
+const EXCLUDED_FILES = [
+  // Wire formats and the offline recovery commands, which are not steps of a protocol.
+  /\/(message-codec|byte-\w+|recover-[\w-]+)\.ts$/,
+  // TLS, names, options and adapters, which the simulated sockets do not reach.
+  /\/tcp\/(address|certificate|credentials|expiry-warning|identify|name-lookup|options|sockets|to-duplex)\.ts$/,
+];
 
 export interface BlindMutant extends Mutant {
   /** Depends on the changed lines, but not on the rest of the file. */
@@ -24,13 +31,13 @@ export interface BlindMutant extends Mutant {
   readonly targets: readonly string[];
 }
 
-/** Returns all mutations of the cores and storages, in a random order that `seed` determines. */
-export function shuffledMutants(seed: number): BlindMutant[] {
-  return Object.entries(TARGETS)
+/** Returns all mutations of some directories, in a random order that `seed` determines. */
+export function shuffledMutants(seed: number, directories: Targets = CONSENSUS): BlindMutant[] {
+  return Object.entries(directories)
     .flatMap(([directory, targets]) =>
       readdirSync(join(REPOSITORY, directory), { recursive: true, encoding: "utf8" })
         .map((path) => posix.join(directory, ...path.split(sep)))
-        .filter((file) => file.endsWith(".ts") && !EXCLUDED_FILES.test(file))
+        .filter((file) => file.endsWith(".ts") && !EXCLUDED_FILES.some((each) => each.test(file)))
         .flatMap((file) => mutantsOf(file, targets)),
     )
     .map((mutant) => ({ mutant, rank: Number.parseInt(hash(`${seed} ${mutant.id}`), 16) }))
