@@ -52,6 +52,7 @@ describe.each([
     bob.onRequest("echo", (_from, message) => message);
     await Promise.all([alice.start(), bob.start()]);
     return {
+      alice,
       open: async (options = {}) => [await alice.openStream("bob", "data", options), accepted],
       roundTrip: () => alice.request("bob", "echo", new Uint8Array()),
     };
@@ -100,6 +101,17 @@ describe.each([
       ]);
       expect(DATA.equals(Buffer.concat(chunks))).toBe(true);
     }));
+
+  it("delivers all of a one-way pipeline whose sender has stopped", async () => {
+    const { alice, open } = await connect();
+    const [near, far] = await open();
+    const duplex = toDuplex(far);
+    await pipeline(["all"], toDuplex(near));
+    await alice.stop();
+    const chunks: Buffer[] = [];
+    await pipeline(duplex, createGzip(), slowDisk(chunks));
+    expect(String(gunzipSync(Buffer.concat(chunks)))).toBe("all");
+  });
 
   it("is released after a for await loop", () =>
     repeat(async (from, to) => {

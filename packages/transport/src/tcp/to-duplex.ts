@@ -38,7 +38,14 @@ export function toDuplex(
       duplex.allowHalfOpen = true;
       stream.write(chunk).then(() => done(), done);
     },
-    final: (done) => void stream.end().then(() => done(), done),
+    final(done) {
+      // A sender that has finished may be gone, which must not fail the pipeline of its data.
+      const isAutomatic = duplex.readableEnded && !duplex.allowHalfOpen;
+      stream.end().then(
+        () => done(),
+        (error: Error) => done(isAutomatic ? null : error),
+      );
+    },
     destroy(error, done) {
       const isComplete = duplex.readableEnded && duplex.writableFinished;
       if (!isComplete) stream.reset(messageOf(error ?? "the stream was destroyed"));
