@@ -183,7 +183,7 @@ export class TcpRun {
       options.flushTimeoutMs !== 0;
     for (const peer of NAMES) {
       const report = doubtOf(node, peer);
-      if (!report) continue;
+      if (!report || report.includes("before stop()")) continue;
       this.#log.reach("a stop was unconfirmed");
       const sinceMs = node.isConnectedTo(peer) ? node.peers.get(peer)!.atMs : 0;
       const isDisturbed = this.#isDisturbed(node, peer, sinceMs);
@@ -209,6 +209,11 @@ export class TcpRun {
     if (kind === "down") {
       const isDisturbed = this.#isDisturbed(node, peer, node.peers.get(peer)!.atMs);
       this.#log.check(isDisturbed, `a live peer was taken for dead: ${reason}`);
+      // For the late greeting of a dead process, it may have abandoned its dial of the successor.
+      const successor = this.#current(peer);
+      if (successor.isRunning && successor.startedAtMs <= node.peers.get(peer)!.atMs) {
+        this.#resetAtMs.set(peer + nodeId, node.loop.now());
+      }
       if (reason.includes("silent")) this.#log.reach("a silent peer was found");
     }
     if (kind === "down" || (kind === "unreachable" && !node.isConnectedTo(peer))) {

@@ -90,6 +90,34 @@ describe("stop()", () => {
     },
   );
 
+  it.each([0, 50])(
+    "reports earlier losses to a peer that had been gone for %i ms",
+    async (goneMs) => {
+      const { store, client, warnings } = lab(0);
+      const reports = await client(async (node, loop) => {
+        const pause = (ms) => new Promise((resolve) => loop.setTimer(ms, resolve));
+        store.loop.exit(false);
+        if (goneMs > 0) await pause(goneMs).then(() => node.addPeer("store", { port: 1 }));
+        expect(node.send("store", "m", EMPTY)).toBe(true);
+        await pause(500);
+        await node.stop();
+        return node.explain();
+      });
+      expect([reports, warnings]).toEqual([unconfirmed("before stop()"), []]);
+    },
+  );
+
+  it("reports messages that were sent after the peer's FIN had arrived", async () => {
+    const { store, client } = lab(0);
+    const { reports } = await client(async (node, loop) => {
+      store.loop.exit(false);
+      loop.work(1);
+      await new Promise((resolve) => loop.setImmediate(() => loop.setImmediate(resolve)));
+      return sendAndStop(1, 10)(node, loop);
+    });
+    expect(reports).toEqual(unconfirmed("store disconnected"));
+  });
+
   it("waits through silence for as long as an explicit flushTimeoutMs allows", async () => {
     const result = await lab(20_000).client(sendAndStop(2, 10), { flushTimeoutMs: 60_000 });
     expect(result).toEqual({ seconds: 40, reports: [] });

@@ -144,3 +144,12 @@ describe("a certificate that the node's own CA did not sign", () => {
     expect([alice.explain(), warnings]).toEqual([[], []]);
   });
 });
+
+it.each([
+  ["extendedKeyUsage", () => root.issue("alice", undefined, "serverAuth")],
+  ["authority expired", async () => (await createAuthority(days(-9, -1))).issue("alice")],
+])("a reload that peers would reject is reported: %s", async (cause, issue) => {
+  const alice = tcpNode("alice", { tls: good });
+  alice.reloadTls(await issue());
+  expect([...alice.explain(), ...warnings]).toEqual(Array(2).fill(expect.stringContaining(cause)));
+});

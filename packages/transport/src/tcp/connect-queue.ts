@@ -26,6 +26,10 @@ export class ConnectQueue {
     return this.#bytes;
   }
 
+  get hasMessages(): boolean {
+    return [...this.#entries].some(({ kind }) => kind === "message");
+  }
+
   /** Queues a copy of a message. Returns false if the queue is full. */
   send(protocol: string, message: Uint8Array): boolean {
     const { counters } = this.#context;

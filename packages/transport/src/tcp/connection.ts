@@ -94,7 +94,7 @@ export class Connection {
 
   /** Whether messages or stream data were sent, and the peer has not confirmed them since `end`. */
   get isInDoubt(): boolean {
-    return this.#outbox.hasSentOneWayData && !this.#challenge.isAnswered;
+    return this.#outbox.hasSentOneWayData && !(this.#endedBy && this.#challenge.isAnswered);
   }
 
   /** Starts reading. `rest` holds the bytes that arrived together with the greeting. */

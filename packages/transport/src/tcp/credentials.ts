@@ -18,6 +18,9 @@ export interface TlsOptions {
   readonly key: string | Uint8Array;
 }
 
+/** The object identifiers of `serverAuth` and `clientAuth` (RFC 5280). */
+const NODE_USAGES = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"];
+
 const PEM: Rule = { ...is.either(is.string, is.bytes), expected: "a PEM string or Uint8Array" };
 const PEM_CERTIFICATE = /-----BEGIN [A-Z0-9 ]*CERTIFICATE-----[^-]*(-----END [A-Z0-9 ]*-----)?/g;
 
@@ -36,8 +39,8 @@ export class Credentials {
   readonly serverOptions: SecureContextOptions;
   /** The certificates whose expiry stops new connections: `certificate`, its issuers and a CA. */
   readonly required: readonly X509Certificate[];
-  /** Set if `ca` did not sign `cert`. That works if the peers have another `ca`. */
-  readonly issuerMismatch: string | undefined;
+  /** Why nodes that all have such credentials cannot connect. Other peers may still accept them. */
+  readonly flaw: string | undefined;
   readonly #chain: readonly X509Certificate[];
 
   /** @throws {TransportError} `invalid-option`. The message never quotes the input. */
@@ -67,9 +70,15 @@ export class Credentials {
     }
     const isSigned = trusted.some((root) => path.has(root) && isSignedBy(root, root));
     this.required = [...(isSigned ? path : path.add(trusted[0]))];
-    this.issuerMismatch = isSigned
-      ? undefined
-      : `tls.ca did not sign the certificate for ${subjectOf(chain[0])}, or its chain is incomplete`;
+    const name = `the certificate for ${subjectOf(chain[0])}`;
+    const { keyUsage = NODE_USAGES } = chain[0];
+    if (!isSigned) {
+      this.flaw = `tls.ca did not sign ${name}, or its chain is incomplete`;
+    } else if (NODE_USAGES.some((usage) => !keyUsage.includes(usage))) {
+      this.flaw = `${name} does not have extendedKeyUsage=serverAuth,clientAuth`;
+    } else {
+      this.flaw = this.required.map(validityProblem).find((problem) => problem !== undefined);
+    }
   }
 
   /** Describes the first certificate in `cert` that is expired or not yet valid. */

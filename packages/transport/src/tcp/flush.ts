@@ -27,11 +27,12 @@ export async function flushPeer(
   if (limitMs === 0) expire();
   const deadline = clock.setTimer(limitMs, expire);
   const unwatch = flushTimeoutMs === undefined ? watchProgress(peer, clock, giveUp) : undefined;
-  const doubt = await flushed;
+  await flushed;
   deadline.cancel();
   unwatch?.();
+  const { doubt } = peer;
   if (doubt === undefined) return undefined;
-  const report = `the last messages from ${nodeId} to ${peer.id} may not have arrived: ${gaveUp ?? doubt}`;
+  const report = `messages from ${nodeId} to ${peer.id} may not have arrived: ${gaveUp ?? doubt}`;
   // When a cluster shuts down, peers leave at about the same time, which needs no attention.
   const hasWaited = gaveUp ? limitMs > 0 : clock.now() - startMs >= DEFAULT_FLUSH_TIMEOUT_MS;
   if (hasWaited) emitWarning("QUORATE_FLUSH_INCOMPLETE", report, { node: nodeId, peer: peer.id });
@@ -57,7 +58,8 @@ function watchProgress(
     bytesReceived = peer.connection?.bytesReceived;
     const silentMs = waitedMs - heardAtMs;
     if (silentMs < DEFAULT_FLUSH_TIMEOUT_MS + heardAtMs) return;
-    onSilence(`${peer.id} was silent for ${silentMs} ms during stop()`);
+    const state = peer.connection ? "was silent" : "did not admit this node";
+    onSilence(`${peer.id} ${state} for ${silentMs} ms during stop()`);
   };
   let timer = clock.setTimer(PROGRESS_INTERVAL_MS, check);
   return () => timer.cancel();

@@ -22,8 +22,8 @@ export class Identity {
   readonly platform: Platform;
   /** The TLS credentials for new connections. Replaced by `reloadTls`. */
   credentials: Credentials | undefined;
-  /** An issuer mismatch that `reloadTls` introduced, until a handshake shows that it works. */
-  issuerDoubt: string | undefined;
+  /** A flaw that `reloadTls` introduced, until a handshake shows that it works. */
+  reloadDoubt: string | undefined;
   readonly #incarnation = globalThis.crypto.randomUUID();
   #sequence = 0;
 
@@ -57,7 +57,7 @@ export class Identity {
   checkDialer(remote: Greeting, socket: Socket): string | undefined {
     const { nodeId } = this.options;
     const { from, to } = remote;
-    this.issuerDoubt = undefined;
+    this.reloadDoubt = undefined;
     const mismatch = this.#checkCluster(remote);
     if (mismatch !== undefined) return mismatch;
     if (remote.identify !== true) {
@@ -74,7 +74,7 @@ export class Identity {
   checkListener(remote: Greeting, socket: Socket, expected?: NodeId): string | undefined {
     const { nodeId } = this.options;
     const { from, to } = remote;
-    this.issuerDoubt = undefined;
+    this.reloadDoubt = undefined;
     const mismatch = this.#checkCluster(remote);
     if (mismatch !== undefined) return mismatch;
     if (to !== nodeId) return `${from} responded to ${to}, but this node is ${nodeId}`;

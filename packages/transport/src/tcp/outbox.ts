@@ -59,12 +59,12 @@ export class Outbox implements Link {
   }
 
   push(kind: FrameKind, number: number, id: number, payload: Uint8Array): void {
+    this.#kindsSent |= 1 << kind;
     if (this.#closed) return;
     if (this.#filled + HEADER_BYTES > SLAB_BYTES) this.#renew();
     writeHeader(this.#view, this.#filled, payload.length, kind, number, id);
     this.#filled += HEADER_BYTES;
     this.#append(payload);
-    this.#kindsSent |= 1 << kind;
     this.#bytesSent += HEADER_BYTES + payload.length;
     if (this.#scheduled) return;
     this.#scheduled = true;

@@ -26,12 +26,6 @@ type State =
   | { readonly kind: "waiting"; readonly timer: Timer; readonly untilMs: number }
   | { readonly kind: "connected"; readonly connection: Connection; readonly sinceMs: number };
 
-interface Flush {
-  readonly error: TransportError;
-  readonly resolve: (doubt: string | undefined) => void;
-  doubt?: string | undefined;
-}
-
 const IDLE: State = { kind: "idle" };
 
 /** The largest multiple of its timeouts that a handshake gets. */
@@ -44,6 +38,8 @@ const MAX_TIMEOUT_FACTOR = 16;
  */
 export class TcpPeer implements Route {
   readonly id: NodeId;
+  /** The latest reason why messages that `send` accepted may be lost. */
+  doubt: string | undefined;
   readonly #identity: Identity;
   readonly #context: ConnectionContext;
   readonly #clock: Clock;
@@ -54,7 +50,7 @@ export class TcpPeer implements Route {
   #state: State = IDLE;
   #held: Incoming | undefined;
   #lastError: TransportError | undefined;
-  #flush: Flush | undefined;
+  #flush: { readonly error: TransportError; readonly resolve: () => void } | undefined;
   /** Doubles with each handshake that expires, because a retry rejoins the peer's listen queue. */
   #timeoutFactor = 1;
   #removed = false;
@@ -167,15 +163,14 @@ export class TcpPeer implements Route {
   /**
    * Rejects all calls with `error`, delivers the queued messages, and then removes the peer.
    * Messages that wait for a connection attempt are dropped if it fails. `remove` cuts the flush
-   * short. Resolves to the reason why messages may be lost, if they may.
+   * short.
    */
-  flush(error: TransportError): Promise<string | undefined> {
+  flush(error: TransportError): Promise<void> {
     this.#queue.rejectCalls(error);
     return new Promise((resolve) => {
       this.#flush = { error, resolve };
       if (this.#state.kind === "connected") this.#state.connection.end(error);
       else if (this.#queue.bytes === 0) this.remove(error, error);
-      else this.#flush.doubt = "no connection was established";
     });
   }
 
@@ -186,7 +181,7 @@ export class TcpPeer implements Route {
   remove(waiting: TransportError, connected: TransportError): void {
     this.#removed = true;
     this.#close(waiting, connected);
-    this.#flush?.resolve(this.#flush.doubt);
+    this.#flush?.resolve();
   }
 
   /** Same as `remove`, but `setAddress` makes the peer usable again. */
@@ -201,9 +196,18 @@ export class TcpPeer implements Route {
     if (this.#state.kind === "waiting") this.#state.timer.cancel();
     this.#held?.socket.destroy();
     this.#held = undefined;
-    this.#queue.rejectAll(waiting);
+    this.#dropQueue(waiting);
     if (this.#state.kind === "connected") this.#state.connection.close(connected);
     this.#state = IDLE;
+  }
+
+  #dropQueue(error: TransportError): void {
+    if (this.#queue.hasMessages) this.#noteDoubt(error.message);
+    this.#queue.rejectAll(error);
+  }
+
+  #noteDoubt(reason: string): void {
+    this.doubt = this.#flush ? reason : `before stop(), ${reason}`;
   }
 
   #dial(): void {
@@ -238,12 +242,11 @@ export class TcpPeer implements Route {
 
   #attemptFailed(error: TransportError): void {
     this.#lastError = error;
-    if (this.#flush) this.#flush.doubt = error.message;
     const channel = error.code === "refused" ? refusedChannel : unreachableChannel;
     this.#publish(channel, error.message);
     this.#state = IDLE;
     if (this.#acceptHeld()) return;
-    this.#queue.rejectAll(error);
+    this.#dropQueue(error);
     this.#retryLater();
   }
 
@@ -292,10 +295,7 @@ export class TcpPeer implements Route {
     // After a short-lived connection the backoff continues, since the cause is likely to persist.
     if (lastedMs >= this.#identity.options.reconnectBackoffMs.max) this.#backoff.reset();
     this.#lastError = error;
-    if (this.#flush)
-      this.#flush.doubt = connection.isInDoubt
-        ? `${this.id} disconnected without confirming them`
-        : undefined;
+    if (connection.isInDoubt) this.#noteDoubt(`${this.id} disconnected without confirming them`);
     if (error.code === "protocol-violation") this.#publish(violationChannel, error.message);
     this.#publish(downChannel, error.message);
     this.#state = IDLE;

@@ -93,8 +93,8 @@ export interface TcpTransport extends Transport {
   /**
    * Returns one sentence for each unreachable peer, with the reason. Also reports if this node's
    * certificate, or one presented to it in the last minute, is expired or not yet valid, and if its
-   * certificate does not name it, or was reloaded although `tls.ca` did not sign it. After `stop`,
-   * names the peers that may have missed the last messages. Empty if there is no problem.
+   * certificate does not name it, or was reloaded with the wrong CA or key usage. After `stop`,
+   * names the peers that may have missed messages. Empty if there is no problem.
    */
   explain(): string[];
   /** Same as `stop`, for `await using`. */
@@ -215,13 +215,13 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     const problem = this.#certificateProblem(credentials);
     if (problem !== undefined) throw invalid(problem);
     this.#acceptor?.setCredentials(credentials);
-    const { issuerMismatch } = credentials;
-    if (!issuerMismatch) {
-      this.#identity.issuerDoubt = undefined;
-    } else if (!this.#identity.credentials.issuerMismatch) {
-      const doubt = `${this.nodeId}: ${issuerMismatch}; peers with the same tls.ca cannot reconnect`;
-      this.#identity.issuerDoubt = doubt;
-      emitWarning("QUORATE_CERTIFICATE_ISSUER", doubt, { node: this.nodeId });
+    const { flaw } = credentials;
+    if (!flaw) {
+      this.#identity.reloadDoubt = undefined;
+    } else if (flaw !== this.#identity.credentials.flaw) {
+      const doubt = `${this.nodeId}: ${flaw}; new connections will probably fail`;
+      this.#identity.reloadDoubt = doubt;
+      emitWarning("QUORATE_CERTIFICATE_RELOAD", doubt, { node: this.nodeId });
     }
     this.#identity.credentials = credentials;
     if (this.#isOpen) this.#watchExpiry();
@@ -250,11 +250,11 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
   }
 
   explain(): string[] {
-    const { credentials, issuerDoubt } = this.#identity;
+    const { credentials, reloadDoubt } = this.#identity;
     const own = credentials && this.#certificateProblem(credentials);
     return [
       ...(own === undefined ? [] : [`${this.nodeId} needs a valid certificate: ${own}`]),
-      ...(issuerDoubt === undefined ? [] : [issuerDoubt]),
+      ...(reloadDoubt === undefined ? [] : [reloadDoubt]),
       ...[...this.#peers.values()].flatMap((peer) => peer.explain() ?? []),
       ...(this.#acceptor?.explain() ?? []),
       ...this.#unconfirmed,
