@@ -1,6 +1,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { seededRandom, setLogger } from "@quorate/runtime";
 import type { TransportDiagnostic } from "../src/tcp/diagnostics.ts";
+import { MAX_FLUSH_MS } from "../src/tcp/options.ts";
 import { World } from "./event-loop.ts";
 import { RunLog } from "./run-log.ts";
 import { SimulatedSockets } from "./simulated-sockets.ts";
@@ -96,7 +97,15 @@ export class TcpRun {
     }
     this.#nodes.push(node);
     this.#traffic.serve(node);
-    node.run(() => node.start().then(() => program?.(node)));
+    // With a short flushTimeoutMs, progress reports start with the first patient request.
+    const mustAsk = (this.setting.plan.options.flushTimeoutMs ?? Infinity) < MAX_FLUSH_MS;
+    node.transport.onPeer(({ peer, state }) => {
+      if (mustAsk && state === "up") void this.#traffic.requests(node, peer);
+    });
+    node.run(async () => {
+      await node.start();
+      await Promise.all([mustAsk && this.#poll(node), program?.(node)]);
+    });
   }
 
   async #poll(node: TcpNode): Promise<void> {

@@ -33,9 +33,8 @@ const mutants: Mutants = {
     {
       bug: "progress within a large frame is reported only for requests",
       file: `${TCP}/connection.ts`,
-      original: "if (nowMs - this.#unansweredSinceMs < intervalMs) return;",
-      planted: `const isMessage = this.#decoder.incompleteKind === FRAME.MESSAGE;
-      if (nowMs - this.#unansweredSinceMs < (isMessage ? this.#keepAliveMs : intervalMs)) return;`,
+      original: "this.#peerWantsProgress ||",
+      planted: "this.#decoder.incompleteKind === undefined ||",
     },
     {
       bug: "stop() gives up after a second, although the peer makes progress",
@@ -94,8 +93,8 @@ const mutants: Mutants = {
     {
       bug: "a write beyond the window keeps the caller's buffer",
       file: `${SESSION}/windowed-stream.ts`,
-      original: "if (write.rest?.length)",
-      planted: "if (write.rest?.length <= this.#credit)",
+      original: "Math.max(this.#credit, MAX_COPIED_BYTES)",
+      planted: "this.#credit",
     },
     {
       bug: "streams fill the link, and requests wait behind them",

@@ -19,8 +19,9 @@ export type Unsubscribe = () => void;
  * **Loss.** A message arrives at most once. After a connection breaks, the sender does not know
  * which of its recent messages arrived.
  *
- * **Ownership.** The TCP and memory transports copy the bytes that they send. Other transports need
- * not, so code that accepts any transport must not modify bytes after passing them. Received bytes
+ * **Ownership.** The TCP and memory transports copy the bytes that they send, except that a stream
+ * borrows a chunk of over 16 MiB until its `write` resolves. Other transports need not copy,
+ * so code that accepts any transport must not modify bytes after passing them. Received bytes
  * may be retained but not modified. They can be a view of a larger buffer, which they keep alive.
  */
 export interface Transport {

@@ -118,6 +118,36 @@ describe("stop()", () => {
     expect(reports).toEqual(unconfirmed("store disconnected"));
   });
 
+  it.each(
+    [0, 1, 10].flatMap((workMs) => [
+      [workMs, 0],
+      [workMs, 1],
+    ]),
+  )(
+    "loses nothing to a store that stalls outside its listener of %i ms, after %i messages",
+    async (workMs, earlier) => {
+      const { store, client, settle } = lab(workMs, { bufferBytes: 2 ** 20, delayMs: 0.2 });
+      await client(async (node, loop) => {
+        if (earlier) node.send("store", "m", EMPTY);
+        store.loop.setTimer(10, () => store.loop.work(2_000));
+        await new Promise((resolve) => loop.setTimer(20, resolve));
+        await sendAndStop(2_000, 1_000)(node, loop);
+      });
+      await settle();
+      expect(store.received).toBe(2_000 + earlier);
+    },
+  );
+
+  it.each([0, 1_000])(
+    "leaves the rest to the kernel after a flushTimeoutMs of %i",
+    async (flushTimeoutMs) => {
+      const { store, client, settle } = lab(0, { bytesPerMs: 1_000 });
+      await client(sendAndStop(2_500, 1_000), { flushTimeoutMs });
+      await settle();
+      expect(store.received).toBe(2_500);
+    },
+  );
+
   it("waits through silence for as long as an explicit flushTimeoutMs allows", async () => {
     const result = await lab(20_000).client(sendAndStop(2, 10), { flushTimeoutMs: 60_000 });
     expect(result).toEqual({ seconds: 40, reports: [] });

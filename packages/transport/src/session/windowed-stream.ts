@@ -7,6 +7,8 @@ import { FRAME, type Link, NO_BYTES } from "./frame.ts";
 
 /** Maximum number of pending `write` calls. Further calls reject with `overloaded`. */
 const MAX_WAITING_WRITES = 1_024;
+/** A larger chunk is sent from the caller's buffer, because copying it would block the process. */
+const MAX_COPIED_BYTES = 16 * 1_024 * 1_024;
 
 interface Write {
   /** The unsent part of the chunk. Undefined for a call of `end`. */
@@ -196,7 +198,8 @@ export class WindowedStream implements TransportStream {
       const write: Write = { rest, resolve, reject };
       if (this.#writes.push(write) === 1) this.#continueWrites();
       // The caller may reuse its buffer at once.
-      if (write.rest?.length) write.rest = new Uint8Array(write.rest);
+      if (write.rest?.length && write.rest.length <= Math.max(this.#credit, MAX_COPIED_BYTES))
+        write.rest = new Uint8Array(write.rest);
     });
   }
 

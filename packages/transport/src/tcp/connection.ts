@@ -12,6 +12,8 @@ import { Outbox } from "./outbox.ts";
 
 /** Keep-alives and the pacer use the ping IDs up to this one. */
 const LAST_RESERVED_PING_ID = 1;
+/** A `PONG` with this ID has the meaning of `wantsProgress` in a greeting. Older nodes ignore it. */
+const WANTS_PROGRESS_ID = 0xffff_ffff;
 
 /** The state that all connections of one transport share. */
 export type ConnectionContext = SessionContext & InboxContext;
@@ -35,6 +37,8 @@ export class Connection {
   /** The time of the first input since the last write, and the number of writes by then. */
   #unansweredSinceMs = 0;
   #writesAtLastInput = -1;
+  #peerWantsProgress: boolean;
+  #lateReport: Timer | undefined;
   #pinged = false;
   #timer: Timer | undefined;
   #probe: Timer | undefined;
@@ -50,6 +54,7 @@ export class Connection {
     onClosed: (error: TransportError) => void,
   ) {
     this.remote = remote;
+    this.#peerWantsProgress = remote.wantsProgress === true;
     this.#socket = socket;
     this.#context = context;
     this.#keepAliveMs = keepAliveMs;
@@ -60,7 +65,9 @@ export class Connection {
       context.limits.maxMessageBytes,
       (kind, number, id, payload) => {
         this.session.receive(kind, number, id, payload);
-        if (kind === FRAME.PONG && id === this.#challenge.id) this.#challenge.isAnswered = true;
+        if (kind !== FRAME.PONG) return;
+        if (id === this.#challenge.id) this.#challenge.isAnswered = true;
+        if (id === WANTS_PROGRESS_ID) this.#peerWantsProgress = true;
       },
     );
     this.#inbox = new Inbox(socket, context, (chunk, untilMs) =>
@@ -95,6 +102,10 @@ export class Connection {
   /** Whether messages or stream data were sent, and the peer has not confirmed them since `end`. */
   get isInDoubt(): boolean {
     return this.#outbox.hasSentOneWayData && !(this.#endedBy && this.#challenge.isAnswered);
+  }
+
+  askForProgress(): void {
+    this.#outbox.push(FRAME.PONG, 0, WANTS_PROGRESS_ID, NO_BYTES);
   }
 
   /** Starts reading. `rest` holds the bytes that arrived together with the greeting. */
@@ -160,6 +171,7 @@ export class Connection {
   #cancelTimers(): void {
     this.#timer?.cancel();
     this.#probe?.cancel();
+    this.#lateReport?.cancel();
   }
 
   #receive(chunk: Uint8Array, untilMs: number): Uint8Array | undefined {
@@ -187,10 +199,15 @@ export class Connection {
     const nowMs = this.#context.clock.now();
     if (this.#outbox.writes === this.#writesAtLastInput) {
       const { keepAliveMs = this.#keepAliveMs } = this.remote;
-      // Older nodes ask for a long interval, but expect a short one within a request.
-      const isRequest = this.#decoder.incompleteKind === FRAME.REQUEST;
-      const intervalMs = isRequest ? Math.min(PROGRESS_INTERVAL_MS, keepAliveMs) : keepAliveMs;
+      const isAwaited = this.#peerWantsProgress || this.#decoder.incompleteKind === FRAME.REQUEST;
+      const intervalMs = isAwaited ? Math.min(PROGRESS_INTERVAL_MS, keepAliveMs) : keepAliveMs;
       if (nowMs - this.#unansweredSinceMs < intervalMs) return;
+      const { catchUpMs } = this.#inbox;
+      this.#lateReport?.cancel();
+      if (catchUpMs > 0) {
+        this.#lateReport = this.#context.clock.setTimer(catchUpMs, () => this.#reportProgress());
+        return;
+      }
       this.#outbox.push(FRAME.PONG, 0, 0, NO_BYTES);
       this.#outbox.flush();
     }

@@ -2,11 +2,8 @@ import { type Clock, emitWarning } from "@quorate/runtime";
 import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import type { TransportError } from "../transport-error.ts";
 import { PROGRESS_INTERVAL_MS } from "./greeting.ts";
-import type { CheckedTcpOptions } from "./options.ts";
+import { type CheckedTcpOptions, MAX_FLUSH_MS } from "./options.ts";
 import type { TcpPeer } from "./tcp-peer.ts";
-
-/** The longest wait for a peer that makes progress, unless `flushTimeoutMs` is set. */
-const MAX_FLUSH_MS = 30_000;
 
 /** Delivers what is queued for a peer, and removes it. Describes a possible loss, if there is one. */
 export async function flushPeer(
@@ -19,7 +16,7 @@ export async function flushPeer(
   const limitMs = flushTimeoutMs ?? MAX_FLUSH_MS;
   let gaveUp: string | undefined;
   const giveUp = (reason: string): void => {
-    gaveUp = `${reason}; set flushTimeoutMs to wait longer`;
+    gaveUp = `${reason}; if you created this transport, flushTimeoutMs can extend the wait`;
     peer.remove(error, error);
   };
   const expire = (): void => giveUp(`stop() has waited for ${limitMs} ms`);

@@ -33,6 +33,11 @@ export interface Greeting {
   readonly acceptsTraces?: boolean;
   /** How often the sender must hear from a peer that is reading its data. */
   readonly keepAliveMs?: number;
+  /**
+   * Asks for that every `PROGRESS_INTERVAL_MS`. A sender that may exit while its kernel still has
+   * data does not, because the next report would discard that data.
+   */
+  readonly wantsProgress?: boolean;
 }
 
 /** Sent instead of a greeting to reject the connection. */

@@ -9,7 +9,6 @@ import {
   encodeGreeting,
   type Greeting,
   GreetingDecoder,
-  PROGRESS_INTERVAL_MS,
   PROTOCOL_VERSION,
   type Refusal,
 } from "./greeting.ts";
@@ -36,7 +35,7 @@ export class Identity {
 
   /** Creates the greeting for a node. Without `to`, the greeting only queries the node's ID. */
   greeting(to: NodeId | undefined): Greeting {
-    const { nodeId, clusterId, limits, keepAliveMs } = this.options;
+    const { nodeId, clusterId, limits, keepAliveMs, wantsProgress } = this.options;
     return {
       version: PROTOCOL_VERSION,
       clusterId,
@@ -47,7 +46,8 @@ export class Identity {
       maxMessageBytes: limits.maxMessageBytes,
       streamWindowBytes: limits.streamWindowBytes,
       acceptsTraces: true,
-      keepAliveMs: Math.min(keepAliveMs, PROGRESS_INTERVAL_MS),
+      keepAliveMs,
+      wantsProgress,
     };
   }
 

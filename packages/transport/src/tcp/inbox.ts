@@ -1,13 +1,16 @@
 import type { Socket } from "node:net";
-import type { Clock } from "@quorate/runtime";
-import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
+import type { Clock, Timer } from "@quorate/runtime";
 import type { AcceptPriority } from "./accept-priority.ts";
 import type { Platform } from "./platform.ts";
 
 /** After listeners have run for this long, the event loop gets a turn. Backlogs share this time. */
 const SLICE_MS = 100;
-/** Time to empty the kernels' buffers after a call that has outlasted a stopping sender. */
+/** After this long without reading, the kernels may hold the backlog of a sender that has exited. */
+const GAP_MS = 3 * SLICE_MS;
+/** The time that is then reserved for reading. */
 const CATCH_UP_MS = 20;
+/** With a smaller backlog, the last read has emptied the kernel's buffer. */
+const MIN_BACKLOG_BYTES = 8 * 1_024;
 
 /** The state that all inboxes of one transport share. */
 export interface InboxContext {
@@ -33,16 +36,30 @@ export class Inbox {
   readonly #onEmpty: (() => void)[] = [];
   /** The time that listeners have taken since this inbox last yielded. */
   #busyMs = 0;
+  #readAtMs: number;
+  #wait: Timer | undefined;
+  #caughtUpAtMs = -Infinity;
 
   constructor(socket: Socket, context: InboxContext, onChunk: ChunkListener) {
     this.#socket = socket;
     this.#context = context;
     this.#onChunk = onChunk;
+    this.#readAtMs = context.clock.now();
     socket.on("data", (chunk: Buffer) => this.add(chunk));
+    socket.on("close", () => {
+      this.#caughtUpAtMs = -Infinity;
+      this.#wait?.cancel();
+      if (this.#wait) this.#runSlice();
+    });
   }
 
   get isEmpty(): boolean {
     return this.#chunks.length === 0;
+  }
+
+  /** How much longer it should read before the sender gets a frame that can wait. */
+  get catchUpMs(): number {
+    return Math.max(0, this.#caughtUpAtMs - this.#context.clock.now());
   }
 
   /** Calls `then` after the chunks that have arrived. */
@@ -52,7 +69,10 @@ export class Inbox {
   }
 
   add(chunk: Uint8Array): void {
-    const { acceptPriority, platform, readAhead } = this.#context;
+    const { acceptPriority, clock, platform, readAhead } = this.#context;
+    const nowMs = clock.now();
+    if (nowMs - this.#readAtMs >= GAP_MS) this.#caughtUpAtMs = nowMs + CATCH_UP_MS;
+    this.#readAtMs = nowMs;
     const mustWait = !this.isEmpty || this.#leftMs <= 0 || acceptPriority.isActive;
     const rest = mustWait ? chunk : this.#pass(chunk);
     if (!rest) return;
@@ -69,20 +89,28 @@ export class Inbox {
     const { clock } = this.#context;
     const startMs = clock.now();
     const rest = this.#onChunk(chunk, startMs + this.#leftMs);
-    this.#busyMs += clock.now() - startMs;
+    const tookMs = clock.now() - startMs;
+    this.#busyMs += tookMs;
+    if (tookMs >= GAP_MS) this.#caughtUpAtMs = startMs + CATCH_UP_MS;
+    if (startMs < this.#caughtUpAtMs) this.#caughtUpAtMs += tookMs;
     return rest;
   }
 
   #scheduleSlice(): void {
     const { acceptPriority, platform, readAhead } = this.#context;
     readAhead.inboxes++;
-    if (this.#busyMs < DEFAULT_FLUSH_TIMEOUT_MS) acceptPriority.later(() => this.#runSlice());
-    else platform.clock.setTimer(CATCH_UP_MS, () => this.#runSlice());
+    acceptPriority.later(() => {
+      if (this.catchUpMs === 0 || readAhead.bytes < MIN_BACKLOG_BYTES) this.#runSlice();
+      else this.#wait = platform.clock.setTimer(this.catchUpMs, () => this.#runSlice());
+    });
   }
 
   #runSlice(): void {
-    const { platform, readAhead } = this.#context;
+    const { clock, platform, readAhead } = this.#context;
     readAhead.inboxes--;
+    this.#wait = undefined;
+    this.#readAtMs = clock.now();
+    this.#caughtUpAtMs = -Infinity;
     for (this.#busyMs = 0; !this.isEmpty && this.#leftMs > 0;) {
       const chunk = this.#chunks.shift()!;
       readAhead.bytes -= chunk.length;

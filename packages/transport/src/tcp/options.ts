@@ -99,8 +99,12 @@ export interface CheckedTcpOptions {
   readonly keepAliveMs: number;
   readonly unref: boolean;
   readonly flushTimeoutMs: number | undefined;
+  readonly wantsProgress: boolean;
   readonly tls: TlsOptions | undefined;
 }
+
+/** The longest wait for a peer that makes progress, unless `flushTimeoutMs` is set. */
+export const MAX_FLUSH_MS = 30_000;
 
 const DURATION = is.integer({ min: 1, max: MAX_TIMEOUT_MS });
 
@@ -157,6 +161,7 @@ export function checkedTcpOptions(options: TcpTransportOptions<NetworkAddress>):
     keepAliveMs: options.keepAliveMs ?? 5_000,
     unref: options.unref ?? false,
     flushTimeoutMs: options.flushTimeoutMs,
+    wantsProgress: (options.flushTimeoutMs ?? MAX_FLUSH_MS) >= MAX_FLUSH_MS,
     tls: options.tls,
   };
 }

@@ -53,6 +53,8 @@ export class TcpPeer implements Route {
   #flush: { readonly error: TransportError; readonly resolve: () => void } | undefined;
   /** Doubles with each handshake that expires, because a retry rejoins the peer's listen queue. */
   #timeoutFactor = 1;
+  /** Whether requests need progress reports that the greeting does not ask for. */
+  #asksForProgress = false;
   #removed = false;
 
   /** `onGone` is called when there is neither a connection nor an address to dial. */
@@ -113,6 +115,7 @@ export class TcpPeer implements Route {
   }
 
   request(protocol: string, message: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
+    if (options.maxTimeoutMs !== undefined) this.#askForProgress();
     if (this.#state.kind === "connected") {
       return this.#state.connection.session.request(protocol, message, options);
     }
@@ -201,6 +204,12 @@ export class TcpPeer implements Route {
     this.#state = IDLE;
   }
 
+  #askForProgress(): void {
+    if (this.#asksForProgress || this.#identity.options.wantsProgress) return;
+    this.#asksForProgress = true;
+    this.connection?.askForProgress();
+  }
+
   #dropQueue(error: TransportError): void {
     if (this.#queue.hasMessages) this.#noteDoubt(error.message);
     this.#queue.rejectAll(error);
@@ -282,6 +291,7 @@ export class TcpPeer implements Route {
     this.#state = { kind: "connected", connection, sinceMs: this.#clock.now() };
     this.#lastError = undefined;
     this.#timeoutFactor = 1;
+    if (this.#asksForProgress) connection.askForProgress();
     this.#queue.dispatchAll(connection.session);
     this.#publish(upChannel, "");
     this.#context.handlers.emitPeer(this.id, "up");
