@@ -26,6 +26,8 @@ export class TcpNode {
   readonly startedAtMs: number;
   /** The last event of each peer. */
   readonly peers: Map<string, PeerEvent & { readonly atMs: number }> = new Map();
+  /** For a connection that has waited behind another, the start of that one. */
+  readonly heldSinceMs: Map<string, number> = new Map();
   /** When a listener last ran for each peer. */
   readonly servedAtMs: Map<string, number> = new Map();
   /** When it started to stop, or was killed. */
@@ -57,6 +59,9 @@ export class TcpNode {
     this.transport.onPeer(({ peer, state }) => {
       const previous = this.peers.get(peer)?.state ?? "down";
       log.check(state !== previous, `${name} saw ${peer} ${state} twice`);
+      const { atMs = 0 } = this.peers.get(peer) ?? {};
+      if (state === "down") this.heldSinceMs.set(peer, atMs);
+      else if (atMs < this.loop.now()) this.heldSinceMs.delete(peer);
       this.peers.set(peer, { peer, state, atMs: this.loop.now() });
     });
   }

@@ -232,7 +232,7 @@ export class TcpRun {
 
   /** `sinceMs` is 0 for a node that is not connected. */
   #isDisturbed(node: TcpNode, peer: string, sinceMs: number): boolean {
-    const fromMs = sinceMs - HANDSHAKE_MS;
+    const fromMs = Math.min(sinceMs, node.heldSinceMs.get(peer) ?? Infinity) - HANDSHAKE_MS;
     const hasEnded = (other: TcpNode): boolean =>
       other.endedAtMs < Infinity && other.exitedAtMs >= fromMs;
     // The peer may still be working on the backlog of this node's predecessor, or probing it.

@@ -10,7 +10,7 @@ interface Mutants {
 
 const mutants: Mutants = {
   target: "tcp",
-  maxSeeds: 3_000,
+  maxSeeds: 10_000,
   mutants: [
     {
       bug: "the backlog of a node that has exited makes its successor a duplicate",
@@ -65,6 +65,12 @@ const mutants: Mutants = {
       file: `${TCP}/inbox.ts`,
       original: "this.#socket.pause();",
       planted: ";",
+    },
+    {
+      bug: "a stopping node confirms the messages that arrive with a greeting",
+      file: `${TCP}/tcp-peer.ts`,
+      original: "if (this.#flush) connection.end(this.#flush.error);\n    connection.start(rest);",
+      planted: "connection.start(rest); if (this.#flush) connection.end(this.#flush.error);",
     },
     {
       bug: "a silent peer stays connected",

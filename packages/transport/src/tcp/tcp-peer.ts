@@ -295,8 +295,9 @@ export class TcpPeer implements Route {
     this.#queue.dispatchAll(connection.session);
     this.#publish(upChannel, "");
     this.#context.handlers.emitPeer(this.id, "up");
-    connection.start(rest);
+    // A stopping node has no listeners, so it must not confirm the messages in `rest`.
     if (this.#flush) connection.end(this.#flush.error);
+    connection.start(rest);
   }
 
   #connectionLost(connection: Connection, error: TransportError): void {
