@@ -148,6 +148,18 @@ describe("stop()", () => {
     },
   );
 
+  it("loses nothing to a stalled store whose listener works after an await", async () => {
+    const { store, client, settle } = lab(0, { bufferBytes: 2 ** 21, delayMs: 0.2 });
+    store.node.onMessage("later", () => queueMicrotask(() => store.loop.work(2)));
+    await client(async (node) => {
+      store.loop.work(2_000);
+      for (let at = 0; at < 2_000; at++) node.send("store", "later", new Uint8Array(1_000));
+      await node.stop();
+    });
+    await settle();
+    expect(store.node.metrics().messagesReceived).toBe(2_000);
+  });
+
   it("waits through silence for as long as an explicit flushTimeoutMs allows", async () => {
     const result = await lab(20_000).client(sendAndStop(2, 10), { flushTimeoutMs: 60_000 });
     expect(result).toEqual({ seconds: 40, reports: [] });

@@ -38,7 +38,8 @@ export class Connection {
   #unansweredSinceMs = 0;
   #writesAtLastInput = -1;
   #peerWantsProgress: boolean;
-  #lateReport: Timer | undefined;
+  #burstStartMs = -Infinity;
+  #lastKind = 0;
   #pinged = false;
   #timer: Timer | undefined;
   #probe: Timer | undefined;
@@ -65,6 +66,7 @@ export class Connection {
       context.limits.maxMessageBytes,
       (kind, number, id, payload) => {
         this.session.receive(kind, number, id, payload);
+        this.#lastKind = kind;
         if (kind !== FRAME.PONG) return;
         if (id === this.#challenge.id) this.#challenge.isAnswered = true;
         if (id === WANTS_PROGRESS_ID) this.#peerWantsProgress = true;
@@ -171,12 +173,15 @@ export class Connection {
   #cancelTimers(): void {
     this.#timer?.cancel();
     this.#probe?.cancel();
-    this.#lateReport?.cancel();
   }
 
   #receive(chunk: Uint8Array, untilMs: number): Uint8Array | undefined {
     if (this.#isClosed) return undefined;
-    this.#reportProgress();
+    if (this.#isReportDue()) {
+      const isOneWay = (this.#decoder.incompleteKind ?? this.#lastKind) === FRAME.MESSAGE;
+      if (isOneWay && this.#inbox.mustCatchUp(chunk)) return chunk;
+      this.#reportProgress();
+    }
     this.#bytesReceived += chunk.length;
     try {
       const rest = this.#decoder.push(chunk, () => this.#context.clock.now() >= untilMs);
@@ -192,27 +197,26 @@ export class Connection {
   }
 
   /**
-   * Sends a `PONG` after an interval with input but no output, because the peer's own ping waits
-   * behind its data.
+   * Whether there was an interval with input but no output. The peer then needs a `PONG`, because
+   * its own ping waits behind its data.
    */
-  #reportProgress(): void {
+  #isReportDue(): boolean {
     const nowMs = this.#context.clock.now();
-    if (this.#outbox.writes === this.#writesAtLastInput) {
-      const { keepAliveMs = this.#keepAliveMs } = this.remote;
-      const isAwaited = this.#peerWantsProgress || this.#decoder.incompleteKind === FRAME.REQUEST;
-      const intervalMs = isAwaited ? Math.min(PROGRESS_INTERVAL_MS, keepAliveMs) : keepAliveMs;
-      if (nowMs - this.#unansweredSinceMs < intervalMs) return;
-      const { catchUpMs } = this.#inbox;
-      this.#lateReport?.cancel();
-      if (catchUpMs > 0) {
-        this.#lateReport = this.#context.clock.setTimer(catchUpMs, () => this.#reportProgress());
-        return;
-      }
-      this.#outbox.push(FRAME.PONG, 0, 0, NO_BYTES);
-      this.#outbox.flush();
-    }
+    const { incompleteKind } = this.#decoder;
+    if (this.#outbox.writes !== this.#writesAtLastInput) this.#unansweredSinceMs = nowMs;
     this.#writesAtLastInput = this.#outbox.writes;
-    this.#unansweredSinceMs = nowMs;
+    if (incompleteKind === undefined) this.#burstStartMs = this.#inbox.resumedAtMs;
+    const silentMs = nowMs - this.#unansweredSinceMs;
+    if (silentMs >= (this.remote.keepAliveMs ?? this.#keepAliveMs)) return true;
+    const isAwaited = this.#peerWantsProgress || incompleteKind === FRAME.REQUEST;
+    return isAwaited && Math.min(silentMs, nowMs - this.#burstStartMs) >= PROGRESS_INTERVAL_MS;
+  }
+
+  #reportProgress(): void {
+    this.#outbox.push(FRAME.PONG, 0, 0, NO_BYTES);
+    this.#outbox.flush();
+    this.#writesAtLastInput = this.#outbox.writes;
+    this.#unansweredSinceMs = this.#context.clock.now();
   }
 
   /** Bounds the replies that cannot be dropped, such as failures, which a peer's frames trigger. */

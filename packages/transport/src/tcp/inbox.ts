@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Clock, Timer } from "@quorate/runtime";
+import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import type { AcceptPriority } from "./accept-priority.ts";
 import type { Platform } from "./platform.ts";
 
@@ -7,8 +8,6 @@ import type { Platform } from "./platform.ts";
 const SLICE_MS = 100;
 /** After this long without reading, the kernels may hold the backlog of a sender that has exited. */
 const GAP_MS = 3 * SLICE_MS;
-/** The time that is then reserved for reading. */
-const CATCH_UP_MS = 20;
 /** With a smaller backlog, the last read has emptied the kernel's buffer. */
 const MIN_BACKLOG_BYTES = 8 * 1_024;
 
@@ -21,7 +20,7 @@ export interface InboxContext {
   readonly readAhead: { bytes: number; inboxes: number };
 }
 
-/** Handles at least one frame of a chunk, and more until `untilMs`. Returns the rest, if any. */
+/** Handles the frames of a chunk until `untilMs`. Returns the rest, if any. */
 type ChunkListener = (chunk: Uint8Array, untilMs: number) => Uint8Array | undefined;
 
 /**
@@ -29,6 +28,8 @@ type ChunkListener = (chunk: Uint8Array, untilMs: number) => Uint8Array | undefi
  * may exit, and any frame sent to it then makes the kernels discard what they still hold.
  */
 export class Inbox {
+  /** When input last started again after a gap. */
+  resumedAtMs: number = -Infinity;
   readonly #socket: Socket;
   readonly #context: InboxContext;
   readonly #onChunk: ChunkListener;
@@ -38,7 +39,8 @@ export class Inbox {
   #busyMs = 0;
   #readAtMs: number;
   #wait: Timer | undefined;
-  #caughtUpAtMs = -Infinity;
+  #hadGap = false;
+  #isCatchingUp = false;
 
   constructor(socket: Socket, context: InboxContext, onChunk: ChunkListener) {
     this.#socket = socket;
@@ -47,7 +49,6 @@ export class Inbox {
     this.#readAtMs = context.clock.now();
     socket.on("data", (chunk: Buffer) => this.add(chunk));
     socket.on("close", () => {
-      this.#caughtUpAtMs = -Infinity;
       this.#wait?.cancel();
       if (this.#wait) this.#runSlice();
     });
@@ -57,9 +58,15 @@ export class Inbox {
     return this.#chunks.length === 0;
   }
 
-  /** How much longer it should read before the sender gets a frame that can wait. */
-  get catchUpMs(): number {
-    return Math.max(0, this.#caughtUpAtMs - this.#context.clock.now());
+  /**
+   * For the listener to call before it writes. If the kernels may hold more of a sender that has
+   * exited, returns true. The listener then returns its chunk, and gets it again after some reading.
+   */
+  mustCatchUp(chunk: Uint8Array): boolean {
+    const hasBacklog = chunk.length >= MIN_BACKLOG_BYTES || !this.isEmpty;
+    this.#isCatchingUp = this.#hadGap && hasBacklog && this.#socket.readable;
+    this.#hadGap = false;
+    return this.#isCatchingUp;
   }
 
   /** Calls `then` after the chunks that have arrived. */
@@ -71,7 +78,10 @@ export class Inbox {
   add(chunk: Uint8Array): void {
     const { acceptPriority, clock, platform, readAhead } = this.#context;
     const nowMs = clock.now();
-    if (nowMs - this.#readAtMs >= GAP_MS) this.#caughtUpAtMs = nowMs + CATCH_UP_MS;
+    if (nowMs - this.#readAtMs >= GAP_MS) {
+      this.#hadGap = true;
+      if (this.isEmpty) this.resumedAtMs = nowMs;
+    }
     this.#readAtMs = nowMs;
     const mustWait = !this.isEmpty || this.#leftMs <= 0 || acceptPriority.isActive;
     const rest = mustWait ? chunk : this.#pass(chunk);
@@ -89,29 +99,25 @@ export class Inbox {
     const { clock } = this.#context;
     const startMs = clock.now();
     const rest = this.#onChunk(chunk, startMs + this.#leftMs);
-    const tookMs = clock.now() - startMs;
-    this.#busyMs += tookMs;
-    if (tookMs >= GAP_MS) this.#caughtUpAtMs = startMs + CATCH_UP_MS;
-    if (startMs < this.#caughtUpAtMs) this.#caughtUpAtMs += tookMs;
+    this.#readAtMs = clock.now();
+    this.#busyMs += this.#readAtMs - startMs;
+    if (this.#busyMs >= DEFAULT_FLUSH_TIMEOUT_MS) this.#hadGap = true;
     return rest;
   }
 
   #scheduleSlice(): void {
     const { acceptPriority, platform, readAhead } = this.#context;
     readAhead.inboxes++;
-    acceptPriority.later(() => {
-      if (this.catchUpMs === 0 || readAhead.bytes < MIN_BACKLOG_BYTES) this.#runSlice();
-      else this.#wait = platform.clock.setTimer(this.catchUpMs, () => this.#runSlice());
-    });
+    if (!this.#isCatchingUp) acceptPriority.later(() => this.#runSlice());
+    else this.#wait = platform.clock.setTimer(SLICE_MS, () => this.#runSlice());
   }
 
   #runSlice(): void {
-    const { clock, platform, readAhead } = this.#context;
+    const { platform, readAhead } = this.#context;
     readAhead.inboxes--;
     this.#wait = undefined;
-    this.#readAtMs = clock.now();
-    this.#caughtUpAtMs = -Infinity;
-    for (this.#busyMs = 0; !this.isEmpty && this.#leftMs > 0;) {
+    this.#isCatchingUp = false;
+    for (this.#busyMs = 0; !this.isEmpty && this.#leftMs > 0 && !this.#isCatchingUp;) {
       const chunk = this.#chunks.shift()!;
       readAhead.bytes -= chunk.length;
       const rest = this.#pass(chunk);
