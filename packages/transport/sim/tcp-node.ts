@@ -56,12 +56,13 @@ export class TcpNode {
     this.loop = new EventLoop(world);
     const platform = sockets.platform(this.loop, plan.maxReadAheadBytes);
     this.transport = new SocketTransport(options, this.loop, random.fork(name), platform);
+    let lastUpAtMs = 0;
     this.transport.onPeer(({ peer, state }) => {
       const previous = this.peers.get(peer)?.state ?? "down";
       log.check(state !== previous, `${name} saw ${peer} ${state} twice`);
       const { atMs = 0 } = this.peers.get(peer) ?? {};
-      if (state === "down") this.heldSinceMs.set(peer, atMs);
-      else if (atMs < this.loop.now()) this.heldSinceMs.delete(peer);
+      if (state === "down") lastUpAtMs = atMs;
+      else this.heldSinceMs.set(peer, atMs === this.loop.now() ? lastUpAtMs : Infinity);
       this.peers.set(peer, { peer, state, atMs: this.loop.now() });
     });
   }
