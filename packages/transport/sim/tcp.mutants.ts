@@ -57,8 +57,8 @@ const mutants: Mutants = {
     {
       bug: "nothing is read ahead, so a sender with a short flushTimeoutMs loses its backlog",
       file: `${TCP}/inbox.ts`,
-      original: "if (readAhead.bytes >= platform.maxReadAheadBytes) this.#socket.pause();",
-      planted: "Object.assign(platform, { maxReadAheadBytes: 0 }); this.#socket.pause();",
+      original: "context.platform.maxReadAheadBytes",
+      planted: "0",
     },
     {
       bug: "everything is read ahead",

@@ -11,7 +11,7 @@ const PATIENT = { timeoutMs: 2_000, maxTimeoutMs: 60_000 };
 const EMPTY = new Uint8Array();
 
 /** A store whose listeners take `workMs` of virtual time, and clients that exit when they return. */
-function lab(workMs, link = {}) {
+function lab(workMs, link = {}, limits = {}) {
   const world = new World();
   const sockets = new SimulatedSockets(world, { ...LOOPBACK, ...link }, seededRandom(1));
   const warnings = [];
@@ -25,7 +25,7 @@ function lab(workMs, link = {}) {
       node: new SocketTransport(checked, loop, seededRandom(1), sockets.platform(loop, 2 ** 25)),
     };
   };
-  const store = { ...spawn("store", { listen: { port: 1 } }), received: 0 };
+  const store = { ...spawn("store", { ...limits, listen: { port: 1 } }), received: 0 };
   const handle = () => (store.loop.work(workMs), store.received++, EMPTY);
   store.node.onMessage("m", handle);
   store.node.onRequest("r", handle);
@@ -187,6 +187,17 @@ describe("a request with maxTimeoutMs", () => {
       ),
     );
     expect(store.received).toBe(2_000);
+  });
+
+  it("survives among requests that have waited for room in the store's queue", async () => {
+    const limits = { maxMessageBytes: 500_000, maxQueuedBytesPerPeer: 500_000 };
+    const { store, client } = lab(50, { bytesPerMs: 1_000, bufferBytes: 16_384 }, limits);
+    store.node.onRequest("large", () => new Uint8Array(400_000));
+    const protocols = ["large", "large", ...Array(200).fill("r")];
+    await client((node) =>
+      Promise.all(protocols.map((each) => node.request("store", each, EMPTY, PATIENT))),
+    );
+    expect(store.loop.longestIterationMs).toBeLessThan(300);
   });
 
   it("survives behind a message that takes 4 s to arrive", async () => {

@@ -11,4 +11,14 @@ export interface ChangedExpectation {
   readonly reason: string;
 }
 
-export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [];
+export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
+  {
+    file: "packages/transport/test/inbox.test.ts",
+    tests: [
+      ...[5, 50, 3_000].map((ms) => `an inbox > passes all chunks in order, at ${ms} ms each`),
+      "an inbox > reads to the end of the socket ahead of a slow listener",
+      "an inbox > waits for new connections, but then catches up although more keep arriving",
+    ],
+    reason: "They construct the private Inbox and AcceptPriority without a platform.",
+  },
+];

@@ -1,3 +1,4 @@
+import type { Timer } from "@quorate/runtime";
 import { is, messageOf } from "@quorate/runtime/options";
 import { inScopeOf, outsideTraces } from "@quorate/runtime/tracing";
 import { TransportError } from "../transport-error.ts";
@@ -13,6 +14,9 @@ import type { SessionContext } from "./session-context.ts";
  * Node.js 20, a third of the total cost of a request.
  */
 const NEVER_ABORTED: AbortSignal = new AbortController().signal;
+
+/** After listeners and handlers have run for this long, the event loop gets a turn. */
+export const SLICE_MS = 100;
 
 interface WaitingRequest {
   readonly protocol: string;
@@ -33,6 +37,7 @@ export class IncomingRequests {
   readonly #requests: Backlog<WaitingRequest>;
   readonly #responses: Backlog<{ readonly payload: Uint8Array }>;
   #nextTraces: Uint8Array | undefined;
+  #nextSlice: Timer | undefined;
   #closed = false;
 
   constructor(peer: NodeId, link: Link, context: SessionContext, maxResponseBytes: number) {
@@ -78,11 +83,8 @@ export class IncomingRequests {
       this.#responses.delete(id);
       this.#link.push(FRAME.RESPONSE, 0, id, payload);
     }
-    for (const [id, { protocol, payload, traces }] of this.#requests.items) {
-      if (this.#responses.items.size > 0) return;
-      this.#requests.delete(id);
-      outsideTraces(() => this.#start(protocol, id, payload, traces));
-    }
+    if (this.#requests.items.size > 0 && !this.#nextSlice)
+      outsideTraces(() => this.#startWaiting());
   }
 
   cancel(id: number): void {
@@ -95,11 +97,27 @@ export class IncomingRequests {
 
   close(error: TransportError): void {
     this.#closed = true;
+    this.#nextSlice?.cancel();
     const running = [...this.#running.values()];
     this.#running.clear();
     this.#requests.clear();
     this.#responses.clear();
     for (const controller of running) controller?.abort(error);
+  }
+
+  #startWaiting(): void {
+    const { clock } = this.#context;
+    const untilMs = clock.now() + SLICE_MS;
+    this.#nextSlice = undefined;
+    for (const [id, { protocol, payload, traces }] of this.#requests.items) {
+      if (this.#responses.items.size > 0) return;
+      if (clock.now() >= untilMs) {
+        this.#nextSlice = clock.setTimer(0, () => this.#startWaiting());
+        return;
+      }
+      this.#requests.delete(id);
+      this.#start(protocol, id, payload, traces);
+    }
   }
 
   #start(protocol: string, id: number, message: Uint8Array, traces: Uint8Array | undefined): void {

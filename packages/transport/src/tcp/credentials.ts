@@ -71,7 +71,8 @@ export class Credentials {
     const isSigned = trusted.some((root) => path.has(root) && isSignedBy(root, root));
     this.required = [...(isSigned ? path : path.add(trusted[0]))];
     const name = `the certificate for ${subjectOf(chain[0])}`;
-    const { keyUsage = NODE_USAGES } = chain[0];
+    // Despite its type, it is undefined for a certificate that does not restrict its usage.
+    const keyUsage = chain[0].keyUsage ?? NODE_USAGES;
     if (!isSigned) {
       this.flaw = `tls.ca did not sign ${name}, or its chain is incomplete`;
     } else if (NODE_USAGES.some((usage) => !keyUsage.includes(usage))) {

@@ -1,11 +1,10 @@
 import type { Socket } from "node:net";
 import type { Clock, Timer } from "@quorate/runtime";
+import { SLICE_MS } from "../session/incoming-requests.ts";
 import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import type { AcceptPriority } from "./accept-priority.ts";
 import type { Platform } from "./platform.ts";
 
-/** After listeners have run for this long, the event loop gets a turn. Backlogs share this time. */
-const SLICE_MS = 100;
 /** After this long without reading, the kernels may hold the backlog of a sender that has exited. */
 const GAP_MS = 3 * SLICE_MS;
 /** With a smaller backlog, the last read has emptied the kernel's buffer. */
@@ -33,6 +32,7 @@ export class Inbox {
   readonly #socket: Socket;
   readonly #context: InboxContext;
   readonly #onChunk: ChunkListener;
+  readonly #maxBytes: number;
   readonly #chunks: Uint8Array[] = [];
   readonly #onEmpty: (() => void)[] = [];
   /** The time that listeners have taken since this inbox last yielded. */
@@ -46,6 +46,7 @@ export class Inbox {
     this.#socket = socket;
     this.#context = context;
     this.#onChunk = onChunk;
+    this.#maxBytes = context.platform.maxReadAheadBytes;
     this.#readAtMs = context.clock.now();
     socket.on("data", (chunk: Buffer) => this.add(chunk));
     socket.on("close", () => {
@@ -76,7 +77,7 @@ export class Inbox {
   }
 
   add(chunk: Uint8Array): void {
-    const { acceptPriority, clock, platform, readAhead } = this.#context;
+    const { acceptPriority, clock, readAhead } = this.#context;
     const nowMs = clock.now();
     if (nowMs - this.#readAtMs >= GAP_MS) {
       this.#hadGap = true;
@@ -88,9 +89,10 @@ export class Inbox {
     if (!rest) return;
     if (this.#chunks.push(rest) === 1) this.#scheduleSlice();
     readAhead.bytes += rest.length;
-    if (readAhead.bytes >= platform.maxReadAheadBytes) this.#socket.pause();
+    if (readAhead.bytes >= this.#maxBytes) this.#socket.pause();
   }
 
+  /** The inboxes with a backlog share one slice. */
   get #leftMs(): number {
     return SLICE_MS / (1 + this.#context.readAhead.inboxes) - this.#busyMs;
   }
@@ -113,7 +115,7 @@ export class Inbox {
   }
 
   #runSlice(): void {
-    const { platform, readAhead } = this.#context;
+    const { readAhead } = this.#context;
     readAhead.inboxes--;
     this.#wait = undefined;
     this.#isCatchingUp = false;
@@ -125,7 +127,7 @@ export class Inbox {
       this.#chunks.unshift(rest);
       readAhead.bytes += rest.length;
     }
-    if (this.isEmpty || readAhead.bytes < platform.maxReadAheadBytes) this.#socket.resume();
+    if (this.isEmpty || readAhead.bytes < this.#maxBytes) this.#socket.resume();
     if (this.isEmpty) for (const then of this.#onEmpty.splice(0)) then();
     else this.#scheduleSlice();
   }
