@@ -30,8 +30,9 @@ export class Checkpoints {
   readonly #hasRestarted: boolean;
   #noticeAtMs = -Infinity;
   #owesNotice = false;
-  #unverifiedSinceMs: number | undefined;
-  /** The number of waits for which this node writes checkpoints without delay. */
+  /** The first unverified call, and when `step` first saw it. */
+  #oldest = { index: Infinity, sinceMs: 0 };
+  /** The number of pending calls of `verify`. */
   #waits = 0;
   #isWriting = false;
   #isClosed = false;
@@ -50,6 +51,16 @@ export class Checkpoints {
 
   get isConfirming(): boolean {
     return this.#parts.alwaysConfirms || this.mayCodeDiffer;
+  }
+
+  /** Whether this node, as the leader, writes the checkpoint of every call without delay. */
+  get writesFirst(): boolean {
+    return this.isConfirming && this.#parts.readiness.isReadable && !this.#isClosed;
+  }
+
+  /** Same as `ReplicaObserver.advanced`. */
+  advanced(): void {
+    if (this.#isUrgent) this.#startWriting();
   }
 
   /** Same as `ReplicaObserver.codeMayDiffer`. */
@@ -93,7 +104,7 @@ export class Checkpoints {
       this.#waits--;
       done(isTrue);
     });
-    if (this.#waits > 0) this.#startWriting();
+    this.advanced();
   }
 
   /** Resolves to whether a result that was computed from the current state may be returned. */
@@ -119,22 +130,29 @@ export class Checkpoints {
 
   /** Call this periodically once the node has caught up. */
   async step(): Promise<void> {
-    const { log, clock } = this.#parts;
+    const { log, clock, maxDelayMs } = this.#parts;
     if (this.#owesNotice) this.#owesNotice = !(await this.#commit(CODE_NOTICE));
-    if (!this.#canWrite) {
-      this.#unverifiedSinceMs = undefined;
-      return;
-    }
-    this.#unverifiedSinceMs ??= clock.now();
-    const isOverdue = clock.now() - this.#unverifiedSinceMs >= FOLLOWER_CHECKPOINT_MS;
-    const isAwaited = this.#waits > 0 || this.#replica.transfer !== undefined;
-    if (isOverdue || isAwaited || log.status().role === "leader") this.#startWriting();
+    if (!this.#canWrite) return;
+    const index = this.#replica.unverifiedIndex;
+    if (index !== this.#oldest.index) this.#oldest = { index, sinceMs: clock.now() };
+    const waitedMs = clock.now() - this.#oldest.sinceMs;
+    const isOverdue = waitedMs >= Math.min(FOLLOWER_CHECKPOINT_MS, maxDelayMs);
+    if (isOverdue || this.#isUrgent || log.status().role === "leader") this.#startWriting();
   }
 
   /** Writes no further checkpoint, and waits for the one in flight. */
   close(deadlineMs: number): Promise<void> {
     this.#isClosed = true;
     return this.#parts.readiness.until(() => !this.#isWriting, deadlineMs);
+  }
+
+  /** A follower leaves the checkpoint to the leader if it can, because it may be the one that differs. */
+  get #isUrgent(): boolean {
+    const { log, peers, readiness } = this.#parts;
+    const isAwaited = this.#waits > 0 || (readiness.isCaughtUp && !!this.#replica.transfer);
+    if (!(isAwaited || this.writesFirst) || !this.#canWrite) return false;
+    const { role, leader } = log.status();
+    return role === "leader" || (isAwaited && !peers.writesFirst(leader));
   }
 
   get #canWrite(): boolean {
@@ -159,9 +177,8 @@ export class Checkpoints {
     // The replica may be in the middle of `apply`.
     await Promise.resolve();
     while (this.#canWrite && (await this.#commit(this.#replica.checkpoint()))) {
-      if (this.#waits === 0) break;
+      if (!this.#isUrgent) break;
     }
-    this.#unverifiedSinceMs = undefined;
     this.#isWriting = false;
     if (this.#isClosed) this.#parts.readiness.notify();
   }

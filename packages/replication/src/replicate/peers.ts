@@ -14,6 +14,7 @@ interface Parts {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly isServing: () => boolean;
+  readonly writesFirst: () => boolean;
 }
 
 /** A node's code and wall clock. Earlier releases report only the version. */
@@ -26,6 +27,8 @@ interface Profile {
   /** A hash of the actions' source text. A release that reports it also supports `keepsState`. */
   readonly source?: number;
   readonly isServing?: boolean;
+  /** Same as in `Checkpoints`. */
+  readonly writesFirst?: boolean;
   /** The longest time that the pending migration has taken on this node. */
   readonly migrationMs?: number;
 }
@@ -176,6 +179,11 @@ export class Peers {
     return lines;
   }
 
+  writesFirst(leader: string | undefined): boolean {
+    const profile = leader === undefined ? undefined : this.#profiles.get(leader);
+    return profile?.version === this.#parts.program.version && profile.writesFirst === true;
+  }
+
   anyRunsVersion(version: number): boolean {
     return [...this.#peers.values()].some((peer) => peer.version === version);
   }
@@ -290,6 +298,7 @@ export class Peers {
       hasTimers: true,
       source: this.#source,
       isServing: this.#parts.isServing(),
+      writesFirst: this.#parts.writesFirst(),
       migrationMs: this.#pendingMigrationMs,
     };
     return Buffer.from(JSON.stringify(profile));

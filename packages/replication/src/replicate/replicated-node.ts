@@ -143,7 +143,10 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
         this.#running?.sync.replaced();
       },
       initialStateIgnored: warnAboutInitialState,
-      advanced: () => this.#readiness.notify(),
+      advanced: () => {
+        this.#running?.checkpoints.advanced();
+        this.#readiness.notify();
+      },
     });
     const peers = (): Peers => this.#running.peers;
     const explainMember = (): string[] => this.#running.member.explain();
@@ -192,6 +195,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
       transport,
       clock,
       isServing: () => readiness.isReadable,
+      writesFirst: () => this.#running.checkpoints.writesFirst,
     });
     const base = { log, peers, clock, caller: this.#caller, readiness, maxDelayMs: timeoutMs / 2 };
     const checkpoints = new Checkpoints({ ...base, alwaysConfirms });

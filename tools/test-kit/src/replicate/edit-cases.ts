@@ -61,6 +61,31 @@ export function editCases(consensus: Consensus): void {
     },
   );
 
+  test("an edited follower that takes calls leaves the others in sync", async () => {
+    const { startAll, start, done, clock, isolate, errors } = createLab(consensus, charging(1));
+    const nodes = await startAll();
+    const { address } = nodes.find((node) => !node.status().isLeader)!;
+    const canary = await start(address, charging(2));
+    for (let call = 0; call < 3; call++) {
+      await expect(done(canary.actions.run())).rejects.toMatchObject({ code: "outcome-unknown" });
+      await clock.advance(600);
+    }
+    isolate(address);
+    for (const node of nodes.filter((each) => each.address !== address))
+      expect(await done(node.read(soupOf))).toBe(13);
+    expect(errors.filter(({ message }) => !message.startsWith(address))).toEqual([]);
+  });
+
+  test("a follower's results do not wait for the leader's periodic checkpoint", async () => {
+    const { startAll, done, clock, start } = createLab(consensus, charging(1));
+    const { address } = (await startAll()).find((node) => !node.status().isLeader)!;
+    const follower = await start(address);
+    await clock.advance(1_500);
+    const startMs = clock.now();
+    for (let call = 0; call < 10; call++) await done(follower.actions.run());
+    expect(clock.now() - startMs).toBeLessThan(400);
+  });
+
   /** Restarts two nodes with another `fee`. Each part of a transfer takes `parts.delayMs`. */
   async function deployToTwo(keepsLeader: boolean, fee: number) {
     const parts = { count: 0, delayMs: 0 };
