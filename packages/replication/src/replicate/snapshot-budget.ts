@@ -5,6 +5,8 @@ const IDLE_ON_CREDIT_MS = 1_500;
 /** The interval between snapshots, as a multiple of the last one's duration. */
 const REST_FACTOR = 50;
 const BYTES_PER_MS = 40;
+/** The shortest rest after a failed snapshot, which may have taken no time. */
+const RETRY_MS = 10_000;
 
 /**
  * Limits the time and the bytes that idle snapshots take, whatever the rhythm of the calls.
@@ -29,6 +31,10 @@ export class SnapshotBudget {
     const unpaid = Math.ceil((this.#paidMs - nowMs) / this.#costMs);
     const requiredMs = unpaid > 0 ? IDLE_ON_CREDIT_MS * 2 ** (unpaid - 1) : IDLE_MS;
     return nowMs >= this.#restedMs && idleMs >= Math.min(requiredMs, this.#maxIdleMs);
+  }
+
+  failed(startedMs: number, nowMs: number): void {
+    this.#restedMs = nowMs + Math.max(RETRY_MS, REST_FACTOR * (nowMs - startedMs));
   }
 
   spend(bytes: number, startedMs: number, nowMs: number): void {

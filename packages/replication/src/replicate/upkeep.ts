@@ -40,7 +40,6 @@ export class Upkeep {
   readonly #replica: Replica;
   #lastEntry = { index: 0, atMs: 0 };
   readonly #budget: SnapshotBudget;
-  #hasSnapshotFailed = false;
   #isSnapshotting = false;
   #nextClockWarningMs = 0;
 
@@ -76,7 +75,7 @@ export class Upkeep {
     } catch (error) {
       if (isTransient(error)) return;
       // The log still has every call. It takes its own snapshots and reports their failures.
-      this.#hasSnapshotFailed = true;
+      this.#budget.failed(startedMs, clock.now());
       emitWarning("QUORATE_SNAPSHOT_FAILED", `cannot take a snapshot: ${String(error)}`, {
         err: error,
       });
@@ -118,7 +117,7 @@ export class Upkeep {
     const nowMs = this.#parts.clock.now();
     const { index, transfer, unverifiedCalls } = this.#replica;
     if (index !== this.#lastEntry.index) this.#lastEntry = { index, atMs: nowMs };
-    if (transfer || unverifiedCalls > 0 || this.#hasSnapshotFailed) return false;
+    if (transfer || unverifiedCalls > 0) return false;
     return this.#budget.allows(nowMs, nowMs - this.#lastEntry.atMs);
   }
 }

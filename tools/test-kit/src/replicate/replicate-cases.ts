@@ -1,5 +1,6 @@
 import type { Consensus } from "@quorate/replication/member";
 import { replicateInMemoryWith } from "@quorate/replication/replicate";
+import { FileSystemError } from "@quorate/runtime";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { backupCases } from "./backup-cases.ts";
 import { clientCases, listenerCases, localReadCases } from "./client-cases.ts";
@@ -211,6 +212,24 @@ function divergenceCases(consensus: Consensus): void {
     await clock.advance(1_000);
     await kill(A);
     expect(await done((await start(A)).read(soupOf))).toBe(7);
+  });
+
+  test("an idle snapshot is retried slowly until the disk has space", async () => {
+    const { start, done, clock, disks } = createLab(consensus, { peers: [] });
+    const node = await start(A);
+    await done(node.actions.buy(1));
+    await clock.advance(120);
+    let failures = 0;
+    disks.get(A)!.onOperation = ({ operation, path }) => {
+      if (operation !== "write") return;
+      failures++;
+      throw new FileSystemError("no-space", path, "ENOSPC");
+    };
+    await clock.advance(5_000);
+    expect([failures, node.explain().join()]).toEqual([1, expect.stringContaining("ENOSPC")]);
+    disks.get(A)!.onOperation = () => {};
+    await clock.advance(6_000);
+    expect(node.explain()).toEqual([]);
   });
 
   test("a replay with edited actions is an error, until the old code or repair() settles it", async () => {
