@@ -66,5 +66,8 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   "zab-members": 100,
   "zab-late": 500,
   "stream-tasks": 50,
+  "raft-canary": 4,
+  "paxos-canary": 4,
+  "zab-canary": 4,
   tcp: 100,
 };
