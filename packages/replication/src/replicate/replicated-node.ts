@@ -2,7 +2,6 @@ import {
   type Clock,
   createFile,
   emitFailure,
-  emitWarning,
   type FileSystem,
   FileSystemError,
   Listeners,
@@ -29,10 +28,11 @@ import type { ActionCalls, Program } from "./definition.ts";
 import { describeDivergence, type Divergence, nondeterministicCallIn } from "./divergence.ts";
 import { TimerFiring } from "./fire-timers.ts";
 import { Handover } from "./handover.ts";
-import { initialState, migrate, missingKeys } from "./migration.ts";
+import { initialState, migrate } from "./migration.ts";
 import { Peers } from "./peers.ts";
 import { copyCall } from "./pending-calls.ts";
 import { Readiness } from "./readiness.ts";
+import { Reads } from "./reads.ts";
 import { Replica } from "./replica.ts";
 import type {
   QueryCalls,
@@ -45,9 +45,15 @@ import { type CallResult, requireOutsideAction, runQuery } from "./run-action.ts
 import { StateSender } from "./state-sender.ts";
 import { StateSync } from "./state-sync.ts";
 import { type StopRecord, StopRecordFile } from "./stop-record.ts";
-import { describeMemberWithoutTimers, describeOrphan, type ScheduledCall } from "./timers.ts";
+import type { ScheduledCall } from "./timers.ts";
 import { createTimerControl, type TimerControl } from "./timer-control.ts";
 import { Upkeep } from "./upkeep.ts";
+import {
+  explainTimers,
+  warnAboutInitialState,
+  warnAboutMissingKeys,
+  warnAboutReplay,
+} from "./warnings.ts";
 import { MEMBER_METRICS } from "../member/metric-tables.ts";
 import { REPLICATE_METRICS } from "./metric-tables.ts";
 
@@ -69,6 +75,7 @@ interface Settings {
 interface Running {
   readonly member: Member<Replica>;
   readonly calls: CallQueue;
+  readonly reads: Reads;
   readonly checkpoints: Checkpoints;
   readonly peers: Peers;
   readonly sender: StateSender;
@@ -88,7 +95,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   readonly actions: ActionCalls<A>;
   readonly queries: QueryCalls<Q>;
   readonly timers: TimerControl = createTimerControl(
-    () => this.#readConfirmed(() => this.#replica.timers.all()),
+    () => this.#running.reads.confirmed(() => this.#replica.timers.all()),
     (command, args) => {
       requireOutsideAction(command);
       return this.#running.calls.call(command, args);
@@ -200,6 +207,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     const base = { log, peers, clock, caller: this.#caller, readiness, maxDelayMs: timeoutMs / 2 };
     const checkpoints = new Checkpoints({ ...base, alwaysConfirms });
     const shared = { ...base, checkpoints };
+    const reads = new Reads({ ...shared, timeoutMs });
     const sender = new StateSender(shared);
     const calls = new CallQueue({
       ...shared,
@@ -211,7 +219,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     const stopFile = this.#stopFile;
     const sync = new StateSync({ ...shared, program, transport, sender, stopFile });
     const beforeServing = (): Promise<void> => {
-      this.#warnAboutReplay();
+      warnAboutReplay(member.address, program, this.#replica);
       return stopFile.open(program.version);
     };
     const timers = new TimerFiring({ ...shared, calls });
@@ -225,11 +233,12 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
         transport,
         results: this.#clientResults,
         history: this.#actionListeners.history,
-        catchUp: (readMs) => this.#read(() => {}, { timeoutMs: readMs }),
+        catchUp: (readMs) => reads.latest(() => {}, { timeoutMs: readMs }),
       });
     this.#running = {
       member,
       calls,
+      reads,
       checkpoints,
       peers,
       sender,
@@ -244,7 +253,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
       const code = cause instanceof FileSystemError ? "storage-failed" : "invariant-broken";
       this.#failed(new ReplicationError(code, String(cause), { cause }));
     });
-    this.#whenReadable(() => this.#warnAboutMissingKeys());
+    this.#whenReadable(() => warnAboutMissingKeys(program, this.#replica.state));
     // Nodes that were upgraded earlier reject calls until they know of this one.
     if (program.version > 1) await peers.poll();
     return this;
@@ -266,61 +275,10 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
 
   async read<Result>(query: (state: State) => Result, options?: WaitOptions): Promise<Result> {
     validate.argument("query", query, is.function);
-    return this.#readConfirmed(
+    return this.#running.reads.confirmed(
       () => this.readLocal(query),
       validate.options("read", options, WAIT_RULES),
     );
-  }
-
-  /** Same as `#read`, but repeats `use` if the state that it saw turns out to be out of sync. */
-  async #readConfirmed<Result>(use: () => Result, options: WaitOptions = {}): Promise<Result> {
-    const { clock, timeoutMs } = this.#settings;
-    const deadlineMs = clock.now() + (options.timeoutMs ?? timeoutMs);
-    const attempt = (): [Promise<boolean>, { result: Result } | { error: unknown }] => [
-      this.#running.checkpoints.confirm(deadlineMs, options.signal),
-      outcomeOf(use),
-    ];
-    do {
-      const [confirmation, outcome] = await this.#read(attempt, {
-        ...options,
-        timeoutMs: deadlineMs - clock.now(),
-      });
-      if (await confirmation) {
-        if ("error" in outcome) throw outcome.error;
-        return outcome.result;
-      }
-      options.signal?.throwIfAborted();
-    } while (clock.now() < deadlineMs);
-    throw this.#readiness.unavailable("cannot read the state");
-  }
-
-  /** Calls `use` at a moment when the state is readable and has every acknowledged call. */
-  async #read<Result>(
-    use: () => Result,
-    options: WaitOptions = {},
-    givesUp = (): boolean => this.#readiness.isRejecting,
-  ): Promise<Result> {
-    const { clock, timeoutMs: defaultMs } = this.#settings;
-    const { signal, timeoutMs = defaultMs } = options;
-    const readiness = this.#readiness;
-    readiness.requireRunning();
-    const deadlineMs = clock.now() + timeoutMs;
-    // The query's own errors are returned, so that they are not mistaken for the log's.
-    const attempt = (): { result: Result } | { error: unknown } | undefined =>
-      readiness.isReadable ? outcomeOf(use) : undefined;
-    do {
-      await readiness.until(() => readiness.isReadable || givesUp(), deadlineMs, signal);
-      signal?.throwIfAborted();
-      if (!readiness.isReadable) break;
-      const wait = { timeoutMs: Math.max(1, deadlineMs - clock.now()), ...(signal && { signal }) };
-      const read = await this.#running.member.log.read(attempt, wait).catch(() => undefined);
-      signal?.throwIfAborted();
-      if (!read) break;
-      if (!read.value) continue;
-      if ("error" in read.value) throw read.value.error;
-      return read.value.result;
-    } while (clock.now() < deadlineMs);
-    throw readiness.unavailable("cannot read the state");
   }
 
   readLocal<Result>(query: (state: State) => Result): Result {
@@ -332,7 +290,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   }
 
   async ready(options?: WaitOptions): Promise<void> {
-    await this.#read(
+    await this.#running.reads.latest(
       () => {},
       validate.options("ready", options, WAIT_RULES),
       () => this.#readiness.isHopeless,
@@ -412,17 +370,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     return [
       ...this.#readiness.explain(),
       ...this.#running.peers.explain(),
-      ...this.#explainTimers(),
-    ];
-  }
-
-  #explainTimers(): string[] {
-    const { orphan, size, failed } = this.#replica.timers;
-    const earlier = size > 0 && this.#running.peers.memberWithoutTimers;
-    return [
-      ...(orphan ? [describeOrphan(orphan)] : []),
-      ...(earlier ? [describeMemberWithoutTimers(earlier)] : []),
-      ...failed.explain(),
+      ...explainTimers(this.#replica.timers, this.#running.peers),
     ];
   }
 
@@ -439,7 +387,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   async backup(path: string): Promise<void> {
     validate.argument("path", path, is.nonEmptyString);
     const { fileSystem, random } = this.#settings;
-    const contents = await this.#read(() => this.#replica.freeze());
+    const contents = await this.#running.reads.latest(() => this.#replica.freeze());
     try {
       await createFile(fileSystem, path, (file) => writeBackup(file, contents), random);
     } finally {
@@ -535,22 +483,6 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     else this.#replica.whenVerified(store);
   }
 
-  /** Reports calls of this node's own version that it has replayed with another effect. */
-  #warnAboutReplay(): void {
-    const { program } = this.#settings;
-    const { divergence, version } = this.#replica;
-    if (
-      divergence?.kind !== "different-result" ||
-      divergence.isForeign ||
-      version !== program.version
-    )
-      return;
-    emitWarning(
-      "QUORATE_OUT_OF_SYNC",
-      `${this.address} is out of sync: ${describeDivergence(divergence, program)}`,
-    );
-  }
-
   #diverged(divergence: Divergence): void {
     this.#clientResults.clear();
     const { program } = this.#settings;
@@ -589,17 +521,6 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     this.#changeListeners.emit({ index, actions: [...actions] });
   }
 
-  /** Adding a property to the `state` option does not add it to a state that already exists. */
-  #warnAboutMissingKeys(): void {
-    const missing = missingKeys(this.#settings.program, this.#replica.state);
-    if (!missing) return;
-    emitWarning(
-      "QUORATE_STATE_SHAPE",
-      `the stored state is missing ${missing} of the state option, ` +
-        "which applies only to a new cluster; to add properties, increase version and pass migrate",
-    );
-  }
-
   /** Calls `callback` asynchronously once the state is readable, unless the node stops first. */
   #whenReadable(callback: () => void): void {
     const readiness = this.#readiness;
@@ -609,20 +530,4 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     };
     void readiness.until(() => readiness.isReadable, Infinity).then(() => queueMicrotask(run));
   }
-}
-
-function outcomeOf<Result>(use: () => Result): { result: Result } | { error: unknown } {
-  try {
-    return { result: use() };
-  } catch (error) {
-    return { error };
-  }
-}
-
-function warnAboutInitialState(): void {
-  emitWarning(
-    "QUORATE_STATE_DIFFERS",
-    "this node's state option is ignored, because the cluster was created with a different one; " +
-      "pass the same state to every node, and load data with restore() or an action",
-  );
 }

@@ -1,0 +1,81 @@
+import type { Clock } from "@quorate/runtime";
+import type { ReplicatedLog, WaitOptions } from "../replicated-log.ts";
+import type { Checkpoints } from "./checkpoints.ts";
+import type { Readiness } from "./readiness.ts";
+
+interface Parts {
+  readonly log: ReplicatedLog;
+  readonly readiness: Readiness;
+  readonly checkpoints: Checkpoints;
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+}
+
+type Outcome<Result> = { result: Result } | { error: unknown };
+
+/** A node's linearizable reads. */
+export class Reads {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Same as `latest`, but repeats `use` if the state that it saw turns out to be out of sync. */
+  async confirmed<Result>(use: () => Result, options: WaitOptions = {}): Promise<Result> {
+    const { clock, timeoutMs } = this.#parts;
+    const deadlineMs = clock.now() + (options.timeoutMs ?? timeoutMs);
+    const attempt = (): [Promise<boolean>, Outcome<Result>] => [
+      this.#parts.checkpoints.confirm(deadlineMs, options.signal),
+      outcomeOf(use),
+    ];
+    do {
+      const [confirmation, outcome] = await this.latest(attempt, {
+        ...options,
+        timeoutMs: deadlineMs - clock.now(),
+      });
+      if (await confirmation) {
+        if ("error" in outcome) throw outcome.error;
+        return outcome.result;
+      }
+      options.signal?.throwIfAborted();
+    } while (clock.now() < deadlineMs);
+    throw this.#parts.readiness.unavailable("cannot read the state");
+  }
+
+  /** Calls `use` at a moment when the state is readable and has every acknowledged call. */
+  async latest<Result>(
+    use: () => Result,
+    options: WaitOptions = {},
+    givesUp = (): boolean => this.#parts.readiness.isRejecting,
+  ): Promise<Result> {
+    const { readiness, clock, timeoutMs: defaultMs } = this.#parts;
+    const { signal, timeoutMs = defaultMs } = options;
+    readiness.requireRunning();
+    const deadlineMs = clock.now() + timeoutMs;
+    // The query's own errors are returned, so that they are not mistaken for the log's.
+    const attempt = (): Outcome<Result> | undefined =>
+      readiness.isReadable ? outcomeOf(use) : undefined;
+    do {
+      await readiness.until(() => readiness.isReadable || givesUp(), deadlineMs, signal);
+      signal?.throwIfAborted();
+      if (!readiness.isReadable) break;
+      const wait = { timeoutMs: Math.max(1, deadlineMs - clock.now()), ...(signal && { signal }) };
+      const read = await this.#parts.log.read(attempt, wait).catch(() => undefined);
+      signal?.throwIfAborted();
+      if (!read) break;
+      if (!read.value) continue;
+      if ("error" in read.value) throw read.value.error;
+      return read.value.result;
+    } while (clock.now() < deadlineMs);
+    throw readiness.unavailable("cannot read the state");
+  }
+}
+
+function outcomeOf<Result>(use: () => Result): Outcome<Result> {
+  try {
+    return { result: use() };
+  } catch (error) {
+    return { error };
+  }
+}
