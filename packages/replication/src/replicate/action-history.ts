@@ -95,3 +95,8 @@ export function deliver<Event>(listener: (event: Event) => void, event: Event): 
     });
   }
 }
+
+/** Same as `queueMicrotask`, which Jest's fake timers suspend. */
+export function defer(callback: () => void): void {
+  void Promise.resolve().then(() => deliver(callback, undefined));
+}

@@ -16,7 +16,7 @@ import { randomName } from "../core/random-id.ts";
 import type { Member, MemberHealth, RemoveOptions } from "../member/member.ts";
 import type { WaitOptions } from "../replicated-log.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
-import type { ActionEvent } from "./action-history.ts";
+import { type ActionEvent, defer } from "./action-history.ts";
 import { ActionListeners, wantsEachAction } from "./action-listeners.ts";
 import { readBackup, writeBackup } from "./backup-file.ts";
 import { CallQueue } from "./call-queue.ts";
@@ -309,7 +309,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     let isSubscribed = true;
     // Deferred, so that a listener that throws cannot stop the log.
     const notify = (leader: string | undefined): void =>
-      queueMicrotask(() => isSubscribed && listener(leader));
+      defer(() => isSubscribed && listener(leader));
     const { leader } = log.status();
     if (leader !== undefined) notify(leader);
     const unsubscribe = log.onLeader(notify);
@@ -503,7 +503,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   #report(error: ReplicationError, warningCode: string): void {
     if (this.#errorListeners.size === 0)
       emitFailure(warningCode, error.message, { node: this.address, err: error });
-    else queueMicrotask(() => this.#errorListeners.emit(error));
+    else defer(() => this.#errorListeners.emit(error));
   }
 
   /** Listeners run after `apply` has returned, so one that throws cannot stop the log. */
@@ -528,6 +528,6 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
       if (readiness.isReadable) callback();
       else if (!readiness.isStopped) this.#whenReadable(callback);
     };
-    void readiness.until(() => readiness.isReadable, Infinity).then(() => queueMicrotask(run));
+    void readiness.until(() => readiness.isReadable, Infinity).then(() => defer(run));
   }
 }

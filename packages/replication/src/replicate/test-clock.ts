@@ -1,12 +1,19 @@
+import { performance } from "node:perf_hooks";
+import * as timers from "node:timers";
 import { type Clock, systemClock, type Timer } from "@quorate/runtime";
 
-/** The one clock of all nodes of a test cluster: the system's, with a wall time that can be moved. */
+/** Read on load, because fake timers replace the globals, and some also this module's exports. */
+const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers;
+/** The longest delay of `setTimeout`, about 25 days. */
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
+
+/** The one clock of all nodes of a test cluster: real timers, and a wall time that can be moved. */
 export class TestClock implements Clock {
   #offsetMs = 0;
   #heldMs: number | undefined;
 
   now(): number {
-    return systemClock.now();
+    return performance.now();
   }
 
   wallTime(): number {
@@ -15,7 +22,13 @@ export class TestClock implements Clock {
 
   /** While the time is held, a message does not wait for the millisecond that a timeout takes. */
   setTimer(delayMs: number, fire: () => void): Timer {
-    if (delayMs > 0 || this.#heldMs === undefined) return systemClock.setTimer(delayMs, fire);
+    if (delayMs > 0 || this.#heldMs === undefined) {
+      const timeout = setTimeout(fire, Math.min(Math.max(0, Math.ceil(delayMs)), MAX_TIMEOUT_MS));
+      return {
+        cancel: () => clearTimeout(timeout),
+        setKeepsAlive: (keepsAlive) => void (keepsAlive ? timeout.ref() : timeout.unref()),
+      };
+    }
     const immediate = setImmediate(fire);
     return { cancel: () => clearImmediate(immediate) };
   }

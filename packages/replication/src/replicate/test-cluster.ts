@@ -150,7 +150,7 @@ export async function replicateInMemoryWith<
     await Promise.all(nodes.map((node) => node.ready({ timeoutMs: 30_000 })));
     client = await connect<{ actions: A & object }>(
       { nodes: ADDRESSES, timeoutMs },
-      { createTransport: () => network.transport(CLIENT) },
+      { clock: new TestClock(), createTransport: () => network.transport(CLIENT) },
     );
   } catch (error) {
     await stop();

@@ -68,12 +68,18 @@ export function inMemoryCases(consensus: Consensus): void {
     },
   );
 
-  test("advance adds to a mocked Date", async () => {
-    vi.useFakeTimers({ toFake: ["Date"], now: 1_000 });
+  test("the cluster runs under fake timers, and advance adds to their Date", async () => {
+    vi.useFakeTimers({
+      toFake: ["Date", "setTimeout", "setImmediate", "performance", "queueMicrotask"],
+      now: 1_000,
+    });
     onTestFinished(() => void vi.useRealTimers());
     const cluster = await start();
-    const { actions, queries } = cluster.nodes[0];
-    await actions.set([["a", 100]]);
+    const { actions, queries } = cluster.client;
+    await Promise.all([
+      new Promise((resolve) => cluster.nodes[0].onChange(resolve)),
+      actions.set([["a", 100]]),
+    ]);
     await cluster.advance(99);
     expect(await queries.runs()).toEqual([]);
     await cluster.advance(1);

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing";
-import { type ActionEvent, deliver, isChosen } from "../action-history.ts";
+import { type ActionEvent, defer, deliver, isChosen } from "../action-history.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import type { NodeLink } from "./node-link.ts";
 import { type Cursor, encode } from "./protocol.ts";
@@ -52,7 +52,7 @@ export class ChangeFeed {
     if (this.#include(subscription)) this.#filteredRequest?.abort("a listener needs other actions");
     this.#keepAlive ??= this.#clock.setTimer(Infinity, () => {});
     outsideTraces(() => {
-      queueMicrotask(() => {
+      defer(() => {
         if (this.#cursor) this.#start(subscription, this.#cursor.index);
         this.#reportConnection(subscription);
       });
