@@ -52,10 +52,13 @@ export class Handover {
     const { log, readiness, checkpoints, sender, sync, clock } = this.#parts;
     // A later checkpoint of this node could put the others out of sync again.
     await checkpoints.close(deadlineMs);
+    const stalledMs = (deadlineMs - clock.now()) / 2;
     const isFree = (): boolean => !sender.isSending && !log.machine.transfer;
     while (clock.now() < deadlineMs && readiness.isReadable && (await this.#isStateNeeded())) {
       if (isFree()) return sync.sendTrustedState(false);
-      await readiness.until(isFree, deadlineMs);
+      // The transfer of a sender that has crashed would outlast the deadline.
+      if (!sender.isSending) await sender.abortIfAbandoned(stalledMs);
+      await readiness.until(isFree, Math.min(deadlineMs, clock.now() + stalledMs / 4));
     }
   }
 

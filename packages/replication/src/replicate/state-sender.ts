@@ -119,7 +119,7 @@ export class StateSender {
   }
 
   /** Aborts a transfer that was left unfinished, for example by a crash. Call it periodically. */
-  async abortIfAbandoned(): Promise<void> {
+  async abortIfAbandoned(stalledMs: number = STALLED_TRANSFER_MS): Promise<void> {
     const { clock, caller } = this.#parts;
     const { transfer } = this.#replica;
     const step = transfer ? `${transfer.id}/${transfer.parts}` : "";
@@ -130,8 +130,7 @@ export class StateSender {
     if (id !== this.#lastBegin.id) this.#lastBegin = { id, atMs: clock.now() };
     const silentMs = clock.now() - this.#lastProgress.sinceMs;
     if (isOwnLeftover || !this.#mayBeMigrating(transfer)) {
-      if (isOwnLeftover || silentMs >= STALLED_TRANSFER_MS)
-        await this.#commit({ kind: "abort", id });
+      if (isOwnLeftover || silentMs >= stalledMs) await this.#commit({ kind: "abort", id });
     } else if (silentMs >= KEEP_ALIVE_MS) {
       // An empty part counts as progress on members of every release.
       await this.#commit({

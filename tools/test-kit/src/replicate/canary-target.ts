@@ -142,6 +142,9 @@ class CanaryRun implements SwarmRun<Instance> {
     for (const { name } of pick(random, [[canary], nodes])) this.#loaded.add(name);
     await world.sleep(1_000 + 3_000 * random.next());
     if (random.next() < 0.5) {
+      // A kill during a copy leaves its transfer open.
+      const isCopying = (): boolean => canary.instance!.node.explain().join().includes("suspended");
+      for (let ms = 0; ms < 1_000 && !isCopying(); ms += 2) await world.sleep(2);
       await this.#deploy(canary, "edited", false);
       await canary.instance!.node.ready({ timeoutMs: 2 * SERVES_WITHIN_MS });
     }

@@ -132,6 +132,25 @@ export function editCases(consensus: Consensus): void {
     },
   );
 
+  test("the only replica in sync hands its state over after it crashed during a copy", async () => {
+    const { last, others, done, clock, parts, isolate, kill, heal, start } = await deployToTwo(
+      true,
+      2,
+    );
+    parts.delayMs = 60_000;
+    await done(last.actions.run());
+    await clock.advance(300);
+    isolate(last.address);
+    await kill(last.address);
+    heal();
+    parts.delayMs = 0;
+    const restarted = await start(last.address);
+    await done(restarted.ready());
+    expect(restarted.explain().join()).toContain("suspended");
+    await done(restarted.stop());
+    for (const node of others) expect(await done(node.read(soupOf))).toBe(11);
+  });
+
   test("a stop copies nothing and waits for no silent member if another is in sync", async () => {
     const { last, others, done, clock, parts, isolate } = await deployToTwo(false, 1);
     const stopped = [last, ...others].filter((node) => !node.status().isLeader);
