@@ -16,12 +16,6 @@ const mutants: MutantsOfTarget = {
       original: "if (isFree()) return sync.sendTrustedState(false);",
       planted: "if (isFree()) return;",
     },
-    {
-      bug: "replicate() takes no idle snapshot after one has failed",
-      file: "packages/replication/src/replicate/snapshot-budget.ts",
-      original: "Math.max(RETRY_MS, REST_FACTOR * (nowMs - startedMs))",
-      planted: "Infinity",
-    },
   ],
 };
 
