@@ -10,6 +10,12 @@ const mutants: MutantsOfTarget = {
       original: "if (!sender.isSending) await sender.abortIfAbandoned(stalledMs);",
       planted: "",
     },
+    {
+      bug: "replicate() keeps asking a source that cannot reach the log",
+      file: "packages/replication/src/replicate/state-sync.ts",
+      original: "this.#sources.arrange([...voters, ...learners])",
+      planted: "[...voters, ...learners]",
+    },
   ],
 };
 

@@ -16,12 +16,6 @@ const mutants: MutantsOfTarget = {
       original: ", ...this.failed.stored()]",
       planted: "]",
     },
-    {
-      bug: "replicate() keeps asking a source that cannot reach the log",
-      file: "packages/replication/src/replicate/state-sync.ts",
-      original: "this.#sources.arrange([...voters, ...learners])",
-      planted: "[...voters, ...learners]",
-    },
   ],
 };
 

@@ -114,6 +114,7 @@ class CanaryRun implements SwarmRun<Instance> {
     for (const { name } of majority) this.#protected.add(name);
     for (const canary of canaries) await this.#deploy(canary, "edited", random.next() < 0.5);
     this.#context.cover("edited followers");
+    await this.#repairWithout(majority[0]!, canaries[0]!);
     for (const { name } of pick(random, [canaries, nodes])) this.#loaded.add(name);
     await world.sleep(1_000 + 3_000 * random.next());
     if (random.next() < 0.3) await this.#fillDisk(canaries[0]!);
@@ -123,6 +124,21 @@ class CanaryRun implements SwarmRun<Instance> {
     }
     await this.#requireService(majority);
     for (const canary of canaries) await this.#deploy(canary, "original", true);
+  }
+
+  /** The first source of a repair still responds to the canary, but cannot reach the leader. */
+  async #repairWithout(source: Host, canary: Host): Promise<void> {
+    const { nodes, world } = this.#context;
+    const leader = nodes.find(({ instance }) => instance!.node.status().isLeader);
+    if (!leader || leader === source || nodes.length < 5) return;
+    await canary.instance!.node.ready();
+    world.network.partition([
+      [source.name, leader.name],
+      [leader.name, source.name],
+    ]);
+    await this.#call(canary.instance!.node);
+    await canary.instance!.node.ready({ timeoutMs: SERVES_WITHIN_MS });
+    world.network.heal();
   }
 
   async #editLeader(): Promise<void> {
