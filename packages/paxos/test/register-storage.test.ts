@@ -379,26 +379,56 @@ describe("PlaceIndex", () => {
             index.delete(each.hash);
             naive.delete(name(each.hash));
           } else {
-            index.set(each.hash, each.place);
+            index.set(each.hash, each.place, each.place % 1_000);
             naive.set(name(each.hash), each.place);
           }
           for (const { hash: asked } of steps)
             expect(index.get(asked)).toBe(naive.get(name(asked)));
         }
         expect(index.size).toBe(naive.size);
+        expect(index.recordBytes).toBe(
+          [...naive.values()].reduce((sum, at) => sum + (at % 1_000), 0),
+        );
       }),
       { numRuns: 30 },
     );
   });
 
-  it("takes 21 to 43 bytes per key for a million keys, without hash collisions", () => {
+  it("takes 27 to 53 bytes per key for a million keys, without hash collisions", () => {
     const hasher = new KeyHasher({ high: 123, low: 456 });
     const index = new PlaceIndex();
-    for (let key = 0; key < 1_000_000; key++) index.set(hasher.hash(`order/${key}`), key);
+    for (let key = 0; key < 1_000_000; key++) index.set(hasher.hash(`order/${key}`), key, 7);
     expect(index.size).toBe(1_000_000);
+    index.delete(hasher.hash("order/1"));
+    expect(index.recordBytes).toBe(7 * 999_999);
     expect(index.bytes / index.size).toBeLessThan(43);
     for (let key = 0; key < 1_000_000; key += 997) {
       expect(index.get(hasher.hash(`order/${key}`))).toBe(key);
     }
   });
+});
+
+it("the log's size follows the live bytes through overwrites, deletions and restarts", async () => {
+  const change = fc.tuple(fc.nat(4), fc.constantFrom(0, 10, 20_000), fc.boolean());
+  const property = fc.asyncProperty(fc.array(change, { minLength: 20 }), async (changes) => {
+    const disk = new MemoryFileSystem();
+    const open = async () => (await opened(disk, false, { slackRecords: 50_000 })).storage;
+    let storage = await open();
+    const sizes = [0, 0, 0, 0, 0];
+    for (const [at, size, restarts] of changes) {
+      const key = `k${at}`;
+      const next = size ? record(key, 1, "x".repeat(size)) : { kind: "key", key, state: undefined };
+      await storage.persist(new Write(1, [next]));
+      await setImmediate();
+      sizes[at] = size;
+      const stored = await Promise.all(sizes.map((_, each) => valueOf(storage, `k${each}`)));
+      expect(stored.map((value) => value?.length ?? 0)).toEqual(sizes);
+      const files = (await disk.list("/data")).map((name) => disk.file(`/data/${name}`).size);
+      const [bytes, live] = [files, sizes].map((all) => all.reduce((sum, each) => sum + each));
+      expect(bytes).toBeLessThan(2 * live + 50_000);
+      if (restarts) storage = await storage.close().then(open);
+    }
+    await storage.close();
+  });
+  await fc.assert(property, { numRuns: 10, endOnFailure: true });
 });

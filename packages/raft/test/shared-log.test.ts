@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createEntry, type Entry } from "@quorate/replication/driver";
@@ -139,3 +140,29 @@ describe("a shared log", () => {
     expect((await again.load("idle")).hardState).toMatchObject({ term: 1 });
   });
 });
+
+it.each<[string, (log: SharedLog) => unknown]>([
+  ["compacted", (log) => log.dropBefore("red", 5)],
+  ["replaced", (log) => log.append("red", { ...NOTHING, firstIndex: 1, entries: [sized(1)] })],
+  ["reset", (log) => log.append("red", { ...NOTHING, resetTo: { index: 9, term: 1 } })],
+  ["deleted", (log) => log.delete("red", async () => {})],
+])("reclaims the space of a few large entries that are %s", async (_, release) => {
+  for (const restarts of [false, true]) {
+    const disk = new MemoryFileSystem();
+    let log = await open(disk);
+    await log.append("blue", { ...NOTHING, firstIndex: 1, entries: [sized(20_000)] });
+    const entries = [50_000, 50_000, 50_000, 50_000, 1].map(sized);
+    await log.append("red", { ...NOTHING, firstIndex: 1, entries });
+    if (restarts) log = await log.close().then(() => open(disk));
+    await release(log);
+    await setImmediate();
+    expect(await log.read("blue", 1, 1)).toHaveLength(1);
+    await log.close();
+    const files = (await disk.list("/log")).map((name) => disk.file(`/log/${name}`).size);
+    expect(files.reduce((sum, size) => sum + size)).toBeLessThan(50_000);
+  }
+});
+
+function sized(length: number): Entry {
+  return createEntry(1, "command", new Uint8Array(length));
+}

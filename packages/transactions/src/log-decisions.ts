@@ -59,6 +59,11 @@ interface LogRecord {
   readonly atMs: number;
 }
 
+/** A record in memory, with its length in the log. */
+interface SizedRecord extends LogRecord {
+  readonly bytes: number;
+}
+
 /**
  * Maximum number of keys in the store. Each key takes about 300 bytes of memory, and the heap of
  * Node.js is limited to 2 to 4 GB.
@@ -148,18 +153,23 @@ class DecisionLog {
   readonly #clock: Clock;
   readonly #cleaner: LogCleaner;
   /** The current record of each key, oldest first. */
-  #all = new Map<string, LogRecord>();
+  #all = new Map<string, SizedRecord>();
   readonly #sorted = new BTree<string, undefined>();
+  /** A record counts as live once for each of its keys. */
+  readonly #bytes = { written: 0, live: 0, slack: SEGMENT_BYTES };
+  /** The last place of each record, by number, that a crash during compaction has duplicated. */
+  readonly #lastCopies = new Map<number, number>();
 
   private constructor(log: Wal, clock: Clock) {
     this.#log = log;
     this.#clock = clock;
     this.#cleaner = new LogCleaner(log, SLACK_RECORDS, {
       live: () => this.#all.size,
+      bytes: () => this.#bytes,
       lastSettled: () => Infinity, // Memory is updated before the disk.
-      isLive: (_, bytes) => {
-        const { number, keys } = decode(bytes);
-        return keys.some((key) => this.#all.get(key)?.number === number);
+      isLive: (place, bytes) => {
+        const record = decode(bytes);
+        return this.#isCurrent(record) && place >= (this.#lastCopies.get(record.number) ?? 0);
       },
       moved: () => {},
     });
@@ -168,7 +178,11 @@ class DecisionLog {
   static async read(log: Wal, clock: Clock): Promise<DecisionLog> {
     const decisions = new DecisionLog(log, clock);
     try {
-      for await (const { record } of log.read(log.firstIndex)) decisions.#apply(decode(record));
+      for await (const { place, record: bytes } of log.read(log.firstIndex)) {
+        const record = decode(bytes);
+        if (decisions.#isCurrent(record)) decisions.#lastCopies.set(record.number, place);
+        decisions.#apply(record, bytes.length);
+      }
     } catch (error) {
       await decisions.close();
       throw error;
@@ -263,22 +277,29 @@ class DecisionLog {
     const writing = this.#log.append([bytes]);
     const isAccepted = this.#log.lastIndex === number;
     // Parsed strings take half the memory of concatenated ones.
-    if (isAccepted) this.#apply(decode(bytes));
+    if (isAccepted) this.#apply(decode(bytes), bytes.length);
     await writing;
     this.#cleaner.run();
   }
 
-  #apply(record: LogRecord): void {
-    const { number, removed, keys } = record;
+  #isCurrent({ number, keys }: LogRecord): boolean {
+    return keys.some((key) => this.#all.get(key)?.number === number);
+  }
+
+  #apply({ number, removed, keys, decision, atMs }: LogRecord, bytes: number): void {
+    const record = { number, keys, decision, atMs, bytes };
+    this.#bytes.written += bytes;
     const isNewer = (key: string): boolean => (this.#all.get(key)?.number ?? 0) < number;
     if (removed !== undefined && isNewer(removed)) this.#delete(removed);
     for (const key of keys.filter(isNewer)) {
+      this.#bytes.live += bytes - (this.#all.get(key)?.bytes ?? 0);
       this.#all.set(key, record);
       this.#sorted.set(key, undefined);
     }
   }
 
   #delete(key: string): void {
+    this.#bytes.live -= this.#all.get(key)?.bytes ?? 0;
     this.#all.delete(key);
     this.#sorted.delete(key);
   }

@@ -201,3 +201,39 @@ describe("decisions in a local log", () => {
     }
   });
 });
+
+it("reclaims the space of a few large decisions, also across restarts", async () => {
+  const fileSystem = new MemoryFileSystem();
+  for (let run = 0; run < 8; run++) {
+    await using log = on(fileSystem);
+    expect(await log.decide(["kept"], `run ${run}`)).toBe("run 0");
+    for (let at = 0; at < 4; at++) {
+      await log.decide(["large"], "x".repeat(500_000));
+      await log.remove("large");
+      await setImmediate();
+    }
+  }
+  expect(await bytesOf(fileSystem)).toBeLessThan(10_000_000);
+});
+
+it("compaction drops the copies of a decision that interrupted compactions have left", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const open = () => openWal({ directory: "/decisions" }, { fileSystem });
+  const copy = Buffer.from(JSON.stringify({ number: 1, keys: ["a"], decision: "yes", atMs: 0 }));
+  const before = await open();
+  await before.append(Array(1_100).fill(copy));
+  await before.close();
+  let operations = 0;
+  fileSystem.onOperation = ({ path }) => {
+    if (++operations > 500) throw new FileSystemError("io-error", path, "compaction never ends");
+  };
+  const log = on(fileSystem);
+  await log.decide(["b"], "no");
+  await setImmediate();
+  await log.stop();
+  const after = await open();
+  expect(after.lastIndex - after.firstIndex + 1).toBe(2);
+  await after.close();
+  await using reopened = on(fileSystem);
+  expect(await reopened.find(["a"])).toBe("yes");
+});

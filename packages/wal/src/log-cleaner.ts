@@ -10,6 +10,11 @@ import type { Wal } from "./wal.ts";
 export interface LogCleanerParts {
   /** Returns the number of live records. */
   readonly live: () => number;
+  /**
+   * Returns sizes in bytes. `written` counts the records that the owner found at its start or has
+   * appended since. `live` must not be too low, or compaction would never finish.
+   */
+  readonly bytes?: () => { written: number; live: number; slack: number };
   /** Returns the highest index that `isLive` can judge, because no write up to it is in flight. */
   readonly lastSettled: () => number;
   /** Returns whether the record at `place` is still needed. An exception counts as corruption. */
@@ -23,8 +28,9 @@ const STEP_BYTES = 1024 * 1024;
 
 /**
  * Compacts a log whose records supersede each other, to at most twice the number of live records
- * plus `slackRecords`. Each step reads the oldest records, appends the live ones again, and then
- * drops the originals. Steps run one at a time, concurrently with the owner's writes.
+ * plus `slackRecords`, and likewise in bytes. Each step reads the oldest records, appends the live
+ * ones again, and then drops the originals. Steps run one at a time, concurrently with the owner's
+ * writes.
  *
  * @internal
  */
@@ -34,6 +40,7 @@ export class LogCleaner {
   readonly #parts: LogCleanerParts;
   #running: Promise<void> | undefined;
   #stopped = false;
+  #reclaimedBytes = 0;
   /** Wrapped, because a callback may throw `undefined`. */
   #failure: { readonly error: unknown } | undefined;
 
@@ -68,6 +75,8 @@ export class LogCleaner {
   }
 
   get #isDue(): boolean {
+    const bytes = this.#parts.bytes?.();
+    if (bytes && bytes.written - this.#reclaimedBytes > 2 * bytes.live + bytes.slack) return true;
     const { firstIndex, lastIndex } = this.#log;
     return lastIndex - firstIndex + 1 > 2 * this.#parts.live() + this.#slackRecords;
   }
@@ -94,6 +103,7 @@ export class LogCleaner {
       this.#parts.moved(place, places[at]!, record);
     }
     await log.dropBefore(last.index + 1);
+    this.#reclaimedBytes += bytesOf(settled) - bytesOf(live);
     return true;
   }
 
@@ -102,4 +112,8 @@ export class LogCleaner {
     this.#running = undefined;
     if (!(error instanceof WalError) || error.code === "damaged") this.#failure = { error };
   }
+}
+
+function bytesOf(records: readonly IndexedRecord[]): number {
+  return records.reduce((sum, { record }) => sum + record.length, 0);
 }

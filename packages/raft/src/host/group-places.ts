@@ -5,13 +5,18 @@ export class GroupPlaces {
   hardStatePlace: number | undefined;
   /** Set while the group is being deleted. The group then has no other live record. */
   deletionPlace: number | undefined;
-  #firstIndex: number;
+  #firstIndex = 1;
   /** Places of the entries from `#firstIndex` on. */
-  #entries: number[];
+  #entries: number[] = [];
+  /** The lengths of those entries' records, and their sum. */
+  #lengths: number[] = [];
+  #entryBytes = 0;
+  /** The length of the hard state's record, or of the deletion's. */
+  #stateBytes = 0;
 
-  constructor(firstIndex: number = 1, entries: number[] = []) {
-    this.#entries = entries;
-    this.#firstIndex = firstIndex;
+  /** The total length of the live records. */
+  get bytes(): number {
+    return this.#entryBytes + this.#stateBytes;
   }
 
   get count(): number {
@@ -37,7 +42,20 @@ export class GroupPlaces {
     return record.kind === "entry" ? this.entryAt(record.index) : undefined;
   }
 
-  /** An entry record must be an existing entry or the next one. */
+  /** Adds a new record. An entry must be the next one. */
+  add(record: SharedRecord, place: number, length: number): void {
+    if (record.kind === "entry") return this.addEntry(record.index, place, length);
+    if (record.kind === "hard-state" || record.kind === "deleting") this.#stateBytes = length;
+    this.set(record, place);
+  }
+
+  addEntry(index: number, place: number, length: number): void {
+    this.#entries[index - this.#firstIndex] = place;
+    this.#lengths[index - this.#firstIndex] = length;
+    this.#entryBytes += length;
+  }
+
+  /** Changes the place of a live record. */
   set(record: SharedRecord, place: number): void {
     if (record.kind === "hard-state") this.hardStatePlace = place;
     if (record.kind === "deleting") this.deletionPlace = place;
@@ -46,16 +64,24 @@ export class GroupPlaces {
 
   cutAfter(index: number): void {
     this.#entries.length = Math.min(this.#entries.length, index + 1 - this.#firstIndex);
+    this.#entryBytes -= sum(this.#lengths.splice(this.#entries.length));
   }
 
   reset(index: number): void {
     this.#entries = [];
+    this.#lengths = [];
+    this.#entryBytes = 0;
     this.#firstIndex = index + 1;
   }
 
   dropBefore(index: number): void {
     const count = Math.max(0, Math.min(this.#entries.length, index - this.#firstIndex));
     this.#entries = this.#entries.slice(count);
+    this.#entryBytes -= sum(this.#lengths.splice(0, count));
     this.#firstIndex += count;
   }
+}
+
+function sum(lengths: readonly number[]): number {
+  return lengths.reduce((total, length) => total + length, 0);
 }

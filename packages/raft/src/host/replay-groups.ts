@@ -13,28 +13,38 @@ export interface ReplayedGroup {
   readonly places: GroupPlaces;
 }
 
+export interface ReplayedLog {
+  readonly groups: Map<string, ReplayedGroup>;
+  /** The total length of all records, live or not. */
+  readonly totalBytes: number;
+}
+
 /**
  * Reads the whole log and sorts its records by group.
  *
  * @throws {ReplicationError} `damaged`.
  */
-export async function replayGroups(log: Wal): Promise<Map<string, ReplayedGroup>> {
+export async function replayGroups(log: Wal): Promise<ReplayedLog> {
   const replays = new Map<string, GroupReplay>();
+  let totalBytes = 0;
   for await (const { place, record: bytes } of log.read(log.firstIndex)) {
+    totalBytes += bytes.length;
     const record = decodeRecord(bytes, true);
     if (record.kind === "deleting" || record.kind === "deleted") replays.delete(record.group);
     if (record.kind === "deleted") continue;
     let replay = replays.get(record.group);
     if (!replay) replays.set(record.group, (replay = new GroupReplay()));
-    replay.take(record, place);
+    replay.take(record, place, bytes.length);
   }
-  return new Map([...replays].map(([group, replay]) => [group, replay.finish()]));
+  const groups = new Map([...replays].map(([group, replay]) => [group, replay.finish()]));
+  return { groups, totalBytes };
 }
 
 /** Does not refer to the decoded record, so that each read buffer is released during the replay. */
 interface PlacedEntry {
   readonly entry: Entry;
   readonly place: number;
+  readonly length: number;
 }
 
 /**
@@ -44,19 +54,18 @@ interface PlacedEntry {
  */
 class GroupReplay {
   readonly #entries = new Map<number, PlacedEntry>();
+  readonly #places = new GroupPlaces();
   #hardState: HardStateRecord | undefined;
-  #hardStatePlace: number | undefined;
-  #deletionPlace: number | undefined;
   #lastIndex = 0;
 
-  take(record: SharedRecord, place: number): void {
+  take(record: SharedRecord, place: number, length: number): void {
     switch (record.kind) {
       case "hard-state":
         this.#hardState = record.hardState;
-        this.#hardStatePlace = place;
+        this.#places.add(record, place, length);
         return;
       case "entry": {
-        this.#entries.set(record.index, { place, entry: copiedEntry(record.entry) });
+        this.#entries.set(record.index, { place, length, entry: copiedEntry(record.entry) });
         this.#lastIndex = Math.max(this.#lastIndex, record.index);
         return;
       }
@@ -70,7 +79,7 @@ class GroupReplay {
         this.#lastIndex = record.index;
         return;
       case "deleting":
-        this.#deletionPlace = place;
+        this.#places.add(record, place, length);
         return;
       case "deleted":
     }
@@ -79,16 +88,14 @@ class GroupReplay {
   finish(): ReplayedGroup {
     let firstIndex = this.#lastIndex + 1;
     while (this.#entries.has(firstIndex - 1)) firstIndex--;
-    const entryPlaces: number[] = [];
+    const places = this.#places;
+    places.reset(firstIndex - 1);
     const entries: Entry[] = [];
     for (let index = firstIndex; index <= this.#lastIndex; index++) {
-      const { place, entry } = this.#entries.get(index)!;
-      entryPlaces.push(place);
+      const { place, length, entry } = this.#entries.get(index)!;
+      places.addEntry(index, place, length);
       entries.push(entry);
     }
-    const places = new GroupPlaces(firstIndex, entryPlaces);
-    places.deletionPlace = this.#deletionPlace;
-    places.hardStatePlace = this.#hardStatePlace;
     return { hardState: this.#hardState, firstIndex, entries, places };
   }
 }

@@ -5,7 +5,7 @@ import type { Write } from "../core/persistence.ts";
 import type { HardStateRecord } from "../storage/hard-state-record.ts";
 import type { FoundRecords } from "../storage/recovered-state.ts";
 import { inOurTerms } from "../storage/wal-storage.ts";
-import { replayGroups, type ReplayedGroup } from "./replay-groups.ts";
+import { replayGroups, type ReplayedGroup, type ReplayedLog } from "./replay-groups.ts";
 import { GroupPlaces } from "./group-places.ts";
 import { decodeRecord, encodeRecord, type SharedRecord } from "./shared-log-record.ts";
 
@@ -14,8 +14,8 @@ export interface SharedLogOptions {
   /** Size of one segment file, the unit in which space is reclaimed. @default 8 MiB */
   readonly segmentBytes?: number;
   /**
-   * Cleaning starts when the log has this many records more than twice the live ones. A start reads
-   * all records.
+   * Cleaning starts when the log has this many records more than twice the live ones, or
+   * `segmentBytes` more than twice their bytes. A start reads all records.
    *
    * @default 5_000
    */
@@ -36,16 +36,19 @@ export class SharedLog {
   /** For each write in flight, in order, the index of the record before it. */
   readonly #inFlight: number[] = [];
   #live = 0;
+  readonly #bytes: { written: number; live: number; slack: number };
 
-  private constructor(log: Wal, replayed: Map<string, ReplayedGroup>, slackRecords: number) {
+  private constructor(log: Wal, replayed: ReplayedLog, slackRecords: number, slackBytes: number) {
     this.#log = log;
-    this.#replayed = replayed;
-    for (const [group, { places }] of replayed) {
+    this.#replayed = replayed.groups;
+    this.#bytes = { written: replayed.totalBytes, live: 0, slack: slackBytes };
+    for (const [group, { places }] of replayed.groups) {
       this.#groups.set(group, places);
-      this.#live += places.count;
+      this.#count(places, 1);
     }
     this.#cleaner = new LogCleaner(log, slackRecords, {
       live: () => this.#live,
+      bytes: () => this.#bytes,
       lastSettled: () => this.#inFlight[0] ?? Infinity,
       isLive: (place, bytes) => this.#isAt(place, decodeRecord(bytes)),
       moved: (from, to, bytes) => {
@@ -62,7 +65,7 @@ export class SharedLog {
   ): Promise<SharedLog> {
     try {
       const log = await openWal({ ...options, segmentBytes }, dependencies);
-      return new SharedLog(log, await replayGroups(log), slackRecords);
+      return new SharedLog(log, await replayGroups(log), slackRecords, segmentBytes);
     } catch (error) {
       throw inOurTerms(error);
     }
@@ -106,7 +109,7 @@ export class SharedLog {
   ): Promise<void> {
     this.#cleaner.requireSound();
     const places = this.#placesOf(group);
-    const countBefore = places.count;
+    this.#count(places, -1);
     const records: SharedRecord[] = [];
     if (hardState) records.push({ kind: "hard-state", group, hardState });
     if (resetTo) {
@@ -119,7 +122,7 @@ export class SharedLog {
     for (const [at, entry] of entries.entries()) {
       records.push({ kind: "entry", group, index: firstIndex + at, entry });
     }
-    await this.#write(places, records, countBefore);
+    await this.#write(places, records);
   }
 
   /**
@@ -130,15 +133,16 @@ export class SharedLog {
    */
   async delete(group: string, removeFiles: () => Promise<void>): Promise<void> {
     this.#cleaner.requireSound();
-    const countBefore = this.#placesOf(group).count;
+    this.#count(this.#placesOf(group), -1);
     const places = new GroupPlaces();
     this.#groups.set(group, places);
     this.#replayed.delete(group);
-    await this.#write(places, [{ kind: "deleting", group }], countBefore);
+    await this.#write(places, [{ kind: "deleting", group }]);
     await removeFiles();
     // The cleaner drops the oldest records first, so neither marker has to be kept live.
     this.#groups.delete(group);
-    await this.#write(new GroupPlaces(), [{ kind: "deleted", group }], places.count);
+    this.#count(places, -1);
+    await this.#write(new GroupPlaces(), [{ kind: "deleted", group }]);
   }
 
   /** Reads the durable entries `first` to `last` inclusive. Returns none if any was compacted. */
@@ -152,9 +156,9 @@ export class SharedLog {
   /** Releases a group's entries before `index` for cleaning. */
   dropBefore(group: string, index: number): void {
     const places = this.#placesOf(group);
-    this.#live -= places.count;
+    this.#count(places, -1);
     places.dropBefore(index);
-    this.#live += places.count;
+    this.#count(places, 1);
     this.#cleaner.run();
   }
 
@@ -163,19 +167,25 @@ export class SharedLog {
     await this.#log.close();
   }
 
-  /** @param countBefore The group's live records before the caller changed `places`. */
-  async #write(
-    places: GroupPlaces,
-    records: readonly SharedRecord[],
-    countBefore: number,
-  ): Promise<void> {
+  /** Adds a group's live records to the totals, or subtracts them before a change. */
+  #count({ count, bytes }: GroupPlaces, sign: 1 | -1): void {
+    this.#live += sign * count;
+    this.#bytes.live += sign * bytes;
+  }
+
+  /** The caller has subtracted `places` from the totals. */
+  async #write(places: GroupPlaces, records: readonly SharedRecord[]): Promise<void> {
     const before = this.#log.lastIndex;
     // Until a record's place is known, its negated index in the log stands in for it.
     const placeholder = (at: number): number => -(before + 1 + at);
-    for (const [at, record] of records.entries()) places.set(record, placeholder(at));
-    this.#live += places.count - countBefore;
+    const encoded = records.map(encodeRecord);
+    for (const [at, { length }] of encoded.entries()) {
+      places.add(records[at]!, placeholder(at), length);
+      this.#bytes.written += length;
+    }
+    this.#count(places, 1);
     this.#inFlight.push(before);
-    const written = await this.#log.appendPlaced(records.map(encodeRecord));
+    const written = await this.#log.appendPlaced(encoded);
     this.#inFlight.shift();
     for (const [at, record] of records.entries()) {
       if (places.get(record) === placeholder(at)) places.set(record, written[at]!);

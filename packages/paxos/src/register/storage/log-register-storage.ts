@@ -45,7 +45,8 @@ export interface LogRegisterStorageOptions {
   /** Size of a log file. Disk space is reclaimed one file at a time. @default 64 MiB */
   readonly segmentBytes?: number;
   /**
-   * Cleaning starts when the log exceeds twice the number of keys by this many records.
+   * Cleaning starts when the log exceeds twice the number of keys by this many records, or twice
+   * the live bytes by `segmentBytes`.
    *
    * @default 50_000
    */
@@ -95,6 +96,8 @@ export class LogRegisterStorage implements RegisterStorage {
   #scans!: KeyScans;
   #meta!: RegisterMeta;
   #metaPlace = -1;
+  #metaBytes = 0;
+  #writtenBytes = 0;
   /** The number of reset records in flight. */
   #resets = 0;
   /** The number of metadata records in flight. */
@@ -126,6 +129,11 @@ export class LogRegisterStorage implements RegisterStorage {
     }
     this.#cleaner = new LogCleaner(this.#log, slackRecords ?? DEFAULT_SLACK_RECORDS, {
       live: () => this.#index.size + 1,
+      bytes: () => ({
+        written: this.#writtenBytes,
+        live: this.#index.recordBytes + this.#metaBytes,
+        slack: segmentBytes,
+      }),
       lastSettled: () => this.#lastSettled,
       isLive: (place, record) => this.#isLive(place, record),
       moved: (from, to, record) => this.#moved(from, to, record),
@@ -164,6 +172,7 @@ export class LogRegisterStorage implements RegisterStorage {
     if (hasReset) this.#resets++;
     this.#pending.set(keys, this.#log.lastIndex);
     const places = await this.#log.appendPlaced(records);
+    for (const { length } of records) this.#writtenBytes += length;
     let at = 0;
     if (hasReset) {
       at++;
@@ -172,11 +181,12 @@ export class LogRegisterStorage implements RegisterStorage {
     }
     if (hasMeta) {
       this.#metaWrites--;
+      this.#metaBytes = records[at]!.length;
       this.#metaPlace = places[at++]!;
     }
     for (const [key, state] of keys) {
       const hash = this.#hasher.hash(key);
-      if (state) this.#index.set(hash, places[at]!);
+      if (state) this.#index.set(hash, places[at]!, records[at]!.length);
       else this.#index.delete(hash);
       at++;
     }
@@ -221,6 +231,8 @@ export class LogRegisterStorage implements RegisterStorage {
     const record = encodeRecord({ kind: "meta", meta: this.#meta });
     const [place] = await this.#log.appendPlaced([record]);
     this.#metaPlace = place!;
+    this.#metaBytes = record.length;
+    this.#writtenBytes += record.length;
     this.#scans = new KeyScans({
       incarnation: identity.incarnation,
       hashes: () => this.#index.hashes(),
@@ -234,6 +246,7 @@ export class LogRegisterStorage implements RegisterStorage {
     let meta: RegisterMeta | undefined;
     const empty = new EmptyKeys();
     for await (const { place, record: bytes } of this.#log.read(this.#log.firstIndex)) {
+      this.#writtenBytes += bytes.length;
       const record = decodeRecord(bytes);
       if (record.kind === "meta") {
         meta = record.meta;
@@ -246,7 +259,7 @@ export class LogRegisterStorage implements RegisterStorage {
       }
       const { key } = record;
       const hash = this.#hasher.hash(key);
-      if (record.kind === "state") this.#index.set(hash, place);
+      if (record.kind === "state") this.#index.set(hash, place, bytes.length);
       else this.#index.delete(hash);
       const isEmpty = record.kind === "state" && !record.state.accepted?.value.value;
       if (isEmpty) empty.add(key, hash, place);
@@ -351,7 +364,7 @@ export class LogRegisterStorage implements RegisterStorage {
     if (found.kind === "meta" && this.#metaPlace === from) this.#metaPlace = to;
     if (found.kind !== "state") return;
     const hash = this.#hasher.hash(found.key);
-    if (this.#index.get(hash) === from) this.#index.set(hash, to);
+    if (this.#index.get(hash) === from) this.#index.set(hash, to, record.length);
   }
 }
 
