@@ -25,6 +25,12 @@ export interface LogCleanerParts {
 
 /** Bytes of records examined in one step. */
 const STEP_BYTES = 1024 * 1024;
+/**
+ * Each step waits for the disk, so writers of large records would outpace steps of a fixed size.
+ * Steps double up to this size while they find few records and little to copy.
+ */
+const MAX_STEP_BYTES = 8 * STEP_BYTES;
+const FEW_RECORDS = 2_000;
 
 /**
  * Compacts a log whose records supersede each other, to at most twice the number of live records
@@ -41,6 +47,7 @@ export class LogCleaner {
   #running: Promise<void> | undefined;
   #stopped = false;
   #reclaimedBytes = 0;
+  #stepBytes = STEP_BYTES;
   /** Wrapped, because a callback may throw `undefined`. */
   #failure: { readonly error: unknown } | undefined;
 
@@ -89,7 +96,7 @@ export class LogCleaner {
   async #step(): Promise<boolean> {
     const log = this.#log;
     const read: IndexedRecord[] = [];
-    for await (const record of log.read(log.firstIndex, { maxBytes: STEP_BYTES })) {
+    for await (const record of log.read(log.firstIndex, { maxBytes: this.#stepBytes })) {
       read.push(record);
     }
     // No `await` between this check and the append: a newer version must land after the copy.
@@ -104,6 +111,8 @@ export class LogCleaner {
     }
     await log.dropBefore(last.index + 1);
     this.#reclaimedBytes += bytesOf(settled) - bytesOf(live);
+    const isCheap = settled.length <= FEW_RECORDS && bytesOf(live) <= STEP_BYTES;
+    this.#stepBytes = isCheap ? Math.min(2 * this.#stepBytes, MAX_STEP_BYTES) : STEP_BYTES;
     return true;
   }
 

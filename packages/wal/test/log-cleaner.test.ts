@@ -55,6 +55,26 @@ describe("LogCleaner", () => {
     expect(stored).toEqual(versions);
   });
 
+  it("catches up with a writer that adds 2 MB during each step", async () => {
+    const wal = await open(new MemoryFileSystem(), { segmentBytes: 2 ** 20 });
+    const write = () => wal.append(Array.from({ length: 4 }, () => new Uint8Array(500_000)));
+    const writes = [write(), write(), write()];
+    await Promise.all(writes);
+    await using cleaner = new LogCleaner(wal, 8, {
+      live: () => 0,
+      lastSettled: () => {
+        if (writes.length < 12) writes.push(write());
+        return Infinity;
+      },
+      isLive: () => false,
+      moved: () => {},
+    });
+    cleaner.run();
+    await setImmediate();
+    expect(wal.lastIndex - wal.firstIndex).toBeLessThan(8);
+    expect(writes.length).toBeLessThan(12);
+  });
+
   it("drops nothing after the last settled record", async () => {
     const { wal } = await compact({ lastSettled: () => 5 });
     expect(wal.firstIndex).toBe(6);
