@@ -76,6 +76,8 @@ const LISTENER_RULE = is.object("a StoreListener, such as { committed() {} }");
 export class KvStateMachine implements StateMachine {
   /** `snapshot` captures a fixed view, so commands can be applied while it is being read. */
   readonly concurrentSnapshots: boolean = true;
+  /** @internal */
+  readonly borrowsCommands?: boolean = true;
   readonly #options: MachineSettings;
   readonly #writer = new ByteWriter(MAX_RESULT_BYTES, "result-too-large");
   readonly #listeners = new Set<StoreListener>();

@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { emitWarning } from "@quorate/runtime";
 import { describeValue, is } from "@quorate/runtime/options";
 import { ChunkSource } from "./chunk-source.ts";
@@ -325,7 +326,7 @@ export function applyCommands(
 ): Uint8Array[] {
   let results: unknown;
   try {
-    results = machine.apply(commands);
+    results = machine.apply(machine.borrowsCommands ? commands : copyCommands(commands));
   } catch (cause) {
     throw applyFailure(commands, describeThrown(cause), { cause });
   }
@@ -344,6 +345,23 @@ export function applyCommands(
     warned.add(machine);
   }
   return results as Uint8Array[];
+}
+
+/** Decoders such as `v8.deserialize` return views, through which a machine would change the log. */
+function copyCommands(commands: readonly Committed[]): Committed[] {
+  const all = Buffer.allocUnsafe(commands.reduce((sum, { command }) => sum + command.length, 0));
+  const { buffer, byteOffset } = all;
+  let end = 0;
+  return commands.map(({ index, command }) => {
+    const start = end;
+    end += command.length;
+    all.set(command, start);
+    // The class is preserved, because `slice` and `toString` differ between the two.
+    const copy = Buffer.isBuffer(command)
+      ? all.subarray(start, end)
+      : new Uint8Array(buffer, byteOffset + start, command.length);
+    return { index, command: copy };
+  });
 }
 
 function applyFailure(

@@ -23,9 +23,12 @@ export interface StateMachine {
    * @default false
    */
   readonly concurrentSnapshots?: boolean | undefined;
+  /** Passes the log's own bytes to `apply`, which must never modify them. @internal */
+  readonly borrowsCommands?: boolean | undefined;
   /**
    * Applies committed commands in order, and synchronously returns one result per command. Indices
-   * increase, and each is applied to this state once.
+   * increase, and each is applied to this state once. Sessions retain results, so do not modify a
+   * result after returning it.
    *
    * Must not throw: report an invalid command in its result. A throw stops the node with
    * `invariant-broken`, because the state can no longer be trusted.
@@ -54,8 +57,8 @@ export interface Committed {
   /** Log index, starting at 1. Some indices hold no command. */
   readonly index: number;
   /**
-   * May share its buffer with other commands. Copy what you retain, or the whole buffer stays
-   * alive.
+   * A copy that the machine may retain and modify. It may share its buffer with other data, and
+   * retaining it keeps that whole buffer alive.
    */
   readonly command: Uint8Array;
 }

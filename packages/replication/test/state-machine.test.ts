@@ -25,6 +25,25 @@ async function* twoChunks(thenThrow?: Error): AsyncIterable<Uint8Array> {
   if (thenThrow) throw thenThrow;
 }
 
+it.each([[[0]], [[3]], [[2, 0, 9_000, 1]]])(
+  "apply may retain and modify commands of %j bytes without changing the log",
+  (sizes) => {
+    const machine = machineWith({
+      apply: (entries) => entries.map(({ command }) => command.fill(command[0] + 1)),
+    });
+    const filled = (first: number) =>
+      sizes.map((size, at) =>
+        (at % 2 ? new Uint8Array(size) : Buffer.alloc(size)).fill(first + at),
+      );
+    const log = filled(1);
+    const entries = log.map((command, index) => ({ index, command }));
+    const retained = applyCommands(machine, entries, () => false);
+    applyCommands(machine, COMMANDS, () => false);
+    expect(log).toStrictEqual(filled(1));
+    expect(retained).toStrictEqual(filled(2));
+  },
+);
+
 describe("a faulty apply", () => {
   const cyclic = new Error("cyclic");
   cyclic.cause = cyclic;

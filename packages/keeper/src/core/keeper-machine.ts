@@ -31,6 +31,8 @@ const NO_RESULT = new Uint8Array();
 /** The tree and the sessions. Times, IDs and passwords come from the entries. */
 export class KeeperMachine implements StateMachine {
   readonly concurrentSnapshots: boolean = true;
+  /** @internal */
+  readonly borrowsCommands?: boolean = true;
   state: KeeperState = emptyState();
   observer: Observer | undefined;
 

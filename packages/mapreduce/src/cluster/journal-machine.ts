@@ -30,6 +30,8 @@ interface StoredJournal {
 /** The replicated state machine that stores masters' journals. See `ReplicatedJournal`. */
 export class JournalMachine implements StateMachine {
   readonly concurrentSnapshots: boolean = true;
+  /** @internal */
+  readonly borrowsCommands?: boolean = true;
   #journals = new Map<string, StoredJournal>();
 
   apply(entries: readonly Committed[]): Uint8Array[] {

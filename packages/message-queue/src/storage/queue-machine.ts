@@ -74,6 +74,8 @@ const MAX_UNWRITTEN_BYTES = 256 * 1_024 * 1_024;
  */
 export class QueueMachine implements StateMachine {
   readonly concurrentSnapshots: boolean = true;
+  /** @internal */
+  readonly borrowsCommands?: boolean = true;
   state: VersionedState = emptyState();
   /** Size of the batches that are waiting for a checkpoint. */
   unwrittenBytes = 0;
