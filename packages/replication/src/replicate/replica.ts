@@ -136,6 +136,7 @@ const NO_RESULT = new Uint8Array(0);
 
 export class Replica implements StateMachine {
   readonly concurrentSnapshots = true;
+  readonly borrowsCommands = true;
   /** Size of the last snapshot that this replica wrote. */
   snapshotBytes = 0;
   /** The log index of the last snapshot that this replica restored. */
