@@ -31,6 +31,20 @@ memberCases((options) => started(3, options));
 membershipSafetyCases((options) => started(3, options));
 
 describe("a Multi-Paxos node", () => {
+  it("says that a peer has lost its data only once that peer has reported other data", async () => {
+    const cluster = await started(3);
+    const first = await cluster.leader();
+    await cluster.pass(200);
+    cluster.isolate(first.name);
+    await cluster.settled(first.stop());
+    const { log } = await cluster.leader();
+    expect(log.explain().join()).not.toContain("lost its data");
+    cluster.heal();
+    await cluster.boot(first.name);
+    await cluster.until(() => log.explain().join().includes(`${first.name} has lost its data`));
+    await cluster.stop();
+  });
+
   it("reports a failed fsync and stops serving", async () => {
     const cluster = await started(3);
     const failing = await cluster.leader();

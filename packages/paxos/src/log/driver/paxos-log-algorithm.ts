@@ -39,8 +39,7 @@ export function paxosLogAlgorithm(
       new LogCore({ ...options, id: nodeId }, recovered.identity, recovered, random),
     status: statusOf,
     stoppedStatus: () => ({ ...stoppedStatus(nodeId, options.voters), ballot: "none" }),
-    explain: ({ diskPendingMs }, { status, isRestoring, stalls }) =>
-      explain(status, diskPendingMs, isRestoring, stalls),
+    explain: (core, { status, isRestoring, stalls }) => explain(core, status, isRestoring, stalls),
   };
 }
 
@@ -92,17 +91,17 @@ function statusOf(core: LogCore, appliedIndex: number): PaxosLogStatus {
 
 /** Returns human-readable reasons why a node makes no progress. Empty if it is healthy. */
 function explain(
+  core: LogCore,
   status: PaxosLogStatus,
-  diskPendingMs: number,
   isRestoring: boolean,
   stalls: Stalls,
 ): string[] {
   return [
     ...leaderTrouble(status),
     ...explainLosses(status),
-    ...followerTrouble(status, stalls),
+    ...followerTrouble(core, status, stalls),
     ...membershipTrouble(status),
-    ...ownTrouble(status, diskPendingMs, isRestoring, stalls.apply),
+    ...ownTrouble(status, core.diskPendingMs, isRestoring, stalls.apply),
   ];
 }
 
@@ -127,7 +126,7 @@ function leaderTrouble({ role, leader, ballot, voters, nodeId }: PaxosLogStatus)
   return [];
 }
 
-function followerTrouble(status: PaxosLogStatus, stalls: Stalls): string[] {
+function followerTrouble(core: LogCore, status: PaxosLogStatus, stalls: Stalls): string[] {
   const { followers, commitIndex, voters, nodeId } = status;
   if (!followers) return [];
   const trouble = Object.entries(followers).flatMap(([id, { active, state }]) => {
@@ -141,6 +140,12 @@ function followerTrouble(status: PaxosLogStatus, stalls: Stalls): string[] {
   });
   const wiped = Object.entries(followers)
     .filter(([id, { isVoter, active }]) => !isVoter && active && voters.includes(id))
+    .filter(([id]) => {
+      const reported = core.leadership?.peers.get(id)?.life;
+      return (
+        reported && !core.server.acceptor.configurations.at(commitIndex + 1).admits(id, reported)
+      );
+    })
     .map(([id]) => `${id} has lost its data, and does not vote until it is added again`);
   if (!stalls.commit) return [...trouble, ...wiped];
   const accepted = Object.values(followers).filter(
