@@ -34,6 +34,17 @@ interface Parts<S extends StateMachine> {
   readonly saveRecord: (record: MemberRecord) => Promise<void>;
 }
 
+/** The state of the log's data. In the last two, the log has stopped with `data-lost`. */
+type DataState =
+  /** The log was empty when it was opened. */
+  | "empty"
+  /** The log has data, or may have. */
+  | "present"
+  /** The log was still empty when it stopped, so the node can join again. */
+  | "lost"
+  /** The log stopped with data, which only an operator may discard. */
+  | "outdated";
+
 /**
  * Takes a node from its directory to membership, and keeps it there: it creates or joins a cluster,
  * and joins again if the other voters report that it has lost its data.
@@ -46,9 +57,7 @@ export class Lifecycle<S extends StateMachine> {
   readonly #unlisted: UnlistedMembers;
   /** Until it is stored, this describes the cluster that the node would create. */
   #record: MemberRecord;
-  /** Whether the log is known to have been empty when it was opened. */
-  #wasEmpty: boolean;
-  #hasStoppedWithoutData = false;
+  #data: DataState;
   #joinProblem: string | undefined;
   /** Lets `start` resolve while the node waits for other nodes. */
   #release = (): void => {};
@@ -60,14 +69,14 @@ export class Lifecycle<S extends StateMachine> {
     this.#parts = parts;
     const initialVoters = [...new Set([address, ...peers])].sort();
     this.#record = stored ?? { address, algorithm, initialVoters, state: "member" };
-    this.#wasEmpty = !stored;
+    this.#data = stored ? "present" : "empty";
     this.#unlisted = new UnlistedMembers(link, peers);
     this.log = new MemberLog(this.#createNode(), link.clock);
     this.sendView = serveView(link.transport, () => ({
       cluster: stored || join.length === 0 || this.#record.joined ? this.#record : undefined,
       status: this.log.status(),
       storageId: this.log.storageIdOf(address),
-      wasEmpty: this.#wasEmpty,
+      wasEmpty: this.#data === "empty" || this.#data === "lost",
       hasJoined: this.#record.joined !== undefined,
       waitsFor: this.#unlisted.addresses,
     }));
@@ -186,34 +195,37 @@ export class Lifecycle<S extends StateMachine> {
     node.tolerateRivals?.(); // The watch reports them.
     node.onFailure((error) => {
       const { committed, snapshotsReceived } = node.metrics();
-      this.#wasEmpty &&= committed + snapshotsReceived === 0;
-      this.#hasStoppedWithoutData = error.code === "data-lost";
-      if (!this.#hasStoppedWithoutData || !this.#mayRejoin) return this.log.fail(error);
+      if (committed + snapshotsReceived > 0) this.#data = "present";
+      if (error.code === "data-lost") this.#data = this.#data === "empty" ? "lost" : "outdated";
+      if (this.#data !== "lost" || !this.#mayRejoin) return this.log.fail(error);
       this.log.wait(`${this.#record.address} has lost its data, and is joining its cluster again`);
     });
-    this.#hasStoppedWithoutData = false;
+    if (this.#data === "lost") this.#data = "empty";
     await this.log.run(node);
-    this.#wasEmpty = node.status().term === 0;
+    if (!this.#hasStopped) this.#data = node.status().term === 0 ? "empty" : "present";
     this.sendView(); // Also records the cluster ID, in case the log fails before the first query.
     this.watch.dialMembers();
   }
 
+  get #hasStopped(): boolean {
+    return this.#data === "lost" || this.#data === "outdated";
+  }
+
   /** Raft stops a voter that lost its data. Paxos lets it run without its vote. */
   get #hasLostData(): boolean {
-    if (this.#hasStoppedWithoutData) return true;
+    if (this.#hasStopped) return true;
     const { nodeId, term, voters, isVoter } = this.log.status();
     return term > 0 && !isVoter && voters.includes(nodeId) && !this.#record.joined;
   }
 
-  /** A stopped log with data is an outdated disk, which only an operator may discard. */
   get #mayRejoin(): boolean {
     if (this.#record.joined || seedsOf(this.#parts.settings).length === 0) return false;
-    return this.#wasEmpty || !this.#hasStoppedWithoutData;
+    return this.#data !== "outdated";
   }
 
   async #rejoin(): Promise<void> {
     await this.#save(await this.#prepareJoin());
-    if (this.#hasStoppedWithoutData) await this.#startLog();
+    if (this.#data === "lost") await this.#startLog();
     await this.#completeJoin();
   }
 
