@@ -175,7 +175,9 @@ export class Member {
     this.persistence.promise(to, { type: "accepted", ballot, life: this.life, match });
   }
 
-  sendHeartbeatReply(to: string, readRound: number): void {
+  sendHeartbeatReply(to: string, round: number): void {
+    // The round qualifies a node as a new voter, which must still know a leader after a crash.
+    const readRound = this.acceptor.hasStoredRound(this.term) || this.isVoter ? round : 0;
     const { promised: ballot, reportedDecided: decided } = this.acceptor;
     this.outbox.send(to, { type: "heartbeat-reply", ballot, life: this.life, decided, readRound });
   }
