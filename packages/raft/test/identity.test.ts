@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Ledger } from "@quorate/replication/compliance";
-import { identityCases } from "@quorate/test-kit/log-cases";
+import { bootAsEarlierRelease, identityCases } from "@quorate/test-kit/log-cases";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, onTestFinished } from "vitest";
 import { createRaftNode, recoverRaft } from "../src/index.ts";
@@ -297,4 +297,26 @@ it("voters that joined later still detect lost data after a restart", async () =
   await cluster.pass(1_000);
   expect(failures).toEqual(["data-lost"]);
   await cluster.stop();
+});
+
+it("empty voters do not elect a survivor without a cluster ID that they heard before each other", async () => {
+  const cluster = new VirtualRaftCluster(3, () => new Ledger());
+  const voters = ["n1", "n2", "n4"];
+  for (const name of voters)
+    await bootAsEarlierRelease(cluster, name, undefined, undefined, voters);
+  await cluster.leader();
+  await cluster.pass(200);
+  await cluster.settled(cluster.stop());
+  cluster.network.partition("n1", "n2");
+  const { disk } = cluster.members[2]!;
+  const survivor = await bootAsEarlierRelease(cluster, "n4", disk, undefined, voters);
+  const { term } = survivor.log.status();
+  for (const name of ["n1", "n2"]) await cluster.boot(name);
+  await cluster.pass(1_000);
+  cluster.heal();
+  await cluster.until(() => !cluster.members[0]!.log.explain().join().includes("has no data"));
+  cluster.network.partition("n1", "n2");
+  await cluster.pass(2_000);
+  expect(survivor.log.status().term).toBe(term);
+  await cluster.settled(cluster.stop());
 });

@@ -139,6 +139,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
       record: context.identity,
       view,
       isAdmitted,
+      mayFollow: (peer) => admission?.mayFollow(peer) ?? true,
       deliver: (from, bytes) => {
         if (!isAdmitted(from)) return;
         forwarding.receivedFrom(from);

@@ -92,6 +92,8 @@ export class Admission {
   readonly #contacts = new Set<string>();
   /** The voters that each node reported while this node was joining. */
   readonly #reportedVoters = new Map<string, readonly string[]>();
+  /** The nodes that `mayFollow` is checking, or has a positive result for. */
+  readonly #outsiders = new Map<string, "pending" | "accepted">();
   readonly #unsubscribe: Unsubscribe;
   #isOpen = false;
   #verdict: Verdict = "undecided";
@@ -137,6 +139,19 @@ export class Admission {
   admits(peer: string): boolean {
     if (this.#isJoining) this.#contact([peer]);
     return this.#isOpen;
+  }
+
+  /**
+   * Whether `peer`, which is not among this node's members, has accepted its storage ID. If not, the
+   * ID is sent. A node that knows another ID for an initial voter belongs to an earlier cluster.
+   */
+  mayFollow(peer: string): boolean {
+    const hasJoined = this.#parts.record.joinPosition.index > 0;
+    if (hasJoined || this.#isDisowned || !this.#own.isAnnounced) return true;
+    const state = this.#outsiders.get(peer);
+    if (state === undefined) void this.#checkOutsider(peer);
+    if (state === "accepted") this.#outsiders.delete(peer); // The gate remembers it.
+    return state === "accepted";
   }
 
   /** Sends the storage ID to the voters that have not accepted it yet. Call it periodically. */
@@ -233,30 +248,48 @@ export class Admission {
       .map(([voter]) => voter);
   }
 
-  async #announce(other: string): Promise<void> {
-    const { transport, protocol, timeoutMs, clusterId, record, withoutVote, failed } = this.#parts;
-    const isIdMissing = (): boolean =>
-      record.hasMet(other) && record.peer(other).storageId === NO_STORAGE_ID;
-    const needsStorageId = isIdMissing();
+  #send(to: string, flags: { isConfirmed: boolean; needsStorageId: boolean }): Promise<Uint8Array> {
+    const { transport, protocol, timeoutMs, clusterId, record } = this.#parts;
     const request = encodeAnnouncement({
       storageId: this.#own.storageId,
       term: this.#own.term,
       clusterId: clusterId() ?? 0,
-      isConfirmed: this.#verdict === "confirmed",
       isJoining: this.#isJoining,
       // `term()` is 0 during the first call, while the node is still starting.
       currentTerm: Math.max(this.#own.term, this.#parts.term()),
-      needsStorageId,
       joinIndex: record.joinPosition.index,
+      ...flags,
     });
+    return transport.request(to, protocol, request, { timeoutMs });
+  }
+
+  async #checkOutsider(peer: string): Promise<void> {
+    this.#outsiders.set(peer, "pending");
+    let isAccepted: boolean;
+    try {
+      // The voters of a new cluster must not overrule a survivor.
+      const reply = await this.#send(peer, { isConfirmed: false, needsStorageId: false });
+      isAccepted = decodeResponse(reply).response !== "knows-other";
+    } catch (error) {
+      isAccepted = hasNoHandler(error);
+    }
+    if (isAccepted) this.#outsiders.set(peer, "accepted");
+    else this.#outsiders.delete(peer);
+  }
+
+  async #announce(other: string): Promise<void> {
+    const { transport, record, withoutVote, failed } = this.#parts;
+    const isIdMissing = (): boolean =>
+      record.hasMet(other) && record.peer(other).storageId === NO_STORAGE_ID;
+    const needsStorageId = isIdMissing();
+    const isConfirmed = this.#verdict === "confirmed";
     let reply: ReturnType<typeof decodeResponse>;
     try {
-      reply = decodeResponse(await transport.request(other, protocol, request, { timeoutMs }));
+      reply = decodeResponse(await this.#send(other, { isConfirmed, needsStorageId }));
     } catch (error) {
       // A node that sends consensus messages but has no handler does not record storage IDs.
       const isSender = this.#contacts.has(other) && this.#reportedVoters.size === 0;
-      const hasNoHandler = error instanceof TransportError && error.code === "no-handler";
-      if (this.#isStopped || !isSender || !hasNoHandler) return; // `ask` retries.
+      if (this.#isStopped || !isSender || !hasNoHandler(error)) return; // `ask` retries.
       this.#reportedVoters.set(other, []);
       return this.#evaluate();
     }
@@ -392,6 +425,10 @@ export async function prepareAdmission<Recovered>(
   };
   const hasData = (): boolean => hadData || term() > 0;
   return () => new Admission({ hasData, ...parts, record }, own);
+}
+
+function hasNoHandler(error: unknown): boolean {
+  return error instanceof TransportError && error.code === "no-handler";
 }
 
 function dataLost(nodeId: string, reason: string): ReplicationError {

@@ -75,6 +75,8 @@ interface Parts {
   readonly view: () => MemberView;
   /** False while `Admission` keeps this node from participating. */
   readonly isAdmitted: (peer: string) => boolean;
+  /** Same as `Admission.mayFollow`. */
+  readonly mayFollow: (peer: string) => boolean;
   readonly deliver: (from: string, message: Uint8Array) => void;
   /** Called for each greeting. Only releases that support cluster IDs send them. */
   readonly greeted: (from: string) => void;
@@ -260,15 +262,18 @@ export class ClusterGate {
   }
 
   /**
-   * Whether this voter started empty, and may be creating a cluster that `peer` is not part of. That
-   * peer can be a survivor of an earlier cluster, and no ID distinguishes the two yet.
+   * Whether this voter may be in a new cluster that `peer` is not part of. That peer can be a
+   * survivor of an earlier cluster, and no ID distinguishes the two yet.
    */
   #isOutsideNewCluster(peer: string): boolean {
-    if (!this.#parts.record?.isBootstrapping || this.hasAccepted(peer)) return false;
-    const { mayVote, members, lastIndex, leader } = this.#parts.view();
-    // A node that has lost its leader may have missed the addition of the next one.
-    if (lastIndex > 0 && leader === undefined) return false;
-    return mayVote && !members.includes(peer);
+    if (this.hasAccepted(peer)) return false;
+    const { view, record, isAdmitted, mayFollow } = this.#parts;
+    const { mayVote, members, lastIndex, leader } = view();
+    if (!mayVote || members.includes(peer)) return false;
+    if (!isAdmitted(peer)) return true;
+    if (record?.isBootstrapping && (lastIndex === 0 || leader !== undefined)) return true;
+    // This node may instead have missed the peer's addition.
+    return lastIndex > 0 && !mayFollow(peer);
   }
 
   /** Whether `peer` is a voter that this node knows, and not another node with the same name. */

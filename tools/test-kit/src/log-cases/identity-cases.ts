@@ -24,7 +24,10 @@ function commit(cluster: Cluster, { log }: Member, text: string): Promise<Uint8A
 /**
  * Makes a node look like a release without cluster IDs, which has no listener for that protocol.
  */
-async function bootAsEarlierRelease(cluster: Cluster, name: string): Promise<Member> {
+export async function bootAsEarlierRelease(
+  cluster: Cluster,
+  ...node: Parameters<Cluster["boot"]>
+): Promise<Member> {
   const { network } = cluster;
   const create = network.transport.bind(network);
   network.transport = (...args) => {
@@ -34,7 +37,7 @@ async function bootAsEarlierRelease(cluster: Cluster, name: string): Promise<Mem
       protocol.endsWith("/cluster") ? () => {} : onMessage(protocol, listener);
     return transport;
   };
-  const member = await cluster.boot(name);
+  const member = await cluster.boot(...node);
   network.transport = create;
   return member;
 }
@@ -128,6 +131,55 @@ export function identityCases(algorithm: string, newCluster: (size: number) => C
       expect(foreign.machine.lines).not.toContain("ours");
       await cluster.stop();
     });
+  });
+
+  describe("a voter that was added to a cluster without an ID", () => {
+    /** Adds n4, which then leads, while the `absent` nodes are down. */
+    async function withAddedLeader(...absent: number[]): Promise<Cluster> {
+      const cluster = newCluster(3);
+      for (const name of ["n1", "n2", "n3"]) await bootAsEarlierRelease(cluster, name);
+      await commit(cluster, await cluster.leader(), "first");
+      await cluster.pass(200);
+      for (const at of absent) await cluster.settled(cluster.members[at]!.stop());
+      const added = await bootAsEarlierRelease(cluster, "n4");
+      const { log } = await cluster.leader();
+      await resultOf(cluster, log.reconfigure({ add: "n4" }));
+      await cluster.settled(log.transferLeadership("n4"));
+      await commit(cluster, added, "second");
+      await cluster.pass(1_000);
+      return cluster;
+    }
+
+    it("leads a voter that missed the addition", async () => {
+      const cluster = await withAddedLeader(0);
+      const { machine } = await bootAsEarlierRelease(cluster, "n1", cluster.members[0]!.disk);
+      await cluster.until(() => machine.lines.includes("second"));
+      expect(machine.lines).toEqual(["first", "second"]);
+      await cluster.settled(cluster.stop());
+    });
+
+    it.each(["lose their leader", "restart"])(
+      "is not elected by wiped voters that create another cluster, and then %s",
+      async (event) => {
+        const cluster = await withAddedLeader();
+        await cluster.settled(cluster.stop());
+        for (const name of ["n1", "n2"]) await bootAsEarlierRelease(cluster, name);
+        await commit(cluster, await cluster.leader(), "new");
+        cluster.network.partition("n1", "n2");
+        for (const member of event === "restart" ? cluster.members.slice(0, 2) : []) {
+          await cluster.settled(member.stop());
+          await bootAsEarlierRelease(cluster, member.name, member.disk);
+        }
+        const survivor = await bootAsEarlierRelease(cluster, "n4", cluster.members[3]!.disk);
+        await cluster.pass(3_000);
+        expect(survivor.log.status().role).not.toBe("leader");
+        cluster.heal();
+        const leader = await cluster.leader();
+        await commit(cluster, leader, "more");
+        expect(leader.machine.lines).toEqual(["new", "more"]);
+        await cluster.settled(cluster.stop());
+      },
+    );
   });
 
   describe("openSession with a nonce", () => {
