@@ -1,3 +1,6 @@
+/** A message with more bytes of entries is not repeated merely because its reply is overdue. */
+export const MAX_REPEATED_BYTES: number = 4 * 1_024;
+
 interface InFlight {
   readonly lastIndex: number;
   readonly bytes: number;

@@ -1,5 +1,6 @@
 import { type Entry, inRuns } from "@quorate/replication/driver";
 import type { Member } from "./member.ts";
+import type { AcceptedSlot } from "./slot-log.ts";
 
 /**
  * Sends decided slots to a lagging node that no leader replicates to. Any node does this on
@@ -21,11 +22,11 @@ export class CatchUpSender {
    * memory.
    */
   sendFromMemory(to: string, decided: number): boolean {
-    const { acceptor, outbox, options } = this.#member;
+    const { acceptor, options } = this.#member;
     const { log } = acceptor;
     if (decided + 1 < log.firstInMemory) return false;
     const end = log.reach(decided + 1, acceptor.decided, options.maxAppendBytes);
-    outbox.send(to, { type: "chosen", decided: log.accepted(decided + 1, end) });
+    this.#send(to, log.accepted(decided + 1, end));
     return true;
   }
 
@@ -41,12 +42,12 @@ export class CatchUpSender {
 
   /** Sends the entries that were read from disk for `to`. They start at slot `first`. */
   entriesRead(to: string, first: number, entries: readonly Entry[]): void {
-    const { acceptor, options, outbox } = this.#member;
+    const { acceptor, options } = this.#member;
     let slot = first;
     for (const run of inRuns(entries, options.maxAppendBytes)) {
       const decided = acceptor.log.asAccepted(slot, run);
       slot += run.length;
-      outbox.send(to, { type: "chosen", decided });
+      this.#send(to, decided);
     }
   }
 
@@ -56,5 +57,10 @@ export class CatchUpSender {
 
   snapshotSent(to: string): void {
     this.#receivingSnapshot.delete(to);
+  }
+
+  #send(to: string, decided: readonly AcceptedSlot[]): void {
+    const { largeReplies, outbox } = this.#member;
+    if (largeReplies.admit(to, "chosen", decided)) outbox.send(to, { type: "chosen", decided });
   }
 }

@@ -123,6 +123,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   /** Advances time. Call it several times per heartbeat interval. */
   tick(elapsedMs: number): void {
     this.#member.persistence.tick(elapsedMs);
+    this.#member.largeReplies.tick(elapsedMs);
     if (this.#earlyElection.tick(elapsedMs) && this.#member.canLead) this.#preVote();
     else this.#role.tick(elapsedMs);
   }
@@ -429,7 +430,9 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     }
     this.#member.observe(ballot);
     if (leader !== from) this.#follow(undefined);
-    persistence.promise(from, this.#member.promiseFrom(ballot, first, options.maxAppendBytes));
+    const promise = this.#member.promiseFrom(ballot, first, options.maxAppendBytes);
+    if (!this.#member.largeReplies.admit(from, `promise ${ballot.round}`, promise.accepted)) return;
+    persistence.promise(from, promise);
   }
 
   /**

@@ -13,9 +13,10 @@ import type { Identity } from "../../core/identity.ts";
 import { Persistence } from "../../core/persistence.ts";
 import { LogAcceptor, type RecoveredLog } from "./acceptor.ts";
 import type { Configuration, StorageIdentity } from "./configuration.ts";
+import { LargeReplies } from "./large-replies.ts";
 import type { LogCoreOptions } from "./log-core-options.ts";
 import type { LogRecord } from "./log-record.ts";
-import type { FreeMessage, Message, PromisingMessage, Withheld } from "./message.ts";
+import type { FreeMessage, Message, Promised, PromisingMessage, Withheld } from "./message.ts";
 import type { Phase1 } from "./phase1.ts";
 import type { SlotLog } from "./slot-log.ts";
 
@@ -41,6 +42,7 @@ export class Member {
   readonly become: Transitions;
   readonly acceptor: LogAcceptor;
   readonly ballots: BallotSource;
+  readonly largeReplies: LargeReplies;
   readonly outbox: Outbox<FreeMessage, PromisingMessage> = new Outbox();
   readonly persistence: Persistence<LogRecord, Withheld> = new Persistence();
   readonly diskReads: DiskReads = new DiskReads();
@@ -66,6 +68,7 @@ export class Member {
     this.life = { birth, votes };
     this.acceptor = new LogAcceptor(options, recovered, this.persistence);
     this.ballots = new BallotSource(identity);
+    this.largeReplies = new LargeReplies(options.electionTimeoutMs);
     this.observe(recovered.promised);
     if (this.isUnused) this.skipToRound(recovered.snapshot.term);
   }
@@ -158,7 +161,7 @@ export class Member {
   }
 
   /** Builds one chunk of a promise, with at most `maxBytes` of the slots that start at `from`. */
-  promiseFrom(ballot: Ballot, from: number, maxBytes: number): PromisingMessage {
+  promiseFrom(ballot: Ballot, from: number, maxBytes: number): Promised {
     const { log } = this.acceptor;
     const end = log.reach(from, log.lastIndex, maxBytes);
     const next = end < log.lastIndex ? end + 1 : 0;
