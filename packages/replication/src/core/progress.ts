@@ -82,6 +82,8 @@ export class Progress {
   /** In the state `snapshot`, the last index covered by the snapshot being sent. */
   snapshotIndex = 0;
   #probing = false;
+  /** Whether the unanswered probe is too large to repeat. */
+  #isProbeLarge = false;
   #matchAtHeartbeat = 0;
   #nextAtHeartbeat = 0;
   #inflight: InFlight[] = [];
@@ -132,6 +134,7 @@ export class Progress {
   sent(lastIndex: number, bytes: number): void {
     if (this.state === "probe") {
       this.#probing = true;
+      this.#isProbeLarge ||= bytes > MAX_REPEATED_BYTES;
       return;
     }
     this.nextIndex = lastIndex + 1;
@@ -143,6 +146,7 @@ export class Progress {
   /** Records an acknowledgement up to `index`. Returns false if it is a late or duplicate one. */
   accepted(index: number): boolean {
     this.#probing = false;
+    this.#isProbeLarge = false;
     this.#release(index);
     this.nextIndex = Math.max(this.nextIndex, index + 1);
     const grew = index > this.matchIndex;
@@ -212,11 +216,13 @@ export class Progress {
 
   /**
    * Called at each heartbeat. Returns whether appends or their replies seem lost, because nothing
-   * was acknowledged for a whole interval. Also allows an unacknowledged probe to be sent again.
+   * was acknowledged for a whole interval. Also allows a small, unacknowledged probe to be sent
+   * again. A large one may still be in transit, so it waits for the reply to an empty append.
    */
   seemsLost(): boolean {
     const isStalled = this.matchIndex === this.#matchAtHeartbeat;
     this.#matchAtHeartbeat = this.matchIndex;
+    if (this.#isProbeLarge) return isStalled;
     if (isStalled) this.#probing = false;
     return isStalled && this.state === "replicate" && this.matchIndex < this.nextIndex - 1;
   }
@@ -233,6 +239,7 @@ export class Progress {
   #enter(state: "probe" | "replicate" | "snapshot"): void {
     this.state = state;
     this.#probing = false;
+    this.#isProbeLarge = false;
     this.#inflight = [];
     this.#inflightBytes = 0;
     if (state === "replicate") this.nextIndex = this.matchIndex + 1;
