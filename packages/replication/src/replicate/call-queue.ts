@@ -41,6 +41,8 @@ interface Parts {
 
 /** A batch is proposed again after this long without an outcome. */
 const ATTEMPT_TIMEOUT_MS = 3_000;
+/** A larger batch may still be in transit then, so its attempt lasts as long as its leader. */
+const MAX_REPEATED_BATCH_BYTES = 16 * 1_024;
 const RETRY_MS = 20;
 /** Delay before calls are sent as a state, in which other nodes retry their suspended batches. */
 const YIELD_MS = 2 * RETRY_MS;
@@ -289,7 +291,8 @@ export class CallQueue {
   /** Makes one attempt. Returns the reason if this attempt definitely did not reach the log. */
   async #propose(entry: Uint8Array, deadlineMs: number): Promise<string | undefined> {
     const { log, replica, readiness, clock } = this.#parts;
-    const timeoutMs = Math.min(ATTEMPT_TIMEOUT_MS, Math.max(1, deadlineMs - clock.now()));
+    const attemptMs = entry.length > MAX_REPEATED_BATCH_BYTES ? Infinity : ATTEMPT_TIMEOUT_MS;
+    const timeoutMs = Math.min(attemptMs, Math.max(1, deadlineMs - clock.now()));
     const outcome = await log.propose(entry, { forward: true, timeoutMs });
     if (outcome.kind === "rejected") return outcome.reason;
     if (outcome.kind === "committed") {
