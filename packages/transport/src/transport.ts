@@ -93,6 +93,12 @@ export interface Transport {
   onStream(protocol: string, handler: StreamHandler): Unsubscribe;
   /** Subscribes to peers connecting and disconnecting. Earlier events are not replayed. */
   onPeer(listener: PeerListener): Unsubscribe;
+  /**
+   * Subscribes to slow arrivals. While the parts of one message, request or response of any protocol
+   * arrive, the listener is called at most every 100 ms, with the time since the first part. The
+   * peer's later messages wait behind it. A transport may omit this method.
+   */
+  onArriving?(listener: (from: NodeId, forMs: number) => void): Unsubscribe;
 
   /** Starts listening and connecting. Resolves when peers can connect to this node. */
   start(): Promise<void>;

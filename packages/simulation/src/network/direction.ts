@@ -56,13 +56,21 @@ export class Direction {
     return probability > 0 && !this.isLoopback && !this.isCalm && this.random.next() < probability;
   }
 
+  /** The time for which `bytes` occupy the link. */
+  transferMs(bytes: number): number {
+    return (1_000 * bytes) / this.#bandwidth;
+  }
+
+  get #bandwidth(): number {
+    return Math.min(this.bytesPerSecond ?? Infinity, this.options.bytesPerSecond);
+  }
+
   /** The arrival time of a frame of `bytes` sent now, ignoring clogs and partitions. */
   arrivalMs(nowMs: number, bytes: number): number {
     if (this.isLoopback) return nowMs;
     let departsAtMs = nowMs;
-    const bytesPerSecond = Math.min(this.bytesPerSecond ?? Infinity, this.options.bytesPerSecond);
-    if (bytesPerSecond < Infinity) {
-      const freeAtMs = Math.max(nowMs, this.#freeAtMs) + (1_000 * bytes) / bytesPerSecond;
+    if (this.#bandwidth < Infinity) {
+      const freeAtMs = Math.max(nowMs, this.#freeAtMs) + this.transferMs(bytes);
       departsAtMs = Math.min(freeAtMs, nowMs + MAX_QUEUE_MS);
       this.#freeAtMs = departsAtMs;
     }

@@ -21,6 +21,9 @@ export interface Endpoint {
 
 /** Bytes charged per frame on top of its payload, so that empty frames also fill the queue. */
 const FRAME_OVERHEAD_BYTES = 12;
+/** On a slow link, a frame arrives in parts of at least a TLS record, and at least this far apart. */
+const PART_BYTES = 16 * 1_024;
+const MIN_PART_MS = 50;
 
 /**
  * One direction of one connection. One-way messages can be lost, duplicated or reordered. Request
@@ -138,10 +141,27 @@ export class FaultyLink implements Link {
     const { blocked, cloggedUntilMs } = this.#direction;
     if (!next || (blocked && this.#queue.every(({ kind }) => kind !== FRAME.MESSAGE))) return;
     const atMs = Math.max(next.arrivesAtMs, cloggedUntilMs);
+    if (this.#schedulePart(next)) return;
     this.#timer = this.#clock.setTimer(Math.max(0, atMs - this.#clock.now()), () => {
       if (this.#direction.blocked) this.#dropMessages();
       else this.#receiver?.enter(() => this.#deliver());
     });
+  }
+
+  /** Schedules the next part of a frame. Returns false if only the last one is left. */
+  #schedulePart({ payload, arrivesAtMs }: Frame): boolean {
+    const direction = this.#direction;
+    if (direction.blocked || payload.length <= PART_BYTES) return false;
+    const nowMs = this.#clock.now();
+    const startMs = arrivesAtMs - direction.transferMs(payload.length);
+    const partMs = Math.max(MIN_PART_MS, direction.transferMs(PART_BYTES));
+    const atMs = Math.max(nowMs, startMs, direction.cloggedUntilMs) + partMs;
+    if (atMs >= arrivesAtMs) return false;
+    this.#timer = this.#clock.setTimer(atMs - nowMs, () => {
+      this.#scheduleDelivery();
+      this.#receiver?.enter(() => this.#receiver?.session.receivedPart());
+    });
+    return true;
   }
 
   /** During a partition, drops the messages that are due. Other frames wait until it ends. */

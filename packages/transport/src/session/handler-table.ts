@@ -10,12 +10,15 @@ import type {
 } from "../transport.ts";
 import { NAME, validate } from "../validate.ts";
 
+type ArrivalListener = (from: NodeId, forMs: number) => void;
+
 /** A transport's listeners and handlers, by protocol. */
 export class HandlerTable {
   readonly messages: Map<string, MessageListener> = new Map();
   readonly requests: Map<string, RequestHandler> = new Map();
   readonly streams: Map<string, StreamHandler> = new Map();
   readonly #peers = new Set<{ readonly listener: PeerListener }>();
+  readonly #arrivals = new Set<{ readonly listener: ArrivalListener }>();
 
   onPeer(listener: PeerListener): Unsubscribe {
     validate.argument("listener", listener, is.function);
@@ -28,11 +31,23 @@ export class HandlerTable {
     for (const { listener } of this.#peers) guarded(() => listener({ peer, state }));
   }
 
+  onArriving(listener: ArrivalListener): Unsubscribe {
+    validate.argument("listener", listener, is.function);
+    const entry = { listener };
+    this.#arrivals.add(entry);
+    return () => void this.#arrivals.delete(entry);
+  }
+
+  emitArriving(from: NodeId, forMs: number): void {
+    for (const { listener } of this.#arrivals) guarded(() => listener(from, forMs));
+  }
+
   clear(): void {
     this.messages.clear();
     this.requests.clear();
     this.streams.clear();
     this.#peers.clear();
+    this.#arrivals.clear();
   }
 }
 

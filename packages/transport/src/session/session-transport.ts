@@ -124,6 +124,10 @@ export abstract class SessionTransport implements Transport {
     return this.context.handlers.onPeer(listener);
   }
 
+  onArriving(listener: (from: NodeId, forMs: number) => void): Unsubscribe {
+    return this.context.handlers.onArriving(listener);
+  }
+
   start(): Promise<void> {
     if (this.#state === "stopped") return Promise.reject(this.#stoppedError());
     this.#started ??= outsideTraces(() => this.#start());

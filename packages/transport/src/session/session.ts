@@ -11,6 +11,9 @@ import type { Route } from "./route.ts";
 import type { RemoteLimits, SessionContext } from "./session-context.ts";
 import { StreamTable } from "./stream-table.ts";
 
+/** Minimum time between two reports to `onArriving`. A quicker frame is never reported. */
+const ARRIVAL_INTERVAL_MS = 100;
+
 /**
  * One side of a connection between two nodes. It converts calls to frames and frames to calls, and
  * does no I/O: outgoing frames go to a `Link`, and the transport passes incoming ones to `receive`.
@@ -27,6 +30,8 @@ export class Session implements Route {
   readonly #incoming: IncomingRequests;
   readonly #streams: StreamTable;
   #closedBy: TransportError | undefined;
+  /** The frame that has partly arrived. */
+  #arrival: { readonly startMs: number; reportedAtMs: number } | undefined;
 
   /**
    * @param remote The peer's limits.
@@ -99,6 +104,7 @@ export class Session implements Route {
   receive(kind: number, number: number, id: number, payload: Uint8Array): void {
     if (this.#closedBy) return;
     this.#outgoing.heard();
+    this.#arrival = undefined;
     switch (kind) {
       case FRAME.MESSAGE:
         this.#deliver(number, payload);
@@ -145,6 +151,11 @@ export class Session implements Route {
   /** Call it when a part of a frame has arrived, which shows that the peer is alive. */
   receivedPart(): void {
     this.#outgoing.heard();
+    const nowMs = this.#context.clock.now();
+    const arrival = (this.#arrival ??= { startMs: nowMs, reportedAtMs: nowMs });
+    if (this.#closedBy || nowMs - arrival.reportedAtMs < ARRIVAL_INTERVAL_MS) return;
+    arrival.reportedAtMs = nowMs;
+    this.#context.handlers.emitArriving(this.peer, nowMs - arrival.startMs);
   }
 
   /** Resumes waiting responses and writes. Call it when the link's `queuedBytes` has decreased. */

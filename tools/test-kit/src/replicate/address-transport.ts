@@ -30,6 +30,8 @@ export function withAddresses(transport: Transport): Transport {
       transport.onStream(protocol, (from, stream) => handler(addressOf(from), stream)),
     onPeer: (listener) =>
       transport.onPeer((event) => listener({ ...event, peer: addressOf(event.peer) })),
+    onArriving: (listener) =>
+      transport.onArriving?.((from, forMs) => listener(addressOf(from), forMs)) ?? (() => {}),
     start: () => transport.start(),
     stop: () => transport.stop(),
   };
