@@ -50,6 +50,13 @@ export class Follower implements Role {
     }
   }
 
+  /** The leader's heartbeats wait behind its frame, so this node replies unasked, to no read round. */
+  arriving(from: string, forMs: number): void {
+    const { leader, outbox, term } = this.#server;
+    if (from !== leader || !this.#timer.arriving(forMs)) return;
+    outbox.send(from, { type: "heartbeat-reply", term, readRound: 0 });
+  }
+
   receive(from: string, message: Received): void {
     switch (message.type) {
       case "append-request":

@@ -144,6 +144,12 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     this.#earlyElection.start(Math.max(0, this.#server.leasedMs));
   }
 
+  /** Reports that a frame from `from` has been arriving for `forMs`. It only postpones timeouts. */
+  arriving(from: string, forMs: number): void {
+    this.#leading?.followerSet.arriving(from, forMs);
+    if (this.#role instanceof Follower) this.#role.arriving(from, forMs);
+  }
+
   /** Schedules a campaign in this node's turn, after `notBeforeMs` and after its lease. */
   campaignInTurn(notBeforeMs: number, stepMs: number): void {
     const { succession, leasedMs } = this.#server;

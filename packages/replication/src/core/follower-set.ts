@@ -76,6 +76,14 @@ export class FollowerSet<F extends Tracked = Tracked> {
     if (progress) progress.silentHeartbeats = Number.POSITIVE_INFINITY;
   }
 
+  /** Counts a frame for the quorum check, if it started within an election timeout of a response. */
+  arriving(from: string, forMs: number): void {
+    const { heartbeatMs, electionTimeoutMs } = this.#server.options;
+    const progress = this.progressOf(from);
+    if (!progress || progress.silentHeartbeats * heartbeatMs - forMs >= electionTimeoutMs) return;
+    progress.active = true;
+  }
+
   /** Returns the followers that have responded since the last call, for the quorum check. */
   takeActive(): Set<string> {
     const active = new Set<string>();

@@ -46,6 +46,11 @@ export interface ConsensusCore<Message, Write, Proof> {
    * `notBeforeMs` and after any read lease, and the others follow up to `stepMs` apart.
    */
   campaignInTurn?(notBeforeMs: number, stepMs: number): void;
+  /**
+   * Reports that a frame from `from` has been arriving for `forMs`, so that its messages may be
+   * waiting. The frame can belong to any protocol, so only liveness may depend on it.
+   */
+  arriving?(from: string, forMs: number): void;
   receive(from: string, message: Message): void;
   /**
    * Appends a copy of a command and returns its index. Appends nothing and returns undefined if

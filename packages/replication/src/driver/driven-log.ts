@@ -494,6 +494,7 @@ export class DrivenLog<
     this.#ticking?.stop();
     this.#ticking = undefined;
     this.#running?.unwatchLeaderExit();
+    this.#running?.unwatchArrivals?.();
     this.#running?.gate.stop();
     this.#running?.upgrade.stop();
     this.#leaderWatch.look(undefined, 0);

@@ -10,6 +10,8 @@ export class ElectionTimer {
   readonly #succession: Pick<Succession, "afterTimeoutMs"> | undefined;
   #timeoutMs: number;
   #elapsedMs = 0;
+  /** The time since the leader's last message that `arriving` has taken off the timer. */
+  #excusedMs = 0;
 
   /** `timeoutMs` is the election timeout plus a random delay, for a node without a turn. */
   constructor(
@@ -37,6 +39,19 @@ export class ElectionTimer {
   /** Records contact with the leader. */
   heard(): void {
     this.#elapsedMs = 0;
+    this.#excusedMs = 0;
+  }
+
+  /**
+   * Counts a frame that has been arriving for `forMs` as contact, if it started within an election
+   * timeout of the leader's last message. Returns whether it did.
+   */
+  arriving(forMs: number): boolean {
+    const silentMs = this.#excusedMs + this.#elapsedMs;
+    if (silentMs - forMs >= this.#electionTimeoutMs) return false;
+    this.#excusedMs = silentMs;
+    this.#elapsedMs = 0;
+    return true;
   }
 
   /** Restarts the timer with a newly randomized timeout. */

@@ -17,6 +17,8 @@ export type SilenceListener = (silentMs: number) => void;
 interface Watched {
   readonly listeners: Set<SilenceListener>;
   silentMs: number;
+  /** The time since the last heartbeat that an arriving frame has taken off `silentMs`. */
+  excusedMs: number;
   /** Whether a heartbeat has arrived since the last tick. */
   isHeard: boolean;
   /** The incarnation ID in the peer's last heartbeat. */
@@ -38,6 +40,7 @@ export class FailureDetector {
   readonly #subscribers = new Map<string, number>();
   readonly #heartbeat: Uint8Array;
   readonly #unsubscribe: Unsubscribe;
+  readonly #unwatchArrivals: Unsubscribe | undefined;
   readonly #ticker: Timer;
   #lastTickMs: number;
 
@@ -58,6 +61,7 @@ export class FailureDetector {
       trySend(transport, from, PROTOCOL, this.#heartbeat);
       this.#subscribers.set(from, HEARTBEATS_PER_PROBE);
     });
+    this.#unwatchArrivals = transport.onArriving?.((from, forMs) => this.#onArriving(from, forMs));
     this.#lastTickMs = clock.now();
     this.#ticker = startTicking(clock, intervalMs, (elapsedMs, nowMs) => {
       this.#tick(elapsedMs);
@@ -76,11 +80,13 @@ export class FailureDetector {
     const watched = this.#watched.get(peer) ?? {
       listeners: new Set(),
       silentMs: 0,
+      excusedMs: 0,
       isHeard: false,
       incarnation: undefined,
     };
     this.#watched.set(peer, watched);
     watched.silentMs = 0;
+    watched.excusedMs = 0;
     watched.listeners.add(listener);
     return () => void watched.listeners.delete(listener);
   }
@@ -88,6 +94,7 @@ export class FailureDetector {
   stop(): void {
     this.#ticker.cancel();
     this.#unsubscribe();
+    this.#unwatchArrivals?.();
   }
 
   #tick(elapsedMs: number): void {
@@ -105,11 +112,21 @@ export class FailureDetector {
     }
   }
 
+  /** A frame that started before the peer was suspected stands in for its heartbeats and probes. */
+  #onArriving(from: string, forMs: number): void {
+    const watched = this.#watched.get(from);
+    if (!watched || watched.excusedMs + watched.silentMs - forMs >= this.#suspectAfterMs) return;
+    watched.excusedMs += watched.silentMs;
+    watched.silentMs = 0;
+    this.#subscribers.set(from, HEARTBEATS_PER_PROBE);
+  }
+
   /** A restarted peer counts as failed, because it no longer leads its groups. */
   #onHeartbeat(from: string, incarnation: bigint): void {
     const watched = this.#watched.get(from);
     if (!watched) return;
     watched.silentMs = 0;
+    watched.excusedMs = 0;
     watched.isHeard = true;
     const hasRestarted = watched.incarnation !== undefined && watched.incarnation !== incarnation;
     watched.incarnation = incarnation;

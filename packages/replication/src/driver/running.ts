@@ -22,6 +22,12 @@ import { SnapshotKeeper, type SnapshotTold } from "./snapshot/snapshot-keeper.ts
 import { requireSameHistory, type StateOrigin } from "./state-origin.ts";
 import { watchLeaderExit } from "./watch-leader-exit.ts";
 
+/**
+ * A frame is contact for at most this many election timeouts. After that, a majority with better
+ * links may replace the leader.
+ */
+const MAX_ARRIVAL_TIMEOUTS = 30;
+
 /** The parts of a node that exist once its storage has been loaded. */
 export interface Running<Message, Write, Proof, Core extends ConsensusCore<Message, Write, Proof>> {
   readonly core: Core;
@@ -36,6 +42,7 @@ export interface Running<Message, Write, Proof, Core extends ConsensusCore<Messa
   readonly gate: ClusterGate;
   readonly upgrade: ClusterUpgrade;
   readonly unwatchLeaderExit: Unsubscribe;
+  readonly unwatchArrivals: Unsubscribe | undefined;
 }
 
 interface NodeContext<Message, Write, Proof> {
@@ -217,5 +224,9 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     gate,
     upgrade,
     unwatchLeaderExit: watchLeaderExit(transport, engine),
+    unwatchArrivals: transport.onArriving?.((from, forMs) => {
+      if (forMs > MAX_ARRIVAL_TIMEOUTS * electionTimeoutMs || core.quiescentWith) return;
+      if (trusts(from)) engine.input(() => core.arriving?.(from, forMs));
+    }),
   };
 }

@@ -10,6 +10,8 @@ export class Follower {
   readonly #peer: Peer;
   /** The time until this node starts an election. */
   #remainingMs: number;
+  /** The time since the leader's last message that `arriving` has added to it. */
+  #excusedMs = 0;
   /** The last index at which a gap was reported. The proposals in flight would all reveal it. */
   #gapAfter: number | undefined;
 
@@ -41,11 +43,27 @@ export class Follower {
     return this.hasTimedOut;
   }
 
+  /**
+   * Counts a frame as contact, if it started within a timeout of the leader's last message. The
+   * pings wait behind it, so this node replies unasked, to no read round.
+   */
+  arriving(from: string, forMs: number): void {
+    const { leader, promisedTo, outbox, term: epoch } = this.#peer;
+    // A leader's first message after NEWEPOCH can be a large proposal.
+    if (from !== (leader ?? promisedTo) || this.hasTimedOut) return;
+    const silentMs = this.#excusedMs + this.#timeoutMs - this.#remainingMs;
+    if (silentMs - forMs >= this.#timeoutMs) return;
+    this.#excusedMs = silentMs;
+    this.#remainingMs = this.#timeoutMs;
+    outbox.send(from, { type: "pong", epoch, round: 0 });
+  }
+
   receive(from: string, message: Exclude<LeaderMessage, TakeOver>): void {
     const peer = this.#peer;
     invariant((peer.leader ?? from) === from, `${from} and ${peer.leader} lead the same epoch`);
     peer.leader = from;
     this.#remainingMs = this.#timeoutMs;
+    this.#excusedMs = 0;
     switch (message.type) {
       case "truncate":
         return this.#truncate(from, message);

@@ -87,6 +87,11 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     this.#phase.timeOutIn(0);
   }
 
+  arriving(from: string, forMs: number): void {
+    this.leadership?.followerSet.arriving(from, forMs);
+    if (this.#phase instanceof Follower) this.#phase.arriving(from, forMs);
+  }
+
   /** Zab needs no turns, because all nodes choose the same candidate. */
   campaignInTurn(notBeforeMs: number): void {
     if (this.#phase instanceof Follower) this.#phase.timeOutIn(notBeforeMs);

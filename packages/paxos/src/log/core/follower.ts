@@ -28,6 +28,12 @@ export class Follower implements Role {
     else if (!isVoter) this.#requestCatchUp();
   }
 
+  /** The leader's heartbeats wait behind its frame, so this node replies unasked, to no read round. */
+  arriving(from: string, forMs: number): void {
+    if (from !== this.#member.leader || !this.#timer.arriving(forMs)) return;
+    this.#member.sendHeartbeatReply(from, 0);
+  }
+
   receive(from: string, message: Message): void {
     switch (message.type) {
       case "accept":

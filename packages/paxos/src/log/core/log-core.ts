@@ -136,6 +136,12 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     this.#earlyElection.start();
   }
 
+  /** Reports that a frame from `from` has been arriving for `forMs`. It only postpones timeouts. */
+  arriving(from: string, forMs: number): void {
+    this.#leading?.followerSet.arriving(from, forMs);
+    this.#role.arriving?.(from, forMs);
+  }
+
   /** Schedules a campaign in this node's turn, after `notBeforeMs`. */
   campaignInTurn(notBeforeMs: number, stepMs: number): void {
     const turnMs = this.#member.succession.turnMs(stepMs);

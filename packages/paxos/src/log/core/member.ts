@@ -24,6 +24,7 @@ import type { SlotLog } from "./slot-log.ts";
 export interface Role {
   readonly name: "follower" | "canvasser" | "candidate" | "leader";
   receive(from: string, message: Message): void;
+  arriving?(from: string, forMs: number): void;
   tick(elapsedMs: number): void;
 }
 
