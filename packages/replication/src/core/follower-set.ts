@@ -24,6 +24,8 @@ interface Protocol {
   sendEntries(to: string, previousIndex: number, entries: readonly Entry[]): void;
   /** Asks where the follower's log ends. The reply repeats `id`, an index beyond the leader's log. */
   sendInquiry(to: string, id: number): void;
+  /** Added to each inquiry's ID, so that a late reply cannot pass for the rejection of an append. */
+  readonly inquiryOffset?: number;
   beforeSnapshot?(to: string): void;
 }
 
@@ -182,7 +184,8 @@ export class FollowerSet<F extends Tracked = Tracked> {
     if (hasInquired) return;
     progress.hasInquired = true;
     if (progress.inquiry?.matchIndex !== matchIndex) {
-      progress.inquiry = { id: this.nextInquiryId(), matchIndex };
+      const id = this.nextInquiryId() + (this.#protocol.inquiryOffset ?? 0);
+      progress.inquiry = { id, matchIndex };
     }
     this.#protocol.sendInquiry(to, progress.inquiry.id);
   }

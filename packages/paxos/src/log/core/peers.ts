@@ -21,6 +21,8 @@ export class Peers {
         commitIndex: () => acceptor.decided,
         sendEntries: (to, previous, entries) => this.#sendAccept(to, previous + 1, entries),
         sendInquiry: (to, id) => this.#sendAccept(to, id + 1, []),
+        // Inquiries are common on a slow link, and the log grows while they wait.
+        inquiryOffset: 2 ** 24,
         beforeSnapshot: (to) => outbox.send(to, acceptor.knownConfigurations),
       },
       diskReads,
