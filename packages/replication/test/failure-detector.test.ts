@@ -10,6 +10,7 @@ class Processes {
   clock = new VirtualClock();
   network = createMemoryNetwork({}, { clock: this.clock, random: seededRandom("network") });
   sent = 0;
+  arrivalListeners = new Map();
 
   async start(name, seed = name) {
     const transport = this.network.transport(name);
@@ -17,6 +18,7 @@ class Processes {
     const counted = {
       nodeId: name,
       onMessage: (protocol, listener) => transport.onMessage(protocol, listener),
+      onArriving: (listener) => (this.arrivalListeners.set(name, listener), () => {}),
       send: (...message) => {
         this.sent++;
         return transport.send(...message);
@@ -46,6 +48,22 @@ it("reports silent and restarted processes, and no others", async () => {
   await all.clock.advance(5_000);
   expect(silences).toEqual([]);
   await Promise.all([a.stop(), again.stop()]);
+});
+
+it.each([
+  ["one slow frame stands in for heartbeats", Infinity, false],
+  ["a series of frames does not", 400, true],
+])("%s", async (_, frameMs, expected) => {
+  const all = new Processes();
+  const a = await all.start("a");
+  let isSuspected = false;
+  a.detector.watch("b", () => (isSuspected = true));
+  for (let ms = 0; ms < 2_000; ms += TIMING.intervalMs) {
+    all.arrivalListeners.get("a")("b", ms % frameMs);
+    await all.clock.advance(TIMING.intervalMs);
+  }
+  expect(isSuspected).toBe(expected);
+  await a.stop();
 });
 
 it("two processes that watch each other each send about one message per interval", async () => {

@@ -38,6 +38,18 @@ describe.each(["TCP", "TLS"])("%s", (kind) => {
       expect(received).toBe(count);
     });
 
+    it("reports for how long each large message has been arriving", async () => {
+      const { link, alice, bob } = await linked(rate);
+      const both = deferred();
+      const reports = [[]];
+      bob.onArriving((from, forMs) => from === "alice" && reports.at(-1).push(forMs));
+      bob.onMessage("m", () => void (reports.push([]) === 3 && both.resolve()));
+      for (let at = 0; at < 2; at++) alice.send("bob", "m", new Uint8Array(2 * rate));
+      await link.until(both.promise);
+      expect(reports[0].at(-1)).toBeGreaterThanOrEqual(100 * reports[0].length);
+      expect(reports[1][0]).toBeLessThan(reports[0].at(-1));
+    });
+
     it("extends a request while it or its response is in transit", async () => {
       const { link, alice } = await linked(rate);
       const options = { timeoutMs: 700, maxTimeoutMs: 60_000 };

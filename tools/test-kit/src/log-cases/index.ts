@@ -1,3 +1,4 @@
+export { arrivalCases } from "./arrival-cases.ts";
 export { batchingCases } from "./batching-cases.ts";
 export { driverFaultCases } from "./driver-fault-cases.ts";
 export { electionCases } from "./election-cases.ts";

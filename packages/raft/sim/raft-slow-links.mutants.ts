@@ -1,0 +1,40 @@
+import type { MutantsOfTarget } from "@quorate/sim";
+
+const mutants: MutantsOfTarget = {
+  target: "raft-slow-links",
+  maxSeeds: 140,
+  mutants: [
+    {
+      bug: "an arriving frame is no contact",
+      file: "packages/replication/src/driver/running.ts",
+      original: "if (trusts(from)) engine.input(() => core.arriving?.(from, forMs));",
+      planted: "",
+    },
+    {
+      bug: "the quorum check ignores an arriving frame",
+      file: "packages/replication/src/core/follower-set.ts",
+      original: "progress.active = true;",
+      planted: "",
+    },
+    {
+      bug: "other traffic keeps a stopped leader in office",
+      file: "packages/replication/src/driver/election-timer.ts",
+      original: "this.#excusedMs = silentMs;",
+      planted: "",
+    },
+    {
+      bug: "a large probe is repeated at each heartbeat",
+      file: "packages/replication/src/core/progress.ts",
+      original: "if (this.#isProbeLarge) return isStalled;",
+      planted: "",
+    },
+    {
+      bug: "replicate() proposes a large batch again while it is in transit",
+      file: "packages/replication/src/replicate/call-queue.ts",
+      original: "entry.length > MAX_REPEATED_BATCH_BYTES",
+      planted: "false",
+    },
+  ],
+};
+
+export default mutants;

@@ -1,0 +1,214 @@
+/**
+ * Simulates calls that take up to four election timeouts to cross a link. Depending on the seed, the
+ * leader or the followers make them, and the leader is killed or frozen while they are in transit.
+ * A run limits the leader changes, the traffic and the time until the cluster serves.
+ */
+import type { Consensus } from "@quorate/replication/member";
+import { type Replicated, replicateWith } from "@quorate/replication/replicate";
+import { pick } from "@quorate/runtime";
+import {
+  createSimulation,
+  type NodeEnvironment,
+  type SimulatedNode,
+  type Simulation,
+  type SimulationTarget,
+  type TargetFailure,
+} from "@quorate/simulation";
+import type { Transport } from "@quorate/transport";
+import { addressOf, withAddresses } from "./replicate/address-transport.ts";
+import { skipPreallocation } from "./skip-preallocation.ts";
+
+const SCENARIOS = [
+  "calls on the leader",
+  "calls on the followers",
+  "other protocol",
+  "killed leader",
+  "frozen leader",
+  "follower behind",
+  "stopped group",
+] as const;
+type Scenario = (typeof SCENARIOS)[number];
+
+const BYTES_PER_SECOND = 100_000;
+/** The default `electionTimeoutMs`. */
+const TIMEOUT_MS = 1_000;
+const OTHER_PROTOCOL = "other";
+
+const actions = { upload: (state: { uploads: number }, _bytes: Uint8Array) => ++state.uploads };
+
+interface Instance {
+  readonly node: Replicated<{ uploads: number }, typeof actions>;
+  readonly transport: Transport;
+}
+type Host = SimulatedNode<Instance>;
+
+class SlowLinksRun {
+  operations = 0;
+  readonly #world: Simulation;
+  readonly #hosts: readonly Host[];
+  /** The time for which one large call occupies a link. */
+  readonly #transferMs: number;
+  readonly #payload: Uint8Array;
+  /** The number of large payloads in the messages of each link. */
+  readonly #copies = new Map<string, number>();
+  #leaders: readonly Host[] = [];
+  #elections = 0;
+  /** The node whose group sends nothing, although its transport works. */
+  #muted: string | undefined;
+
+  constructor(world: Simulation, consensus: Consensus) {
+    this.#world = world;
+    const names = ["a", "b", "c", "d", "e"].slice(0, pick(world.random, [3, 3, 5]));
+    this.#transferMs = pick(world.random, [600, 2_400, 4_000]);
+    this.#payload = new Uint8Array((BYTES_PER_SECOND * this.#transferMs) / 1_000);
+    this.#hosts = names.map((name) => world.node(name, (env) => this.#boot(consensus, names, env)));
+  }
+
+  async run(scenario: Scenario): Promise<void> {
+    const world = this.#world;
+    for (const host of this.#hosts) await host.start();
+    await world.run((3 + world.random.next()) * TIMEOUT_MS);
+    await this.#serve(this.#hosts, 0, 3);
+    const leader = this.#leaders[0]!;
+    const followers = this.#hosts.filter((host) => host !== leader);
+    this.#elections = 0;
+    world.network.setFaults({ bytesPerSecond: BYTES_PER_SECOND });
+    switch (scenario) {
+      case "calls on the leader":
+        await this.#serve([leader], 1, 1, this.#payload);
+        await this.#serve([leader], 1, 1, this.#payload);
+        return this.#check({ elections: 0, copies: 2 });
+      case "calls on the followers":
+        await this.#serve(followers, 1 + followers.length, 1, this.#payload);
+        return this.#check({ elections: 0, copies: followers.length });
+      case "other protocol":
+        this.#sendOther(leader, followers);
+        await this.#serve(followers, 1, 1);
+        return this.#check({ elections: 0, copies: 0 });
+      case "stopped group": {
+        this.#muted = leader.name;
+        const repeat = (): void => {
+          this.#sendOther(leader, followers);
+          world.clock.setTimer(this.#transferMs, repeat);
+        };
+        repeat();
+        return this.#serve(followers, 1, 4);
+      }
+      default:
+        return this.#failOver(scenario, leader, followers);
+    }
+  }
+
+  async #failOver(scenario: Scenario, leader: Host, followers: readonly Host[]): Promise<void> {
+    const world = this.#world;
+    const behind = scenario === "follower behind" ? pick(world.random, followers) : undefined;
+    if (behind) world.network.clog(leader.name, behind.name, 1_000 * TIMEOUT_MS);
+    leader.instance!.node.actions.upload(this.#payload).catch(() => {});
+    await this.#pass(this.#transferMs * (0.1 + 1.2 * world.random.next()));
+    if (scenario === "frozen leader") leader.pause();
+    else leader.kill();
+    // The entry may still have to arrive, and then to cross a link in each phase of Paxos.
+    await this.#serve(followers, 3, 3);
+    await this.#check({ elections: 1, copies: 2 });
+  }
+
+  async #boot(consensus: Consensus, names: string[], env: NodeEnvironment): Promise<Instance> {
+    const { name, clock, random, fileSystem } = env;
+    skipPreallocation(fileSystem);
+    const transport = withAddresses(env.transport);
+    const send: Transport["send"] = (to, protocol, message) => {
+      const link = `${name} to ${to}`;
+      const copies = Math.floor(message.length / this.#payload.length);
+      const isSent = name !== this.#muted && transport.send(to, protocol, message);
+      if (isSent) this.#copies.set(link, (this.#copies.get(link) ?? 0) + copies);
+      return isSent;
+    };
+    const cluster = { directory: "/data", listen: addressOf(name), peers: names.map(addressOf) };
+    const node = await replicateWith(
+      consensus,
+      { ...cluster, timeoutMs: 60_000, state: { uploads: 0 }, actions },
+      { clock, random, fileSystem, createTransport: () => ({ ...transport, send }) },
+    );
+    return { node, transport };
+  }
+
+  #sendOther(from: Host, to: readonly Host[]): void {
+    const { transport } = from.instance!;
+    for (const { name } of to) transport.send(addressOf(name), OTHER_PROTOCOL, this.#payload);
+  }
+
+  /** Makes a call on each host. All must return within this many transfers and election timeouts. */
+  async #serve(
+    hosts: readonly Host[],
+    transfers: number,
+    timeouts: number,
+    payload: Uint8Array = new Uint8Array(1),
+  ): Promise<void> {
+    const withinMs = transfers * this.#transferMs + timeouts * TIMEOUT_MS;
+    const endMs = this.#world.clock.now() + withinMs;
+    const expected = this.operations + hosts.length;
+    for (const { instance } of hosts) {
+      instance!.node.actions.upload(payload).then(
+        () => this.operations++,
+        (error: unknown) => this.#world.fail(error),
+      );
+    }
+    while (this.operations < expected) {
+      if (this.#world.clock.now() > endMs) throw new Error(`a call took over ${withinMs} ms`);
+      await this.#pass(1);
+    }
+  }
+
+  /** Runs for at least `ms`, and counts the nodes that become leader. */
+  async #pass(ms: number): Promise<void> {
+    for (let leftMs = ms; leftMs > 0; leftMs -= 50) {
+      await this.#world.run(50);
+      const leaders = this.#hosts.filter(({ instance }) => instance?.node.status().isLeader);
+      this.#elections += leaders.filter((host) => !this.#leaders.includes(host)).length;
+      this.#leaders = leaders;
+    }
+  }
+
+  async #check(max: { readonly elections: number; readonly copies: number }): Promise<void> {
+    await this.#pass(this.#transferMs);
+    if (this.#elections > max.elections) throw new Error(`${this.#elections} leader changes`);
+    for (const [link, copies] of this.#copies) {
+      if (copies > max.copies) throw new Error(`${copies} large entries were sent from ${link}`);
+    }
+  }
+
+  describe(): string {
+    const copies = [...this.#copies].filter(([, count]) => count > 0).join("; ");
+    return `${this.#hosts.length} nodes, ${this.#transferMs} ms per transfer, ${this.#elections} leader changes, copies: ${copies}`;
+  }
+}
+
+export function slowLinksTarget(name: string, consensus: Consensus): SimulationTarget {
+  return {
+    name,
+    coverage: SCENARIOS,
+    async run(seed) {
+      const world = createSimulation({ seed });
+      // Consecutive seeds cover all scenarios.
+      const scenario = SCENARIOS[Number(seed) % SCENARIOS.length] ?? pick(world.random, SCENARIOS);
+      const run = new SlowLinksRun(world, consensus);
+      let failure: TargetFailure | undefined;
+      try {
+        await run.run(scenario);
+      } catch (error) {
+        failure = { reason: `${scenario}: ${String(error)}`, details: run.describe(), diagram: "" };
+      }
+      const result = {
+        operations: run.operations,
+        faults: world.trace.counts(),
+        coverage: { [scenario]: 1 },
+        events: world.events,
+        simulatedMs: world.clock.now(),
+        traceHash: world.trace.hash,
+        plan: [],
+      };
+      await world.stop();
+      return failure ? { ...result, failure } : result;
+    },
+  };
+}
