@@ -431,8 +431,8 @@ class ReplicateRun implements SwarmRun<Instance> {
 
   /**
    * A leader outside the core keeps leading while a majority responds, however late. If it has no
-   * majority on healthy links and a node reports waiting reads, the operator restores the bandwidth
-   * of its links, and nothing else.
+   * majority on healthy links and a node reports waiting reads, the operator gives its faulty links
+   * 20 kB/s, because heartbeats alone can saturate slower ones. That must be enough.
    */
   #speedUpIfAsked(core: readonly SimulatedNode<Instance>[]): void {
     const leader = this.leader();
@@ -447,8 +447,8 @@ class ReplicateRun implements SwarmRun<Instance> {
     );
     if (!advice.some((line) => line.includes("reads are waiting for"))) return;
     for (const other of swarm.names.filter((name) => name !== leader)) {
-      world.network.slow(leader, other, undefined);
-      world.network.slow(other, leader, undefined);
+      if (!world.network.isClear(leader, other)) world.network.slow(leader, other, 20_000);
+      if (!world.network.isClear(other, leader)) world.network.slow(other, leader, 20_000);
     }
   }
 
