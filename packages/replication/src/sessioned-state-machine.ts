@@ -347,9 +347,21 @@ export function applyCommands(
   return results as Uint8Array[];
 }
 
+const POOL_BYTES = 8 * 1_024;
+let pool: Buffer | undefined;
+
+/** In Node.js's own pool, a retained command would keep the application's other buffers alive. */
+function allocate(bytes: number): Buffer {
+  if (bytes > POOL_BYTES / 2) return Buffer.allocUnsafeSlow(bytes);
+  if (!pool || bytes >= pool.length) pool = Buffer.alloc(POOL_BYTES);
+  const allocated = pool.subarray(0, bytes);
+  pool = pool.subarray(bytes);
+  return allocated;
+}
+
 /** Decoders such as `v8.deserialize` return views, through which a machine would change the log. */
 function copyCommands(commands: readonly Committed[]): Committed[] {
-  const all = Buffer.allocUnsafe(commands.reduce((sum, { command }) => sum + command.length, 0));
+  const all = allocate(commands.reduce((sum, { command }) => sum + command.length, 0));
   const { buffer, byteOffset } = all;
   let end = 0;
   return commands.map(({ index, command }) => {

@@ -44,6 +44,16 @@ it.each([[[0]], [[3]], [[2, 0, 9_000, 1]]])(
   },
 );
 
+it("retained commands do not keep the application's other buffers alive", () => {
+  const machine = machineWith({ apply: (entries) => entries.map(({ command }) => command) });
+  const buffers = Array.from({ length: 1_000 }, (_, index) => {
+    const command = Buffer.from("x".repeat(3_000)).subarray(0, 32);
+    return applyCommands(machine, [{ index, command }], () => false)[0].buffer;
+  });
+  const held = [...new Set(buffers)].reduce((sum, { byteLength }) => sum + byteLength, 0);
+  expect(held).toBeLessThan(2 * 32_000);
+});
+
 describe("a faulty apply", () => {
   const cyclic = new Error("cyclic");
   cyclic.cause = cyclic;
