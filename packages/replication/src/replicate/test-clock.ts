@@ -10,10 +10,12 @@ const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 /** The one clock of all nodes of a test cluster: real timers, and a wall time that can be moved. */
 export class TestClock implements Clock {
   #offsetMs = 0;
+  /** How far fake timers have run ahead of real time. */
+  #skippedMs = 0;
   #heldMs: number | undefined;
 
   now(): number {
-    return performance.now();
+    return performance.now() + this.#skippedMs;
   }
 
   wallTime(): number {
@@ -22,13 +24,7 @@ export class TestClock implements Clock {
 
   /** While the time is held, a message does not wait for the millisecond that a timeout takes. */
   setTimer(delayMs: number, fire: () => void): Timer {
-    if (delayMs > 0 || this.#heldMs === undefined) {
-      const timeout = setTimeout(fire, Math.min(Math.max(0, Math.ceil(delayMs)), MAX_TIMEOUT_MS));
-      return {
-        cancel: () => clearTimeout(timeout),
-        setKeepsAlive: (keepsAlive) => void (keepsAlive ? timeout.ref() : timeout.unref()),
-      };
-    }
+    if (delayMs > 0 || this.#heldMs === undefined) return this.#setTimeout(delayMs, fire);
     const immediate = setImmediate(fire);
     return { cancel: () => clearImmediate(immediate) };
   }
@@ -42,5 +38,31 @@ export class TestClock implements Clock {
   release(): void {
     this.#offsetMs = this.wallTime() - systemClock.wallTime();
     this.#heldMs = undefined;
+  }
+
+  /** Fires in real time, or earlier if the test advances fake timers. */
+  #setTimeout(delayMs: number, fire: () => void): Timer {
+    const dueMs = this.now() + delayMs;
+    const cancel = (): void => {
+      clearTimeout(real);
+      fake?.cancel();
+    };
+    const fireOnce = (): void => {
+      cancel();
+      fire();
+    };
+    const skip = (): void => {
+      this.#skippedMs += Math.max(0, dueMs - this.now());
+      fireOnce();
+    };
+    const real = setTimeout(fireOnce, Math.min(Math.max(0, Math.ceil(delayMs)), MAX_TIMEOUT_MS));
+    const fake =
+      globalThis.setTimeout === setTimeout ? undefined : systemClock.setTimer(delayMs, skip);
+    const setKeepsAlive = (keepsAlive: boolean): void => {
+      if (keepsAlive) real.ref();
+      else real.unref();
+      fake?.setKeepsAlive?.(keepsAlive);
+    };
+    return { cancel, setKeepsAlive };
   }
 }

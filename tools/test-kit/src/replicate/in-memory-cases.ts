@@ -68,6 +68,15 @@ export function inMemoryCases(consensus: Consensus): void {
     },
   );
 
+  test("advancing fake timers runs the cluster's timers", async () => {
+    vi.useFakeTimers({ toFake: ["Date", "setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { client } = await start();
+    await client.actions.set([["a", 3_000]]);
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(await client.queries.runs()).toHaveLength(1);
+  });
+
   test("the cluster runs under fake timers, and advance adds to their Date", async () => {
     vi.useFakeTimers({
       toFake: ["Date", "setTimeout", "setImmediate", "performance", "queueMicrotask"],
