@@ -92,12 +92,6 @@ const mutants: MutantsOfTarget = {
       planted: "(isRecent && false)",
     },
     {
-      bug: "a member does not explain that its leader confirms no read",
-      file: "packages/replication/src/driver/driven-log.ts",
-      original: "...reads.explain(status.leader, nowMs),",
-      planted: "",
-    },
-    {
       bug: "replicate() keeps no record of a failed timer",
       file: "packages/replication/src/replicate/run-call.ts",
       original: "if (timer && result.isRolledBack) {",

@@ -34,6 +34,12 @@ const mutants: MutantsOfTarget = {
       original: "entry.length > MAX_REPEATED_BATCH_BYTES",
       planted: "false",
     },
+    {
+      bug: "a member does not explain that its leader confirms no read",
+      file: "packages/replication/src/driver/driven-log.ts",
+      original: "...reads.explain(status.leader, nowMs),",
+      planted: "",
+    },
   ],
 };
 

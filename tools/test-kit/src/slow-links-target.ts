@@ -84,6 +84,7 @@ class SlowLinksRun {
       case "other protocol":
         this.#sendOther(leader, followers);
         await this.#serve(followers, 1, 1);
+        await this.#readBehindFrame(leader, followers);
         return this.#check({ elections: 0, copies: 0 });
       case "stopped group": {
         this.#muted = leader.name;
@@ -97,6 +98,20 @@ class SlowLinksRun {
       default:
         return this.#failOver(scenario, leader, followers);
     }
+  }
+
+  /** An arriving frame keeps the leader in office, but confirms no read. The node must say so. */
+  async #readBehindFrame(leader: Host, followers: readonly Host[]): Promise<void> {
+    const { node } = leader.instance!;
+    this.#sendOther(leader, followers, new Uint8Array(4 * BYTES_PER_SECOND));
+    let isRead = false;
+    node.read(() => (isRead = true)).catch((error: unknown) => this.#world.fail(error));
+    await this.#pass(3.5 * TIMEOUT_MS);
+    if (isRead) throw new Error("an arriving frame has confirmed a read");
+    if (!node.explain().some((line) => line.includes("reads are waiting for")))
+      throw new Error("a waiting read is not explained");
+    await this.#pass(2 * TIMEOUT_MS);
+    if (!isRead) throw new Error("a read still waits after the frame has arrived");
   }
 
   async #failOver(scenario: Scenario, leader: Host, followers: readonly Host[]): Promise<void> {
@@ -132,9 +147,9 @@ class SlowLinksRun {
     return { node, transport };
   }
 
-  #sendOther(from: Host, to: readonly Host[]): void {
+  #sendOther(from: Host, to: readonly Host[], payload: Uint8Array = this.#payload): void {
     const { transport } = from.instance!;
-    for (const { name } of to) transport.send(addressOf(name), OTHER_PROTOCOL, this.#payload);
+    for (const { name } of to) transport.send(addressOf(name), OTHER_PROTOCOL, payload);
   }
 
   /** Makes a call on each host. All must return within this many transfers and election timeouts. */
