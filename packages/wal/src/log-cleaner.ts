@@ -96,8 +96,11 @@ export class LogCleaner {
   async #step(): Promise<boolean> {
     const log = this.#log;
     const read: IndexedRecord[] = [];
+    let bytes = 0;
     for await (const record of log.read(log.firstIndex, { maxBytes: this.#stepBytes })) {
       read.push(record);
+      bytes += record.record.length;
+      if (read.length > FEW_RECORDS && bytes >= STEP_BYTES) break;
     }
     // No `await` between this check and the append: a newer version must land after the copy.
     const lastSettled = this.#parts.lastSettled();

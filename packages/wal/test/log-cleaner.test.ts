@@ -75,6 +75,29 @@ describe("LogCleaner", () => {
     expect(writes.length).toBeLessThan(12);
   });
 
+  it("examines at most 1 MiB of small records in one step, also after large ones", async () => {
+    const wal = await open(new MemoryFileSystem(), { segmentBytes: 2 ** 20 });
+    await wal.append(Array.from({ length: 14 }, () => new Uint8Array(500_000)));
+    await wal.append(Array.from({ length: 12_000 }, () => new Uint8Array(256)));
+    const steps = [];
+    await using cleaner = new LogCleaner(wal, 0, {
+      live: () => 0,
+      lastSettled: () => {
+        steps.unshift(0);
+        return Infinity;
+      },
+      isLive: () => {
+        steps[0]++;
+        return false;
+      },
+      moved: () => {},
+    });
+    cleaner.run();
+    await setImmediate();
+    expect(wal.firstIndex).toBe(wal.lastIndex + 1);
+    expect(Math.max(...steps) * 256).toBeLessThanOrEqual(2 ** 20);
+  });
+
   it("drops nothing after the last settled record", async () => {
     const { wal } = await compact({ lastSettled: () => 5 });
     expect(wal.firstIndex).toBe(6);
