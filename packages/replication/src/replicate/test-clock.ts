@@ -1,5 +1,5 @@
 import { performance } from "node:perf_hooks";
-import * as timers from "node:timers";
+import timers from "node:timers";
 import { type Clock, systemClock, type Timer } from "@quorate/runtime";
 
 /** Read on load, because fake timers replace the globals, and some also this module's exports. */
@@ -43,15 +43,19 @@ export class TestClock implements Clock {
   /** Fires in real time, or earlier if the test advances fake timers. */
   #setTimeout(delayMs: number, fire: () => void): Timer {
     const dueMs = this.now() + delayMs;
+    let isOver = false;
     const cancel = (): void => {
+      isOver = true;
       clearTimeout(real);
-      fake?.cancel();
+      // Given a timer from before its last reset, `node:test` clears another one.
+      if (!isMockedByNodeTest()) fake?.cancel();
     };
     const fireOnce = (): void => {
       cancel();
       fire();
     };
     const skip = (): void => {
+      if (isOver) return;
       this.#skippedMs += Math.max(0, dueMs - this.now());
       fireOnce();
     };
@@ -65,4 +69,9 @@ export class TestClock implements Clock {
     };
     return { cancel, setKeepsAlive };
   }
+}
+
+/** Vitest and Jest may replace the module's export too, but their fakes have a `clock`. */
+function isMockedByNodeTest(): boolean {
+  return timers.setTimeout !== setTimeout && !("clock" in timers.setTimeout);
 }

@@ -1,3 +1,4 @@
+import { mock } from "node:test";
 import type { Consensus } from "@quorate/replication/member";
 import { defineState, replicateInMemoryWith } from "@quorate/replication/replicate";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -75,6 +76,19 @@ export function inMemoryCases(consensus: Consensus): void {
     await client.actions.set([["a", 3_000]]);
     await vi.advanceTimersByTimeAsync(5_000);
     expect(await client.queries.runs()).toHaveLength(1);
+  });
+
+  test("a cluster that outlives the mock timers of node:test leaves the next test's timers alone", async () => {
+    onTestFinished(() => mock.timers.reset());
+    mock.timers.enable({ apis: ["setTimeout"] });
+    const cluster = await start();
+    mock.timers.reset();
+    mock.timers.enable({ apis: ["setTimeout"] });
+    const fire = vi.fn();
+    for (let ms = 1; ms <= 20; ms++) setTimeout(fire, ms);
+    await cluster.stop();
+    mock.timers.tick(20);
+    expect(fire).toHaveBeenCalledTimes(20);
   });
 
   test("the cluster runs under fake timers, and advance adds to their Date", async () => {
