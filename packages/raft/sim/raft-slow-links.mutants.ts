@@ -31,7 +31,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "replicate() proposes a large batch again while it is in transit",
       file: "packages/replication/src/replicate/call-queue.ts",
-      original: "entry.length > MAX_REPEATED_BATCH_BYTES",
+      original: "entry.length > SMALL_ENTRY_BYTES",
       planted: "false",
     },
     {

@@ -5,7 +5,7 @@ import { WriteTiming } from "../driver/write/write-timing.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { Checkpoints } from "./checkpoints.ts";
-import { type Call, encodeEntry, isTimerCall } from "./entry.ts";
+import { type Call, encodeEntry, isTimerCall, SMALL_ENTRY_BYTES } from "./entry.ts";
 import { type CallMetrics, CALLS, copyCall, requireRoom, takeBatch } from "./pending-calls.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
@@ -39,10 +39,8 @@ interface Parts {
   readonly clock: Clock;
 }
 
-/** A batch is proposed again after this long without an outcome. */
+/** A small batch is proposed again after this long. A larger one waits as long as its leader lasts. */
 const ATTEMPT_TIMEOUT_MS = 3_000;
-/** A larger batch may still be in transit then, so its attempt lasts as long as its leader. */
-const MAX_REPEATED_BATCH_BYTES = 16 * 1_024;
 const RETRY_MS = 20;
 /** Delay before calls are sent as a state, in which other nodes retry their suspended batches. */
 const YIELD_MS = 2 * RETRY_MS;
@@ -291,7 +289,7 @@ export class CallQueue {
   /** Makes one attempt. Returns the reason if this attempt definitely did not reach the log. */
   async #propose(entry: Uint8Array, deadlineMs: number): Promise<string | undefined> {
     const { log, replica, readiness, clock } = this.#parts;
-    const attemptMs = entry.length > MAX_REPEATED_BATCH_BYTES ? Infinity : ATTEMPT_TIMEOUT_MS;
+    const attemptMs = entry.length > SMALL_ENTRY_BYTES ? Infinity : ATTEMPT_TIMEOUT_MS;
     const timeoutMs = Math.min(attemptMs, Math.max(1, deadlineMs - clock.now()));
     const outcome = await log.propose(entry, { forward: true, timeoutMs });
     if (outcome.kind === "rejected") return outcome.reason;

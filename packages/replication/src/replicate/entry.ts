@@ -113,3 +113,6 @@ export function decodeEntry(bytes: Uint8Array): Entry {
       "the directory may belong to another kind of node",
   );
 }
+
+/** A larger entry may take seconds to cross a link, so a late outcome is no reason to repeat it. */
+export const SMALL_ENTRY_BYTES: number = 16 * 1024;

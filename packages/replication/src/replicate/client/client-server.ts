@@ -7,7 +7,7 @@ import { ReplicationError, type ReplicationErrorCode } from "../../replication-e
 import { type ActionHistory, isChosen } from "../action-history.ts";
 import type { Checkpoints } from "../checkpoints.ts";
 import type { Program } from "../definition.ts";
-import { encodeEntry } from "../entry.ts";
+import { encodeEntry, SMALL_ENTRY_BYTES } from "../entry.ts";
 import type { Peers } from "../peers.ts";
 import type { Readiness } from "../readiness.ts";
 import type { Replica } from "../replica.ts";
@@ -118,7 +118,7 @@ export class ClientServer {
       return { kind: "rejected", problem: { code: "too-large", message } };
     }
     const request = decodeValue(bytes) as Request;
-    if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request);
+    if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request, signal);
     // Queries share their read barriers and their turns.
     if (request.kind === "query")
       return this.#obstacle() ?? outsideTraces(() => this.#query(from, request, signal));
@@ -135,23 +135,23 @@ export class ClientServer {
     return retry(code === "stopped" ? "unavailable" : code, message);
   }
 
-  async #serveCalls(request: CallsRequest): Promise<Reply> {
+  async #serveCalls(request: CallsRequest, signal: AbortSignal): Promise<Reply> {
     const reply =
       this.#earlierOutcome(request) ?? this.#obstacle() ?? this.#missingActions(request);
     if (reply) return reply;
     this.#batchesInFlight++;
     try {
       if (SERVED.hasSubscribers)
-        return await this.traced.trace(request, () => this.#propose(request));
-      return await this.#propose(request);
+        return await this.traced.trace(request, () => this.#propose(request, signal));
+      return await this.#propose(request, signal);
     } finally {
       this.#batchesInFlight--;
       this.#parts.readiness.notify();
     }
   }
 
-  async #propose(request: CallsRequest): Promise<Reply> {
-    const { program, log, peers, readiness, clock, caller: via } = this.#parts;
+  async #propose(request: CallsRequest, signal: AbortSignal): Promise<Reply> {
+    const { program, peers, readiness, clock, caller: via } = this.#parts;
     const { caller, sequence, calls } = request;
     const deadlineMs = clock.now() + ATTEMPT_MS;
     if (peers.hasOwnClockJumped) await peers.poll();
@@ -169,16 +169,39 @@ export class ClientServer {
       ...(memberWithoutTimers && { memberWithoutTimers }),
     });
     this.traced.endPhase(caller, sequence, "queueMs");
+    if (entry.length <= SMALL_ENTRY_BYTES) return this.#commit(request, entry, deadlineMs);
+    // A retry would queue a copy behind this one, so wait while the client does and this node serves.
+    const attempt = new AbortController();
+    const check = (): void => {
+      if (signal.aborted || this.#obstacle()) attempt.abort();
+      else timer = clock.setTimer(ATTEMPT_MS, check);
+    };
+    let timer = clock.setTimer(ATTEMPT_MS, check);
+    return this.#commit(request, entry, Infinity, attempt.signal).finally(() => timer.cancel());
+  }
+
+  async #commit(
+    request: CallsRequest,
+    entry: Uint8Array,
+    deadlineMs: number,
+    signal?: AbortSignal,
+  ): Promise<Reply> {
+    const { log, readiness, checkpoints, clock } = this.#parts;
+    const { caller, sequence } = request;
     const timeoutMs = Math.max(1, deadlineMs - clock.now());
-    const outcome = await log.propose(entry, { forward: true, timeoutMs });
+    const outcome = await log.propose(entry, {
+      forward: true,
+      timeoutMs,
+      ...(signal && { signal }),
+    });
     if (outcome.kind === "rejected" && outcome.reason === "too-large") {
       const message = `the call takes ${entry.length} bytes, which exceeds log.maxCommandBytes`;
       return { kind: "rejected", problem: { code: "too-large", message } };
     }
     const isApplied = (): boolean =>
       outcome.kind === "committed" && log.machine.index >= outcome.index;
-    if (outcome.kind === "committed") await readiness.until(isApplied, deadlineMs);
-    if (isApplied()) await this.#parts.checkpoints.confirm(deadlineMs);
+    if (outcome.kind === "committed") await readiness.until(isApplied, deadlineMs, signal);
+    if (isApplied()) await checkpoints.confirm(deadlineMs, signal);
     // Replicas skip a batch during a transfer and after a migration.
     const isSkipped = isApplied() && log.machine.lastSequenceOf(caller) < sequence;
     const mayBeApplied = outcome.kind !== "rejected" && !isSkipped;

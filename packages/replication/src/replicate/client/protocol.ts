@@ -16,7 +16,7 @@ import {
 export const CLIENT_PROTOCOL = "quorate.replicate/client";
 /** Starts the `caller` of a client's batches. Those of nodes have no slash. */
 export const CLIENT_PREFIX = "client/";
-/** The longest time for which a request waits for the rest of the cluster. */
+/** The longest time for which a request waits for the rest of the cluster, except a large batch. */
 export const ATTEMPT_MS = 2_000;
 
 /** A place in the actions of one cluster. */
