@@ -1,7 +1,7 @@
 import type { Clock } from "@quorate/runtime";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { CHECKPOINT_WAIT_MS } from "./checkpoints.ts";
-import { encodeEntry, type Entry, type InstallEffects } from "./entry.ts";
+import { encodeEntry, type Entry, type InstallEffects, SMALL_ENTRY_BYTES } from "./entry.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica, Transfer } from "./replica.ts";
@@ -33,7 +33,7 @@ interface Sending {
   hasSkippedEntries: boolean;
 }
 
-/** Bytes of state in one log entry. `log.maxCommandBytes` must leave room for this. */
+/** Maximum bytes of state in one log entry. `log.maxCommandBytes` must leave room for this. */
 export const PART_BYTES: number = 256 * 1024;
 /** Maximum wait for the local replica to apply an entry. */
 const APPLY_TIMEOUT_MS = 5_000;
@@ -41,6 +41,8 @@ const MAX_ABORT_ATTEMPTS = 3;
 /** A transfer that adds no part for this long is aborted. */
 export const STALLED_TRANSFER_MS = 10_000;
 const KEEP_ALIVE_MS = STALLED_TRANSFER_MS / 4;
+/** Parts are sized to commit within this time, so that a slow transfer does not look stalled. */
+const PART_MS = STALLED_TRANSFER_MS / 5;
 const RETRY_MS = 50;
 
 /** Replaces the state of all replicas through the log, one transfer at a time. */
@@ -170,10 +172,14 @@ export class StateSender {
     );
   }
 
+  get #stepTimeoutMs(): number {
+    return STALLED_TRANSFER_MS + this.#parts.peers.migrationPauseMs;
+  }
+
   /** Repeats an attempt until it succeeds, or the transfer has ended or stalled. */
   async #repeat(id: string, attempt: () => Promise<boolean>): Promise<boolean> {
-    const { readiness, peers, clock } = this.#parts;
-    const deadlineMs = clock.now() + STALLED_TRANSFER_MS + peers.migrationPauseMs;
+    const { readiness, clock } = this.#parts;
+    const deadlineMs = clock.now() + this.#stepTimeoutMs;
     while (this.#isOpen(id) && !readiness.isStopped && clock.now() < deadlineMs) {
       if (await attempt()) return true;
       await readiness.until(() => !this.#isOpen(id), clock.now() + RETRY_MS);
@@ -212,12 +218,18 @@ export class StateSender {
       timersFrom = frame;
       yield* encodeState(timers);
     }
+    const { clock } = this.#parts;
+    let partBytes = SMALL_ENTRY_BYTES;
     for (const encoded of frames()) {
-      for (let at = 0; at < encoded.length; at += PART_BYTES) {
-        const bytes = encoded.subarray(at, at + PART_BYTES);
+      for (let at = 0; at < encoded.length;) {
+        const bytes = encoded.subarray(at, at + partBytes);
+        const startedMs = clock.now();
         const isSent = await this.#repeat(id, () => sendPart(bytes));
         // After an abort, batches change the state that is being encoded.
         if (!isSent || !this.#isOpen(id)) return false;
+        at += bytes.length;
+        const fitting = Math.floor((bytes.length * PART_MS) / (clock.now() - startedMs));
+        partBytes = Math.min(PART_BYTES, Math.max(SMALL_ENTRY_BYTES, fitting));
       }
       frame++;
     }
@@ -243,7 +255,9 @@ export class StateSender {
   /** Resolves to whether the entry is committed. */
   async #commit(entry: Entry, waitsUntilApplied: boolean = true): Promise<boolean> {
     const { log, readiness, clock } = this.#parts;
-    const outcome = await log.propose(encodeEntry(entry), { forward: true });
+    const encoded = encodeEntry(entry);
+    const patience = encoded.length > SMALL_ENTRY_BYTES && { timeoutMs: this.#stepTimeoutMs };
+    const outcome = await log.propose(encoded, { forward: true, ...patience });
     if (outcome.kind !== "committed") return false;
     const isDone = (): boolean => !waitsUntilApplied || this.#replica.index >= outcome.index;
     await readiness.until(isDone, clock.now() + APPLY_TIMEOUT_MS);
