@@ -40,6 +40,30 @@ const mutants: MutantsOfTarget = {
       original: "...reads.explain(status.leader, nowMs),",
       planted: "",
     },
+    {
+      bug: "a client's large batch is proposed again while it is in transit",
+      file: "packages/replication/src/replicate/client/client-server.ts",
+      original: "entry.length <= SMALL_ENTRY_BYTES",
+      planted: "true",
+    },
+    {
+      bug: "a node without a leader holds a client's large batch",
+      file: "packages/replication/src/replicate/client/client-server.ts",
+      original: "signal.aborted || this.#obstacle()",
+      planted: "signal.aborted",
+    },
+    {
+      bug: "the parts of a state ignore the speed of the link",
+      file: "packages/replication/src/replicate/state-sender.ts",
+      original: "at + partBytes",
+      planted: "at + PART_BYTES",
+    },
+    {
+      bug: "a part of a state is proposed again while it is in transit",
+      file: "packages/replication/src/replicate/state-sender.ts",
+      original: "encoded.length > SMALL_ENTRY_BYTES",
+      planted: "false",
+    },
   ],
 };
 

@@ -1,10 +1,11 @@
 /**
  * Simulates calls that take up to four election timeouts to cross a link. Depending on the seed, the
- * leader or the followers make them, and the leader is killed or frozen while they are in transit.
+ * leader, the followers or a client make them, and the leader is killed or frozen while they are in
+ * transit. Some runs transfer a large state instead.
  * A run limits the leader changes, the traffic and the time until the cluster serves.
  */
 import type { Consensus } from "@quorate/replication/member";
-import { type Replicated, replicateWith } from "@quorate/replication/replicate";
+import { connect, type Replicated, replicateWith } from "@quorate/replication/replicate";
 import { pick } from "@quorate/runtime";
 import {
   createSimulation,
@@ -26,6 +27,11 @@ const SCENARIOS = [
   "frozen leader",
   "follower behind",
   "stopped group",
+  "client of the leader",
+  "client of a follower",
+  "client of an isolated node",
+  "state transfer",
+  "state transfer that slows down",
 ] as const;
 type Scenario = (typeof SCENARIOS)[number];
 
@@ -34,10 +40,20 @@ const BYTES_PER_SECOND = 100_000;
 const TIMEOUT_MS = 1_000;
 const OTHER_PROTOCOL = "other";
 
-const actions = { upload: (state: { uploads: number }, _bytes: Uint8Array) => ++state.uploads };
+const STATE_BYTES = 600_000;
+
+interface State {
+  uploads: number;
+  content?: Uint8Array;
+}
+
+const actions = {
+  upload: (state: State, _bytes: Uint8Array) => ++state.uploads,
+  grow: (state: State) => void (state.content = new Uint8Array(STATE_BYTES)),
+};
 
 interface Instance {
-  readonly node: Replicated<{ uploads: number }, typeof actions>;
+  readonly node: Replicated<State, typeof actions>;
   readonly transport: Transport;
 }
 type Host = SimulatedNode<Instance>;
@@ -51,6 +67,8 @@ class SlowLinksRun {
   readonly #payload: Uint8Array;
   /** The number of large payloads in the messages of each link. */
   readonly #copies = new Map<string, number>();
+  /** The size of the messages of each link, apart from small ones. */
+  readonly #bytes = new Map<string, number>();
   #leaders: readonly Host[] = [];
   #elections = 0;
   /** The node whose group sends nothing, although its transport works. */
@@ -72,7 +90,7 @@ class SlowLinksRun {
     const leader = this.#leaders[0]!;
     const followers = this.#hosts.filter((host) => host !== leader);
     this.#elections = 0;
-    world.network.setFaults({ bytesPerSecond: BYTES_PER_SECOND });
+    this.#limitLinks(BYTES_PER_SECOND);
     switch (scenario) {
       case "calls on the leader":
         await this.#serve([leader], 1, 1, this.#payload);
@@ -95,8 +113,76 @@ class SlowLinksRun {
         repeat();
         return this.#serve(followers, 1, 4);
       }
+      case "client of the leader":
+        await this.#callRemotely(leader, 1, 1);
+        return this.#check({ elections: 0, copies: 1 });
+      case "client of a follower":
+        await this.#callRemotely(followers[0]!, 2, 1);
+        return this.#check({ elections: 0, copies: 1 });
+      case "client of an isolated node": {
+        const isolated = pick(world.random, [leader, followers[0]!]);
+        return this.#callRemotely(isolated, 2, 5, () => {
+          for (const { name } of this.#hosts.filter((host) => host !== isolated)) {
+            world.network.clog(name, isolated.name, 1_000 * TIMEOUT_MS);
+            world.network.clog(isolated.name, name, 1_000 * TIMEOUT_MS);
+          }
+        });
+      }
+      case "state transfer":
+        this.#limitLinks(40_000);
+        return this.#transferState(followers[0]!, (2 * STATE_BYTES) / 40);
+      case "state transfer that slows down":
+        this.#limitLinks(2 * BYTES_PER_SECOND);
+        world.clock.setTimer(TIMEOUT_MS, () => this.#limitLinks(35_000));
+        return this.#transferState(leader, STATE_BYTES / 35);
       default:
         return this.#failOver(scenario, leader, followers);
+    }
+  }
+
+  /** Limits the links between the members. Those of a client stay fast. */
+  #limitLinks(bytesPerSecond: number): void {
+    for (const from of this.#hosts) {
+      for (const to of this.#hosts)
+        if (from !== to) this.#world.network.slow(from.name, to.name, bytesPerSecond);
+    }
+  }
+
+  /** Makes a large call from a client whose first attempt goes to `first`. */
+  async #callRemotely(
+    first: Host,
+    transfers: number,
+    timeouts: number,
+    beforeCall?: () => void,
+  ): Promise<void> {
+    const host = this.#world.node("client", ({ clock, random, transport }) => {
+      const addressed = withAddresses(transport);
+      let attempts = 0;
+      const request: Transport["request"] = (to, protocol, message, options) => {
+        const isFirst = message.length >= this.#payload.length && attempts++ === 0;
+        return addressed.request(isFirst ? addressOf(first.name) : to, protocol, message, options);
+      };
+      return connect<{ actions: typeof actions }>(
+        { nodes: addressOf(first.name), timeoutMs: 60_000 },
+        { clock, random, createTransport: () => ({ ...addressed, request }) },
+      );
+    });
+    await host.start();
+    beforeCall?.();
+    const call = host.instance!.actions.upload(this.#payload);
+    await this.#finish([call], transfers * this.#transferMs + timeouts * TIMEOUT_MS);
+  }
+
+  /** The state must cross each link once, in little more than the time that its bytes take. */
+  async #transferState(sender: Host, transitMs: number): Promise<void> {
+    const { node } = sender.instance!;
+    await this.#finish([node.actions.grow()], TIMEOUT_MS);
+    this.#bytes.clear();
+    await this.#finish([node.repair()], transitMs + 3 * TIMEOUT_MS);
+    await this.#serve(this.#hosts, 0, 1);
+    if (this.#elections > 0) throw new Error(`${this.#elections} leader changes`);
+    for (const [link, bytes] of this.#bytes) {
+      if (bytes > 1.02 * STATE_BYTES) throw new Error(`${bytes} bytes were sent from ${link}`);
     }
   }
 
@@ -136,12 +222,20 @@ class SlowLinksRun {
       const copies = Math.floor(message.length / this.#payload.length);
       const isSent = name !== this.#muted && transport.send(to, protocol, message);
       if (isSent) this.#copies.set(link, (this.#copies.get(link) ?? 0) + copies);
+      if (isSent && message.length > 1_024)
+        this.#bytes.set(link, (this.#bytes.get(link) ?? 0) + message.length);
       return isSent;
     };
     const cluster = { directory: "/data", listen: addressOf(name), peers: names.map(addressOf) };
     const node = await replicateWith(
       consensus,
-      { ...cluster, timeoutMs: 60_000, state: { uploads: 0 }, actions },
+      {
+        ...cluster,
+        timeoutMs: 60_000,
+        serveClients: true,
+        state: { uploads: 0 } as State,
+        actions,
+      },
       { clock, random, fileSystem, createTransport: () => ({ ...transport, send }) },
     );
     return { node, transport };
@@ -159,11 +253,15 @@ class SlowLinksRun {
     timeouts: number,
     payload: Uint8Array = new Uint8Array(1),
   ): Promise<void> {
-    const withinMs = transfers * this.#transferMs + timeouts * TIMEOUT_MS;
+    const calls = hosts.map(({ instance }) => instance!.node.actions.upload(payload));
+    await this.#finish(calls, transfers * this.#transferMs + timeouts * TIMEOUT_MS);
+  }
+
+  async #finish(calls: readonly Promise<unknown>[], withinMs: number): Promise<void> {
     const endMs = this.#world.clock.now() + withinMs;
-    const expected = this.operations + hosts.length;
-    for (const { instance } of hosts) {
-      instance!.node.actions.upload(payload).then(
+    const expected = this.operations + calls.length;
+    for (const call of calls) {
+      call.then(
         () => this.operations++,
         (error: unknown) => this.#world.fail(error),
       );
