@@ -64,6 +64,12 @@ const mutants: MutantsOfTarget = {
       original: "encoded.length > SMALL_ENTRY_BYTES",
       planted: "false",
     },
+    {
+      bug: "a frame counts as contact for any length of time",
+      file: "packages/replication/src/driver/running.ts",
+      original: "forMs > MAX_ARRIVAL_TIMEOUTS * electionTimeoutMs",
+      planted: "false",
+    },
   ],
 };
 

@@ -32,12 +32,21 @@ const SCENARIOS = [
   "client of an isolated node",
   "state transfer",
   "state transfer that slows down",
+  "frame that stops",
+  "frame beyond the limit",
+  "saturated links",
 ] as const;
 type Scenario = (typeof SCENARIOS)[number];
 
 const BYTES_PER_SECOND = 100_000;
 /** The default `electionTimeoutMs`. */
 const TIMEOUT_MS = 1_000;
+/** The simulated network delays a frame by at most this, however slow its link is. */
+const MAX_QUEUE_MS = 10_000;
+/** An election timeout of which more than 30 fit in that delay. */
+const SHORT_TIMEOUT_MS = 250;
+/** Bound on the heartbeats, polls and probes that a leader sends to a member whose replies are late. */
+export const OVERHEAD_BYTES_PER_SECOND = 3_000;
 const OTHER_PROTOCOL = "other";
 
 const STATE_BYTES = 600_000;
@@ -71,6 +80,7 @@ class SlowLinksRun {
   readonly #bytes = new Map<string, number>();
   #leaders: readonly Host[] = [];
   #elections = 0;
+  #timing = {};
   /** The node whose group sends nothing, although its transport works. */
   #muted: string | undefined;
 
@@ -84,6 +94,8 @@ class SlowLinksRun {
 
   async run(scenario: Scenario): Promise<void> {
     const world = this.#world;
+    if (scenario === "frame beyond the limit")
+      this.#timing = { electionTimeoutMs: SHORT_TIMEOUT_MS, heartbeatMs: SHORT_TIMEOUT_MS / 10 };
     for (const host of this.#hosts) await host.start();
     await world.run((3 + world.random.next()) * TIMEOUT_MS);
     await this.#serve(this.#hosts, 0, 3);
@@ -135,9 +147,47 @@ class SlowLinksRun {
         this.#limitLinks(2 * BYTES_PER_SECOND);
         world.clock.setTimer(TIMEOUT_MS, () => this.#limitLinks(35_000));
         return this.#transferState(leader, STATE_BYTES / 35);
+      case "frame that stops":
+        leader.instance!.node.actions.upload(new Uint8Array(4 * BYTES_PER_SECOND)).catch(() => {});
+        await this.#pass((2 + world.random.next()) * TIMEOUT_MS);
+        // A pause alone would let the network deliver the rest of the frame.
+        leader.pause();
+        for (const { name } of followers) world.network.clog(leader.name, name, 1_000 * TIMEOUT_MS);
+        return this.#replaceLeader(followers, 2);
+      case "frame beyond the limit":
+        this.#limitLinks(400_000);
+        this.#sendOther(leader, followers, new Uint8Array(400 * MAX_QUEUE_MS));
+        await this.#pass(30 * SHORT_TIMEOUT_MS);
+        return this.#replaceLeader(followers, (4 * SHORT_TIMEOUT_MS) / TIMEOUT_MS);
+      case "saturated links":
+        return this.#restartBehindBacklog(leader, followers);
       default:
         return this.#failOver(scenario, leader, followers);
     }
+  }
+
+  /** The leader must have lasted until now, and another must serve within this many timeouts. */
+  async #replaceLeader(followers: readonly Host[], timeouts: number): Promise<void> {
+    if (this.#elections > 0) throw new Error("a leader was replaced while its frame was arriving");
+    await this.#serve(followers, 0, timeouts);
+    if (this.#elections !== 1) throw new Error(`${this.#elections} leader changes`);
+  }
+
+  /**
+   * Idle traffic builds a backlog on a link of 700 B/s. With more bandwidth than the overhead takes,
+   * a restarted node must serve as soon as the surplus has cleared the backlog.
+   */
+  async #restartBehindBacklog(leader: Host, followers: readonly Host[]): Promise<void> {
+    const limit = (bytesPerSecond: number): void => {
+      for (const { name } of followers) this.#world.network.slow(leader.name, name, bytesPerSecond);
+    };
+    limit(700);
+    await this.#pass(3 * MAX_QUEUE_MS);
+    followers[0]!.kill();
+    await followers[0]!.start();
+    // Half of the link is then free, so the backlog clears in twice its length.
+    limit(2 * OVERHEAD_BYTES_PER_SECOND);
+    await this.#serve(this.#hosts, 0, (2 * MAX_QUEUE_MS) / TIMEOUT_MS + 5);
   }
 
   /** Limits the links between the members. Those of a client stay fast. */
@@ -231,9 +281,10 @@ class SlowLinksRun {
       consensus,
       {
         ...cluster,
+        log: this.#timing,
         timeoutMs: 60_000,
         serveClients: true,
-        state: { uploads: 0 } as State,
+        state: { uploads: 0 },
         actions,
       },
       { clock, random, fileSystem, createTransport: () => ({ ...transport, send }) },
