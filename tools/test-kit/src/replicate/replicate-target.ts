@@ -18,6 +18,7 @@ import {
 } from "@quorate/simulation";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { skipPreallocation } from "../skip-preallocation.ts";
+import { OVERHEAD_BYTES_PER_SECOND } from "../slow-links-target.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
 import { SurveyWatch } from "./survey-watch.ts";
@@ -432,7 +433,8 @@ class ReplicateRun implements SwarmRun<Instance> {
   /**
    * A leader outside the core keeps leading while a majority responds, however late. If it has no
    * majority on healthy links and a node reports waiting reads, the operator gives its faulty links
-   * 20 kB/s, because heartbeats alone can saturate slower ones. That must be enough.
+   * twice the overhead of a leader. That must be enough, whereas a link of 1 kB/s carries less than
+   * the heartbeats and polls, and so never clears its backlog.
    */
   #speedUpIfAsked(core: readonly SimulatedNode<Instance>[]): void {
     const leader = this.leader();
@@ -446,9 +448,10 @@ class ReplicateRun implements SwarmRun<Instance> {
       ({ instance }) => instance?.node.explain() ?? [],
     );
     if (!advice.some((line) => line.includes("reads are waiting for"))) return;
+    const granted = 2 * OVERHEAD_BYTES_PER_SECOND;
     for (const other of swarm.names.filter((name) => name !== leader)) {
-      if (!world.network.isClear(leader, other)) world.network.slow(leader, other, 20_000);
-      if (!world.network.isClear(other, leader)) world.network.slow(other, leader, 20_000);
+      if (!world.network.isClear(leader, other)) world.network.slow(leader, other, granted);
+      if (!world.network.isClear(other, leader)) world.network.slow(other, leader, granted);
     }
   }
 
