@@ -49,14 +49,14 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a node without a leader holds a client's large batch",
       file: "packages/replication/src/replicate/client/client-server.ts",
-      original: "signal.aborted || this.#obstacle()",
+      original: "signal.aborted || !isLeader() || this.#obstacle()",
       planted: "signal.aborted",
     },
     {
-      bug: "the parts of a state ignore the speed of the link",
-      file: "packages/replication/src/replicate/state-sender.ts",
-      original: "at + partBytes",
-      planted: "at + PART_BYTES",
+      bug: "a follower with a broken link holds a client's large batch",
+      file: "packages/replication/src/replicate/client/client-server.ts",
+      original: 'log.status().role === "leader"',
+      planted: "true",
     },
     {
       bug: "a part of a state is proposed again while it is in transit",

@@ -35,6 +35,7 @@ const SCENARIOS = [
   "frame that stops",
   "frame beyond the limit",
   "saturated links",
+  "client of a muted follower",
 ] as const;
 type Scenario = (typeof SCENARIOS)[number];
 
@@ -129,8 +130,12 @@ class SlowLinksRun {
         await this.#callRemotely(leader, 1, 1);
         return this.#check({ elections: 0, copies: 1 });
       case "client of a follower":
-        await this.#callRemotely(followers[0]!, 2, 1);
-        return this.#check({ elections: 0, copies: 1 });
+        await this.#callRemotely(followers[0]!, 1 + this.#hosts.length, 1);
+        return this.#check({ elections: 0, copies: this.#hosts.length });
+      case "client of a muted follower":
+        world.network.heal();
+        world.network.clog(followers[0]!.name, leader.name, 1_000 * TIMEOUT_MS);
+        return this.#callRemotely(followers[0]!, 0, 5);
       case "client of an isolated node": {
         const isolated = pick(world.random, [leader, followers[0]!]);
         return this.#callRemotely(isolated, 2, 5, () => {
@@ -141,8 +146,8 @@ class SlowLinksRun {
         });
       }
       case "state transfer":
-        this.#limitLinks(40_000);
-        return this.#transferState(followers[0]!, (2 * STATE_BYTES) / 40);
+        this.#limitLinks(70_000);
+        return this.#transferState(followers[0]!, (2 * STATE_BYTES) / 70);
       case "state transfer that slows down":
         this.#limitLinks(2 * BYTES_PER_SECOND);
         world.clock.setTimer(TIMEOUT_MS, () => this.#limitLinks(35_000));

@@ -204,7 +204,7 @@ export class Readiness {
     const { unreachable } = survey;
     const remedy =
       unreachable.length > 0
-        ? `Start ${unreachable.join(" or ")}`
+        ? `Start ${unreachable.join(" or ")} with the code that made those calls`
         : "Start the code that made those calls and stop it with stop()";
     const newer = memberWithNewerState(survey, this.#parts.replica.intactIndex);
     const repaired = newer

@@ -41,8 +41,6 @@ const MAX_ABORT_ATTEMPTS = 3;
 /** A transfer that adds no part for this long is aborted. */
 export const STALLED_TRANSFER_MS = 10_000;
 const KEEP_ALIVE_MS = STALLED_TRANSFER_MS / 4;
-/** Parts are sized to commit within this time, so that a slow transfer does not look stalled. */
-const PART_MS = STALLED_TRANSFER_MS / 5;
 const RETRY_MS = 50;
 
 /** Replaces the state of all replicas through the log, one transfer at a time. */
@@ -218,18 +216,12 @@ export class StateSender {
       timersFrom = frame;
       yield* encodeState(timers);
     }
-    const { clock } = this.#parts;
-    let partBytes = SMALL_ENTRY_BYTES;
     for (const encoded of frames()) {
-      for (let at = 0; at < encoded.length;) {
-        const bytes = encoded.subarray(at, at + partBytes);
-        const startedMs = clock.now();
+      for (let at = 0; at < encoded.length; at += PART_BYTES) {
+        const bytes = encoded.subarray(at, at + PART_BYTES);
         const isSent = await this.#repeat(id, () => sendPart(bytes));
         // After an abort, batches change the state that is being encoded.
         if (!isSent || !this.#isOpen(id)) return false;
-        at += bytes.length;
-        const fitting = Math.floor((bytes.length * PART_MS) / (clock.now() - startedMs));
-        partBytes = Math.min(PART_BYTES, Math.max(SMALL_ENTRY_BYTES, fitting));
       }
       frame++;
     }

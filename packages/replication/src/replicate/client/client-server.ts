@@ -151,7 +151,7 @@ export class ClientServer {
   }
 
   async #propose(request: CallsRequest, signal: AbortSignal): Promise<Reply> {
-    const { program, peers, readiness, clock, caller: via } = this.#parts;
+    const { program, log, peers, readiness, clock, caller: via } = this.#parts;
     const { caller, sequence, calls } = request;
     const deadlineMs = clock.now() + ATTEMPT_MS;
     if (peers.hasOwnClockJumped) await peers.poll();
@@ -169,11 +169,14 @@ export class ClientServer {
       ...(memberWithoutTimers && { memberWithoutTimers }),
     });
     this.traced.endPhase(caller, sequence, "queueMs");
-    if (entry.length <= SMALL_ENTRY_BYTES) return this.#commit(request, entry, deadlineMs);
-    // A retry would queue a copy behind this one, so wait while the client does and this node serves.
+    // A follower's own link may be the slow one, so it lets the client try another node.
+    const isLeader = (): boolean => log.status().role === "leader";
+    if (entry.length <= SMALL_ENTRY_BYTES || !isLeader())
+      return this.#commit(request, entry, deadlineMs);
+    // A retry would queue a copy behind this one, so the leader waits while the client does.
     const attempt = new AbortController();
     const check = (): void => {
-      if (signal.aborted || this.#obstacle()) attempt.abort();
+      if (signal.aborted || !isLeader() || this.#obstacle()) attempt.abort();
       else timer = clock.setTimer(ATTEMPT_MS, check);
     };
     let timer = clock.setTimer(ATTEMPT_MS, check);
