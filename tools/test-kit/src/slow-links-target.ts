@@ -15,7 +15,7 @@ import {
   type SimulationTarget,
   type TargetFailure,
 } from "@quorate/simulation";
-import type { Transport } from "@quorate/transport";
+import { type Transport, TransportError } from "@quorate/transport";
 import { addressOf, withAddresses } from "./replicate/address-transport.ts";
 import { skipPreallocation } from "./skip-preallocation.ts";
 
@@ -130,12 +130,14 @@ class SlowLinksRun {
         await this.#callRemotely(leader, 1, 1);
         return this.#check({ elections: 0, copies: 1 });
       case "client of a follower":
-        await this.#callRemotely(followers[0]!, 1 + this.#hosts.length, 1);
-        return this.#check({ elections: 0, copies: this.#hosts.length });
+        // The follower refers the client to the leader after 2 s.
+        await this.#callRemotely(followers[0]!, 2, 1);
+        return this.#check({ elections: 0, copies: 2 });
       case "client of a muted follower":
         world.network.heal();
-        world.network.clog(followers[0]!.name, leader.name, 1_000 * TIMEOUT_MS);
-        return this.#callRemotely(followers[0]!, 0, 5);
+        return this.#callRemotely(followers[0]!, 0, 3, () =>
+          world.network.clog(followers[0]!.name, leader.name, 1_000 * TIMEOUT_MS),
+        );
       case "client of an isolated node": {
         const isolated = pick(world.random, [leader, followers[0]!]);
         return this.#callRemotely(isolated, 2, 5, () => {
@@ -210,12 +212,13 @@ class SlowLinksRun {
     timeouts: number,
     beforeCall?: () => void,
   ): Promise<void> {
+    let isPinned = true;
     const host = this.#world.node("client", ({ clock, random, transport }) => {
       const addressed = withAddresses(transport);
-      let attempts = 0;
       const request: Transport["request"] = (to, protocol, message, options) => {
-        const isFirst = message.length >= this.#payload.length && attempts++ === 0;
-        return addressed.request(isFirst ? addressOf(first.name) : to, protocol, message, options);
+        if (isPinned && to !== addressOf(first.name))
+          return Promise.reject(new TransportError("unreachable", "the client is pinned"));
+        return addressed.request(to, protocol, message, options);
       };
       return connect<{ actions: typeof actions }>(
         { nodes: addressOf(first.name), timeoutMs: 60_000 },
@@ -223,6 +226,8 @@ class SlowLinksRun {
       );
     });
     await host.start();
+    await this.#finish([host.instance!.actions.upload(new Uint8Array(1))], 3 * TIMEOUT_MS);
+    isPinned = false;
     beforeCall?.();
     const call = host.instance!.actions.upload(this.#payload);
     await this.#finish([call], transfers * this.#transferMs + timeouts * TIMEOUT_MS);

@@ -169,10 +169,13 @@ export class ClientServer {
       ...(memberWithoutTimers && { memberWithoutTimers }),
     });
     this.traced.endPhase(caller, sequence, "queueMs");
-    // A follower's own link may be the slow one, so it lets the client try another node.
+    if (entry.length <= SMALL_ENTRY_BYTES) return this.#commit(request, entry, deadlineMs);
     const isLeader = (): boolean => log.status().role === "leader";
-    if (entry.length <= SMALL_ENTRY_BYTES || !isLeader())
-      return this.#commit(request, entry, deadlineMs);
+    if (!isLeader()) {
+      // This node's own link may be the slow one.
+      const reply = await this.#commit(request, entry, deadlineMs);
+      return reply.kind === "retry" ? { ...reply, leader: log.status().leader } : reply;
+    }
     // A retry would queue a copy behind this one, so the leader waits while the client does.
     const attempt = new AbortController();
     const check = (): void => {

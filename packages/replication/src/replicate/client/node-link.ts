@@ -152,9 +152,10 @@ export class NodeLink {
     this.#unansweredSinceMs = undefined;
     if (reply.kind !== "retry") this.#problems.clear();
     else {
-      const { problem } = reply;
+      const { problem, leader } = reply;
       this.#problems.set(node, problem);
-      this.leave(node);
+      if (leader && !this.#problems.has(leader)) this.#node = leader;
+      else this.leave(node);
       const hasSame = (other: string): boolean =>
         this.#problems.get(other)?.message === problem.message;
       if (reply.isPermanent && this.#members.addresses.every(hasSame))

@@ -62,6 +62,8 @@ export type Reply =
       readonly mayBeApplied: boolean;
       /** Waiting does not help, so the request is rejected once every node has this problem. */
       readonly isPermanent?: true;
+      /** The node to try next, because any other would forward one more copy of a large batch. */
+      readonly leader?: string | undefined;
     }
   /** This attempt applied nothing, and no attempt can apply the calls of `actions`, or else any. */
   | { readonly kind: "rejected"; readonly problem: Problem; readonly actions?: readonly string[] };
