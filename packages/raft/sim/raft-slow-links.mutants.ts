@@ -43,14 +43,14 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a client's large batch is proposed again while it is in transit",
       file: "packages/replication/src/replicate/client/client-server.ts",
-      original: "entry.length <= SMALL_ENTRY_BYTES",
-      planted: "true",
+      original: "entry.length > SMALL_ENTRY_BYTES",
+      planted: "false",
     },
     {
-      bug: "a node without a leader holds a client's large batch",
+      bug: "a client tries every follower with a large batch",
       file: "packages/replication/src/replicate/client/client-server.ts",
-      original: "signal.aborted || !isLeader() || this.#obstacle()",
-      planted: "signal.aborted",
+      original: "{ leader: log.status().leader }",
+      planted: "{}",
     },
     {
       bug: "a follower with a broken link holds a client's large batch",

@@ -151,7 +151,7 @@ export class ClientServer {
   }
 
   async #propose(request: CallsRequest, signal: AbortSignal): Promise<Reply> {
-    const { program, log, peers, readiness, clock, caller: via } = this.#parts;
+    const { program, log, peers, readiness, checkpoints, clock, caller: via } = this.#parts;
     const { caller, sequence, calls } = request;
     const deadlineMs = clock.now() + ATTEMPT_MS;
     if (peers.hasOwnClockJumped) await peers.poll();
@@ -169,50 +169,31 @@ export class ClientServer {
       ...(memberWithoutTimers && { memberWithoutTimers }),
     });
     this.traced.endPhase(caller, sequence, "queueMs");
-    if (entry.length <= SMALL_ENTRY_BYTES) return this.#commit(request, entry, deadlineMs);
-    const isLeader = (): boolean => log.status().role === "leader";
-    if (!isLeader()) {
-      // This node's own link may be the slow one.
-      const reply = await this.#commit(request, entry, deadlineMs);
-      return reply.kind === "retry" ? { ...reply, leader: log.status().leader } : reply;
-    }
-    // A retry would queue a copy behind this one, so the leader waits while the client does.
-    const attempt = new AbortController();
-    const check = (): void => {
-      if (signal.aborted || !isLeader() || this.#obstacle()) attempt.abort();
-      else timer = clock.setTimer(ATTEMPT_MS, check);
-    };
-    let timer = clock.setTimer(ATTEMPT_MS, check);
-    return this.#commit(request, entry, Infinity, attempt.signal).finally(() => timer.cancel());
-  }
-
-  async #commit(
-    request: CallsRequest,
-    entry: Uint8Array,
-    deadlineMs: number,
-    signal?: AbortSignal,
-  ): Promise<Reply> {
-    const { log, readiness, checkpoints, clock } = this.#parts;
-    const { caller, sequence } = request;
-    const timeoutMs = Math.max(1, deadlineMs - clock.now());
-    const outcome = await log.propose(entry, {
-      forward: true,
-      timeoutMs,
-      ...(signal && { signal }),
-    });
+    // A retry would queue a copy behind a large batch, so the leader waits while the client does.
+    // A follower's own link may be the slow one.
+    const isLarge = entry.length > SMALL_ENTRY_BYTES;
+    const isHeld = isLarge && log.status().role === "leader";
+    const limits = isHeld
+      ? { timeoutMs: Infinity, signal }
+      : { timeoutMs: Math.max(1, deadlineMs - clock.now()) };
+    const outcome = await log.propose(entry, { forward: true, ...limits });
     if (outcome.kind === "rejected" && outcome.reason === "too-large") {
       const message = `the call takes ${entry.length} bytes, which exceeds log.maxCommandBytes`;
       return { kind: "rejected", problem: { code: "too-large", message } };
     }
     const isApplied = (): boolean =>
       outcome.kind === "committed" && log.machine.index >= outcome.index;
-    if (outcome.kind === "committed") await readiness.until(isApplied, deadlineMs, signal);
-    if (isApplied()) await checkpoints.confirm(deadlineMs, signal);
+    if (outcome.kind === "committed") await readiness.until(isApplied, deadlineMs);
+    if (isApplied())
+      await (isHeld ? checkpoints.confirmWhileConnected(signal) : checkpoints.confirm(deadlineMs));
     // Replicas skip a batch during a transfer and after a migration.
     const isSkipped = isApplied() && log.machine.lastSequenceOf(caller) < sequence;
     const mayBeApplied = outcome.kind !== "rejected" && !isSkipped;
     return (
-      this.#earlierOutcome(request) ?? retry("unavailable", readiness.describe(), mayBeApplied)
+      this.#earlierOutcome(request) ?? {
+        ...retry("unavailable", readiness.describe(), mayBeApplied),
+        ...(isLarge && { leader: log.status().leader }),
+      }
     );
   }
 
