@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
 import type { VirtualClock } from "@quorate/runtime/testing";
 
@@ -16,23 +16,28 @@ export class SlowLink implements Disposable {
   bytesPerSecond: number;
   bytesCarried = 0;
   readonly #clock: VirtualClock;
-  readonly #server = createServer({ noDelay: true });
-  readonly #queues = new Map<Socket, Buffer[]>();
+  readonly #servers: Server[] = [];
+  readonly #queues = new Map<Socket, { chunks: Buffer[]; rate: () => number }>();
 
   constructor(clock: VirtualClock, bytesPerSecond: number) {
     this.#clock = clock;
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** Resolves to the address at which the link leads to this local port. */
-  async open(port: number): Promise<string> {
-    this.#server.on("connection", (near) => {
+  /**
+   * Resolves to an address at which the link leads to this local port.
+   *
+   * @param rate The bandwidth of each connection to that address.
+   */
+  async open(port: number, rate: () => number = () => this.bytesPerSecond): Promise<string> {
+    const server = createServer({ noDelay: true }, (near) => {
       const far = connect({ host: "127.0.0.1", port, noDelay: true });
-      this.#forward(near, far);
-      this.#forward(far, near);
+      this.#forward(near, far, rate);
+      this.#forward(far, near, rate);
     });
-    await once(this.#server.listen(0, "127.0.0.1"), "listening");
-    return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+    this.#servers.push(server);
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    return `127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
   /** Advances the clock and carries bytes until `work` settles. */
@@ -40,7 +45,7 @@ export class SlowLink implements Disposable {
     const progress = { isSettled: false };
     void Promise.allSettled([work]).then(() => (progress.isSettled = true));
     while (!progress.isSettled) {
-      for (const [to, queue] of this.#queues) this.#carry(queue, to);
+      for (const [to, { chunks, rate }] of this.#queues) this.#carry(chunks, to, rate());
       for (let at = 0; at < TURNS_PER_STEP; at++) await turn();
       await this.#clock.advance(STEP_MS);
     }
@@ -48,19 +53,19 @@ export class SlowLink implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#server.close();
+    for (const server of this.#servers) server.close();
     for (const socket of this.#queues.keys()) socket.destroy();
   }
 
-  #forward(from: Socket, to: Socket): void {
+  #forward(from: Socket, to: Socket, rate: () => number): void {
     const queue: Buffer[] = [];
-    this.#queues.set(to, queue);
+    this.#queues.set(to, { chunks: queue, rate });
     from.on("data", (chunk: Buffer) => queue.push(chunk));
     from.on("error", () => {}).on("close", () => to.destroy());
   }
 
-  #carry(queue: Buffer[], to: Socket): void {
-    let room = Math.ceil((this.bytesPerSecond * STEP_MS) / 1_000);
+  #carry(queue: Buffer[], to: Socket, bytesPerSecond: number): void {
+    let room = Math.ceil((bytesPerSecond * STEP_MS) / 1_000);
     while (room > 0 && queue.length > 0) {
       const chunk = queue.shift()!;
       if (chunk.length > room) queue.unshift(chunk.subarray(room));

@@ -1,0 +1,86 @@
+import { pause, seededRandom } from "@quorate/runtime";
+import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
+import { SlowLink } from "@quorate/servers/slow-link";
+import { createTcpTransport } from "@quorate/transport/tcp";
+
+/** 8 Mbit/s. */
+const BYTES_PER_SECOND = 1_000_000;
+const MAX_RUN_MS = 300_000;
+
+/** A row sets up its processes, and returns work that checks its own result. */
+interface Row {
+  readonly name: string;
+  readonly prepare: (lab: Lab) => Promise<() => Promise<unknown>>;
+}
+
+export interface Rows {
+  /** `bytes` is the users' data that the work must move, summed over all links. */
+  readonly transfers: readonly (Row & { readonly bytes: number })[];
+  /** The work freezes a node, and must finish without it within this much virtual time. */
+  readonly freezes: readonly (Row & { readonly withinMs: number })[];
+}
+
+/** Processes with TCP transports, and a throttled link between each two, in virtual time. */
+export class Lab {
+  readonly clock = new VirtualClock();
+  readonly link = new SlowLink(this.clock, Infinity);
+  readonly #transports = [];
+  readonly #frozen = new Set();
+  readonly #cleanups = [];
+
+  /** Returns the dependencies of a new process. Its transport has started, and knows all others. */
+  async process(name, transportOptions = {}) {
+    const { clock, link } = this;
+    const random = seededRandom(name);
+    const options = { clusterId: "lab", nodeId: name, listen: { port: 0 }, flushTimeoutMs: 0 };
+    const transport = createTcpTransport({ ...options, ...transportOptions }, { clock, random });
+    await transport.start();
+    const { port } = transport.address;
+    const others = [...this.#transports];
+    this.#transports.push({ transport, port });
+    for (const other of others) {
+      const { nodeId } = other.transport;
+      const rate = () =>
+        this.#frozen.has(name) || this.#frozen.has(nodeId) ? 0 : link.bytesPerSecond;
+      transport.addPeer(nodeId, await link.open(other.port, rate));
+      other.transport.addPeer(name, await link.open(port, rate));
+    }
+    return { transport, clock, random, fileSystem: new MemoryFileSystem() };
+  }
+
+  /** Stops all bytes to and from a process. Its connections stay open. */
+  freeze(name) {
+    this.#frozen.add(name);
+  }
+
+  /** Runs `cleanup` at the end, before those that were added earlier. */
+  defer(cleanup) {
+    this.#cleanups.unshift(cleanup);
+  }
+
+  /** Prepares a row on unlimited links, and measures its work on slow ones. */
+  async measure({ prepare }: Row) {
+    const { clock, link } = this;
+    try {
+      const work = await this.#run(prepare(this));
+      link.bytesPerSecond = BYTES_PER_SECOND;
+      link.bytesCarried = 0;
+      const startMs = clock.now();
+      await this.#run(work());
+      return { bytes: link.bytesCarried, ms: clock.now() - startMs };
+    } finally {
+      link.bytesPerSecond = Infinity;
+      this.#frozen.clear();
+      for (const cleanup of this.#cleanups) await this.#run(cleanup());
+      await this.#run(Promise.all(this.#transports.map(({ transport }) => transport.stop())));
+      link[Symbol.dispose]();
+    }
+  }
+
+  #run(work) {
+    const expiry = pause(this.clock, MAX_RUN_MS).then(() => {
+      throw new Error(`unfinished after ${MAX_RUN_MS} ms and ${this.link.bytesCarried} bytes`);
+    });
+    return this.link.until(Promise.race([work, expiry]));
+  }
+}
