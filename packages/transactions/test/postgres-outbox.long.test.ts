@@ -85,6 +85,46 @@ describe.skipIf(noPostgres)("the outbox", () => {
     expect(outbox.metrics().failures).toBeGreaterThan(0);
   });
 
+  describe("an idempotency key", () => {
+    const keys = async () =>
+      (await postgresOutbox(pool, { deliver: async () => {} }).pending()).map(
+        (message) => message.idempotencyKey,
+      );
+    /** Returns the keys of messages whose IDs start again at 1. */
+    async function afterRestore(...bodies) {
+      await pool.query("truncate quorate_outbox restart identity");
+      await insert(...bodies);
+      return keys();
+    }
+
+    it("is not reused with its ID, even by an equal message", async () => {
+      expect(new Set([...(await afterRestore(1, 1)), ...(await afterRestore(1, 1))]).size).toBe(4);
+    });
+
+    it("stays the same in a redelivery", async () => {
+      const [key] = await afterRestore(1);
+      const seen = [];
+      const deliver = async ({ idempotencyKey }) => {
+        if (seen.push(idempotencyKey) === 1) throw new Error("no response");
+      };
+      await start({ deliver, onFailure: () => {} });
+      await drained();
+      expect(seen).toEqual([key, key]);
+    });
+
+    it("follows the contents in a table without nonces, and survives the migration that a warning gives", async () => {
+      await pool.query("alter table quorate_outbox drop nonce");
+      const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+      onTestFinished(() => warn.mockRestore());
+      await (await start({ deliver: async () => {} })).stop();
+      const [first, second] = [await afterRestore(1), await afterRestore(2)];
+      await pool.query(String(warn.mock.calls[0][0]).split("run: ")[1]);
+      expect(second).not.toEqual(first);
+      expect(await keys()).toEqual(second);
+      expect(await afterRestore(2)).not.toEqual(await afterRestore(2));
+    });
+  });
+
   it("remove withdraws a message from later batches, but not from the one in flight", async () => {
     await insert(1, 2);
     const delivered: unknown[] = [];

@@ -6,6 +6,7 @@
  * requires. Delivered rows are deleted. A cursor would skip a message that has a low ID but commits
  * late.
  */
+import { createHash } from "node:crypto";
 import { type Clock, pause, withTimeout } from "@quorate/runtime";
 import { deadlineOf } from "../deadline.ts";
 import { decodeValue } from "../stored-value.ts";
@@ -14,8 +15,13 @@ import { qualified, sourceOf } from "./postgres-connections.ts";
 
 /** A message of an outbox. */
 export interface OutboxMessage {
-  /** A decimal integer that increases with each `put`. A redelivery has the same ID. */
+  /**
+   * A decimal integer that increases with each `put`. A redelivery has the same ID, but so can
+   * another message after a restore, or in another database.
+   */
   readonly id: string;
+  /** 32 hexadecimal digits by which a receiver drops duplicates. An outbox always sets it. */
+  readonly idempotencyKey?: string;
   readonly topic: string;
   readonly body: unknown;
 }
@@ -31,7 +37,10 @@ export interface DeliveryContext {
 
 export interface BatchOptions {
   readonly pool: PostgresPool;
-  readonly deliver: (message: OutboxMessage, context: DeliveryContext) => Promise<unknown>;
+  readonly deliver: (
+    message: Required<OutboxMessage>,
+    context: DeliveryContext,
+  ) => Promise<unknown>;
   readonly deliverTimeoutMs: number;
   readonly clock: Clock;
   /** Ends the batch after the message in flight. */
@@ -46,7 +55,7 @@ export interface BatchResult {
 }
 
 /** A row of the table. `body` is JSON text. */
-export interface StoredMessage extends OutboxMessage {
+export interface StoredMessage extends Required<OutboxMessage> {
   readonly body: string;
 }
 
@@ -66,12 +75,20 @@ export async function readMessages(
   client: PostgresClient,
   limit: number,
 ): Promise<readonly StoredMessage[]> {
+  // If the table has no `nonce`, that name refers to the column of `absent`.
   const { rows } = await client.query(
-    `select id::text, topic, body::text from ${qualified(pool, "quorate_outbox")} message
-     order by message.id limit $1`,
+    `select id::text, topic, body::text, message.nonce::text
+     from (select null::text as nonce) absent, lateral (
+       select id, topic, body, nonce from ${qualified(pool, "quorate_outbox")} order by id limit $1
+     ) message order by message.id`,
     [limit],
   );
-  return rows as unknown as StoredMessage[];
+  return rows.map(({ id, topic, body, nonce }) => {
+    const hash = createHash("sha256")
+      .update(JSON.stringify([id, nonce, topic]))
+      .update(String(body));
+    return { id, topic, body, idempotencyKey: hash.digest("hex").slice(0, 32) } as StoredMessage;
+  });
 }
 
 /**
@@ -153,7 +170,7 @@ async function deliverOne(
   { deliver, deliverTimeoutMs, clock }: BatchOptions,
 ): Promise<BatchResult["failure"]> {
   const controller = new AbortController();
-  let message: OutboxMessage = stored;
+  let message: Required<OutboxMessage> = stored;
   let isSettled = false;
   const delivery = withTimeout(clock, deliverTimeoutMs, new AbortController(), async (timeout) => {
     timeout.addEventListener("abort", () => controller.abort(timeout.reason));

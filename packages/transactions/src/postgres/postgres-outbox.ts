@@ -19,12 +19,12 @@ import { validatePool } from "./postgres-driver.ts";
 import { ensureSchema } from "./postgres-schema.ts";
 
 /** Options for `postgresOutbox`. */
-export interface OutboxOptions {
+export interface OutboxOptions<Message = OutboxMessage> {
   /**
    * Sends one message, for example to a queue. The next message waits until it resolves. If it
    * throws or times out, the same message is retried with exponential backoff of up to 10 s.
    */
-  readonly deliver: (message: OutboxMessage, context: DeliveryContext) => Promise<unknown>;
+  readonly deliver: (message: Message, context: DeliveryContext) => Promise<unknown>;
   /**
    * Timeout for one call of `deliver`, in ms. At most one day.
    *
@@ -97,10 +97,11 @@ export const OUTBOX_TABLE = `create table if not exists quorate_outbox (
   id bigint generated always as identity primary key,
   topic text not null,
   body json not null,
+  nonce text default random()::text,
   constraint not_within_postgres_undo check (coalesce(current_setting('quorate.branch', true), '') = '')
 )`;
 
-const RULES: OptionRules<OutboxOptions> = {
+const RULES: OptionRules<OutboxOptions<Required<OutboxMessage>>> = {
   deliver: required(is.function),
   deliverTimeoutMs: is.number({ min: 1, max: 86_400_000 }),
   pollIntervalMs: is.number({ min: 0 }),
@@ -140,7 +141,7 @@ function clientOf(db: any): PostgresClient {
  */
 export function postgresOutbox(
   pool: PostgresPool,
-  options: OutboxOptions,
+  options: OutboxOptions<Required<OutboxMessage>>,
   { clock = systemClock }: { readonly clock?: Clock } = {},
 ): Outbox {
   validatePool(pool);
@@ -195,6 +196,22 @@ function decodeIfPossible(message: StoredMessage): OutboxMessage {
   }
 }
 
+/** An existing table is not altered, because that would block every `put` behind open transactions. */
+async function ensureTable(pool: PostgresPool): Promise<void> {
+  // A role that only delivers needs no `insert`.
+  await ensureSchema(pool, { tables: { quorate_outbox: ["select", "delete"] }, sql: OUTBOX_TABLE });
+  const table = qualified(pool, "quorate_outbox");
+  const findNonce = "select from pg_attribute where attrelid = $1::regclass and attname = 'nonce'";
+  const { rows } = await withClient(pool, "control", (client) => client.query(findNonce, [table]));
+  if (rows.length > 0) return;
+  emitWarning(
+    "QUORATE_OUTBOX_NONCE",
+    "after a restore, an outbox message can get the id of an earlier one, and its idempotencyKey " +
+      "too if their contents are equal. Drop duplicates by idempotencyKey, and run: " +
+      `alter table ${table} add nonce text, alter nonce set default random()::text`,
+  );
+}
+
 /** Delivers batches between `start` and `stop`. */
 class DeliveryLoop {
   readonly #batch: Omit<BatchOptions, "stopping">;
@@ -205,7 +222,7 @@ class DeliveryLoop {
   /** Resolves when every run so far has stopped. Never rejects. */
   #stopped: Promise<void> = Promise.resolve();
 
-  constructor(pool: PostgresPool, options: OutboxOptions, clock: Clock) {
+  constructor(pool: PostgresPool, options: OutboxOptions<Required<OutboxMessage>>, clock: Clock) {
     const { deliver, deliverTimeoutMs = 60_000, onFailure } = options;
     this.#batch = { pool, deliver, deliverTimeoutMs, clock };
     this.#pollIntervalMs = options.pollIntervalMs ?? options.lookEveryMs ?? 200;
@@ -216,9 +233,7 @@ class DeliveryLoop {
   start(): Promise<void> {
     if (this.#current) return this.#current.ready;
     const stopping = new AbortController();
-    // A role that only delivers needs no `insert`.
-    const tables = { quorate_outbox: ["select", "delete"] };
-    const ready = ensureSchema(this.#batch.pool, { tables, sql: OUTBOX_TABLE });
+    const ready = ensureTable(this.#batch.pool);
     const previous = this.#stopped;
     this.#current = { stopping, ready };
     this.#stopped = ready.then(
