@@ -25,3 +25,15 @@ export function reasonOf(thrown: unknown): string {
     return messageOf(thrown);
   }
 }
+
+const MAX_CODE_CHARACTERS = 200;
+
+/** Returns the `code` of an error or a record as a field to spread, if it has one that is stored. */
+export function codeField(failure: unknown): { readonly code?: string } {
+  try {
+    const { code } = failure as { readonly code?: unknown };
+    return typeof code === "string" && code.length <= MAX_CODE_CHARACTERS ? { code } : {};
+  } catch {
+    return {};
+  }
+}

@@ -292,6 +292,28 @@ describe("a saga's values", () => {
   });
 });
 
+describe("the code of a step's error", () => {
+  it.each([
+    ["sold-out", "sold-out"],
+    [14, undefined],
+    ["x".repeat(201), undefined],
+  ])(
+    "is in the outcome and in its repetition, if it is a short string (%#)",
+    async (code, expected) => {
+      bodies["flight"] = () => Promise.reject(Object.assign(new Error("no"), { code }));
+      expect((await release().run()).code).toBe(expected);
+      expect((await release().run()).code).toBe(expected);
+    },
+  );
+
+  it("survives a crash during the compensation", async () => {
+    bodies["flight"] = () => Promise.reject(Object.assign(new Error("no"), { code: "sold-out" }));
+    await crashIn("-hotel");
+    expect((await release().run()).code).toBe("sold-out");
+    expect(calls).toEqual(["-hotel"]);
+  });
+});
+
 describe("a slow step", () => {
   it("is compensated when it ends after another process has compensated the saga", async () => {
     const store = records.decisions();

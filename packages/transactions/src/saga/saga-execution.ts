@@ -6,7 +6,7 @@
  * its step may have had its effect after the winner compensated it, so it compensates it again.
  */
 import { describeValue, messageOf } from "@quorate/runtime/options";
-import { reasonOf } from "../failure-reason.ts";
+import { codeField, reasonOf } from "../failure-reason.ts";
 import { decodeValue, encodeValue, hashValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import type { SagaClaim } from "./saga-claim.ts";
@@ -127,7 +127,8 @@ export class SagaExecution {
         await this.#handleLate(step, attempt);
         return undefined;
       }
-      if (record.failure !== undefined) progress.failure = { step: name, reason: record.failure };
+      if (record.failure !== undefined)
+        progress.failure = { step: name, reason: record.failure, ...codeField(record) };
       else if (record.unstored) progress.results.set(name, { unstored: record.unstored });
       else if ("result" in attempt) progress.results.set(name, attempt.result);
       if (takeover) await takeover.survived();
@@ -214,7 +215,12 @@ export class SagaExecution {
     const { progress, claim } = this.#saga;
     const { owner } = claim;
     if ("error" in attempt) {
-      return this.#journal.recordStep(name, { failure: shortMessage(attempt.error), owner });
+      const { error } = attempt;
+      return this.#journal.recordStep(name, {
+        failure: shortMessage(error),
+        ...codeField(error),
+        owner,
+      });
     }
     const write = (convert: (step: string, result: StoredResult) => StoredResult) => {
       if (name === progress.steps.at(-1)) {

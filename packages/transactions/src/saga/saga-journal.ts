@@ -12,6 +12,7 @@
  * | `saga/over/NAME/ID`        | The end.                                                      |
  */
 import { describeValue, messageOf } from "@quorate/runtime/options";
+import { codeField } from "../failure-reason.ts";
 import { decodeValue, encodeValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import type { SagaStore } from "./saga-environment.ts";
@@ -43,6 +44,8 @@ export interface StepRecord {
   /** Set if the step succeeded, and its result could not be stored. */
   readonly unstored?: string;
   readonly failure?: string;
+  /** The `code` of the error whose message is `failure`. */
+  readonly code?: string;
   readonly owner?: string;
 }
 
@@ -160,7 +163,7 @@ export class SagaJournal {
       recorded.delete(step);
       if (!record || "kind" in record) break;
       if (record.failure !== undefined) {
-        progress.failure = { step, reason: record.failure };
+        progress.failure = { step, reason: record.failure, ...codeField(record) };
         break;
       }
       const { result, unstored } = record;

@@ -11,10 +11,11 @@ export interface StepList {
   readonly pivot?: string | undefined;
 }
 
-/** The step that failed, and the message of what it threw. */
+/** The step that failed, and the message and code of what it threw. */
 export interface StepFailure {
   readonly step: string;
   readonly reason: string;
+  readonly code?: string;
 }
 
 /** The state of an open saga, as its journal records it. */

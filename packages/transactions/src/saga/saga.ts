@@ -13,10 +13,16 @@ import { withUnstored } from "./step-calls.ts";
  *
  * - `finished`: every step has succeeded.
  * - `undone`: `step` failed with the message `reason`. It and the steps before it are compensated.
+ *   `code` is that of the error, if it is a string of up to 200 characters. It is not enumerable.
  */
 export type SagaOutcome<Results> =
   | { readonly kind: "finished"; readonly results: Results }
-  | { readonly kind: "undone"; readonly step: string; readonly reason: string };
+  | {
+      readonly kind: "undone";
+      readonly step: string;
+      readonly reason: string;
+      readonly code?: string;
+    };
 
 /** Options for `Saga.run` and `Transactions.resolveSaga`. */
 export interface SagaRunOptions {
@@ -102,7 +108,11 @@ export function outcomeOf(end: EndRecord): SagaOutcome<unknown> | { readonly kin
     return { kind: "finished", results: withUnstored(end.results, end.unstored) };
   }
   if (end.kind === "abandoned") return { kind: "abandoned" };
-  return { kind: "undone", step: end.step, reason: end.reason };
+  const undone = { kind: "undone", step: end.step, reason: end.reason } as const;
+  // Not enumerable, because programs compare and serialize outcomes.
+  return end.code === undefined
+    ? undone
+    : Object.defineProperty(undone, "code", { value: end.code });
 }
 
 /** JavaScript callers also pass numbers, and objects with a `toString` such as an ObjectId. */
