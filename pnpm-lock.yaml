@@ -612,7 +612,7 @@ importers:
         specifier: workspace:^
         version: link:../replication
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^
@@ -742,7 +742,7 @@ importers:
   packages/distributed-lock:
     dependencies:
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@nestjs/common':
@@ -845,7 +845,7 @@ importers:
   packages/encryption:
     dependencies:
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@quorate/bench':
@@ -1136,7 +1136,7 @@ importers:
         specifier: workspace:^
         version: link:../consistent-hashing
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@fastify/http-proxy':
@@ -1318,7 +1318,7 @@ importers:
         specifier: workspace:^
         version: link:../replication
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^
@@ -1628,7 +1628,7 @@ importers:
   packages/replication:
     dependencies:
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^
@@ -1706,7 +1706,7 @@ importers:
         specifier: workspace:^
         version: link:../records
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       eventsource-parser:
         specifier: 3.1.1
@@ -1770,7 +1770,7 @@ importers:
         specifier: workspace:^
         version: link:../kv
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/wal':
         specifier: workspace:^

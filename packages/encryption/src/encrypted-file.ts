@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type File, FileSystemError } from "@quorate/runtime";
+import { serialQueue } from "@quorate/runtime/internal";
 import { POOLED_BYTES, withBuffer } from "./buffer-pool.ts";
 import { dataKey, type DataKeys, slotHasKey } from "./data-keys.ts";
 import type { Extent } from "./extents.ts";
@@ -47,7 +48,7 @@ export class EncryptedFile implements File {
   readonly #path: string;
   readonly #state: FileState;
   /** Writes run one at a time, so that a completed write never follows a gap in the log. */
-  #lastWrite: Promise<unknown> = Promise.resolve();
+  readonly #enqueue = serialQueue();
   /** Whether the tail must be repaired before the next write: after opening, or a failed write. */
   #needsRepair = true;
   #hasWritten = false;
@@ -142,12 +143,6 @@ export class EncryptedFile implements File {
 
   async close(): Promise<void> {
     await this.#enqueue(() => this.#file.close());
-  }
-
-  #enqueue(write: () => Promise<void>): Promise<void> {
-    const result = this.#lastWrite.then(write);
-    this.#lastWrite = result.catch(() => {});
-    return result;
   }
 
   #decrypt(run: Run, use: (extent: Extent, payload: Buffer) => void): Promise<void> {

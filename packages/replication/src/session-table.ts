@@ -1,3 +1,4 @@
+import { LruMap } from "@quorate/runtime/internal";
 import { ByteReader } from "./core/byte-reader.ts";
 import { ByteWriter } from "./core/byte-writer.ts";
 import type { SessionCommand } from "./session.ts";
@@ -31,8 +32,7 @@ const FIRST_RANDOM_ID = 2 ** 52;
  */
 export class SessionTable {
   readonly #options: Required<SessionOptions>;
-  /** Least recently used first. */
-  #sessions = new Map<number, Session>();
+  readonly #sessions = new LruMap<number, Session>();
   readonly #idsByNonce = new Map<number, number>();
   #timeMs = 0;
   #uses = 0;
@@ -56,8 +56,9 @@ export class SessionTable {
   /** Advances log time and expires idle sessions. */
   advanceTo(timeMs: number): void {
     this.#timeMs = Math.max(this.#timeMs, timeMs);
-    for (const [id, { lastUsedMs }] of this.#sessions) {
-      if (lastUsedMs + this.#options.sessionTtlMs > this.#timeMs) break;
+    while (this.#sessions.oldest) {
+      const { key: id, value: session } = this.#sessions.oldest;
+      if (session.lastUsedMs + this.#options.sessionTtlMs > this.#timeMs) break;
       this.#delete(id);
     }
   }
@@ -67,7 +68,7 @@ export class SessionTable {
    */
   open(id: number, nonce?: number): void {
     if (this.#sessions.size >= this.#options.maxSessions) {
-      this.#delete(this.#sessions.keys().next().value!);
+      this.#delete(this.#sessions.oldest!.key);
     }
     if (nonce !== undefined) this.#idsByNonce.set(nonce, id);
     this.#use(id, { discardedBelow: 1, results: new Map(), lastUsedMs: 0, lastUse: 0, nonce });
@@ -84,7 +85,7 @@ export class SessionTable {
     const existing = nonce === undefined ? undefined : this.#idsByNonce.get(nonce);
     if (existing !== undefined) return existing;
     let offset = ((seed % FIRST_RANDOM_ID) + index) % FIRST_RANDOM_ID;
-    while (this.#sessions.has(FIRST_RANDOM_ID + offset)) offset = (offset + 1) % FIRST_RANDOM_ID;
+    while (this.#sessions.get(FIRST_RANDOM_ID + offset)) offset = (offset + 1) % FIRST_RANDOM_ID;
     this.open(FIRST_RANDOM_ID + offset, nonce);
     return FIRST_RANDOM_ID + offset;
   }
@@ -183,20 +184,16 @@ export class SessionTable {
 
   #replace(timeMs: number, sessions: Map<number, Session>): void {
     this.#timeMs = timeMs;
-    this.#sessions = sessions;
+    this.#sessions.clear();
+    for (const [id, session] of sessions) this.#sessions.set(id, session);
     this.#idsByNonce.clear();
     for (const [id, { nonce }] of sessions) if (nonce) this.#idsByNonce.set(nonce, id);
   }
 
   #use(id: number, session: Session): void {
     session.lastUsedMs = this.#timeMs;
-    const isLast = session.lastUse === this.#uses && this.#sessions.has(id);
     session.lastUse = ++this.#uses;
-    // Consecutive commands usually share a session, which then need not move.
-    if (!isLast) {
-      this.#sessions.delete(id);
-      this.#sessions.set(id, session);
-    }
+    this.#sessions.set(id, session);
     this.#changed?.add(id);
   }
 

@@ -1,4 +1,5 @@
 import { type Clock, pause } from "@quorate/runtime";
+import { sharedSignal } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options";
 import { type BranchName, parseBranchName, verdictOf } from "./branch-name.ts";
 import type { Verdict } from "./core/coordinator.ts";
@@ -63,7 +64,7 @@ export class Recovery {
   async run(signal: AbortSignal): Promise<void> {
     const loops = Object.keys(this.#options.participants).map(async (participant) => {
       // Node.js warns when one signal has more than ten listeners.
-      const own = AbortSignal.any([signal]);
+      const own = sharedSignal(signal);
       while (!signal.aborted) {
         await pause(this.#options.clock, await this.#poll(participant, signal), [own]);
       }

@@ -8,6 +8,7 @@ import {
 } from "@quorate/encryption";
 import { type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
 import { isLockName } from "@quorate/runtime/directory-lock";
+import { serialQueue } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
@@ -135,10 +136,9 @@ function parseResponse(bytes: Uint8Array): RotationResponse {
 
 /** Runs rotations one at a time. They are not merged, because a later one may see a newer key. */
 function serveRotations(transport: Transport, rotate: () => Promise<NodeKeys>): void {
-  let last: Promise<unknown> = Promise.resolve();
+  const enqueue = serialQueue();
   transport.onRequest(PROTOCOL, async () => {
-    const response = last.then(rotate).catch((error: unknown) => ({ reason: messageOf(error) }));
-    last = response;
+    const response = enqueue(rotate).catch((error: unknown) => ({ reason: messageOf(error) }));
     return new TextEncoder().encode(JSON.stringify(await response));
   });
 }

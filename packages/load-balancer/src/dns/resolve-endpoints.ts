@@ -6,6 +6,7 @@ import {
   systemClock,
   systemRandom,
 } from "@quorate/runtime";
+import { anySignal, unlessAborted } from "@quorate/runtime/internal";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import type { Endpoint } from "../endpoint.ts";
 import { validate } from "../load-balancer-error.ts";
@@ -58,10 +59,7 @@ export function resolveEndpoints(
     [Symbol.asyncIterator]: (): SnapshotIterator => {
       // A generator's `return` does not interrupt a pending `next`, so abort that explicitly.
       const returned = new AbortController();
-      const signal = AbortSignal.any([
-        returned.signal,
-        ...(polling.signal ? [polling.signal] : []),
-      ]);
+      const signal = anySignal(returned.signal, polling.signal);
       let problem: string | undefined;
       const onPoll: PollListener = (failures, error) => {
         const polls = failures === 1 ? "latest poll" : `latest ${failures} polls`;
@@ -96,7 +94,8 @@ async function* snapshots(
   let last: readonly Endpoint[] | undefined;
   let failures = 0;
   while (!signal.aborted) {
-    const poll = await untilAborted(poller.poll(), signal);
+    // A poll never rejects.
+    const poll = await unlessAborted(signal, poller.poll()).catch(() => undefined);
     if (poll === undefined) return;
     const { snapshot, error } = poll;
     failures = error ? failures + 1 : 0;
@@ -108,16 +107,4 @@ async function* snapshots(
     const pauseMs = failures > 0 ? backoffBoundMs(retryMs, failures - 1, intervalMs) : intervalMs;
     await pause(clock, pauseMs * (1 + jitter * (2 * random.next() - 1)), [signal]);
   }
-}
-
-/** Resolves with the result of `poll`, or with undefined on abort. `poll` must not reject. */
-function untilAborted<T>(poll: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
-  return new Promise((resolve) => {
-    const abort = (): void => resolve(undefined);
-    signal.addEventListener("abort", abort, { once: true });
-    void poll.then((value) => {
-      signal.removeEventListener("abort", abort);
-      resolve(value);
-    });
-  });
 }

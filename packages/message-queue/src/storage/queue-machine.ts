@@ -1,6 +1,7 @@
 import type { Committed, DurableState, StateMachine } from "@quorate/replication";
 import { newerVersionError } from "@quorate/replication/driver";
 import { type Clock, type FileSystem, makeDurableDirectory } from "@quorate/runtime";
+import { serialQueue } from "@quorate/runtime/internal";
 import { COMMAND_VERSIONS, LAST_UNAGREED_VERSION } from "../core/command-versions.ts";
 import * as commands from "../core/commands.ts";
 import type { GroupJob } from "../core/job-leases.ts";
@@ -100,7 +101,7 @@ export class QueueMachine implements StateMachine {
   #hasDeleted = false;
   /** Number of snapshots that are being read. No segment is removed until they finish. */
   #snapshots = 0;
-  #lastWrite: Promise<unknown> = Promise.resolve();
+  readonly #enqueue = serialQueue();
   /** Set when a checkpoint fails with the files in an unknown state. No write follows it. */
   #failure: unknown;
   /** The flushes that are waiting for a checkpoint, which on a full disk can take long. */
@@ -222,7 +223,7 @@ export class QueueMachine implements StateMachine {
   /** Rejects waiting and later writes. Resolves when the write in progress has finished. */
   async stop(): Promise<void> {
     this.#fail(new QueueError("closed", "the queue is closed"));
-    await this.#lastWrite;
+    await this.#enqueue(async () => {});
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
@@ -268,11 +269,7 @@ export class QueueMachine implements StateMachine {
   }
 
   #exclusively<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#lastWrite.then(() =>
-      this.#failure ? Promise.reject(this.#failure) : work(),
-    );
-    this.#lastWrite = done.catch(() => {});
-    return done;
+    return this.#enqueue(() => (this.#failure ? Promise.reject(this.#failure) : work()));
   }
 
   /**

@@ -5,6 +5,7 @@
  * including an encrypted one, and releasing one file at a time leaves little for other writers.
  */
 import { type File, type FileSystem, FileSystemError } from "@quorate/runtime";
+import { serialQueue } from "@quorate/runtime/internal";
 import { isNoSpace, withFile } from "./segments.ts";
 
 /**
@@ -41,7 +42,7 @@ export class Reserve {
   readonly #directory: string | undefined;
   /** The files are named from 1 to this number. */
   #files = 0;
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #change = serialQueue();
 
   private constructor(fileSystem: FileSystem, directory: string | undefined) {
     this.#fileSystem = fileSystem;
@@ -193,12 +194,6 @@ export class Reserve {
       });
       return true;
     });
-  }
-
-  #change<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#lastChange.then(work);
-    this.#lastChange = done.catch(() => {});
-    return done;
   }
 }
 

@@ -1,4 +1,5 @@
 import { type CleanupStack, Listeners, pause } from "@quorate/runtime";
+import { anySignal } from "@quorate/runtime/internal";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { describeMetrics } from "@quorate/runtime/metrics";
 import type { Transport } from "@quorate/transport";
@@ -249,7 +250,7 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
       force,
       cluster: lifecycle.watch.cluster,
       deadlineMs: link.clock.now() + timeoutMs,
-      signal: signal ? AbortSignal.any([signal, stopping]) : stopping,
+      signal: signal ? anySignal(signal, stopping) : stopping,
       knownLeader: () => this.log.status().leader,
     });
     return wasMember;

@@ -1,4 +1,5 @@
 import { emitWarning } from "@quorate/runtime";
+import { serialQueue } from "@quorate/runtime/internal";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
@@ -98,7 +99,7 @@ export async function replicateInMemoryWith<
   const nodes: Replicated<State, A, Q>[] = [];
   const replicas = new Map<number, Replica>();
   let client: ReplicatedClient<{ actions: A & object }> | undefined;
-  let advancing: Promise<unknown> = Promise.resolve();
+  const enqueue = serialQueue();
   let divergence: ReplicationError | undefined;
   const start = async (position: number): Promise<Replicated<State, A, Q>> => {
     const place = { directory: "/data", listen: ADDRESSES[position], peers: ADDRESSES };
@@ -162,9 +163,7 @@ export async function replicateInMemoryWith<
     async advance(durationMs) {
       validate.argument("durationMs", durationMs, DURATION);
       const parts = { clock, members, timeoutMs, retryMs: FAST_ELECTIONS.heartbeatMs };
-      const advanced = advancing.then(() => advanceTime(parts, durationMs));
-      advancing = Promise.allSettled([advanced]);
-      await advanced;
+      await enqueue(() => advanceTime(parts, durationMs));
     },
     isolate(position) {
       validate.argument("position", position, POSITION);

@@ -1,3 +1,4 @@
+import { LruMap } from "@quorate/runtime/internal";
 import { isPromiseLike } from "./is-promise-like.ts";
 
 export interface LookupCacheOptions {
@@ -16,18 +17,13 @@ interface Cached<K, V> {
   readonly expiresAtMs: number;
   /** A promise until the lookup resolves, so that concurrent records of one key share it. */
   value: V | PromiseLike<V>;
-  older: Cached<K, V> | undefined;
-  newer: Cached<K, V> | undefined;
 }
 
 /** An LRU cache of lookup results. It is not checkpointed, and does not cache failures. */
 export class LookupCache<K, V> {
-  readonly #entries = new Map<K, Cached<K, V>>();
+  readonly #entries = new LruMap<K, Cached<K, V>>();
   readonly #maxEntries: number;
   readonly #ttlMs: number;
-  /** A list by last use. The map's own order is slow, because V8 scans its deleted entries. */
-  #oldest: Cached<K, V> | undefined;
-  #newest: Cached<K, V> | undefined;
 
   constructor({ maxEntries, ttlMs = Infinity }: LookupCacheOptions) {
     this.#maxEntries = maxEntries;
@@ -47,50 +43,27 @@ export class LookupCache<K, V> {
   ): V | PromiseLike<V> {
     const cached = this.#entries.get(key);
     if (cached && cached.expiresAtMs > nowMs) {
-      this.#unlink(cached);
-      this.#append(cached);
+      this.#entries.set(key, cached);
       return cached.value;
     }
-    if (cached) this.#evict(cached);
+    if (cached) this.#entries.delete(key);
     const value = lookUp();
     if (this.#maxEntries > 0) {
       const expiresAtMs = nowMs + this.#ttlMs;
-      this.#put({ key, value, expiresAtMs, older: undefined, newer: undefined }, getSignal);
+      this.#put({ key, value, expiresAtMs }, getSignal);
     }
     return value;
   }
 
   #put(cached: Cached<K, V>, getSignal: () => AbortSignal): void {
     const { key, value } = cached;
-    if (this.#entries.size >= this.#maxEntries) this.#evict(this.#oldest!);
+    if (this.#entries.size >= this.#maxEntries) this.#entries.delete(this.#entries.oldest!.key);
     this.#entries.set(key, cached);
-    this.#append(cached);
     if (!isPromiseLike(value)) return;
     const evict = (): void => {
-      if (this.#entries.get(key) === cached) this.#evict(cached);
+      if (this.#entries.get(key) === cached) this.#entries.delete(key);
     };
     getSignal().addEventListener("abort", evict, { once: true });
     value.then((found) => void (cached.value = found), evict);
-  }
-
-  #evict(cached: Cached<K, V>): void {
-    this.#entries.delete(cached.key);
-    this.#unlink(cached);
-  }
-
-  #append(cached: Cached<K, V>): void {
-    cached.older = this.#newest;
-    if (this.#newest) this.#newest.newer = cached;
-    else this.#oldest = cached;
-    this.#newest = cached;
-  }
-
-  #unlink(cached: Cached<K, V>): void {
-    const { older, newer } = cached;
-    if (older) older.newer = newer;
-    else this.#oldest = newer;
-    if (newer) newer.older = older;
-    else this.#newest = older;
-    cached.older = cached.newer = undefined;
   }
 }

@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { Backoff, type Clock, pause, type Random, systemRandom } from "@quorate/runtime";
+import { unlessAborted } from "@quorate/runtime/internal";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options";
 import type { Decisions } from "../decisions.ts";
 import { InFlight } from "../in-flight.ts";
@@ -152,7 +153,7 @@ export class SagaEnvironment {
   async drain(deadline: AbortSignal): Promise<void> {
     void this.track(this.takeovers.stop());
     while (this.#inFlight.size > 0 && !deadline.aborted) {
-      await settledOrAborted(this.#inFlight.settled(), deadline);
+      await unlessAborted(deadline, this.#inFlight.settled()).catch(() => {});
     }
     this.#stopped.abort(new TransactionsError("unavailable", "the coordinator has stopped"));
   }
@@ -163,19 +164,6 @@ export function sharedController(): AbortController {
   const controller = new AbortController();
   setMaxListeners(0, controller.signal);
   return controller;
-}
-
-/** Resolves when `work` settles or `signal` aborts. Never rejects. */
-export function settledOrAborted(work: Promise<unknown>, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const finish = (): void => {
-      signal?.removeEventListener("abort", finish);
-      resolve();
-    };
-    signal?.addEventListener("abort", finish);
-    work.then(finish, finish);
-    if (signal?.aborted) finish();
-  });
 }
 
 /** Whether the store would reject the same call again. */

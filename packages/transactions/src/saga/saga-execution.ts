@@ -5,12 +5,13 @@
  * that run the same saga therefore take the same path. A process whose record did not win is late:
  * its step may have had its effect after the winner compensated it, so it compensates it again.
  */
+import { anySignal, unlessAborted } from "@quorate/runtime/internal";
 import { describeValue, messageOf } from "@quorate/runtime/options";
 import { codeField, reasonOf } from "../failure-reason.ts";
 import { decodeValue, encodeValue, hashValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import type { SagaClaim } from "./saga-claim.ts";
-import { isPermanent, type SagaEnvironment, settledOrAborted } from "./saga-environment.ts";
+import { isPermanent, type SagaEnvironment } from "./saga-environment.ts";
 import {
   describeSaga,
   type EndRecord,
@@ -70,7 +71,7 @@ export class SagaExecution {
   readonly #signal = (): AbortSignal => {
     const { signal } = this.#options;
     const lost = this.#saga.claim.signal;
-    return (this.#createdSignal ??= signal ? AbortSignal.any([signal, lost]) : lost);
+    return (this.#createdSignal ??= signal ? anySignal(signal, lost) : lost);
   };
 
   constructor(
@@ -263,7 +264,9 @@ export class SagaExecution {
       const message = `${subject} ended late, and its effect may remain: ${messageOf(cause)}`;
       environment.report(new TransactionsError("unavailable", message, { cause }));
     });
-    await settledOrAborted(environment.track(work), this.#options.signal);
+    const { signal } = this.#options;
+    const tracked = environment.track(work);
+    await (signal ? unlessAborted(signal, tracked).catch(() => {}) : tracked);
   }
 
   /**

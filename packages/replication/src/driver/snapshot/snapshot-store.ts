@@ -1,4 +1,5 @@
 import { type File, type FileSystem, FileSystemError } from "@quorate/runtime";
+import { serialQueue } from "@quorate/runtime/internal";
 import { TransportError } from "@quorate/transport";
 import type { LogPosition } from "../../core/entry.ts";
 import { ReplicationError } from "../../replication-error.ts";
@@ -54,8 +55,7 @@ export class SnapshotStore {
   readonly #parts = new Set<string>();
   #unfinished: Unfinished | undefined;
   #partsMade = 0;
-  /** The most recent operation passed to `#serialized`. */
-  #lastStep: Promise<unknown> = Promise.resolve();
+  readonly #serialized = serialQueue();
 
   constructor(directory: string, fileSystem: FileSystem) {
     this.#directory = directory;
@@ -245,13 +245,6 @@ export class SnapshotStore {
     const file = await this.#fileSystem.open(this.#pathOf(position)).catch(rethrowTranslated);
     this.#newestBytes = await file.size();
     await file.close();
-  }
-
-  /** Runs `step` after all earlier steps have settled. */
-  #serialized<R>(step: () => Promise<R>): Promise<R> {
-    const result = this.#lastStep.then(step);
-    this.#lastStep = result.catch(() => {});
-    return result;
   }
 
   #pathOf({ index, term }: LogPosition): string {

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
+import { type Cancellation, sharedSignal } from "@quorate/runtime/internal";
 import { DurationHistogram } from "@quorate/runtime/metrics";
 import { OperationChannel, outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
@@ -6,7 +7,6 @@ import { ReplicationError } from "../../replication-error.ts";
 import { type CallMetrics, CALLS, copyCall, requireRoom, takeBatch } from "../pending-calls.ts";
 import type { Call } from "../entry.ts";
 import { decodeValue } from "../state/state-codec.ts";
-import { AbortWatch } from "./abort-watch.ts";
 import type { NodeLink } from "./node-link.ts";
 import { encode, type Problem, type SentResult, unwrap } from "./protocol.ts";
 
@@ -27,7 +27,8 @@ interface Pending {
   readonly timer: Timer;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
-  readonly signal: AbortSignal | undefined;
+  readonly signal: Cancellation | undefined;
+  readonly onAbort: () => void;
   mayBeApplied: boolean;
   /** Cancels the requests of a query. */
   requests?: AbortController;
@@ -51,7 +52,6 @@ export class ClientCalls {
   readonly durations: DurationHistogram = new DurationHistogram();
   readonly #parts: Parts;
   readonly #pending = new Set<Pending>();
-  readonly #signals = new AbortWatch<Pending>((pending, reason) => this.#abort(pending, reason));
   #waiting: Pending[] = [];
   #pendingBytes = 0;
   #sequence = 0;
@@ -137,11 +137,12 @@ export class ClientCalls {
         timer,
         resolve,
         reject,
-        signal,
+        signal: signal && sharedSignal(signal),
+        onAbort: () => this.#abort(pending, signal?.reason),
         mayBeApplied: false,
       };
       this.#pending.add(pending);
-      if (signal) this.#signals.add(signal, pending);
+      pending.signal?.addEventListener("abort", pending.onAbort);
       this.#pendingBytes += bytes;
       send(pending);
     });
@@ -238,7 +239,7 @@ export class ClientCalls {
   #settle(pending: Pending): boolean {
     if (!this.#pending.delete(pending)) return false;
     pending.timer.cancel();
-    if (pending.signal) this.#signals.delete(pending.signal, pending);
+    pending.signal?.removeEventListener("abort", pending.onAbort);
     pending.requests?.abort("the query has ended");
     this.#pendingBytes -= pending.bytes;
     this.durations.record(this.#parts.clock.now() - pending.startedMs);

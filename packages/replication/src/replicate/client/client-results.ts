@@ -1,3 +1,4 @@
+import { LruMap } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options";
 import { ReplicationError } from "../../replication-error.ts";
 import type { CallResult } from "../run-action.ts";
@@ -20,7 +21,7 @@ interface Stored {
  * client whose node fails gets them from another.
  */
 export class ClientResults {
-  readonly #byCaller = new Map<string, Stored>();
+  readonly #byCaller = new LruMap<string, Stored>();
   #bytes = 0;
 
   get(caller: string, sequence: number): readonly Uint8Array[] | undefined {
@@ -47,7 +48,7 @@ export class ClientResults {
     this.#byCaller.set(caller, { sequence, results, bytes });
     this.#bytes += bytes;
     while (this.#byCaller.size > MAX_STORED_CLIENTS || this.#bytes > MAX_STORED_BYTES) {
-      this.#remove(this.#byCaller.keys().next().value!);
+      this.#remove(this.#byCaller.oldest!.key);
     }
   }
 
