@@ -116,6 +116,8 @@ it("up --watch applies each save or names it, and stops when it is deleted", DRI
 
   for (const times of [1, 2]) {
     save("text.mjs", `export default ${times} )`);
+    // The mailer can load a save before the supervisor has seen it, and then prints no known line.
+    await logs("] SyntaxError", times);
     await logs("is down", times);
   }
   save("text.mjs", 'export { default } from "./new/text.mjs"');
