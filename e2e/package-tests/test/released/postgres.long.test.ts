@@ -2,7 +2,13 @@ import { readFile } from "node:fs/promises";
 import { createPostgresStore } from "@quorate/distributed-lock/postgres";
 import { noPostgres, type StartedServer, startPostgres } from "@quorate/servers";
 import { dropPostgresSlot, postgresSink } from "@quorate/stream/postgres";
-import { postgres, postgresDecisions, postgresOutbox, postgresUndo } from "@quorate/transactions";
+import {
+  createTransactions,
+  postgres,
+  postgresDecisions,
+  postgresOutbox,
+  postgresUndo,
+} from "@quorate/transactions";
 import pg from "pg";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { run } from "../../src/command.ts";
@@ -159,6 +165,19 @@ describe.each(releases("typed-work"))("typed values in PostgreSQL from $release"
     onTestFinished(() => outbox.stop());
     await vi.waitFor(() => expect(bodies).toHaveLength(2), { timeout: 30_000 });
     expect(bodies).toStrictEqual([TYPED, 7n]);
+  });
+});
+
+describe.each(releases("keys-and-codes"))("an outbox and a saga from $release", (recording) => {
+  it("keep their idempotency keys and their error's code", async () => {
+    const folder = await storedData(recording);
+    const pool = await load({ ...recording, folder }, "work");
+    const messages = JSON.parse(await readFile(`${folder}/messages.json`, "utf8"));
+    expect(await postgresOutbox(pool, { deliver: async () => {} }).pending()).toEqual(messages);
+    const decisions = postgresDecisions(pool);
+    await using tx = createTransactions({ name: "shop", decisions, participants: {} });
+    const order = tx.saga("order", (steps) => steps.step("reserve", { run: async () => {} }));
+    expect((await order.run("o1")).code).toBe("sold-out");
   });
 });
 
