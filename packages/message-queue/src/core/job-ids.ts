@@ -19,6 +19,8 @@ export const DIGEST_BYTES = 16;
 const AT = { flags: 16, partition: 18, offset: 20, expiresAtMs: 26 } as const;
 const ENTRY_BYTES = 32;
 const LAST_TIME_MS = 2 ** 48 - 1;
+/** The expiry of an ID that names no job. */
+const RELEASED = 0;
 const BUCKETS = 4_096;
 /** Minimum time between two scans for expired entries, normally and when the table is full. */
 const PRUNE_INTERVAL_MS = 60_000;
@@ -95,15 +97,14 @@ export function registerJobId(
   const bucket = table.buckets.get(index) ?? { entries: Buffer.alloc(0), usedBytes: 0 };
   let at = positionOf(bucket, digest);
   if (at < bucket.usedBytes) {
-    const entry = bucket.entries.subarray(at);
-    if (entry.readUIntBE(AT.expiresAtMs, 6) > nowMs) return locationIn(entry);
+    if (isInWindow(bucket.entries, at, nowMs)) return locationIn(bucket.entries, at);
   } else {
     if (table.count >= MAX_JOB_IDS) return "full";
     at = allocate(bucket);
     table.buckets.set(index, bucket);
     table.count++;
   }
-  const expiresAtMs = Math.max(0, Math.min(nowMs + windowMs, LAST_TIME_MS));
+  const expiresAtMs = Math.max(RELEASED, Math.min(nowMs + windowMs, LAST_TIME_MS));
   bucket.entries.set(digest, at);
   bucket.entries.writeUInt16BE(flags, at + AT.flags);
   bucket.entries.writeUInt16BE(partition, at + AT.partition);
@@ -131,14 +132,11 @@ export function restoreJobId(
 ): boolean {
   const [topicId, index] = splitKey(key);
   const table = jobIdsOf(state, topicId, nowMs, 0, () => true);
-  const expiredAtMs = Math.max(1, Math.floor(Math.min(timestampMs, nowMs)));
+  const expiredAtMs = Math.max(RELEASED + 1, Math.floor(Math.min(timestampMs, nowMs)));
   const entry = entryOf(state, topicId, digest);
   if (entry) {
     const [otherIndex, otherOffset] = locationIn(entry);
-    const isLater =
-      index === otherIndex
-        ? offset > otherOffset
-        : expiredAtMs > entry.readUIntBE(AT.expiresAtMs, 6);
+    const isLater = index === otherIndex ? offset > otherOffset : expiredAtMs > expiryAt(entry, 0);
     if (!isLater) return true;
     releaseJobId(state, keyOf(topicId, otherIndex), otherOffset, digest);
   }
@@ -154,7 +152,7 @@ export function locateJobId(
   nowMs: number,
 ): StoredAt | undefined {
   const entry = entryOf(state, topicId, digest);
-  return entry && entry.readUIntBE(AT.expiresAtMs, 6) > nowMs ? locationIn(entry) : undefined;
+  return entry && isInWindow(entry, 0, nowMs) ? locationIn(entry) : undefined;
 }
 
 /** Returns the job with this digest, even if its ID has expired. */
@@ -167,13 +165,26 @@ export function ownerOfJobId(
   return entry && ownerAt(entry, 0);
 }
 
-/** Returns undefined if the ID was released. */
+/**
+ * The expiry gives an ID one of three states:
+ * - In its window (a future time): it names its job, and rejects duplicates.
+ * - Expired (a past time): it only names its job, until it is pruned. A restored ID starts here.
+ * - `RELEASED`: it names no job.
+ */
+function expiryAt(entries: Buffer, at: number): number {
+  return entries.readUIntBE(at + AT.expiresAtMs, 6);
+}
+
+function isInWindow(entries: Buffer, at: number, nowMs: number): boolean {
+  return expiryAt(entries, at) > nowMs;
+}
+
 function ownerAt(entries: Buffer, at: number): IdOwner | undefined {
-  if (entries.readUIntBE(at + AT.expiresAtMs, 6) === 0) return undefined;
+  if (expiryAt(entries, at) === RELEASED) return undefined;
   return { location: locationIn(entries, at), flags: entries.readUInt16BE(at + AT.flags) };
 }
 
-/** Lets an ID expire now, unless it belongs to a later job. */
+/** Makes an ID name no job, unless it belongs to a later job. */
 export function releaseJobId(
   state: QueueState,
   key: PartitionKey,
@@ -183,7 +194,7 @@ export function releaseJobId(
   const [topicId, index] = splitKey(key);
   const entry = entryOf(state, topicId, digest);
   if (entry && String(locationIn(entry)) === String([index, offset]))
-    entry.writeUIntBE(0, AT.expiresAtMs, 6);
+    entry.writeUIntBE(RELEASED, AT.expiresAtMs, 6);
 }
 
 function entryOf(state: QueueState, topicId: string, digest: Buffer): Buffer | undefined {
@@ -234,7 +245,7 @@ function prune(table: JobIdTable, nowMs: number, retains: Retains | undefined): 
   for (const [index, bucket] of table.buckets) {
     const { entries, usedBytes } = bucket;
     for (let at = usedBytes - ENTRY_BYTES; at >= 0; at -= ENTRY_BYTES) {
-      if (entries.readUIntBE(at + AT.expiresAtMs, 6) > nowMs) continue;
+      if (isInWindow(entries, at, nowMs)) continue;
       const owner = retains && ownerAt(entries, at);
       if (owner && retains(owner)) continue;
       // The last entry, which is known to stay, takes the place of the expired one.
