@@ -42,7 +42,7 @@ type UnfinishedState = Exclude<keyof JobCounts, "oldestWaitingMs">;
 
 export interface FoundJob {
   readonly key: PartitionKey;
-  readonly record: StoredRecord;
+  readonly record: Omit<StoredRecord, "bytes">;
   readonly state: UnfinishedState | "cancelled" | "finished";
   /** Absent if the job has ended. */
   readonly job?: JobState;
@@ -93,8 +93,9 @@ export async function findJob(
   const partition = broker.state.partitions.get(key);
   if (!partition || offset >= stableOf(partition) || isReplaced(partition, offset))
     return undefined;
-  const record = await readerOf(broker, group).recordAt(key, offset);
-  if (!record) return undefined;
+  const stored = await readerOf(broker, group).recordAt(key, offset);
+  if (!stored) return undefined;
+  const { bytes: _bytes, ...record } = stored;
   const position = positions.get(key);
   if (position?.cancelled?.has(offset)) return { key, record, state: "cancelled" };
   const job = position?.jobs?.get(offset) ?? newJobOf(record);
