@@ -62,7 +62,7 @@ export interface BrokerEnvironment {
 }
 
 const QUERIES = new Map(Object.entries({ ...queries, readJobs }));
-const TIMEOUT_MS = 5_000;
+const READ_TIMEOUT_MS = 5_000;
 
 /** Returns 32 random hexadecimal digits. */
 export function randomId(random: Random): string {
@@ -134,12 +134,16 @@ export class Broker {
     throw new QueueError("not-leader", `${this.nodeId} is not the leader; ${leader}`);
   }
 
-  /** Handles a call of a Quorate client. A call from the network must have passed `parseCall`. */
+  /**
+   * Handles a call of a Quorate client. A call from the network must have passed `parseCall`, and
+   * its caller aborts `signal` at the deadline. A command waits that long while this node leads,
+   * because a retry would replicate its bytes again.
+   */
   async answer(
     name: keyof Calls,
     argument: never,
     signal: AbortSignal,
-    timeoutMs: number = TIMEOUT_MS,
+    timeoutMs: number = Infinity,
   ): Promise<unknown> {
     this.requireLeader();
     if (name === "fetch") return this.#poll(argument, signal);
@@ -166,7 +170,7 @@ export class Broker {
     // An unknown command in the log would stop every node that applies it.
     if (!Object.hasOwn(commands, name))
       throw new QueueError("invalid-option", `unknown call ${JSON.stringify(name)}`);
-    return this.command(name as keyof Commands, argument, { timeoutMs });
+    return this.command(name as keyof Commands, argument, { timeoutMs, signal });
   }
 
   /**
@@ -198,9 +202,9 @@ export class Broker {
   }
 
   /** Linearizable read: the state includes everything that was acknowledged before this call. */
-  async current(timeoutMs: number = TIMEOUT_MS): Promise<QueueState> {
+  async current(timeoutMs: number = READ_TIMEOUT_MS): Promise<QueueState> {
     try {
-      await this.raft.read(() => {}, { timeoutMs });
+      await this.raft.read(() => {}, { timeoutMs: Math.min(timeoutMs, READ_TIMEOUT_MS) });
       return this.state;
     } catch (cause) {
       if (!(cause instanceof ReplicationError)) throw cause;

@@ -15,6 +15,7 @@ import * as commands from "../core/commands.ts";
 import { type CallResponse, pack, errorResponseOf, unpack, valueOf } from "../packing.ts";
 import { isTransient, hasCode, QueueError } from "../queue-error.ts";
 import { LookupLimiter } from "./lookup-limiter.ts";
+import { OverdueRequests } from "./overdue-requests.ts";
 
 export interface LinkOptions extends BrokerEnvironment {
   readonly name: string;
@@ -27,6 +28,8 @@ export interface LinkOptions extends BrokerEnvironment {
 
 export interface CallOptions {
   readonly timeoutMs?: number;
+  /** A later deadline for a request that is under way to a live leader. @default timeoutMs */
+  readonly maxTimeoutMs?: number;
   /** Aborts the call, which then rejects with `closed` or `unknown`. */
   readonly signal?: AbortSignal;
 }
@@ -37,8 +40,8 @@ interface LinkUser {
   explain?(): string[];
 }
 
-/** Timeout for one request. Must exceed both a fetch's long poll and the Raft proposal timeout. */
-const ATTEMPT_TIMEOUT_MS = 6_000;
+/** How long a node may be silent. Must exceed a long poll, for transports without `maxTimeoutMs`. */
+const SILENCE_MS = 6_000;
 const RETRY_BACKOFF = { minBackoffMs: 5, maxBackoffMs: 250, jitter: 0 };
 const MAY_HAVE_ARRIVED = new Set(["timeout", "connection-lost", "stopped", "remote-error"]);
 /**
@@ -126,6 +129,7 @@ export class LeaderLink {
   readonly users: Set<LinkUser> = new Set();
   readonly lookups: LookupLimiter = new LookupLimiter();
   readonly #closed = sharedController();
+  readonly #overdue: OverdueRequests;
   #reason = "the queue is closed";
   #leader: string | undefined;
   #lastTimeoutCause: Error | undefined;
@@ -133,6 +137,7 @@ export class LeaderLink {
 
   constructor(options: LinkOptions) {
     this.options = options;
+    this.#overdue = new OverdueRequests(options, protocolOf(options.name, false), this.closed);
     this.life = lives.get(options.transport) ?? randomId(options.random);
     lives.set(options.transport, this.life);
   }
@@ -165,6 +170,7 @@ export class LeaderLink {
     const { clock } = this.options;
     const { timeoutMs = this.options.timeoutMs, signal = this.closed } = options;
     const endMs = clock.now() + timeoutMs;
+    const extraMs = options.maxTimeoutMs ? Math.max(0, options.maxTimeoutMs - timeoutMs) : 0;
     const isEnded = (): boolean => signal.aborted || this.closed.aborted;
     // A message can expire while it waits behind another batch, whose error then names the cause.
     let cause = timeoutMs > 0 ? undefined : this.#lastTimeoutCause;
@@ -172,8 +178,14 @@ export class LeaderLink {
     let backoff: Backoff | undefined;
     while (!isEnded() && clock.now() < endMs) {
       try {
-        const attemptMs = Math.max(1, Math.min(ATTEMPT_TIMEOUT_MS, Math.ceil(endMs - clock.now())));
-        return (await this.#attempt(name, argument as never, attemptMs, signal)) as Result<Name>;
+        const leftMs = Math.max(1, Math.ceil(endMs - clock.now()));
+        return (await this.#attempt(
+          name,
+          argument as never,
+          leftMs,
+          extraMs,
+          signal,
+        )) as Result<Name>;
       } catch (error) {
         if (isUnknownCall(error))
           throw new QueueError(
@@ -199,20 +211,21 @@ export class LeaderLink {
   async #attempt(
     name: keyof Calls,
     argument: never,
-    timeoutMs: number,
+    leftMs: number,
+    extraMs: number,
     signal: AbortSignal,
   ): Promise<unknown> {
     const { broker, transport } = this.options;
-    if (broker?.leads) return broker.answer(name, argument, signal, timeoutMs);
+    if (broker?.leads) return broker.answer(name, argument, signal, leftMs);
     const nodes = this.options.nodes();
     const node = broker?.leader ?? (this.#leader ??= nodes[this.#turn++ % nodes.length]!);
     const protocol = protocolOf(this.options.name, NEWER_CALLS.has(name));
     let bytes: Uint8Array;
     try {
-      bytes = await transport.request(node, protocol, pack([name, argument]), {
-        timeoutMs,
-        signal,
-      });
+      const timeoutMs = Math.min(SILENCE_MS, leftMs);
+      const options = { timeoutMs, maxTimeoutMs: leftMs + extraMs, signal };
+      const request = transport.request(node, protocol, pack([name, argument]), options);
+      bytes = await this.#overdue.watch(node, request, timeoutMs);
     } catch (cause) {
       if (this.#leader === node) this.#leader = undefined;
       const isUnsent = cause instanceof TransportError && !MAY_HAVE_ARRIVED.has(cause.code);

@@ -9,7 +9,7 @@ import type { TopicInfo } from "../core/queries.ts";
 import { type PartitionKey, splitKey } from "../core/state.ts";
 import { hasCode, isTransient, QueueError, validate } from "../queue-error.ts";
 import { Claim } from "./claim.ts";
-import { type LeaderLink, sharedController } from "./leader-link.ts";
+import { type CallOptions, type LeaderLink, sharedController } from "./leader-link.ts";
 import { TopicWatcher } from "./topic-watcher.ts";
 import { type Warn, warnerOf } from "./warnings.ts";
 
@@ -51,6 +51,11 @@ interface ServedPartition {
 
 /** If the request to leave times out, the member is removed when its session expires. */
 export const LEAVE_TIMEOUT_MS = 2_000;
+
+/** A heartbeat may wait behind large messages, but the next one must still renew the session. */
+export function heartbeatLimits(sessionMs: number): CallOptions {
+  return { timeoutMs: sessionMs / 3, maxTimeoutMs: sessionMs * 0.75 };
+}
 const MAX_NAME_LENGTH = 1_000;
 
 const GROUP_NAME: Rule = {
@@ -219,7 +224,7 @@ export class Membership {
     // A leader that has responded with `isUnchanged` is known to understand `assigned`.
     const owned = steady?.isUnchanged ? null : [...this.#served.keys()];
     const beat = { ...this.#identity, epoch, owned, assigned: steady?.keys.length };
-    const response = await this.#link.call("reconcile", beat, { timeoutMs: beat.sessionMs / 3 });
+    const response = await this.#link.call("reconcile", beat, heartbeatLimits(beat.sessionMs));
     return response.isUnchanged && steady ? { ...response, keys: steady.keys } : response;
   }
 
@@ -235,7 +240,7 @@ export class Membership {
     if (shouldWarn) {
       const cause = isRemoved
         ? "it missed sessionTimeoutMs or rebalanceTimeoutMs, for example because the event loop was blocked"
-        : `no heartbeat was acknowledged for ${sessionMs} ms`;
+        : `no heartbeat was acknowledged for ${sessionMs} ms; on a slow link, raise sessionTimeoutMs`;
       const next = this.#stopping.signal.aborted ? "" : " and will rejoin";
       const member = `a member of the group ${JSON.stringify(group)}`;
       const message = `${member} lost its partitions${next}: ${cause}`;

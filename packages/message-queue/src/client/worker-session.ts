@@ -7,14 +7,14 @@ import { isTransient, QueueError } from "../queue-error.ts";
 import { missedWarning } from "./claim.ts";
 import type { JobRunner, PendingResult } from "./job-runner.ts";
 import { isUnknownCall, type LeaderLink } from "./leader-link.ts";
-import { findTopic, LEAVE_TIMEOUT_MS } from "./membership.ts";
+import { findTopic, heartbeatLimits, LEAVE_TIMEOUT_MS } from "./membership.ts";
 import type { Warn } from "./warnings.ts";
 import type { WorkSettings } from "./worker.ts";
 
 const HEARTBEAT_MS = 1_000;
 /** A worker that is cut off gives up its jobs this long before the queue may reassign them. */
 const MAX_ABORT_MARGIN_MS = 250;
-/** A join that takes longer causes a warning. */
+/** A join that finds no live leader for this long causes a warning. */
 const JOIN_WARNING_MS = 5_000;
 
 interface SessionContext {
@@ -100,9 +100,10 @@ export class WorkerSession {
     const process = { host: transport.nodeId, life: link.life };
     const join = { ...this.#identity, ...process, sessionMs, attempts, skips };
     const command = settings.ordered ? "joinOrderedWorker" : "joinWorker";
+    const options = { ...heartbeatLimits(sessionMs), timeoutMs: JOIN_WARNING_MS, signal };
     for (let hasWarned = false; ; hasWarned = true) {
       try {
-        return await link.call(command, join, { timeoutMs: JOIN_WARNING_MS, signal });
+        return await link.call(command, join, options);
       } catch (cause) {
         if (signal.aborted) return;
         const isOld = isUnknownCall(cause);
@@ -172,8 +173,8 @@ export class WorkerSession {
     const slots = stopping.aborted ? 0 : runner.freeSlots;
     const exchange = { ...this.#identity, received: this.#received, results, slots };
     try {
-      const timeoutMs = settings.sessionTimeoutMs / 3;
-      const response = await link.call("exchangeJobs", exchange, { timeoutMs, signal });
+      const options = { ...heartbeatLimits(settings.sessionTimeoutMs), signal };
+      const response = await link.call("exchangeJobs", exchange, options);
       runner.results.splice(0, sent.length);
       return response;
     } catch (error) {
@@ -223,7 +224,7 @@ export class WorkerSession {
 
   #loseConnection(): void {
     this.#loseJobs(
-      `no heartbeat was acknowledged for ${this.#context.settings.sessionTimeoutMs} ms`,
+      `no heartbeat was acknowledged for ${this.#context.settings.sessionTimeoutMs} ms; on a slow link, raise sessionTimeoutMs`,
     );
   }
 

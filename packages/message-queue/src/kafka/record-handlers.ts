@@ -25,6 +25,7 @@ import type { Requests, Responses } from "./messages.generated.ts";
 const NOTHING = Buffer.alloc(0);
 const MAX_FETCH_BYTES = 16 * 1_024 * 1_024;
 const READ_COMMITTED = 1;
+const MIN_PRODUCE_TIMEOUT_MS = 5_000;
 /** Special timestamps of ListOffsets. */
 const LATEST = -1;
 const EARLIEST = -2;
@@ -33,7 +34,7 @@ const NEWEST = -3;
 /** Writes, reads and deletes messages. */
 export const RECORD_HANDLERS: Handlers<"Produce" | "Fetch" | "ListOffsets" | "DeleteRecords"> = {
   // Nothing is awaited before a batch is proposed, so batches enter the log in request order.
-  Produce: async ({ acks, topicData, transactionalId: transaction }, { broker }) => ({
+  Produce: async ({ acks, timeoutMs, topicData, transactionalId: transaction }, { broker }) => ({
     responses: await each(topicData, async ({ name, partitionData }) => ({
       name,
       partitionResponses: await each(partitionData, async ({ index, records }) => {
@@ -48,7 +49,8 @@ export const RECORD_HANDLERS: Handlers<"Produce" | "Fetch" | "ListOffsets" | "De
             const recordErrors = [{ batchIndex: keyless, batchIndexErrorMessage: NEEDS_KEY }];
             return { errorCode: ERROR.INVALID_RECORD, errorMessage: NEEDS_KEY, recordErrors };
           }
-          const baseOffset = await broker.command("append", { key, batch, transaction });
+          const wait = { timeoutMs: Math.max(MIN_PRODUCE_TIMEOUT_MS, timeoutMs) };
+          const baseOffset = await broker.command("append", { key, batch, transaction }, wait);
           return { baseOffset, logStartOffset: broker.state.partitions.get(key)?.start ?? -1 };
         });
         if (acks === 0 && result.errorCode)
