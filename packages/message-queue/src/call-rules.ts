@@ -136,6 +136,8 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     ahead: is.optional(objectWith({ offset: COUNT, deferred: COUNT })),
     cancelled: is.optional(listOf(tupleOf(COUNT, is.boolean))),
     jobsOf: is.optional(TEXT),
+    firstOffset: is.optional(COUNT),
+    isOrdered: is.optional(is.boolean),
   },
   restoreReplaced: { key: TEXT, ranges: listOf(tupleOf(COUNT, COUNT, COUNT)) },
   restoreJobIds: {

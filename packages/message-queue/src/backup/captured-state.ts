@@ -57,6 +57,7 @@ export interface CapturedGroup {
   readonly protocolType: string;
   /** The topics whose messages are its jobs, if the protocol type does not show that. */
   readonly jobTopics?: readonly string[];
+  readonly orderedTopics?: readonly string[];
   readonly positions: readonly CapturedPosition[];
 }
 
@@ -65,6 +66,7 @@ export interface CapturedPosition {
   readonly offset: number;
   readonly metadata: string;
   readonly jobs: readonly (readonly [offset: number, ...state: JobState])[];
+  readonly firstOffset?: number;
   readonly ahead?: ReadAhead;
   readonly cancelled?: readonly (readonly [offset: number, hasLongDelay: boolean])[];
 }
@@ -83,10 +85,11 @@ export function captureState(state: QueueState): (clock: Clock) => Promise<Buffe
   const topics = [...state.topics.values()].map((topic) => captureTopic(state, topic));
   const groups = [...state.groups]
     .filter(([, { positions }]) => positions.size > 0)
-    .map(([name, { protocolType, positions, dispatches }]) => ({
+    .map(([name, { protocolType, positions, dispatches, orderedTopics }]) => ({
       name,
       protocolType,
       ...(protocolType !== "worker" && dispatches && { jobTopics: [...dispatches.keys()] }),
+      ...(orderedTopics && { orderedTopics: [...orderedTopics.keys()] }),
       positions: [...positions].map(([key, position]) => captureLater(key, position)),
     }));
   return writer.capture({ version: VERSION, topics, groups });
@@ -130,14 +133,14 @@ function captureOffset(
   position: Position,
 ): Omit<CapturedPosition, "jobs"> {
   const offset = nextOffsetOf(partitionOf(state, key), position);
-  const { metadata, ahead, cancelled } = position;
-  const unread = [...(cancelled ?? [])].filter(([at]) => at >= offset);
+  const { metadata, firstOffset, ahead, cancelled } = position;
   return {
     key,
     offset,
     metadata,
+    ...(firstOffset !== undefined && { firstOffset }),
     ...(ahead && { ahead }),
-    ...(unread.length > 0 && { cancelled: unread }),
+    ...(cancelled && { cancelled: [...cancelled] }),
   };
 }
 
@@ -211,6 +214,7 @@ const POSITION = is.options<CapturedPosition>({
   offset: required(is.number()),
   metadata: STRING,
   jobs: required(JOBS),
+  firstOffset: is.integer({ min: 0 }),
   ahead: is.options<ReadAhead>({ offset: COUNT, deferred: COUNT }),
   cancelled: is.arrayOf({
     expected: "an offset and a boolean",
@@ -222,6 +226,7 @@ const GROUP = is.options<CapturedGroup>({
   name: STRING,
   protocolType: STRING,
   jobTopics: is.arrayOf(is.string),
+  orderedTopics: is.arrayOf(is.string),
   positions: required(is.arrayOf(POSITION)),
 });
 const STATE = is.options<CapturedState>({

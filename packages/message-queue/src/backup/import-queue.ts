@@ -237,11 +237,12 @@ async function importPositions(
       if (ranges) await link.call("restoreReplaced", { key: targetOf(keyOf(id, index)), ranges });
   }
   const names = new Map(topics.map(({ id, name }) => [id, name]));
-  for (const { name: group, protocolType, jobTopics, positions } of groups) {
+  for (const { name: group, protocolType, jobTopics, orderedTopics, positions } of groups) {
     for (const { key, jobs, ...progress } of positions) {
       const topic = names.get(splitKey(key)[0]) ?? "";
       const jobsOf = protocolType === "worker" || jobTopics?.includes(topic) ? topic : undefined;
-      const position = { ...progress, group, protocolType, key: targetOf(key), jobsOf };
+      const isOrdered = orderedTopics?.includes(topic);
+      const position = { ...progress, group, protocolType, key: targetOf(key), jobsOf, isOrdered };
       calls.push(async () => {
         for (let at = 0; at === 0 || at < jobs.length; at += JOBS_PER_COMMAND) {
           const some = jobs.slice(at, at + JOBS_PER_COMMAND);

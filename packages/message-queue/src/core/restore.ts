@@ -72,6 +72,8 @@ interface RestoredPosition {
   readonly cancelled?: readonly (readonly [offset: number, hasLongDelay: boolean])[] | undefined;
   /** The topic's final name, if its messages are jobs of the group. */
   readonly jobsOf?: string | undefined;
+  readonly firstOffset?: number | undefined;
+  readonly isOrdered?: boolean | undefined;
 }
 
 /** Sets a group's position. It has no effect after `finishRestore`. */
@@ -89,6 +91,9 @@ export function restorePosition({ state, version }: Step, restored: RestoredPosi
   if (ahead) position.ahead = { offset: ahead.offset, deferred: ahead.deferred };
   if (cancelled) position.cancelled = new Map(cancelled);
   if (jobsOf !== undefined) markAsJobs(group, jobsOf);
+  if (version < 6) return;
+  if (restored.firstOffset) position.firstOffset = restored.firstOffset;
+  if (jobsOf && restored.isOrdered) (group.orderedTopics ??= new Map()).set(jobsOf, true);
 }
 
 /** Sets a partition's replaced messages. It has no effect after `finishRestore`. */
