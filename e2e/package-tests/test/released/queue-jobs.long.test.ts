@@ -141,3 +141,17 @@ describe.each(releases("restored-job-ids"))(
     });
   },
 );
+
+describe.each(releases("restored-groups"))("a restored group, written by $release", (recording) => {
+  it.each(["logged", "checkpointed", "empty"])(
+    "has its first offset and order (%s)",
+    async (name) => {
+      const stored = await storedData(recording);
+      await using queue = await createMessageQueue({ directory: join(stored, name) });
+      if (name === "empty") await queue.restore(join(stored, "backup"));
+      const job = { value: "third", jobId: "reminder", replace: true };
+      expect(await queue.topic("mail").publish(job)).toMatchObject({ replaced: true });
+      await expect(queue.changeTopic("mail", { partitions: 2 })).rejects.toThrow(/ordered/);
+    },
+  );
+});
