@@ -10,6 +10,7 @@ import {
 } from "@quorate/load-balancer";
 import { createRegistry } from "@quorate/registry";
 import { is, messageOf } from "@quorate/runtime/options";
+import type { RequestOptions } from "@quorate/transport";
 import type { TcpTransport } from "@quorate/transport/tcp";
 import { validate } from "../cluster-error.ts";
 import type { ApiResponse } from "./http/answers.ts";
@@ -57,6 +58,8 @@ export type ServiceTransport = Pick<TcpTransport, "request" | "addPeer" | "remov
 
 /** Maximum requests in flight to all services. Further requests queue, and then get 503. */
 const MAX_IN_FLIGHT = 1_024;
+/** Extra time for a request and its response to cross a slow link, while the instance is alive. */
+const MAX_TRANSFER_MS = 60_000;
 
 const ERROR_RESPONSE: Outcome = { kind: "failure", reason: "status" };
 const EMPTY_REQUEST: ApiRequest = { params: {}, query: {}, headers: {} };
@@ -64,7 +67,7 @@ const EMPTY_REQUEST: ApiRequest = { params: {}, query: {}, headers: {} };
 /** Balances requests over the instances of a service that `startRegisteredApi` started. */
 export class BalancedServices extends ServiceBalancer {
   readonly #transport: ServiceTransport;
-  readonly #attemptTimeoutMs: number;
+  readonly #timeouts: RequestOptions;
 
   /**
    * @param endpoints A fixed list of instances, or a sequence of updated lists.
@@ -87,7 +90,8 @@ export class BalancedServices extends ServiceBalancer {
       createBalancer,
     });
     this.#transport = transport;
-    this.#attemptTimeoutMs = requestTimeoutMs + RESPONSE_GRACE_MS;
+    const timeoutMs = requestTimeoutMs + RESPONSE_GRACE_MS;
+    this.#timeouts = { timeoutMs, maxTimeoutMs: timeoutMs + MAX_TRANSFER_MS };
     this.onChange(({ type, endpoint: { id } }) => {
       if (type === "removed") transport.removePeer(id);
     });
@@ -134,13 +138,7 @@ export class BalancedServices extends ServiceBalancer {
       const { endpoint } = pick;
       const { id } = endpoint;
       try {
-        const answer = await call(
-          this.#transport,
-          endpoint,
-          route,
-          request,
-          this.#attemptTimeoutMs,
-        );
+        const answer = await call(this.#transport, endpoint, route, request, this.#timeouts);
         this.recordWork(id, answer.workedMs);
         const answered = { kind: "answered", service: id, answer } as const;
         if (isInstanceFailure(answer.status)) await onFailure(pick, "status");
@@ -185,11 +183,11 @@ function call(
   { id, host, metadata }: Endpoint,
   route: string,
   request: ApiRequest,
-  timeoutMs: number,
+  timeout: number | RequestOptions,
 ): Promise<ApiResponse> {
   // A restarted instance may have a new address.
   transport.addPeer(id, { host, port: Number(metadata?.[TRANSPORT_PORT]) });
-  return callApi(transport, id, route, request, timeoutMs);
+  return callApi(transport, id, route, request, timeout);
 }
 
 function outcomeOf({ answer }: Answered): Outcome {

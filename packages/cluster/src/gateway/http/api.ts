@@ -1,6 +1,6 @@
 import { type Clock, systemClock } from "@quorate/runtime";
 import { critical, describeKind, is, messageOf, type OptionRules } from "@quorate/runtime/options";
-import type { Transport, Unsubscribe } from "@quorate/transport";
+import type { RequestOptions, Transport, Unsubscribe } from "@quorate/transport";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { isUtf8 } from "node:buffer";
 import { validateHeaderName, validateHeaderValue } from "node:http";
@@ -195,6 +195,7 @@ export class Api {
 /**
  * Calls a route of another process over the transport.
  *
+ * @param timeout A time in ms, or the options of `Transport.request`.
  * @throws {TransportError} Same as `Transport.request`.
  */
 export async function callApi(
@@ -202,11 +203,12 @@ export async function callApi(
   node: string,
   name: string,
   { params, query, headers, body }: ApiRequest,
-  timeoutMs: number,
+  timeout: number | RequestOptions,
 ): Promise<ApiResponse> {
+  const options = typeof timeout === "object" ? timeout : { timeoutMs: timeout };
   const message = encodeMessage({ name, params, query, headers }, body ?? "");
   const [head, answer] = decodeMessage<Omit<ApiResponse, "body">>(
-    await transport.request(node, PROTOCOL, message, { timeoutMs }),
+    await transport.request(node, PROTOCOL, message, options),
   );
   return { body: answer, ...head };
 }
