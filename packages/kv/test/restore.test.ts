@@ -77,6 +77,52 @@ async function restored(
   await use(local.machine, kv);
 }
 
+describe("a restored store answers further commands as the original does", () => {
+  const commands = fc.array(
+    fc.oneof(
+      { weight: 20, arbitrary: arbitraryCommand },
+      fc.constant({ kind: "disarm" }),
+      fc.record({ kind: fc.constant("advance-revision"), revision: fc.nat(14) }),
+    ),
+    { minLength: 15, maxLength: 40 },
+  );
+
+  function expectSame(original, copy, further): void {
+    for (const command of further) expect(run(copy, command)).toEqual(run(original, command));
+    expect(stateOf(copy)).toEqual(stateOf(original));
+    expect(copy.leases()).toEqual(original.leases());
+  }
+
+  it("with its history and its quota alarm", async () => {
+    const quotas = fc.constantFrom(20, 300, 1e6);
+    await fc.assert(
+      fc.asyncProperty(commands, commands, quotas, async (history, further, quotaBytes) => {
+        const [original, copy] = [0, 1].map(() => new KvStateMachine({ quotaBytes }));
+        for (const command of history) run(original, command);
+        await copy.importFrom([original.exportFrom(0)]);
+        expectSame(original, copy, further);
+        expect([copy.hash(), copy.bytes]).toEqual([original.hash(), original.bytes]);
+      }),
+      { numRuns: 60, seed: 1 },
+    );
+  });
+
+  it("through the log, which takes one revision and keeps no history", async () => {
+    await fc.assert(
+      fc.asyncProperty(commands, commands, async (history, further) => {
+        const original = new KvStateMachine();
+        for (const command of history) run(original, command);
+        await using local = await startLocalKv();
+        const revision = await (await local.client()).importFrom([original.exportFrom(0)]);
+        run(original, { kind: "advance-revision", revision });
+        run(original, { kind: "compact", revision });
+        expectSame(original, local.machine, further);
+      }),
+      { numRuns: 20, seed: 1 },
+    );
+  });
+});
+
 describe("restoring a store", () => {
   it("reproduces every revision of a random history", async () => {
     await fc.assert(
