@@ -7,6 +7,7 @@ import { KvError } from "../kv-error.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
 import { exportsOf, protocolOf } from "../protocol/store-protocol.ts";
 import type { CallOptions, ValidatedClientOptions } from "./client-options.ts";
+import { type SetSilenceTimer, silenceTimers } from "./stream-silence.ts";
 
 /** Requests backup parts from the nodes in round-robin order. Followers can serve them too. */
 export class ClientExports {
@@ -15,6 +16,7 @@ export class ClientExports {
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #setSilenceTimer: SetSilenceTimer;
   readonly #stopping: AbortSignal;
 
   constructor(
@@ -27,6 +29,7 @@ export class ClientExports {
     this.#transport = dependencies.transport;
     this.#clock = dependencies.clock;
     this.#random = dependencies.random;
+    this.#setSilenceTimer = silenceTimers(options, dependencies);
     this.#stopping = stopping;
   }
 
@@ -73,7 +76,7 @@ export class ClientExports {
     let timer: Timer | undefined;
     const restartTimer = (): void => {
       timer?.cancel();
-      timer = this.#clock.setTimer(timeoutMs, () =>
+      timer = this.#setSilenceTimer(node, timeoutMs, () =>
         controller.abort(new Error(`${node} sent nothing for ${timeoutMs} ms`)),
       );
     };

@@ -13,6 +13,7 @@ import type { WatchCall, WatchUpdate } from "../../protocol/watch-protocol.ts";
 import { decodeWatchEvents } from "../../watch/watch-event.ts";
 import type { ValidatedClientOptions } from "../client-options.ts";
 import type { StoreTracker } from "../store-tracker.ts";
+import { type SetSilenceTimer, silenceTimers } from "../stream-silence.ts";
 import type { ClientWatch, WatchSource } from "./client-watch.ts";
 
 /** Maximum unsent calls. If a node reads so slowly that this is reached, the client switches. */
@@ -20,6 +21,7 @@ const MAX_UNSENT_CALLS = 262_144;
 
 /** The stream to the node that currently serves this client's watches. */
 interface Connection {
+  readonly node: NodeId;
   readonly controller: AbortController;
   readonly calls: WatchCall[];
   stream: TransportStream | undefined;
@@ -41,6 +43,7 @@ export class WatchLink implements WatchSource {
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #setSilenceTimer: SetSilenceTimer;
   readonly #store: StoreTracker;
   readonly #stopping: AbortSignal;
   readonly #currentRevision: () => Promise<number>;
@@ -67,6 +70,7 @@ export class WatchLink implements WatchSource {
     this.#transport = dependencies.transport;
     this.#clock = dependencies.clock;
     this.#random = dependencies.random;
+    this.#setSilenceTimer = silenceTimers(options, dependencies);
     this.#store = store;
     this.#stopping = stopping;
     this.#currentRevision = currentRevision;
@@ -135,6 +139,7 @@ export class WatchLink implements WatchSource {
   /** Resolves when the stream closes, with whether the node sent anything. Never rejects. */
   async #serveFrom(node: NodeId): Promise<boolean> {
     const connection: Connection = {
+      node,
       controller: new AbortController(),
       calls: [],
       stream: undefined,
@@ -150,6 +155,8 @@ export class WatchLink implements WatchSource {
     try {
       const { signal } = connection.controller;
       connection.stream = await this.#transport.openStream(node, this.#protocol, { signal });
+      connection.silence?.cancel();
+      connection.silence = undefined;
       for (const watch of this.#watches.values()) this.#sendWatch(connection, watch);
       this.#sendProgress(connection);
       for await (const frame of readFrames(connection.stream, () => this.#onData(connection))) {
@@ -262,7 +269,8 @@ export class WatchLink implements WatchSource {
   }
 
   #expectReply(connection: Connection): void {
-    connection.silence ??= this.#clock.setTimer(this.#options.attemptTimeoutMs, () => {
+    const { attemptTimeoutMs } = this.#options;
+    connection.silence ??= this.#setSilenceTimer(connection.node, attemptTimeoutMs, () => {
       this.#lastError = new KvError(
         "unavailable",
         "the node did not reply within attemptTimeoutMs",
