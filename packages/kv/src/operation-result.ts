@@ -57,9 +57,9 @@ export interface RangeResult<B = Uint8Array> {
   /** The store's revision when it was read. */
   readonly revision: number;
   readonly kvs: readonly KeyValue<B>[];
-  /** Whether `limit` left keys out. */
+  /** Whether `limit` or `maxBytes` left keys out. */
   readonly more: boolean;
-  /** The number of keys in the range, ignoring `limit` and the revision filters. See `skipCount`. */
+  /** The number of keys in the range, ignoring limits and the revision filters. See `skipCount`. */
   readonly count: number;
 }
 

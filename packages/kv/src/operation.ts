@@ -80,6 +80,13 @@ export interface Range<B = BytesLike> {
    * @default 0
    */
   readonly limit?: number;
+  /**
+   * Limits the result of a client's `range` or `read` to this many bytes of keys and values, counting
+   * 64 more for each key. The first key is returned whatever its size. 0 means no limit.
+   *
+   * @default 0
+   */
+  readonly maxBytes?: number;
   /** @default by key, ascending */
   readonly sort?: Sort;
   /**
@@ -95,7 +102,7 @@ export interface Range<B = BytesLike> {
    */
   readonly countOnly?: boolean;
   /**
-   * Lets a client's `range` or `read` skip counting the keys beyond `limit`, so that `count` is
+   * Lets a client's `range` or `read` skip counting the keys beyond a limit, so that `count` is
    * only a lower bound. Use it for pages: on LMDB or at a past revision, counting visits every key.
    *
    * @default false
@@ -242,8 +249,8 @@ export type DecodedCommand =
 export type DecodedOperation = DecodedPut | DecodedDelete | DecodedRange | DecodedTransaction;
 export type DecodedPut = Required<Put<ByteString>>;
 export type DecodedDelete = Required<Delete<ByteString>>;
-export type DecodedRange = Required<Omit<Range<ByteString>, "skipCount">> &
-  Pick<Range, "skipCount">;
+export type DecodedRange = Required<Omit<Range<ByteString>, "skipCount" | "maxBytes">> &
+  Pick<Range, "skipCount" | "maxBytes">;
 export type DecodedCompare =
   | Required<CompareNumber<ByteString>>
   | Required<CompareValue<ByteString>>;

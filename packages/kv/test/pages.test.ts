@@ -1,5 +1,10 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { encodeQuery } from "../src/codec/encode-operation.ts";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import fc from "fast-check";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { decodeQuery } from "../src/codec/decode-operation.ts";
+import { encodeCommand, encodeQuery } from "../src/codec/encode-operation.ts";
 import {
   decodeResult,
   KvStateMachine,
@@ -10,8 +15,9 @@ import {
   utf8,
   withPrefix,
 } from "../src/index.ts";
+import { LmdbEngine } from "../src/lmdb/index.ts";
 import { type LocalKv, startLocalKv } from "../src/local/index.ts";
-import { run } from "./machine.ts";
+import { inText, query, run } from "./machine.ts";
 
 const ITEMS = withPrefix("item/");
 const keyAt = (at: number): string => `item/${10_000 + at}`;
@@ -59,10 +65,94 @@ describe("skipCount", () => {
   });
 });
 
+function onLmdb(): KvStateMachine {
+  const directory = mkdtempSync(join(tmpdir(), "kv-pages-"));
+  const engine = LmdbEngine.open(directory);
+  onTestFinished(async () => {
+    await engine.close();
+    rmSync(directory, { recursive: true });
+  });
+  return new KvStateMachine({}, { engine });
+}
+
+describe("maxBytes", () => {
+  it.each([
+    ["in memory", () => new KvStateMachine()],
+    ["on LMDB", onLmdb],
+  ])("returns the first entries that fit, and at least one, %s", (_, create) => {
+    const machine = create();
+    for (let at = 0; at < 30; at++) {
+      run(machine, put(keyAt(at % 13), "v".repeat([0, 900, 26, 3, 226][at % 5])));
+    }
+    const reads = fc.record({
+      key: fc.nat(13).map(keyAt),
+      maxBytes: fc.oneof(fc.constantFrom(1, 174, 177), fc.integer({ min: 1, max: 4_000 })),
+      limit: fc.constantFrom(0, 0, 1, 4),
+      revision: fc.constantFrom(0, 10, 20),
+      minModRevision: fc.constantFrom(0, 0, 15),
+      keysOnly: fc.boolean(),
+      skipCount: fc.boolean(),
+      sort: fc.record({
+        target: fc.constantFrom("key", "key", "value"),
+        order: fc.constantFrom("ascending", "descending"),
+      }),
+    });
+    const property = fc.property(reads, (options) => {
+      const read = range(ITEMS, options);
+      const whole = query(machine, { ...read, maxBytes: 0, skipCount: false });
+      let bytes = 0;
+      const kvs = whole.kvs.filter(
+        ({ key, value }, at) => (bytes += key.length + value.length + 64) <= read.maxBytes || !at,
+      );
+      const page = inText(decodeResult(machine.query(encodeQuery(read))));
+      expect(page).toMatchObject({ kvs, more: whole.more || kvs.length < whole.kvs.length });
+      expect(page.count).toBeLessThanOrEqual(whole.count);
+      expect(page.count).toBeGreaterThanOrEqual(read.skipCount ? kvs.length : whole.count);
+    });
+    fc.assert(property, { numRuns: 500, seed: 1 });
+  });
+
+  it("never enters the log, where every version rejects it", () => {
+    const page = range(ITEMS, { maxBytes: 1 });
+    expect(encodeCommand(page)).toEqual(encodeCommand(range(ITEMS)));
+    const [result] = store.machine.apply([{ index: 1, command: encodeQuery(page) }]);
+    expect(decodeResult(result)).toEqual({ kind: "refused", code: "malformed" });
+  });
+
+  describe.each([[["maxBytes"]], [["maxBytes", "skipCount"]]])("on a node without %j", (names) => {
+    beforeEach(() => {
+      const { machine } = store;
+      const answer = machine.query.bind(machine);
+      vi.spyOn(machine, "query").mockImplementation((command) => {
+        const read = decodeQuery(command);
+        const isUnknown = names.some((name) => (read.success?.[0] ?? read)[name]);
+        return isUnknown ? machine.apply([{ index: 1, command }])[0] : answer(command);
+      });
+    });
+
+    it("becomes a number of keys, although the caller reuses its buffers", async () => {
+      fill(10);
+      const key = Buffer.from("item/");
+      const success = [range({ ...ITEMS, key }, { maxBytes: 8_192, skipCount: true })];
+      const reading = kv.read({ compares: [], success, failure: [] });
+      key.fill("z");
+      const count = names.includes("skipCount") ? 10 : 3;
+      expect((await reading).results).toMatchObject([{ kvs: [{}, {}], more: true, count }]);
+    });
+
+    it("lets a scan exceed the size of a result, and still fails a read without it", async () => {
+      for (let at = 0; at < 6; at++) run(store.machine, put(keyAt(at), "v".repeat(1_500_000)));
+      expect(await Array.fromAsync(scan(kv, ITEMS))).toHaveLength(6);
+      const success = [range(ITEMS, { maxBytes: 8_192 }), range(ITEMS)];
+      await expect(kv.read({ compares: [], success, failure: [] })).rejects.toThrow("too-large");
+    });
+  });
+});
+
 it("a cache misses no write that is made between its pages", async () => {
   fill(5_100);
   const { machine } = store;
-  const query = machine.query.bind(machine);
+  const answer = machine.query.bind(machine);
   let reads = 0;
   const queries = vi.spyOn(machine, "query").mockImplementation((command) => {
     reads++;
@@ -71,7 +161,7 @@ it("a cache misses no write that is made between its pages", async () => {
       run(machine, put(`${keyAt(at)}/new`, "new"));
       run(machine, put(keyAt(at + 10), "changed"));
     }
-    return query(command);
+    return answer(command);
   });
   await using cache = await kv.cache("item/");
   queries.mockRestore();

@@ -17,7 +17,7 @@ import {
   type Groups,
   LAST_KEY,
   MAX_OPERATIONS,
-  readFitting,
+  PAGE,
   STEP_TIMEOUT_MS,
   writeFailed,
 } from "./groups.ts";
@@ -37,8 +37,10 @@ interface CopyOptions {
 type Change = Put | Delete;
 
 /** Maximum size of the keys and values in one transaction, unless it has only one key. */
-const MAX_BATCH_BYTES = 1_000_000;
+const MAX_BATCH_BYTES = 500_000;
 const MAX_WRITES_IN_FLIGHT = 4;
+/** Concurrent writes share a link, so all of them must arrive within the timeout of one. */
+const MAX_BYTES_IN_FLIGHT = MAX_WRITES_IN_FLIGHT * MAX_BATCH_BYTES;
 /** Pages are small because they block the store. They grow if the copy falls behind its rate. */
 const MIN_PAGE_KEYS = MAX_OPERATIONS;
 const MAX_PAGE_KEYS = 1_000;
@@ -75,8 +77,6 @@ export class Copy {
   #watchedRevision = 0;
   #watchFailure: { readonly error: unknown } | undefined;
   #onWatchProgress: () => void = () => {};
-  /** Lowered if a page was too large for the store. */
-  #maxPageKeys = MAX_PAGE_KEYS;
   #copiedKeys = 0;
 
   constructor(options: CopyOptions) {
@@ -136,24 +136,16 @@ export class Copy {
       if (lateMs < 0) await pause(clock, -lateMs);
       const overdueKeys = lateMs > 0 ? Math.floor((lateMs * keysPerSecond) / 1_000) : 0;
       const limit = Math.min(Math.max(overdueKeys, MIN_PAGE_KEYS), MAX_PAGE_KEYS);
-      const { kvs, more } = await this.#readPage({ start, end }, limit);
+      const { kvs, more } = await this.#source.range(userKeys({ start, end }), { ...PAGE, limit });
       start = more ? successor(keyOf(kvs.at(-1)!.key)) : end;
       await writing;
       this.#queueChanges({ start, end });
       const page = kvs.filter(({ key }) => !this.#queued.has(keyOf(key))).map(copyOf);
-      writing = this.#write([...page, ...this.#dequeue(MAX_CHANGES_PER_KEY * limit)]);
+      writing = this.#write([...page, ...this.#dequeue(MAX_CHANGES_PER_KEY * kvs.length)]);
       writing.catch(() => {}); // It is awaited after the next page has been read.
       this.#copiedKeys += kvs.length;
     }
     await writing;
-  }
-
-  #readPage(extent: Extent, maxKeys: number) {
-    const wanted = Math.min(maxKeys, this.#maxPageKeys);
-    return readFitting(wanted, (limit) => {
-      if (limit < wanted) this.#maxPageKeys = limit;
-      return this.#source.range(userKeys(extent), { limit, skipCount: true });
-    });
   }
 
   /** Rewrites a metadata key of the source with its current value, and returns the revision. */
@@ -249,7 +241,9 @@ export class Copy {
         }
       }
     };
-    await Promise.all(Array.from({ length: MAX_WRITES_IN_FLIGHT }, writeBatches));
+    const batchBytes = changes.reduce((max, each) => Math.max(max, sizeOf(each)), MAX_BATCH_BYTES);
+    const writers = Math.max(1, Math.floor(MAX_BYTES_IN_FLIGHT / batchBytes));
+    await Promise.all(Array.from({ length: writers }, writeBatches));
   }
 }
 

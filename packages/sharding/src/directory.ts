@@ -13,7 +13,7 @@ import {
 } from "./core/ownership.ts";
 import { abortMove, activate } from "./core/recovery.ts";
 import { execute } from "./executor.ts";
-import { groupOf, type Groups, LAST_KEY, readFitting } from "./groups.ts";
+import { groupOf, type Groups, LAST_KEY, PAGE } from "./groups.ts";
 import { decodeRecord, recordKey, recordsUpTo, startOf } from "./records.ts";
 import { ShardingError } from "./sharding-error.ts";
 import type { ShardingMetrics } from "./sharding-metrics.ts";
@@ -130,9 +130,8 @@ export class Directory {
     const kv = groupOf(this.#groups, group);
     const keys = Array.from(this.#lookups, ({ key }) => key).toSorted();
     while (keys.length > 0 && this.#lookups.size > 0) {
-      const { kvs, more } = await readFitting(Math.min(keys.length, MAX_PAGE_RECORDS), (limit) =>
-        kv.range(recordsUpTo(keys.at(-1)!), { ...LAST_KEY, limit }),
-      );
+      const page = { ...LAST_KEY, ...PAGE, limit: Math.min(keys.length, MAX_PAGE_RECORDS) };
+      const { kvs, more } = await kv.range(recordsUpTo(keys.at(-1)!), page);
       this.#failures.delete(group);
       for (const stored of kvs) {
         const start = startOf(stored);

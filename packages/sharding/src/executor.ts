@@ -14,14 +14,7 @@ import { backoffBoundMs, type Clock, pause, timeOrderedId } from "@quorate/runti
 import { Copy } from "./copy.ts";
 import type { CopyResult, Effects, GroupState, Procedure, StrayKey } from "./core/effects.ts";
 import type { Extent, Ownership } from "./core/ownership.ts";
-import {
-  commitMetadata,
-  entriesOf,
-  groupOf,
-  type Groups,
-  readFitting,
-  writeFailed,
-} from "./groups.ts";
+import { commitMetadata, entriesOf, groupOf, type Groups, PAGE, writeFailed } from "./groups.ts";
 import { bytesOf, keyOf, userKeys } from "./keys.ts";
 import {
   ADMISSION_KEY,
@@ -224,13 +217,11 @@ class StoreEffects implements AsyncEffects {
     extent: Extent,
     lastAdmission: string | undefined,
   ): Promise<readonly StrayKey[] | undefined> {
-    const { succeeded, results } = await readFitting(ADOPT_PAGE_KEYS, (limit) =>
-      this.#kv(group).read({
-        compares: [lastAdmissionIs(lastAdmission)],
-        success: [range(userKeys(extent), { limit, skipCount: true })],
-        failure: [],
-      }),
-    );
+    const { succeeded, results } = await this.#kv(group).read({
+      compares: [lastAdmissionIs(lastAdmission)],
+      success: [range(userKeys(extent), { ...PAGE, limit: ADOPT_PAGE_KEYS })],
+      failure: [],
+    });
     if (!succeeded) return undefined;
     return entriesOf(results[0]).map(({ key, value, modRevision: revision, lease }) => ({
       key: keyOf(key),

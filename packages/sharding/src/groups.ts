@@ -1,7 +1,6 @@
 import {
   type KeyValue,
   type KvClient,
-  KvError,
   type OperationResult,
   QUOTA_EXEMPT,
   type Transaction,
@@ -27,6 +26,9 @@ type Failure = Exclude<WriteOutcome<unknown>, { readonly kind: "committed" }>;
 
 /** Maximum number of operations that this package puts in one transaction. A store allows 128. */
 export const MAX_OPERATIONS = 100;
+
+/** Options of `range` that read one page. */
+export const PAGE = { maxBytes: 1_048_576, skipCount: true } as const;
 
 /** Options of `range` that read only the last key. */
 export const LAST_KEY = {
@@ -120,19 +122,4 @@ export function writeFailed(group: string, { kind, reason }: Failure, key?: Key)
 /** Returns the entries that a `range` operation of a transaction has read. */
 export function entriesOf(result: OperationResult | undefined): readonly KeyValue[] {
   return result?.kind === "range" ? result.kvs : [];
-}
-
-/** Calls `read`, and repeats it with a smaller limit while the result is too large for a store. */
-export async function readFitting<Page>(
-  maxKeys: number,
-  read: (limit: number) => Promise<Page>,
-): Promise<Page> {
-  for (let limit = maxKeys; ; limit = Math.ceil(limit / 4)) {
-    try {
-      return await read(limit);
-    } catch (error) {
-      const isTooLarge = error instanceof KvError && error.code === "result-too-large";
-      if (!isTooLarge || limit === 1) throw error;
-    }
-  }
 }

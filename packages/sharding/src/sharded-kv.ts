@@ -16,7 +16,7 @@ import { type Clock, systemClock } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { contains, describeKey, type Extent, type Key, successor } from "./core/ownership.ts";
 import { Directory, type ServedRange } from "./directory.ts";
-import { entriesOf, groupOf, GROUPS, type Groups, readFitting, validateGroups } from "./groups.ts";
+import { entriesOf, groupOf, GROUPS, type Groups, PAGE, validateGroups } from "./groups.ts";
 import { BYTES_LIKE, keyOf, userKeys } from "./keys.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
 import { describeSharding, type ShardingMetrics } from "./sharding-metrics.ts";
@@ -170,12 +170,10 @@ export class ShardedKv {
   }
 
   /** Reads the first keys of an extent from one range. `next` is empty at the end of all keys. */
-  async #readPage(extent: Extent, maxKeys: number): Promise<{ kvs: readonly Entry[]; next: Key }> {
+  async #readPage(extent: Extent, limit: number): Promise<{ kvs: readonly Entry[]; next: Key }> {
     const endIn = (served: Extent): Key => (reachesEndOf(served, extent) ? extent.end : served.end);
-    const { result, served } = await readFitting(maxKeys, (limit) =>
-      this.#read(extent.start, (owner) =>
-        range(userKeys({ start: extent.start, end: endIn(owner) }), { limit, skipCount: true }),
-      ),
+    const { result, served } = await this.#read(extent.start, (owner) =>
+      range(userKeys({ start: extent.start, end: endIn(owner) }), { ...PAGE, limit }),
     );
     const kvs = entriesOf(result);
     const last = result?.kind === "range" && result.more ? kvs.at(-1) : undefined;

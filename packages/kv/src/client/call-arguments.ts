@@ -28,6 +28,7 @@ const PUT_FIELDS: OptionRules<Omit<Put, "kind" | "key" | "value">> = {
 };
 const RANGE_FIELDS: OptionRules<Omit<Range, "kind" | "key" | "rangeEnd">> = {
   limit: NATURAL,
+  maxBytes: NATURAL,
   sort: is.options<Partial<Sort>>({
     target: is.oneOf(...SORT_TARGETS),
     order: is.oneOf("ascending", "descending"),

@@ -58,7 +58,6 @@ import {
 } from "./client-options.ts";
 import { ClientExports } from "./client-exports.ts";
 import { ClientSessions } from "./client-sessions.ts";
-import { skipsCount, withCountFallback } from "./count-fallback.ts";
 import { expected } from "./expected.ts";
 import { importParts, type RestoreOptions } from "./import-parts.ts";
 import type {
@@ -70,6 +69,7 @@ import type {
 } from "./kv-client.ts";
 import type { KvLease } from "./lease/client-lease.ts";
 import { ClientLeases, type GrantLeaseOptions, type LeaseCalls } from "./lease/client-leases.ts";
+import { isPaged, withPageFallback } from "./page-fallback.ts";
 import { type ResultPicker, ReadCall, unwrapRead } from "./read-call.ts";
 import { ReadTask } from "./read-task.ts";
 import { StoreTracker } from "./store-tracker.ts";
@@ -354,13 +354,15 @@ class RetryingKvClient implements ExtendedKvClient {
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       const consistency = options.consistency ?? "linearizable";
-      const task = new ReadTask(encodeCommand(read), consistency);
+      const task = new ReadTask(encodeQuery(read), consistency);
       const deadline = this.#limits.deadline(options);
       if (!this.#limits.enter()) throw this.#limits.overloaded();
       const call = new ReadCall(this.#limits, deadline, pick, resolve, reject);
-      if (!skipsCount(read)) return this.#attempts.start(task, deadline, call);
-      const caller = withCountFallback(call, () => this.#attempts.start(task, deadline, call));
-      this.#attempts.start(new ReadTask(encodeQuery(read), consistency), deadline, caller);
+      if (!isPaged(read)) return this.#attempts.start(task, deadline, call);
+      const caller = withPageFallback(read, call, (query, next) =>
+        this.#attempts.start(new ReadTask(query, consistency), deadline, next),
+      );
+      this.#attempts.start(task, deadline, caller);
     });
   }
 

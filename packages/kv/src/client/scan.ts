@@ -1,6 +1,6 @@
 import { is, type OptionRules } from "@quorate/runtime/options";
-import { KvError, validate } from "../kv-error.ts";
-import type { KeyValue, RangeResult } from "../operation-result.ts";
+import { validate } from "../kv-error.ts";
+import type { KeyValue } from "../operation-result.ts";
 import type { KeyRange } from "../prefix.ts";
 import { RANGE_RULES } from "./call-arguments.ts";
 import type { KvClient, RangeOptions, ReadCallOptions } from "./kv-client.ts";
@@ -12,11 +12,14 @@ export interface ScanOptions extends ReadCallOptions {
    * compaction cannot interrupt a long scan.
    */
   readonly revision?: number;
-  /** Maximum keys per page. The scan uses fewer if their values are large. @default 1_000 */
+  /** Maximum keys per page. @default 1_000 */
   readonly pageKeys?: number;
+  /** Maximum size of a page, as for `range`. @default 1_048_576 */
+  readonly maxBytes?: number;
 }
 
 const PAGE_KEYS = 1_000;
+const PAGE_BYTES = 1_048_576;
 /** Options of `range`, such as `keysOnly`, are passed on to it. */
 const RULES: OptionRules<RangeOptions & ScanOptions> = {
   ...RANGE_RULES,
@@ -38,21 +41,9 @@ export async function* scan(
   scanOptions?: ScanOptions,
 ): AsyncGenerator<KeyValue> {
   const checked = validate.options<RangeOptions & ScanOptions>("scan", scanOptions, RULES);
-  const { pageKeys = PAGE_KEYS, ...options } = checked;
-  let limit = pageKeys;
-  const page = async (range: KeyRange): Promise<RangeResult> => {
-    for (;;) {
-      try {
-        return await kv.range(range, { ...options, limit, skipCount: true });
-      } catch (error) {
-        const isTooLarge = error instanceof KvError && error.code === "result-too-large";
-        if (!isTooLarge || limit === 1) throw error;
-        limit = Math.ceil((limit || PAGE_KEYS) / 4);
-      }
-    }
-  };
+  const { pageKeys: limit = PAGE_KEYS, maxBytes = PAGE_BYTES, ...options } = checked;
   for (let rest = keys; ;) {
-    const { kvs, more } = await page(rest);
+    const { kvs, more } = await kv.range(rest, { ...options, limit, maxBytes, skipCount: true });
     const last = kvs.at(-1);
     if (!more || !last) return yield* kvs;
     // Appending a zero byte gives the smallest key after the last one.

@@ -29,7 +29,7 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
   return decode(bytes, false);
 }
 
-/** Same as `decodeCommand`, for a read that bypasses the log. Its ranges may have `skipCount`. */
+/** Same as `decodeCommand`, for a read that bypasses the log. Its ranges may have `QUERY_FLAGS`. */
 export function decodeQuery(bytes: Uint8Array): DecodedCommand {
   return decode(bytes, true);
 }
@@ -116,7 +116,7 @@ function readPut(reader: ByteReader): DecodedPut {
 const PUT_FLAGS = FLAGS.prevKv | FLAGS.ignoreValue | FLAGS.ignoreLease | FLAGS.lease;
 
 function readRange(reader: ByteReader, isQuery: boolean): DecodedRange {
-  const flags = readFlags(reader, RANGE_FLAGS | (isQuery ? FLAGS.skipCount : 0));
+  const flags = readFlags(reader, RANGE_FLAGS | (isQuery ? QUERY_FLAGS : 0));
   const target = reader.oneOf(SORT_TARGETS);
   const limit = reader.varint();
   const hasRevisions = (flags & FLAGS.revisions) !== 0;
@@ -134,9 +134,12 @@ function readRange(reader: ByteReader, isQuery: boolean): DecodedRange {
     key: reader.byteString(),
     rangeEnd: reader.byteString(),
   };
-  return (flags & FLAGS.skipCount) === 0 ? range : { ...range, skipCount: true };
+  if ((flags & QUERY_FLAGS) === 0) return range;
+  const maxBytes = (flags & FLAGS.maxBytes) === 0 ? 0 : reader.varint();
+  return { ...range, maxBytes, skipCount: (flags & FLAGS.skipCount) !== 0 };
 }
 
+const QUERY_FLAGS = FLAGS.skipCount | FLAGS.maxBytes;
 const RANGE_FLAGS = FLAGS.keysOnly | FLAGS.countOnly | FLAGS.descending | FLAGS.revisions;
 
 function readTransaction(reader: ByteReader, depth: number, isQuery: boolean): DecodedTransaction {

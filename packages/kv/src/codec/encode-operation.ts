@@ -27,7 +27,7 @@ export function encodeCommand(command: Command): Uint8Array {
   return encode(command, false);
 }
 
-/** Same as `encodeCommand`, but includes `skipCount`, which must never enter the log. */
+/** Same as `encodeCommand`, but with `skipCount` and `maxBytes`, which must never enter the log. */
 export function encodeQuery(read: Operation): Uint8Array {
   return encode(read, true);
 }
@@ -140,9 +140,11 @@ function writeRange(range: Range, isQuery: boolean): void {
   if (sort?.order !== undefined) validate.argument("sort.order", sort.order, SORT_ORDER_RULE);
   const revisions = REVISIONS.map((name) => checked(name, range[name] ?? 0));
   const hasRevisions = revisions.some((revision) => revision !== 0);
+  const maxBytes = isQuery ? range.maxBytes : 0;
   writer.byte(
     (keysOnly ? FLAGS.keysOnly : 0) |
       (isQuery && range.skipCount ? FLAGS.skipCount : 0) |
+      (maxBytes ? FLAGS.maxBytes : 0) |
       (countOnly ? FLAGS.countOnly : 0) |
       (sort?.order === "descending" ? FLAGS.descending : 0) |
       (hasRevisions ? FLAGS.revisions : 0),
@@ -151,6 +153,7 @@ function writeRange(range: Range, isQuery: boolean): void {
   writer.varint(checked("limit", limit));
   if (hasRevisions) for (const revision of revisions) writer.varint(revision);
   writeKeys(range);
+  if (maxBytes) writer.varint(checked("maxBytes", maxBytes));
 }
 
 const SORT_ORDER_RULE = is.oneOf("ascending", "descending");

@@ -45,6 +45,8 @@ export const FLAGS = {
   countOnly: 4,
   descending: 8,
   ignoreValue: 16,
+  /** A byte limit follows the keys. Only for a range in a query, like `skipCount`. */
+  maxBytes: 16,
   ignoreLease: 32,
   /** A lease follows. */
   lease: 64,

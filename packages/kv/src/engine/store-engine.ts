@@ -4,7 +4,8 @@ import type { Records } from "./records.ts";
 
 /**
  * Read access to an engine's versions. Ranges follow the conventions of `Range`. An engine that
- * copies values may also stop once those that it returns exceed `maxBytes`.
+ * copies values may also stop once those that it returns exceed `maxBytes`, but not after the
+ * first entry of a range: the second shows that there are more.
  *
  * @internal
  */

@@ -348,7 +348,7 @@ function entryOfLiveRow([key, bytes]: Row): Entry {
   return decodeLiveEntry(key, bytes).entry;
 }
 
-/** Collects entries until there are `max`, or their values exceed `maxBytes`. */
+/** Collects entries until there are `max`, or the values of two or more exceed `maxBytes`. */
 function take<T>(
   rows: Iterable<T>,
   entryOf: (row: T) => Entry,
@@ -360,7 +360,7 @@ function take<T>(
   for (const row of rows) {
     const entry = entryOf(row);
     bytes += entry.value.length;
-    if (found.push(entry) >= max || bytes > maxBytes) break;
+    if (found.push(entry) >= max || (bytes > maxBytes && found.length > 1)) break;
   }
   return found;
 }

@@ -1,7 +1,7 @@
 import type { ByteString } from "../byte-string.ts";
 import type { Entry } from "../history/entry.ts";
 import { KvError } from "../kv-error.ts";
-import { MAX_RESULT_BYTES } from "../limits.ts";
+import { MAX_ENTRY_BYTES, MAX_RESULT_BYTES } from "../limits.ts";
 import type { KeyValue, RangeResult } from "../operation-result.ts";
 import type { DecodedRange, SortTarget } from "../operation.ts";
 import type { Store } from "./store.ts";
@@ -17,13 +17,26 @@ export function executeRange(store: Store, range: DecodedRange): RangeResult<Byt
   if (range.countOnly) {
     return { kind: "range", revision, kvs: [], more: false, count: countOf(store, range) };
   }
-  const limit = range.limit === 0 ? Infinity : range.limit;
+  const maxBytes = range.maxBytes || Infinity;
+  const limit = Math.min(range.limit || Infinity, Math.ceil(maxBytes / MAX_ENTRY_BYTES));
   // Read one key beyond the limit to find out whether there are more.
   const { found, count } = inOrder(store, range, limit + 1);
-  const more = found.length > limit;
-  const within = more ? found.slice(0, limit) : found;
-  const kvs = range.keysOnly ? within.map(withoutValue) : within;
-  return { kind: "range", revision, kvs, more, count: count ?? countOf(store, range) };
+  const within = found.length > limit ? found.slice(0, limit) : found;
+  const kvs = firstBytes(range.keysOnly ? within.map(withoutValue) : within, maxBytes);
+  const more = found.length > kvs.length;
+  const total = count ?? (more && !range.skipCount ? countOf(store, range) : undefined);
+  return { kind: "range", revision, kvs, more, count: total ?? kvs.length + (more ? 1 : 0) };
+}
+
+/** Returns the entries that fit in `maxBytes`, and at least one, so that every page advances. */
+function firstBytes(kvs: readonly KeyValue<ByteString>[], maxBytes: number): typeof kvs {
+  if (maxBytes === Infinity) return kvs;
+  let bytes = 0;
+  for (const [at, { key, value }] of kvs.entries()) {
+    bytes += key.length + value.length + MAX_ENTRY_BYTES;
+    if (bytes > maxBytes && at > 0) return kvs.slice(0, at);
+  }
+  return kvs;
 }
 
 /** @throws {KvError} `future-revision`, `compacted`. */
@@ -46,7 +59,7 @@ export function checkReadable(store: Store, revision: number, current: number): 
 
 interface Found {
   readonly found: readonly Entry[];
-  /** The number of keys in the range. Undefined if they must still be counted. */
+  /** The number of keys in the range. Undefined if the read may have stopped early. */
   readonly count: number | undefined;
 }
 
@@ -56,12 +69,13 @@ function inOrder(store: Store, range: DecodedRange, max: number): Found {
   const isFiltered = hasBounds(range);
   const isDown = order === "descending";
   if (target === "key" && !isFiltered && !(isDown && isPast(store, range))) {
-    // More bytes than this make the result too large, whatever follows them.
-    const maxBytes = range.keysOnly ? Infinity : MAX_RESULT_BYTES;
+    // More bytes than this end the page or make the result too large, whatever follows them.
+    const pageBytes = Math.min(range.maxBytes || Infinity, MAX_RESULT_BYTES);
+    const maxBytes = range.keysOnly ? Infinity : pageBytes;
     const found = isDown
       ? store.reads.rangeDown(range.key, range.rangeEnd, max, maxBytes)
       : readAscending(store, range, max, maxBytes);
-    return { found, count: found.length < max || range.skipCount ? found.length : undefined };
+    return { found, count: undefined };
   }
   const all = readAscending(store, range, Infinity);
   const within = isFiltered ? all.filter((entry) => isWithin(entry, range)) : all;

@@ -1,28 +1,28 @@
 import type { Clock } from "@quorate/runtime";
 import type { KvClient } from "../kv-client.ts";
 
-const FIRST_PAGE_KEYS = 16;
-const MAX_GROWTH = 16;
+const FIRST_PAGE_BYTES = 65_536;
+const MAX_PAGE_BYTES = 2_097_152;
+const MAX_GROWTH = 4;
 /** The intended duration of a page, in addition to a round trip. */
 const PAGE_MS = 500;
 
 /**
- * Sizes the pages of one scan by the speed of the previous page. On a slow link, a large page would
- * time out, and delay the client's other replies until its leases are lost.
+ * Fits `maxBytes` to the link's speed. On a slow link, a large page delays the client's other
+ * replies until its leases are lost. On a distant one, small pages spend their time on round trips.
  */
 export function withPacedPages(
   kv: Pick<KvClient, "range">,
   clock: Clock,
   roundTripMs: number,
 ): Pick<KvClient, "range"> {
-  let maxKeys = FIRST_PAGE_KEYS;
+  let maxBytes = FIRST_PAGE_BYTES;
   return {
     async range(keys, options) {
-      const limit = Math.min(maxKeys, options?.limit ?? Infinity);
       const startMs = clock.now();
-      const page = await kv.range(keys, { ...options, limit });
+      const page = await kv.range(keys, { ...options, maxBytes });
       const growth = (PAGE_MS + roundTripMs) / (clock.now() - startMs);
-      maxKeys = Math.ceil(limit * Math.min(MAX_GROWTH, growth));
+      maxBytes = Math.min(MAX_PAGE_BYTES, Math.ceil(maxBytes * Math.min(MAX_GROWTH, growth)));
       return page;
     },
   };
