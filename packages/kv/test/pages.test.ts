@@ -112,6 +112,12 @@ describe("maxBytes", () => {
     fc.assert(property, { numRuns: 500, seed: 1 });
   });
 
+  it("may be ignored by the range function that a caller passes to scan", async () => {
+    for (let at = 0; at < 6; at++) run(store.machine, put(keyAt(at), "v".repeat(1_500_000)));
+    const own = { range: (keys, { limit }) => kv.range(keys, { limit }) };
+    expect(await Array.fromAsync(scan(own, ITEMS))).toHaveLength(6);
+  });
+
   it("never enters the log, where every version rejects it", () => {
     const page = range(ITEMS, { maxBytes: 1 });
     expect(encodeCommand(page)).toEqual(encodeCommand(range(ITEMS)));

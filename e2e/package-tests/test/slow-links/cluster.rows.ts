@@ -7,16 +7,16 @@ import type { Lab, Rows } from "./lab.ts";
 const route = (handle) => ({ schemas: {}, handle });
 
 /** Starts a gateway and a service, and returns a function that forwards a request. */
-async function start(lab: Lab, handle) {
+async function start(lab: Lab, handle, options = { requestTimeoutMs: 7_000 }) {
   const routes = { "GET /": route(handle), "GET /health/ready": route(() => ({ status: 200 })) };
   const service = await lab.process("service");
   const { transport, clock, random } = await lab.process("gateway");
-  new Api(routes, { requestTimeoutMs: 7_000 }, { clock }).serve(service.transport);
+  new Api(routes, options, { clock }).serve(service.transport);
   const services = new BalancedServices(
     [{ id: "service", host: "127.0.0.1", port: service.transport.address.port }],
     { request: transport.request.bind(transport), addPeer() {}, removePeer() {} },
     [],
-    { createBalancer: (defaults) => createLoadBalancer(defaults, { clock, random }) },
+    { ...options, createBalancer: (defaults) => createLoadBalancer(defaults, { clock, random }) },
   );
   await services.start();
   lab.defer(() => services.stop());
@@ -43,6 +43,14 @@ function responses(count, size) {
 export const rows: Rows = {
   transfers: [responses(1, 16_000_000), responses(20, 500_000)],
   freezes: [
+    {
+      name: "a request whose handler hangs without a timeout of its own",
+      withinMs: 8_100,
+      async prepare(lab) {
+        const forward = await start(lab, () => new Promise(() => {}), {});
+        return async () => expect(await forward()).toMatchObject({ kind: "unknown" });
+      },
+    },
     {
       name: "a forwarded request",
       withinMs: 8_100,

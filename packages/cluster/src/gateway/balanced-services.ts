@@ -79,19 +79,22 @@ export class BalancedServices extends ServiceBalancer {
     processes: readonly ServiceProcess[] = [],
     options: BalancedServicesOptions = {},
   ) {
-    const { createBalancer, requestTimeoutMs = REQUEST_TIMEOUT_MS } = validate.options(
-      "BalancedServices",
-      options,
-      { createBalancer: is.function, requestTimeoutMs: is.integer({ min: 1 }) },
-    );
+    const { createBalancer, requestTimeoutMs } = validate.options("BalancedServices", options, {
+      createBalancer: is.function,
+      requestTimeoutMs: is.integer({ min: 1 }),
+    });
     super(endpoints, processes, {
       check: (endpoint, timeoutMs) => checkReady(transport, endpoint, timeoutMs),
       maxInFlight: MAX_IN_FLIGHT,
       createBalancer,
     });
     this.#transport = transport;
-    const timeoutMs = requestTimeoutMs + RESPONSE_GRACE_MS;
-    this.#timeouts = { timeoutMs, maxTimeoutMs: timeoutMs + MAX_TRANSFER_MS };
+    const timeoutMs = (requestTimeoutMs ?? REQUEST_TIMEOUT_MS) + RESPONSE_GRACE_MS;
+    // Without the option, the instances may not limit their handlers, and a hung one is not silent.
+    this.#timeouts = {
+      timeoutMs,
+      ...(requestTimeoutMs && { maxTimeoutMs: timeoutMs + MAX_TRANSFER_MS }),
+    };
     this.onChange(({ type, endpoint: { id } }) => {
       if (type === "removed") transport.removePeer(id);
     });

@@ -1,6 +1,6 @@
 import { is, type OptionRules } from "@quorate/runtime/options";
-import { validate } from "../kv-error.ts";
-import type { KeyValue } from "../operation-result.ts";
+import { KvError, validate } from "../kv-error.ts";
+import type { KeyValue, RangeResult } from "../operation-result.ts";
 import type { KeyRange } from "../prefix.ts";
 import { RANGE_RULES } from "./call-arguments.ts";
 import type { KvClient, RangeOptions, ReadCallOptions } from "./kv-client.ts";
@@ -41,9 +41,22 @@ export async function* scan(
   scanOptions?: ScanOptions,
 ): AsyncGenerator<KeyValue> {
   const checked = validate.options<RangeOptions & ScanOptions>("scan", scanOptions, RULES);
-  const { pageKeys: limit = PAGE_KEYS, maxBytes = PAGE_BYTES, ...options } = checked;
+  const { pageKeys = PAGE_KEYS, maxBytes = PAGE_BYTES, ...options } = checked;
+  let limit = pageKeys;
+  const page = async (range: KeyRange): Promise<RangeResult> => {
+    for (;;) {
+      try {
+        return await kv.range(range, { ...options, limit, maxBytes, skipCount: true });
+      } catch (error) {
+        // A caller's own `range`, such as one on a state machine, may ignore `maxBytes`.
+        const isTooLarge = error instanceof KvError && error.code === "result-too-large";
+        if (!isTooLarge || limit === 1) throw error;
+        limit = Math.ceil((limit || PAGE_KEYS) / 4);
+      }
+    }
+  };
   for (let rest = keys; ;) {
-    const { kvs, more } = await kv.range(rest, { ...options, limit, maxBytes, skipCount: true });
+    const { kvs, more } = await page(rest);
     const last = kvs.at(-1);
     if (!more || !last) return yield* kvs;
     // Appending a zero byte gives the smallest key after the last one.

@@ -9,7 +9,6 @@ import {
   KvStateMachine,
   MAX_OPERATIONS,
   MAX_REQUEST_BYTES,
-  MAX_RESULT_BYTES,
   put,
   type RangeResult,
   scan,
@@ -77,8 +76,7 @@ function entriesOf(store: KvStateMachine): AsyncIterable<KeyValue> {
     if (result.kind === "refused") throw new KvError(result.code, "the backup cannot be read");
     return result as RangeResult;
   };
-  // A command has no `maxBytes`, so a page has only as many keys as always fit in a result.
-  return scan({ range }, ALL_KEYS, { pageKeys: Math.floor(MAX_RESULT_BYTES / MAX_REQUEST_BYTES) });
+  return scan({ range }, ALL_KEYS);
 }
 
 async function write(coordination: ExtendedKvClient, batch: readonly KeyValue[]): Promise<void> {
