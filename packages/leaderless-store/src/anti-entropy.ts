@@ -2,7 +2,7 @@ import { type Clock, emitWarning, pause } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { TransportError } from "@quorate/transport";
 import { FullCopy } from "./core/full-copy.ts";
-import type { Page } from "./core/page.ts";
+import { type Page, sizeInPages } from "./core/page.ts";
 import { Recovery } from "./core/recovery.ts";
 import { type Change, type Context, coversAll, NO_CONTEXT } from "./core/versions.ts";
 import { LeaderlessError } from "./leaderless-error.ts";
@@ -10,6 +10,10 @@ import type { MissingResponse } from "./protocol.ts";
 import type { RemoteNodes } from "./remote-nodes.ts";
 import type { StoredReplica } from "./stored-replica.ts";
 
+/** A sync leaves a peer that is silent for this long. One that needs longer per MiB is slow. */
+export const SYNC_TIMEOUT_MS = 5_000;
+/** Number of consecutive failed syncs with a peer that `explain` reports. */
+const REPORTED_FAILURES = 3;
 /** Longest pause between two syncs while the node is recovering. */
 const RECOVERY_INTERVAL_MS = 100;
 /** A peer that requests no page for this long is assumed to have abandoned its full copy. */
@@ -34,6 +38,10 @@ export class AntiEntropy {
   readonly #peerClocks = new Map<string, Context>();
   /** The peers that are copying this node, with the time of their last request. */
   readonly #copiers = new Map<string, number>();
+  /** The peers whose latest syncs failed. */
+  readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
+  /** The peers that have lost a turn for being slow, since their last complete sync. */
+  readonly #slow = new Set<string>();
   #hasWarned = false;
 
   constructor({ stored, remote, clock, signal }: Dependencies) {
@@ -50,6 +58,12 @@ export class AntiEntropy {
       const maxMs = this.#stored.isRecovering ? RECOVERY_INTERVAL_MS : Infinity;
       await pause(this.#clock, Math.min(intervalMs, maxMs), [this.#signal]);
     }
+  }
+
+  explain(): string[] {
+    return [...this.#failures]
+      .filter(([, { count }]) => count >= REPORTED_FAILURES)
+      .map(([peer, { count, reason }]) => `the last ${count} syncs with ${peer} failed: ${reason}`);
   }
 
   recordPeerClock(peer: string, clock: Context): void {
@@ -86,7 +100,8 @@ export class AntiEntropy {
       for (const peer of peers) this.#probe(peer).catch((error) => this.#report(error));
     }
     const peer = peers[round % peers.length];
-    if (peer) await this.#syncWith(peer).catch((error) => this.#report(error));
+    if (peer) await this.#trySync(peer);
+    for (const each of this.#failures.keys()) if (!peers.includes(each)) this.#forgetFailures(each);
     this.#finishRecoveryIfComplete();
     replica.forget(peers.map((each) => this.#peerClocks.get(each) ?? NO_CONTEXT));
     this.#updateCopiers();
@@ -113,14 +128,40 @@ export class AntiEntropy {
     this.#stored.finishRecovery().catch(() => {});
   }
 
+  async #trySync(peer: string): Promise<void> {
+    try {
+      await this.#syncWith(peer);
+      this.#forgetFailures(peer);
+    } catch (error) {
+      const count = (this.#failures.get(peer)?.count ?? 0) + 1;
+      this.#failures.set(peer, { count, reason: messageOf(error) });
+      this.#report(error);
+    }
+  }
+
+  #forgetFailures(peer: string): void {
+    this.#failures.delete(peer);
+    this.#slow.delete(peer);
+  }
+
+  /** A slow peer loses one turn, because another may send the same data faster. */
+  #leaveIfSlow(peer: string, tookMs: number, changes: readonly Change[]): void {
+    if (this.#slow.has(peer) || tookMs <= SYNC_TIMEOUT_MS * sizeInPages(changes)) return;
+    this.#slow.add(peer);
+    throw new LeaderlessError("interrupted", `node ${peer} needed ${tookMs} ms for one page`);
+  }
+
   async #syncWith(peer: string): Promise<void> {
     for (;;) {
+      const startMs = this.#clock.now();
       const response = await this.#remote.missing(peer, this.#stored.replica.seen);
+      const tookMs = this.#clock.now() - startMs;
       const { changes, isLast, recovering } = response;
       if (changes) await this.#apply(changes);
       else await this.#copyFrom(peer, response);
       if (isLast || changes?.length === 0) return this.#recovery.recordSync(peer, recovering);
       if (!changes) return;
+      this.#leaveIfSlow(peer, tookMs, changes);
       await this.#nextTurn();
     }
   }
@@ -129,7 +170,9 @@ export class AntiEntropy {
     const stored = this.#stored;
     const copy = new FullCopy(start.seen.upTo, start);
     for (let after: string | undefined; !copy.isComplete;) {
+      const startMs = this.#clock.now();
       let page = await this.#remote.copy(peer, after);
+      if (!page.isLast) this.#leaveIfSlow(peer, this.#clock.now() - startMs, page.changes);
       if (page.incarnation === undefined && page.changes.length === 0) {
         page = { ...page, ...(await this.#confirmEnd(peer, after, copy.upTo)) };
       }

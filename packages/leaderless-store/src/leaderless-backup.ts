@@ -4,7 +4,7 @@ import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
 import { messageOf } from "@quorate/runtime/options";
 import { decode, encode } from "./codec.ts";
 import { precedes } from "./core/key-table.ts";
-import { encodedBytes, PAGE_BYTES } from "./core/page.ts";
+import { encodedBytes, PAGE_BYTES, sizeInPages } from "./core/page.ts";
 import { majorityOf } from "./core/recovery.ts";
 import { Seen } from "./core/seen.ts";
 import { type Change, type Dot, merge, NO_CONTEXT, type Versions } from "./core/versions.ts";
@@ -16,6 +16,7 @@ import type { RemoteNodes } from "./remote-nodes.ts";
 
 /** Each record holds one `{ key, value }`. The siblings of a key are consecutive records. */
 const RECORD_KIND = "leaderless";
+/** A restore continues without a node that is silent for this long, or needs it for each MiB. */
 const IMPORT_TIMEOUT_MS = 30_000;
 
 /**
@@ -180,7 +181,11 @@ async function replicate(
   nodes: readonly string[],
   page: readonly Change[],
 ): Promise<readonly string[]> {
-  const writes = nodes.map((node) => remote.replicate(node, page, IMPORT_TIMEOUT_MS));
+  const limits = {
+    timeoutMs: IMPORT_TIMEOUT_MS,
+    maxTimeoutMs: IMPORT_TIMEOUT_MS * sizeInPages(page),
+  };
+  const writes = nodes.map((node) => remote.replicate(node, page, limits));
   const results = await Promise.allSettled(writes);
   const confirmed = nodes.filter((_, at) => results[at]?.status === "fulfilled");
   if (confirmed.length >= majorityOf(remote.names.length)) return confirmed;

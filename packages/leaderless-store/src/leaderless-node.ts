@@ -16,7 +16,7 @@ import { lockDataDirectory } from "@quorate/runtime/directory-lock";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
-import { AntiEntropy } from "./anti-entropy.ts";
+import { AntiEntropy, SYNC_TIMEOUT_MS } from "./anti-entropy.ts";
 import { validate } from "./leaderless-error.ts";
 import type { LeaderlessNodeMetrics } from "./metrics.ts";
 import { reportsOf } from "./node-reports.ts";
@@ -93,7 +93,6 @@ export interface LeaderlessNode extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
-const SYNC_TIMEOUT_MS = 5_000;
 const DRAIN_TIMEOUT_MS = 5_000;
 
 const LIMIT = is.number({ min: 0, max: Infinity });
@@ -118,6 +117,7 @@ export const DEPENDENCY_RULES: OptionRules<LeaderlessNodeDependencies> = {
 export interface RunningReplica {
   readonly node: LeaderlessNode;
   readonly stored: StoredReplica;
+  readonly antiEntropy: AntiEntropy;
   /** Why the node no longer serves requests, if it does not. */
   readonly stopReason: () => string | undefined;
 }
@@ -172,7 +172,7 @@ export async function startReplica(
     sizes: DEFAULT_SIZES,
     ...dependencies,
   };
-  const stored = await start(settings, environment, cleanup);
+  const { stored, antiEntropy } = await start(settings, environment, cleanup);
   cleanup.add(() => (stopReason ??= stopped));
   const node: LeaderlessNode = {
     get size() {
@@ -184,7 +184,7 @@ export async function startReplica(
     stop: () => cleanup.run(),
     [Symbol.asyncDispose]: () => cleanup.run(),
   };
-  return { node, stored, stopReason: () => stopReason };
+  return { node, stored, antiEntropy, stopReason: () => stopReason };
 }
 
 /** Starts the parts of a node and adds their shutdown to `cleanup`. */
@@ -192,7 +192,7 @@ async function start(
   options: Required<LeaderlessNodeOptions>,
   dependencies: Required<LeaderlessNodeDependencies>,
   cleanup: CleanupStack,
-): Promise<StoredReplica> {
+): Promise<Pick<RunningReplica, "stored" | "antiEntropy">> {
   const { directory, maxBytes, maxValues } = options;
   const { transport, clock, fileSystem, sizes } = dependencies;
   const stopping = new AbortController();
@@ -233,5 +233,5 @@ async function start(
     stopping.abort();
     await syncing;
   });
-  return stored;
+  return { stored, antiEntropy };
 }

@@ -1,4 +1,5 @@
 import type { TcpTransport } from "@quorate/transport/tcp";
+import type { AntiEntropy } from "./anti-entropy.ts";
 import type { LeaderlessClient } from "./leaderless-client.ts";
 import { type LeaderlessNodeMetrics, nodeMetrics } from "./metrics.ts";
 import type { StoredReplica } from "./stored-replica.ts";
@@ -18,8 +19,13 @@ export function reportsOf(
   nodeId: string,
   {
     stored,
+    antiEntropy,
     stopReason,
-  }: { readonly stored: StoredReplica; readonly stopReason: () => string | undefined },
+  }: {
+    readonly stored: StoredReplica;
+    readonly antiEntropy: AntiEntropy;
+    readonly stopReason: () => string | undefined;
+  },
   own?: { readonly transport: TcpTransport; readonly client: LeaderlessClient },
 ): Reports {
   const health: Reports["health"] = () => {
@@ -30,7 +36,11 @@ export function reportsOf(
     const reason = stopReason();
     if (reason !== undefined) return [reason];
     const recovering = `${nodeId} started with an empty directory, and has not caught up`;
-    return [...(stored.isRecovering ? [recovering] : []), ...(own?.transport.explain() ?? [])];
+    return [
+      ...(stored.isRecovering ? [recovering] : []),
+      ...(own?.transport.explain() ?? []),
+      ...antiEntropy.explain(),
+    ];
   };
   const metrics = (): LeaderlessNodeMetrics => {
     const { isAlive, isCaughtUp } = health();

@@ -53,6 +53,8 @@ export interface CopyRequest extends Accepts {
   readonly resume?: boolean;
   /** Asks for empty values, to list keys. A node that ignores it sends the same keys. */
   readonly keysOnly?: boolean | undefined;
+  /** Limits the node's wait for its disk, which the requester cannot tell from a slow link. */
+  readonly diskTimeoutMs?: number | undefined;
 }
 
 export type Request =
@@ -108,7 +110,7 @@ const WRITTEN = is.oneOf("written");
 /** @throws {LeaderlessError} `invalid-data`, like the other parsers. */
 export function parseRequest(message: unknown): Request {
   const fields = parseObject("a request", message);
-  const { kind, deflate, maxBytes, value } = fields;
+  const { kind, deflate, maxBytes, value, diskTimeoutMs } = fields;
   const accepts: Accepts = {
     deflate: deflate === true,
     maxBytes: maxBytes === undefined ? undefined : parseNumber("maxBytes", maxBytes),
@@ -135,6 +137,7 @@ export function parseRequest(message: unknown): Request {
         after: parseKey(fields["after"]),
         resume: fields["resume"] === true,
         keysOnly: fields["keysOnly"] === true,
+        diskTimeoutMs: typeof diskTimeoutMs === "number" ? diskTimeoutMs : undefined,
         ...accepts,
       };
     case "value":

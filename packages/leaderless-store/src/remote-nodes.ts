@@ -23,6 +23,9 @@ import {
 
 type NodeNames = readonly string[] | (() => readonly string[]);
 
+/** Longest wait for a page or value from a live node. It allows 16 MiB at 0.5 Mbit/s. */
+export const MAX_TRANSFER_MS = 300_000;
+
 const NAMES = is.arrayOf(is.nonEmptyString);
 export const NODES: Rule = is.either({ ...NAMES, expected: "an array of names" }, is.function);
 
@@ -32,6 +35,8 @@ export class RemoteNodes {
   readonly #protocol: string;
   readonly #transport: Transport;
   readonly #options: RequestOptions;
+  /** For syncs and backups, which have no caller's deadline. `timeoutMs` then limits silence. */
+  readonly #transfer: RequestOptions;
 
   constructor(
     { nodes, name }: { readonly nodes: NodeNames; readonly name?: string },
@@ -43,6 +48,7 @@ export class RemoteNodes {
     this.#protocol = protocolOf(name);
     this.#transport = transport;
     this.#options = options;
+    this.#transfer = { maxTimeoutMs: Math.max(MAX_TRANSFER_MS, options.timeoutMs ?? 0) };
   }
 
   /** The current members. A name that is listed twice counts once. */
@@ -71,18 +77,24 @@ export class RemoteNodes {
 
   /** Waits twice the request's timeout, because the node itself waits that long for its peers. */
   async write(node: string, request: WriteRequest): Promise<WriteResponse> {
-    return parseWriteResponse(await this.#request(node, request, 2 * request.timeoutMs));
+    return parseWriteResponse(
+      await this.#request(node, request, { timeoutMs: 2 * request.timeoutMs }),
+    );
   }
 
   /** Resolves when the changes are on the node's disk. */
-  async replicate(node: string, changes: readonly Change[], timeoutMs?: number): Promise<void> {
-    await this.#request(node, { kind: "take", changes }, timeoutMs);
+  async replicate(
+    node: string,
+    changes: readonly Change[],
+    limits?: RequestOptions,
+  ): Promise<void> {
+    await this.#request(node, { kind: "take", changes }, limits);
   }
 
   async missing(node: string, seen: SeenState): Promise<MissingResponse> {
     const maxBytes = this.maxMessageBytes;
     const request: Request = { kind: "missing", seen, deflate: true, maxBytes };
-    const response = parseMissingResponse(await this.#request(node, request));
+    const response = parseMissingResponse(await this.#request(node, request, this.#transfer));
     if (!response.changes) return response;
     return { ...response, changes: await this.#complete(node, response.changes) };
   }
@@ -94,10 +106,12 @@ export class RemoteNodes {
       after: after ?? "",
       resume: after !== undefined,
       keysOnly,
+      diskTimeoutMs: this.#options.timeoutMs,
       deflate: true,
       maxBytes: this.maxMessageBytes,
     };
-    const response = parseCopyResponse(await this.#request(node, request));
+    const limits = keysOnly ? undefined : this.#transfer;
+    const response = parseCopyResponse(await this.#request(node, request, limits));
     return { ...response, changes: await this.#complete(node, response.changes) };
   }
 
@@ -109,17 +123,22 @@ export class RemoteNodes {
     const complete = [...changes];
     for (const [at, { key, dots, versions }] of changes.entries()) {
       if (!hasOmitted(versions.siblings)) continue;
-      const siblings = await this.#fetchOmitted(node, key, versions.siblings);
+      const siblings = await this.#fetchOmitted(node, key, versions.siblings, this.#transfer);
       complete[at] = { key, dots, versions: { siblings, context: versions.context } };
     }
     return complete;
   }
 
   /** Fetches the values of a key that is larger than a message, one request per value. */
-  async #fetchOmitted(node: string, key: string, omitted: readonly Sibling[]): Promise<Sibling[]> {
+  async #fetchOmitted(
+    node: string,
+    key: string,
+    omitted: readonly Sibling[],
+    limits?: RequestOptions,
+  ): Promise<Sibling[]> {
     const siblings: Sibling[] = [];
     for (const { dot } of omitted) {
-      const response = await this.#request(node, { kind: "value", key, dot });
+      const response = await this.#request(node, { kind: "value", key, dot }, limits);
       const { value } = parseObject("a response", response);
       if (!(value instanceof Uint8Array)) {
         throw new LeaderlessError("interrupted", `a value on ${node} was replaced during the read`);
@@ -129,8 +148,8 @@ export class RemoteNodes {
     return siblings;
   }
 
-  async #request(node: string, request: Request, timeoutMs?: number): Promise<unknown> {
-    const options = timeoutMs === undefined ? this.#options : { ...this.#options, timeoutMs };
+  async #request(node: string, request: Request, limits?: RequestOptions): Promise<unknown> {
+    const options = limits ? { ...this.#options, ...limits } : this.#options;
     return decode(await this.#transport.request(node, this.#protocol, encode(request), options));
   }
 }

@@ -16,7 +16,7 @@ import {
   type WriteRequest,
   type WriteResponse,
 } from "./protocol.ts";
-import type { RemoteNodes } from "./remote-nodes.ts";
+import { MAX_TRANSFER_MS, type RemoteNodes } from "./remote-nodes.ts";
 import type { StoredReplica } from "./stored-replica.ts";
 
 /** A key with this many siblings accepts only writes that replace some of them. */
@@ -101,7 +101,7 @@ export class RequestHandler {
     const count = (): void => {
       if (++durable >= copies) onEnough();
     };
-    const remote = peers.map((peer) => this.#remote.replicate(peer, [change], timeoutMs));
+    const remote = peers.map((peer) => this.#remote.replicate(peer, [change], { timeoutMs }));
     const local = this.#stored.apply([change]);
     const all = Promise.all([local, ...remote].map((write) => write.then(count, () => {})));
     await pause(this.#clock, timeoutMs, [], Promise.race([enough, all]));
@@ -170,7 +170,15 @@ export class RequestHandler {
     this.#antiEntropy.recordCopyRequest(from, page.isLast ? "end" : "page");
     // Flush first. A page carries no dots, so if a crash lost one of its writes here, the receiver
     // would not pass that write on to other nodes.
-    await this.#stored.flush();
+    const { diskTimeoutMs = MAX_TRANSFER_MS } = request;
+    const flushed = this.#stored.flush();
+    const expiry = pause(this.#clock, diskTimeoutMs, [], flushed).then(() => {
+      throw new LeaderlessError(
+        "interrupted",
+        `the disk did not respond within ${diskTimeoutMs} ms`,
+      );
+    });
+    await Promise.race([flushed, expiry]);
     return response;
   }
 

@@ -36,6 +36,12 @@ export function fillPage(source: Iterable<Change>, limit: PageLimit): Page {
   return { changes, isLast: true };
 }
 
+/** Returns how many ordinary pages these changes amount to, and at least 1. */
+export function sizeInPages(changes: readonly Change[]): number {
+  const bytes = changes.reduce((sum, { versions }) => sum + valueBytes(versions.siblings), 0);
+  return Math.max(1, bytes / PAGE_BYTES);
+}
+
 /** Returns an upper bound on the encoded size of a change. */
 export function encodedBytes({ key, dots, versions }: Change, previous?: Context): number {
   const { siblings, context } = versions;

@@ -1,0 +1,79 @@
+import {
+  createLeaderlessClient,
+  leaderlessBackup,
+  startLeaderlessNode,
+} from "@quorate/leaderless-store";
+import { pause } from "@quorate/runtime";
+import { expect } from "vitest";
+import type { Lab, Rows } from "./lab.ts";
+
+const nodes = ["a", "b", "c"];
+
+/** Starts two of the three nodes, and writes a value for each of `keys`. */
+async function start(lab: Lab, keys, size, options = {}) {
+  const startNode = async (name) => {
+    const node = await startLeaderlessNode({ directory: "/data", nodes }, await lab.process(name));
+    lab.defer(() => node.stop());
+    return node;
+  };
+  await startNode("a");
+  await startNode("b");
+  const client = createLeaderlessClient({ nodes, ...options }, await lab.process("client"));
+  const write = async (key) =>
+    expect(await client.put(key, Buffer.alloc(size))).toMatchObject({ kind: "written" });
+  for (const key of keys) await write(key);
+  await pause(lab.clock, 3_000);
+  const catchUp = async () => {
+    const node = await startNode("c");
+    while (node.size < new Set(keys).size) await pause(lab.clock, 100);
+  };
+  return { client, write, startNode, catchUp };
+}
+
+function catchUpWith(siblings, size) {
+  return {
+    name: `a new node's copy of ${siblings} × ${size} bytes in one key`,
+    bytes: siblings * size,
+    prepare: async (lab) => (await start(lab, Array(siblings).fill("key"), size)).catchUp,
+  };
+}
+
+export const rows: Rows = {
+  transfers: [
+    catchUpWith(6, 2 ** 20),
+    catchUpWith(1, 16_000_000),
+    {
+      name: "a backup of 6 MB in one key from two nodes",
+      bytes: 2 * 6_000_000,
+      async prepare(lab) {
+        const { client } = await start(lab, ["key"], 6_000_000);
+        return async () => {
+          const { chunks } = await leaderlessBackup(client).export("");
+          let bytes = 0;
+          for await (const chunk of chunks) bytes += chunk.length;
+          expect(bytes).toBeGreaterThan(6_000_000);
+        };
+      },
+    },
+    {
+      name: "12 × 900000 bytes from a client to three nodes",
+      bytes: 3 * 12 * 900_000,
+      async prepare(lab) {
+        const { write, startNode } = await start(lab, [], 900_000, { timeoutMs: 60_000 });
+        await startNode("c");
+        return () => Promise.all(Array.from({ length: 12 }, (_, at) => write(`key-${at}`)));
+      },
+    },
+  ],
+  freezes: [
+    {
+      name: "a sync",
+      withinMs: 5_500,
+      async prepare(lab) {
+        const { catchUp } = await start(lab, ["key"], 20_000);
+        lab.freeze("a");
+        return catchUp;
+      },
+    },
+  ],
+};
