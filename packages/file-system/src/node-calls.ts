@@ -1,4 +1,5 @@
 import { messageOf } from "@quorate/runtime/options";
+import type { RequestOptions } from "@quorate/transport";
 import type { TcpTransport } from "@quorate/transport/tcp";
 import { chunksIn, FRAME_BYTES, intactPrefix, PACKET_CHUNKS } from "./chunks.ts";
 import type { Block, Replica } from "./core/placement.ts";
@@ -12,11 +13,13 @@ import {
   protocolOf,
   type Request,
 } from "./node-protocol.ts";
+import { RequestDeadlines } from "./request-deadlines.ts";
 import type { Store } from "./store.ts";
 
 /** After a failed request, a node is tried last for this long. */
 const AVOID_MS = 30_000;
-const STATUS_TIMEOUT_MS = 2_000;
+/** A probe uses no disk, but may wait behind packets. */
+const STATUS_LIMITS = { timeoutMs: 2_000, maxTimeoutMs: 60_000 } as const;
 /** The timeout of a request that reads or writes a whole block allows for a disk of 10 MB/s. */
 const BYTES_PER_MS = 10_000;
 /** Maximum number of times that one read follows a block to new replicas. */
@@ -29,21 +32,34 @@ export class NodeCalls {
   readonly counts = { nodeRequests: 0, failedNodeRequests: 0, corruptReads: 0 };
   readonly #store: Store;
   readonly #protocol: string;
+  readonly #deadlines: RequestDeadlines;
   readonly #avoidUntilMs = new Map<string, number>();
 
   constructor(store: Store) {
     this.#store = store;
     this.#protocol = protocolOf(store.options.prefix);
+    this.#deadlines = new RequestDeadlines(store.dependencies.clock);
   }
 
-  /** @param workBytes Bytes that the node must read or write, which extend the timeout. */
-  async call(node: string, request: Request | Buffer, workBytes: number = 0): Promise<Buffer> {
+  /**
+   * @param workBytes Bytes that the node must read or write, which extend the timeout.
+   * @param packets Number of packets that a live node may fetch first, each with its own timeout.
+   */
+  async call(
+    node: string,
+    request: Request | Buffer,
+    workBytes: number = 0,
+    packets: number = 0,
+  ): Promise<Buffer> {
     const { clock } = this.#store.dependencies;
     const message = Buffer.isBuffer(request) ? request : encodeRequest(request);
     const timeoutMs = this.#store.options.timeoutMs + workBytes / BYTES_PER_MS;
     this.counts.nodeRequests++;
     try {
-      const response = await this.#request(node, message, timeoutMs);
+      const limitMs = timeoutMs + packets * this.#store.options.timeoutMs;
+      const response = await this.#deadlines.run(node, limitMs, (signal) =>
+        this.#request(node, message, { timeoutMs, maxTimeoutMs: Infinity, signal }),
+      );
       this.#avoidUntilMs.delete(node);
       return asBuffer(response);
     } catch (cause) {
@@ -56,7 +72,7 @@ export class NodeCalls {
   /** Probes a node. Resolves to `undefined` if no valid response arrives in time. */
   statusOf(node: string): Promise<NodeStatus | undefined> {
     const message = encodeRequest({ kind: "status" });
-    return this.#request(node, message, STATUS_TIMEOUT_MS)
+    return this.#request(node, message, STATUS_LIMITS)
       .then(decodeStatus)
       .catch(() => undefined);
   }
@@ -120,16 +136,16 @@ export class NodeCalls {
   }
 
   /** A client dials a new node by its name. A member's peers already follow the membership. */
-  async #request(node: string, message: Buffer, timeoutMs: number): Promise<Uint8Array> {
+  async #request(node: string, message: Buffer, options: RequestOptions): Promise<Uint8Array> {
     const { transport } = this.#store.dependencies;
     try {
-      return await transport.request(node, this.#protocol, message, { timeoutMs });
+      return await transport.request(node, this.#protocol, message, options);
     } catch (error) {
       const isNew = (error as { readonly code?: string }).code === "unknown-peer";
       const canDial = ADDRESS_AS_NAME.test(node) && !ADDRESS_AS_NAME.test(transport.nodeId);
       if (!isNew || !canDial || !("addPeer" in transport)) throw error;
       (transport as TcpTransport).addPeer(node, node);
-      return transport.request(node, this.#protocol, message, { timeoutMs });
+      return transport.request(node, this.#protocol, message, options);
     }
   }
 

@@ -31,7 +31,12 @@ import { DfsError } from "./dfs-error.ts";
 export interface SharedOptions {
   /** Prefix of the file system's keys in the metadata store. @default "fs/" */
   readonly prefix?: string;
-  /** Timeout for one request to a storage node, in ms. @default 10_000 */
+  /**
+   * Timeout for one request to a storage node, in ms. It restarts whenever that node completes an
+   * earlier request of the same client.
+   *
+   * @default 10_000
+   */
   readonly timeoutMs?: number;
   /**
    * Grace period, in ms. The contents of a removed, replaced or truncated file stay readable for at

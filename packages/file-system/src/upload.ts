@@ -235,6 +235,7 @@ class BlockWriter {
       await this.#addHolders(
         this.#quorum,
         encodeRequest({ kind: "fetch", block: this.#id, token: this.#token, from }),
+        Math.floor(chunksIn(this.#length) / PACKET_CHUNKS),
       );
       if (this.#holders.length < this.#quorum) throw this.#quorumError();
       // `drain` relies on no new replica being recorded on a draining node.
@@ -252,18 +253,19 @@ class BlockWriter {
     if (this.#holders.length < this.#wanted) this.#calls.hint(this.#nodes, [this.#id]);
   }
 
-  async #addHolders(count: number, message: Buffer): Promise<void> {
+  async #addHolders(count: number, message: Buffer, packets: number = 0): Promise<void> {
     while (this.#holders.length < count && this.#spares.length > 0) {
-      this.#holders.push(
-        ...(await this.#sendTo(this.#spares.splice(0, count - this.#holders.length), message)),
-      );
+      const nodes = this.#spares.splice(0, count - this.#holders.length);
+      // A slow fetch looks like a hung disk, so only the last spare gets time for each packet.
+      const allowed = this.#spares.length === 0 ? packets : 0;
+      this.#holders.push(...(await this.#sendTo(nodes, message, allowed)));
     }
   }
 
   /** Returns the nodes that accepted the message. */
-  async #sendTo(nodes: readonly string[], message: Buffer): Promise<string[]> {
+  async #sendTo(nodes: readonly string[], message: Buffer, packets: number = 0): Promise<string[]> {
     const results = await Promise.allSettled(
-      nodes.map((node) => this.#calls.call(node, message, this.#length)),
+      nodes.map((node) => this.#calls.call(node, message, this.#length, packets)),
     );
     for (const result of results)
       if (result.status === "rejected") this.#failures.push(messageOf(result.reason));

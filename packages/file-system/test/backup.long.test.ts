@@ -81,11 +81,34 @@ function randomWriter(fs, seed) {
     () => fs.setCopies(file(), 1 + below(3)),
   ];
   return async (count) => {
-    for (let done = 0; done < count; done++) {
-      await pick(operations)().catch((error) => expect(error).toBeInstanceOf(DfsError));
-    }
+    const results = [];
+    for (let done = 0; done < count; done++) results.push(await pick(operations)().catch(codeOf));
+    return results;
   };
 }
+
+function codeOf(error) {
+  expect(error).toBeInstanceOf(DfsError);
+  return error.code;
+}
+
+it.for([1, 2, 3])(
+  "a restored file system responds as the original does (seed %i)",
+  async (seed) => {
+    const [original, restored] = [await startFileSystem(), await startFileSystem()];
+    await randomWriter(original.fs, seed)(60);
+    await restored.restore([await original.exportPart(await original.capture())]);
+    const startMs = Date.now();
+    const hideNewTimes = (key, value) => (key.endsWith("AtMs") && value >= startMs ? "new" : value);
+    const resume = async ({ fs }) => {
+      const mutate = randomWriter(fs, -seed);
+      const results = [];
+      for (let round = 0; round < 6; round++) results.push(await mutate(10), await treeOf(fs));
+      return JSON.parse(JSON.stringify(results, hideNewTimes));
+    };
+    expect(await resume(restored)).toEqual(await resume(original));
+  },
+);
 
 it.for([1, 2, 3, 4])(
   "restores the tree as of each position, although writes continue (seed %i)",
