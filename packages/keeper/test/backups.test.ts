@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import type { Keeper } from "../src/index.ts";
 import { OPCODE, STATUS } from "../src/protocol/codes.ts";
+import { generator, SESSIONS, Side } from "./comparison.ts";
 import { authenticate, create, FLAG, RawClient, request } from "./raw-client.ts";
 import { startTestKeeper } from "./test-keeper.ts";
 
@@ -57,6 +58,35 @@ it("restores data, ACLs, Stats and sequence numbers, without sessions and epheme
   expect(next.body.path).toBe("/queue/0000000001");
   expect(next.body.stat?.czxid).toBeGreaterThan(later.zxid);
 });
+
+it.for(["a", "b", "c"])(
+  "a restored keeper responds as the original does (seed %s)",
+  async (seed) => {
+    const startOne = (): Promise<Keeper> =>
+      startTestKeeper({ directory: newPath(), containerIntervalMs: 2 ** 31 - 1 }, { fileSystem });
+    const [original, restored] = [await startOne(), await startOne()];
+    const scope = { hiddenZnodes: true, watches: true, mixedWatches: true, create2InMulti: true };
+    const next = generator(seed, "/root", scope);
+    const history = await Side.open(original.port, "/root");
+    for (let at = 0; at < 200; at++) await history.run(next(at));
+    await restored.restore(await backUp(original));
+    const znodesOf = ({ log }: Keeper) => [...log.machine.state.tree.nodes];
+    const lasting = znodesOf(original).filter(([, { owner }]) => owner <= 0);
+    expect(new Map(znodesOf(restored))).toEqual(new Map(lasting));
+
+    // A restore ends all sessions.
+    for (let session = 0; session < SESSIONS; session++)
+      await history.run({ session, kind: "close" });
+    const [expected, actual] = [
+      await Side.open(original.port, "/root"),
+      await Side.open(restored.port, "/root"),
+    ];
+    for (let at = 0; at < 150; at++) {
+      const step = next(at);
+      expect(await actual.run(step), `step ${at}`).toEqual(await expected.run(step));
+    }
+  },
+);
 
 it("restores a file of several chunks, and accepts a client while a restart replays them", async () => {
   const root = await mkdtemp(join(tmpdir(), "quorate-keeper-"));

@@ -34,7 +34,7 @@ type Step = { readonly session: number } & (
   | { readonly kind: "reconnect"; readonly since: number; readonly watches: string[][] }
 );
 
-const SESSIONS = 4;
+export const SESSIONS = 4;
 const CREDENTIALS = ["ada:one", "bob:two", "ada:other"];
 const PING = request(OPCODE.ping);
 
@@ -62,7 +62,7 @@ export async function compare(
 }
 
 /** One server's sessions. It replaces zxids and session IDs with numbers that both servers share. */
-class Side {
+export class Side {
   readonly #port: number;
   readonly #clients: RawClient[] = [];
   readonly #sessionIds = [0n];
@@ -125,7 +125,7 @@ class Side {
   }
 }
 
-function generator(seed: string, root: string, scope: Scope): (at: number) => Step {
+export function generator(seed: string, root: string, scope: Scope): (at: number) => Step {
   const random = seededRandom(seed);
   const below = (limit: number): number => Math.floor(random.next() * limit);
   const pick = <T>(...items: T[]): T => items[below(items.length)]!;

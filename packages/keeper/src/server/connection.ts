@@ -157,6 +157,7 @@ export class Connection implements Watcher {
 
   /** @param requestedAtMs When the renewal that the leader has confirmed was requested. */
   renewed(requestedAtMs: number): void {
+    if (requestedAtMs < this.#renewedAtMs) return;
     const lastMs = this.#unrenewed?.lastMs ?? -Infinity;
     this.#renewedAtMs = requestedAtMs;
     this.#unrenewed = lastMs > requestedAtMs ? { firstMs: requestedAtMs, lastMs } : undefined;

@@ -1,6 +1,6 @@
 import type { ReplicatedLog } from "@quorate/replication";
 import { startTicking } from "@quorate/replication/driver";
-import type { Clock, Random, Timer } from "@quorate/runtime";
+import { type Clock, pause, type Random, type Timer } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import type { KeeperMachine } from "../core/keeper-machine.ts";
 import type { KeeperState, Session } from "../core/state.ts";
@@ -14,6 +14,9 @@ import { type ClientSocket, Connection } from "./connection.ts";
 import { SessionTimeouts, TICK_MS } from "./session-timeouts.ts";
 import { Watches } from "./watches.ts";
 import { WriteQueue } from "./write-queue.ts";
+
+/** A renewal is repeated after this long. The earlier one still counts if it is confirmed later. */
+const RENEW_AGAIN_MS = 1_000;
 
 export interface ServerSettings {
   readonly minSessionTimeoutMs: number;
@@ -196,20 +199,30 @@ export class KeeperServer {
     await Promise.resolve(); // The caller may be in the middle of a log entry.
     while (this.#toRenew.size > 0) {
       const connections = [...this.#toRenew];
-      const requestedAtMs = this.env.clock.now();
-      const ended = await this.#timeouts.renew(connections.map(({ session }) => session)).then(
-        (ids) => new Set(ids),
-        () => undefined,
-      );
-      for (const connection of connections) this.#toRenew.delete(connection);
+      const renewal = this.#renewTogether(connections);
+      const overdue = pause(this.env.clock, RENEW_AGAIN_MS, [], renewal);
       // After a failure, each connection asks again in its next tick, until it gives up.
-      if (!ended) break;
-      for (const connection of connections) {
-        if (ended.has(connection.session)) connection.close();
-        else connection.renewed(requestedAtMs);
-      }
+      if (await Promise.race([renewal, overdue])) continue;
+      for (const connection of connections) this.#toRenew.delete(connection);
+      break;
     }
     this.#isRenewing = false;
+  }
+
+  /** Returns whether the leader has responded. */
+  async #renewTogether(connections: readonly Connection[]): Promise<boolean> {
+    const requestedAtMs = this.env.clock.now();
+    const ended = await this.#timeouts.renew(connections.map(({ session }) => session)).then(
+      (ids) => new Set(ids),
+      () => undefined,
+    );
+    if (!ended) return false;
+    for (const connection of connections) {
+      this.#toRenew.delete(connection);
+      if (ended.has(connection.session)) connection.close();
+      else connection.renewed(requestedAtMs);
+    }
+    return true;
   }
 
   #closeAll(): void {

@@ -11,7 +11,8 @@ import { Reader, Writer } from "../protocol/jute.ts";
 
 export const TICK_MS = 100;
 const PROTOCOL = "quorate/keeper/1/renew";
-const RENEW_TIMEOUT_MS = 1_000;
+/** A renewal can wait behind large writes. No connection waits longer than this for it. */
+const RENEW_TIMEOUT_MS = 5_000;
 /** The size of the container paths at which a cleanup ends. */
 const CLEANUP_BYTES = 256 * 1_024;
 /** Each ends in its own transaction, so this bounds the time that one entry takes. */

@@ -10,8 +10,12 @@ const OPERATION_BYTES = 64;
 const SMALL_BYTES = 4 * 1_024;
 /** With this much waiting, a connection reads its next request only after its previous response. */
 const BACKLOG_BYTES = 16 * 1_024 * 1_024;
-/** A batch is proposed again if this node has not applied it after this long. */
+/**
+ * A batch is proposed again if this node has not applied it after this long for each
+ * `BYTES_PER_ATTEMPT`. A change of leader or a lost connection ends the attempt earlier.
+ */
 const ATTEMPT_MS = 2_000;
+const BYTES_PER_ATTEMPT = 256 * 1_024;
 const RETRY_MS = 20;
 
 /** Returns a random integer from 1 to 2^52. */
@@ -118,12 +122,13 @@ export class WriteQueue {
       // If another batch has taken the last number, no copy with that number can be applied.
       const number = applied?.batches ?? 0;
       const entry = encodeEntry({ kind: "batch", origin, number, id, timeMs, operations });
+      const timeoutMs = ATTEMPT_MS * Math.ceil(entry.length / BYTES_PER_ATTEMPT);
       let wake!: () => void;
       const woken = new Promise<void>((resolve) => (wake = this.#wake = resolve));
-      void this.#log.propose(entry, { forward: true, timeoutMs: ATTEMPT_MS }).then(({ kind }) => {
+      void this.#log.propose(entry, { forward: true, timeoutMs }).then(({ kind }) => {
         if (kind !== "committed" && !this.#isStopped) clock.setTimer(RETRY_MS, wake);
       });
-      await pause(clock, ATTEMPT_MS, [], woken);
+      await pause(clock, timeoutMs, [], woken);
     }
   }
 }
