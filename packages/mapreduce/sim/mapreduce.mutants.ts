@@ -61,7 +61,7 @@ const mutants: MutantsOfTarget = {
       bug: "workers receive assignments before they are journaled",
       file: `${SRC}/cluster/step-master.ts`,
       original:
-        "    const work = workFor(sync, this.#tracker, this.plan);\n    await this.#journaled;",
+        "    const work = workFor(sync, this.#tracker, this.plan);\n    await this.#awaitJournal(sync);",
       planted: "    const work = workFor(sync, this.#tracker, this.plan);",
     },
     {

@@ -102,6 +102,7 @@ export const SYNC_REQUEST: Rule = shape("a worker's sync request", {
   epoch: COUNT,
   running: ATTEMPTS,
   progressed: ATTEMPTS,
+  journalTimeoutMs: is.optional(is.positiveNumber),
   leaves: is.optional(is.boolean),
   ended: list(union("an ended attempt", ENDED)),
 });
@@ -115,7 +116,7 @@ const ASSIGNMENT = union("an assignment", {
 });
 
 export const SYNC_RESPONSE: Rule = union("a master's sync response", {
-  join: { ...JOB_STEP, epoch: COUNT },
+  join: { ...JOB_STEP, epoch: COUNT, deadAfterMs: is.optional(is.positiveNumber) },
   work: {
     ...JOB_STEP,
     epoch: COUNT,

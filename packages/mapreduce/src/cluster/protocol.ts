@@ -33,6 +33,8 @@ export interface Sync {
   readonly progressed: readonly AttemptId[];
   /** The worker is stopping, so the master can reassign its tasks immediately. */
   readonly leaves?: true;
+  /** Limits the master's wait for its journal, which the worker cannot tell from a slow link. */
+  readonly journalTimeoutMs?: number;
   /** Attempts that have ended. They are resent until the master responds. */
   readonly ended: readonly Ended[];
 }
@@ -57,8 +59,11 @@ export type Ended =
     };
 
 export type SyncResponse =
-  /** The master does not know the worker, which must sync again with `holds`. */
-  | ({ readonly kind: "join" } & Run)
+  /**
+   * The master does not know the worker, which must sync again with `holds`. A master that sends its
+   * `deadAfterMs` obeys `journalTimeoutMs`.
+   */
+  | ({ readonly kind: "join"; readonly deadAfterMs?: number } & Run)
   | ({ readonly kind: "work" } & Run & Work)
   | { readonly kind: "over"; readonly job: string };
 

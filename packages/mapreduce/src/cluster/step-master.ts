@@ -1,4 +1,4 @@
-import { type Clock, type Timer, tryToLog } from "@quorate/runtime";
+import { type Clock, pause, type Timer, tryToLog } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -199,7 +199,7 @@ export class StepMaster {
       throw new Error("this master has been replaced by a newer one");
     }
     if (this.#isOver) {
-      await this.#journaled;
+      await this.#awaitJournal(sync);
       return { kind: "over", job };
     }
     if (sync.leaves) {
@@ -208,13 +208,29 @@ export class StepMaster {
     }
     const isCurrentStep = sync.job === job && sync.step === step;
     const isKnown = this.#roster.hasJoined(sync.worker) && isCurrentStep;
-    if (!isKnown && !(isCurrentStep && sync.holds)) return { kind: "join", job, step, epoch };
+    if (!isKnown && !(isCurrentStep && sync.holds)) {
+      // JSON has no Infinity.
+      const deadAfterMs = Math.min(
+        this.#dependencies.settings.deadAfterMs,
+        Number.MAX_SAFE_INTEGER,
+      );
+      return { kind: "join", job, step, epoch, deadAfterMs };
+    }
     if (!isKnown) this.#join(from, sync);
     this.#roster.recordContact(sync.worker);
     this.#applyReports(sync);
     const work = workFor(sync, this.#tracker, this.plan);
-    await this.#journaled;
+    await this.#awaitJournal(sync);
     return { kind: "work", job, step, epoch, ...work };
+  }
+
+  async #awaitJournal({ journalTimeoutMs }: Sync): Promise<void> {
+    const journaled = this.#journaled;
+    if (journalTimeoutMs === undefined) return journaled;
+    const expiry = pause(this.#dependencies.clock, journalTimeoutMs, [], journaled).then(() => {
+      throw new Error(`the journal did not respond within ${journalTimeoutMs} ms`);
+    });
+    await Promise.race([journaled, expiry]);
   }
 
   #join(from: NodeId, { worker, host, slots, holds }: Sync): void {

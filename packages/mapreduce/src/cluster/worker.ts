@@ -119,6 +119,8 @@ class ClusterWorker implements Worker {
   #step = 0;
   #epoch = 0;
   #master = 0;
+  /** By master, the longest wait for a large response. A later one finds this worker declared dead. */
+  readonly #deadAfterMs: (number | undefined)[] = [];
   #isJoining = false;
   /** Whether to sync again without waiting for the next heartbeat. */
   #isSyncDue = true;
@@ -230,11 +232,13 @@ class ClusterWorker implements Worker {
   /** Syncs with the master once. Returns false if the worker should try the next master. */
   async #sync(): Promise<boolean> {
     const { masters, heartbeatMs } = this.#settings;
-    const sync = this.#state();
+    const timeoutMs = 2 * heartbeatMs;
+    const sync = { ...this.#state(), journalTimeoutMs: timeoutMs };
     let response: SyncResponse;
     try {
       const bytes = await this.#transport.request(masters[this.#master]!, SYNC, encode(sync), {
-        timeoutMs: 2 * heartbeatMs,
+        timeoutMs,
+        maxTimeoutMs: Math.max(timeoutMs, this.#deadAfterMs[this.#master] ?? 0),
         signal: this.#stopped.signal,
       });
       response = decode(bytes, SYNC_RESPONSE) as SyncResponse;
@@ -243,6 +247,7 @@ class ClusterWorker implements Worker {
       return false;
     }
     if (this.#stopped.signal.aborted) return false;
+    if (response.kind === "join") this.#deadAfterMs[this.#master] = response.deadAfterMs;
     if (response.kind === "over") return this.#onJobEnded(response.job);
     if (response.job === this.#job && response.epoch < this.#epoch) return false; // A stale master.
     if (response.job !== this.#job || response.step !== this.#step) this.#discardStep();
