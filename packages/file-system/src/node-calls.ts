@@ -16,6 +16,13 @@ import {
 import { RequestDeadlines } from "./request-deadlines.ts";
 import type { Store } from "./store.ts";
 
+interface Patience {
+  /** Number of packets that a live node may fetch first, each with its own timeout. */
+  readonly packets?: number;
+  /** Whether prompt nodes can take over, so that a slow one gets no extra time. */
+  readonly hasAlternative?: () => boolean;
+}
+
 /** After a failed request, a node is tried last for this long. */
 const AVOID_MS = 30_000;
 /** A probe uses no disk, but may wait behind packets. */
@@ -41,15 +48,12 @@ export class NodeCalls {
     this.#deadlines = new RequestDeadlines(store.dependencies.clock);
   }
 
-  /**
-   * @param workBytes Bytes that the node must read or write, which extend the timeout.
-   * @param packets Number of packets that a live node may fetch first, each with its own timeout.
-   */
+  /** @param workBytes Bytes that the node must read or write, which extend the timeout. */
   async call(
     node: string,
     request: Request | Buffer,
     workBytes: number = 0,
-    packets: number = 0,
+    { packets = 0, hasAlternative }: Patience = {},
   ): Promise<Buffer> {
     const { clock } = this.#store.dependencies;
     const message = Buffer.isBuffer(request) ? request : encodeRequest(request);
@@ -57,7 +61,7 @@ export class NodeCalls {
     this.counts.nodeRequests++;
     try {
       const limitMs = timeoutMs + packets * this.#store.options.timeoutMs;
-      const response = await this.#deadlines.run(node, limitMs, (signal) =>
+      const response = await this.#deadlines.run(node, limitMs, hasAlternative, (signal) =>
         this.#request(node, message, { timeoutMs, maxTimeoutMs: Infinity, signal }),
       );
       this.#avoidUntilMs.delete(node);
@@ -75,6 +79,11 @@ export class NodeCalls {
     return this.#request(node, message, STATUS_LIMITS)
       .then(decodeStatus)
       .catch(() => undefined);
+  }
+
+  isPrompt(node: string): boolean {
+    const isSlow = this.#deadlines.delayMsOf(node) > this.#store.options.timeoutMs / 2;
+    return !isSlow && !this.hasFailedRecently(node);
   }
 
   hasFailedRecently(node: string): boolean {
@@ -159,9 +168,13 @@ export class NodeCalls {
     const costOf = ({ node, isDamaged }: Replica): number =>
       this.hasFailedRecently(node) ? 3 : isDamaged ? 2 : Number(node !== nodeId);
     const failures: string[] = [];
-    for (const { node, token, isDamaged } of replicas.toSorted((a, b) => costOf(a) - costOf(b))) {
+    const ordered = replicas.toSorted((a, b) => costOf(a) - costOf(b));
+    for (const [at, { node, token, isDamaged }] of ordered.entries()) {
+      const hasAlternative = (): boolean =>
+        ordered.slice(at + 1).some((other) => !other.isDamaged && this.isPrompt(other.node));
       try {
-        const frames = await this.call(node, { kind: "read", block, token, chunk, chunks });
+        const request = { kind: "read", block, token, chunk, chunks } as const;
+        const frames = await this.call(node, request, 0, { hasAlternative });
         const intact = intactPrefix(block, chunk, frames);
         if (intact.length > 0) return intact;
         this.counts.corruptReads++;

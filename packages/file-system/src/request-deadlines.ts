@@ -3,6 +3,7 @@ import { TransportError } from "@quorate/transport";
 
 interface Pending {
   readonly node: string;
+  readonly sentMs: number;
   sinceMs: number;
 }
 
@@ -14,24 +15,36 @@ export class RequestDeadlines {
   readonly #clock: Clock;
   /** In the order of sending. */
   readonly #pending = new Set<Pending>();
+  /** By node, the duration of its last successful request. */
+  readonly #lastMs = new Map<string, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Aborts `send` when neither it nor an earlier request to `node` succeeds for `timeoutMs`. */
+  /** The duration of the node's last request, or the age of a pending one if that is greater. */
+  delayMsOf(node: string): number {
+    const oldest = [...this.#pending].find((each) => each.node === node);
+    return Math.max(this.#lastMs.get(node) ?? 0, oldest ? this.#clock.now() - oldest.sentMs : 0);
+  }
+
+  /**
+   * Aborts `send` when neither it nor an earlier request to `node` succeeds for `timeoutMs`. Earlier
+   * requests do not count if the caller `hasAlternative`.
+   */
   async run<T>(
     node: string,
     timeoutMs: number,
+    hasAlternative: (() => boolean) | undefined,
     send: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     const clock = this.#clock;
-    const request = { node, sinceMs: clock.now() };
+    const request = { node, sentMs: clock.now(), sinceMs: clock.now() };
     const controller = new AbortController();
     const check = (): void => {
       const leftMs = request.sinceMs + timeoutMs - clock.now();
       const message = `no response from ${node} within ${timeoutMs} ms`;
-      if (leftMs >= 1) timer = clock.setTimer(leftMs, check);
+      if (leftMs >= 1 && !hasAlternative?.()) timer = clock.setTimer(leftMs, check);
       else controller.abort(new TransportError("timeout", message));
     };
     let timer: Timer = clock.setTimer(timeoutMs, check);
@@ -48,6 +61,7 @@ export class RequestDeadlines {
 
   #extendAfter(finished: Pending): void {
     const nowMs = this.#clock.now();
+    this.#lastMs.set(finished.node, nowMs - finished.sentMs);
     let isLater = false;
     for (const each of this.#pending) {
       if (isLater && each.node === finished.node) each.sinceMs = nowMs;

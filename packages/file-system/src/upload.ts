@@ -264,8 +264,16 @@ class BlockWriter {
 
   /** Returns the nodes that accepted the message. */
   async #sendTo(nodes: readonly string[], message: Buffer, packets: number = 0): Promise<string[]> {
+    const hasAlternative = (): boolean => {
+      const isPrompt = (node: string): boolean => this.#calls.isPrompt(node);
+      // A spare needs a holder to fetch the earlier packets from.
+      if (this.#holders.length > 0 && !this.#holders.some(isPrompt)) return false;
+      return this.#nodes.filter(isPrompt).length >= this.#quorum;
+    };
     const results = await Promise.allSettled(
-      nodes.map((node) => this.#calls.call(node, message, this.#length, packets)),
+      nodes.map((node) =>
+        this.#calls.call(node, message, this.#length, { packets, hasAlternative }),
+      ),
     );
     for (const result of results)
       if (result.status === "rejected") this.#failures.push(messageOf(result.reason));

@@ -2,15 +2,15 @@ import { type Clock, emitWarning, pause } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { TransportError } from "@quorate/transport";
 import { FullCopy } from "./core/full-copy.ts";
-import { type Page, sizeInPages } from "./core/page.ts";
+import type { Page } from "./core/page.ts";
 import { Recovery } from "./core/recovery.ts";
 import { type Change, type Context, coversAll, NO_CONTEXT } from "./core/versions.ts";
 import { LeaderlessError } from "./leaderless-error.ts";
 import type { MissingResponse } from "./protocol.ts";
-import type { RemoteNodes } from "./remote-nodes.ts";
+import type { Pace, RemoteNodes } from "./remote-nodes.ts";
 import type { StoredReplica } from "./stored-replica.ts";
 
-/** A sync leaves a peer that is silent for this long. One that needs longer per MiB is slow. */
+/** A sync leaves a peer that is silent for this long. */
 export const SYNC_TIMEOUT_MS = 5_000;
 /** Number of consecutive failed syncs with a peer that `explain` reports. */
 const REPORTED_FAILURES = 3;
@@ -40,8 +40,6 @@ export class AntiEntropy {
   readonly #copiers = new Map<string, number>();
   /** The peers whose latest syncs failed. */
   readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
-  /** The peers that have lost a turn for being slow, since their last complete sync. */
-  readonly #slow = new Set<string>();
   #hasWarned = false;
 
   constructor({ stored, remote, clock, signal }: Dependencies) {
@@ -101,7 +99,8 @@ export class AntiEntropy {
     }
     const peer = peers[round % peers.length];
     if (peer) await this.#trySync(peer);
-    for (const each of this.#failures.keys()) if (!peers.includes(each)) this.#forgetFailures(each);
+    for (const each of this.#failures.keys())
+      if (!peers.includes(each)) this.#failures.delete(each);
     this.#finishRecoveryIfComplete();
     replica.forget(peers.map((each) => this.#peerClocks.get(each) ?? NO_CONTEXT));
     this.#updateCopiers();
@@ -131,7 +130,7 @@ export class AntiEntropy {
   async #trySync(peer: string): Promise<void> {
     try {
       await this.#syncWith(peer);
-      this.#forgetFailures(peer);
+      this.#failures.delete(peer);
     } catch (error) {
       const count = (this.#failures.get(peer)?.count ?? 0) + 1;
       this.#failures.set(peer, { count, reason: messageOf(error) });
@@ -139,29 +138,23 @@ export class AntiEntropy {
     }
   }
 
-  #forgetFailures(peer: string): void {
-    this.#failures.delete(peer);
-    this.#slow.delete(peer);
-  }
-
   /** A slow peer loses one turn, because another may send the same data faster. */
-  #leaveIfSlow(peer: string, tookMs: number, changes: readonly Change[]): void {
-    if (this.#slow.has(peer) || tookMs <= SYNC_TIMEOUT_MS * sizeInPages(changes)) return;
-    this.#slow.add(peer);
-    throw new LeaderlessError("interrupted", `node ${peer} needed ${tookMs} ms for one page`);
+  #paceOf(peer: string): Pace {
+    return this.#failures.has(peer) ? "any" : "fast";
   }
 
   async #syncWith(peer: string): Promise<void> {
     for (;;) {
-      const startMs = this.#clock.now();
-      const response = await this.#remote.missing(peer, this.#stored.replica.seen);
-      const tookMs = this.#clock.now() - startMs;
+      const response = await this.#remote.missing(
+        peer,
+        this.#stored.replica.seen,
+        this.#paceOf(peer),
+      );
       const { changes, isLast, recovering } = response;
       if (changes) await this.#apply(changes);
       else await this.#copyFrom(peer, response);
       if (isLast || changes?.length === 0) return this.#recovery.recordSync(peer, recovering);
       if (!changes) return;
-      this.#leaveIfSlow(peer, tookMs, changes);
       await this.#nextTurn();
     }
   }
@@ -170,9 +163,7 @@ export class AntiEntropy {
     const stored = this.#stored;
     const copy = new FullCopy(start.seen.upTo, start);
     for (let after: string | undefined; !copy.isComplete;) {
-      const startMs = this.#clock.now();
-      let page = await this.#remote.copy(peer, after);
-      if (!page.isLast) this.#leaveIfSlow(peer, this.#clock.now() - startMs, page.changes);
+      let page = await this.#remote.copy(peer, after, undefined, this.#paceOf(peer));
       if (page.incarnation === undefined && page.changes.length === 0) {
         page = { ...page, ...(await this.#confirmEnd(peer, after, copy.upTo)) };
       }

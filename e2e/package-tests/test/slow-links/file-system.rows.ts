@@ -44,6 +44,14 @@ function writesWithout(name, breakNode) {
 export const rows: Rows = {
   transfers: [
     {
+      name: "writing 12 files of 1 MiB at once to three nodes",
+      bytes: 3 * 12 * MIB,
+      async prepare(lab) {
+        const { fs } = await start(lab, ["a", "b", "c"]);
+        return () => forFiles(12, (path) => fs.writeFile(path, Buffer.alloc(MIB)));
+      },
+    },
+    {
       name: "writing and then reading 14 files of 1 MiB at once",
       bytes: 2 * 14 * MIB,
       async prepare(lab) {
@@ -70,6 +78,7 @@ export const rows: Rows = {
     },
   ],
   freezes: [
+    writesWithout("a write over one slower link", (lab) => lab.limit("a", 150_000)),
     writesWithout("a write", (lab) => lab.freeze("a")),
     writesWithout("a write to a hung disk", (lab, disks) => {
       const repaired = new AbortController();

@@ -16,7 +16,7 @@ interface Row {
 export interface Rows {
   /** `bytes` is the users' data that the work must move, summed over all links. */
   readonly transfers: readonly (Row & { readonly bytes: number })[];
-  /** The work freezes a node, and must finish without it within this much virtual time. */
+  /** The work freezes or slows a node, and must finish without it within this much virtual time. */
   readonly freezes: readonly (Row & { readonly withinMs: number })[];
 }
 
@@ -25,7 +25,7 @@ export class Lab {
   readonly clock = new VirtualClock();
   readonly link = new SlowLink(this.clock, Infinity);
   readonly #transports = [];
-  readonly #frozen = new Set();
+  readonly #limits = new Map();
   readonly #cleanups = [];
 
   /** Returns the dependencies of a new process. Its transport has started, and knows all others. */
@@ -40,8 +40,7 @@ export class Lab {
     this.#transports.push({ transport, port });
     for (const other of others) {
       const { nodeId } = other.transport;
-      const rate = () =>
-        this.#frozen.has(name) || this.#frozen.has(nodeId) ? 0 : link.bytesPerSecond;
+      const rate = () => this.#limits.get(name) ?? this.#limits.get(nodeId) ?? link.bytesPerSecond;
       transport.addPeer(nodeId, await link.open(other.port, rate));
       other.transport.addPeer(name, await link.open(port, rate));
     }
@@ -50,7 +49,12 @@ export class Lab {
 
   /** Stops all bytes to and from a process. Its connections stay open. */
   freeze(name) {
-    this.#frozen.add(name);
+    this.limit(name, 0);
+  }
+
+  /** Gives the links of one process another bandwidth. */
+  limit(name, bytesPerSecond) {
+    this.#limits.set(name, bytesPerSecond);
   }
 
   /** Runs `cleanup` at the end, before those that were added earlier. */
@@ -70,7 +74,7 @@ export class Lab {
       return { bytes: link.bytesCarried, ms: clock.now() - startMs };
     } finally {
       link.bytesPerSecond = Infinity;
-      this.#frozen.clear();
+      this.#limits.clear();
       for (const cleanup of this.#cleanups) await this.#run(cleanup());
       await this.#run(Promise.all(this.#transports.map(({ transport }) => transport.stop())));
       link[Symbol.dispose]();

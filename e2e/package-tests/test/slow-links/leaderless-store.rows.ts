@@ -43,6 +43,19 @@ export const rows: Rows = {
     catchUpWith(6, 2 ** 20),
     catchUpWith(1, 16_000_000),
     {
+      name: "a new node's copy of small keys at an eighth of that rate",
+      bytes: 3_000_000,
+      async prepare(lab) {
+        const { catchUp } = await start(
+          lab,
+          Array.from({ length: 30 }, (_, at) => `k${at}`),
+          100_000,
+        );
+        lab.limit("c", 125_000);
+        return catchUp;
+      },
+    },
+    {
       name: "a backup of 6 MB in one key from two nodes",
       bytes: 2 * 6_000_000,
       async prepare(lab) {
@@ -66,6 +79,15 @@ export const rows: Rows = {
     },
   ],
   freezes: [
+    {
+      name: "a sync with a nearly dead link",
+      withinMs: 6_000,
+      async prepare(lab) {
+        const { catchUp } = await start(lab, ["key"], 500_000);
+        lab.limit("a", 20_000);
+        return catchUp;
+      },
+    },
     {
       name: "a sync",
       withinMs: 5_500,

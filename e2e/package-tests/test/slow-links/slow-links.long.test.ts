@@ -13,7 +13,7 @@ describe.each(Object.entries(packages))("%s at 8 Mbit/s", (_, { transfers, freez
   }
 
   for (const row of freezes) {
-    it(`${row.name} leaves a frozen node within ${row.withinMs} ms`, async () => {
+    it(`${row.name} leaves the failing node within ${row.withinMs} ms`, async () => {
       expect((await new Lab().measure(row)).ms).toBeLessThanOrEqual(row.withinMs);
     });
   }
