@@ -139,7 +139,7 @@ describe("maxBytes", () => {
     it("becomes a number of keys, although the caller reuses its buffers", async () => {
       fill(10);
       const key = Buffer.from("item/");
-      const success = [range({ ...ITEMS, key }, { maxBytes: 8_192, skipCount: true })];
+      const success = [range({ ...ITEMS, key }, { maxBytes: 2_048, skipCount: true })];
       const reading = kv.read({ compares: [], success, failure: [] });
       key.fill("z");
       const count = names.includes("skipCount") ? 10 : 3;

@@ -5,7 +5,7 @@ import { Abandoned } from "./attempts.ts";
 import type { Caller } from "./call.ts";
 
 /** The assumed size of an entry on a node that can only limit the number of keys. */
-const ASSUMED_ENTRY_BYTES = 4_096;
+const ASSUMED_ENTRY_BYTES = 1_024;
 
 /** Whether `read` has an option that older nodes reject. */
 export function isPaged(read: Operation): boolean {

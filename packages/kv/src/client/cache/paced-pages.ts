@@ -1,9 +1,9 @@
 import type { Clock } from "@quorate/runtime";
 import type { KvClient } from "../kv-client.ts";
 
-const FIRST_PAGE_BYTES = 65_536;
+const FIRST_PAGE_BYTES = 16_384;
 const MAX_PAGE_BYTES = 2_097_152;
-const MAX_GROWTH = 4;
+const MAX_GROWTH = 8;
 /** The intended duration of a page, in addition to a round trip. */
 const PAGE_MS = 500;
 
