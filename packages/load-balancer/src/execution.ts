@@ -1,5 +1,4 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { followSignal } from "@quorate/runtime/internal";
 import { inScopeOf } from "@quorate/runtime/tracing";
 import { type AttemptOperation, endAttempt, startAttempt } from "./attempt-operation.ts";
 import type { BudgetedAttempts } from "./budgeted-attempts.ts";
@@ -11,6 +10,7 @@ import {
   thrownOutcome,
   TIMEOUT,
 } from "./evidence.ts";
+import { followSignal } from "./follow-signal.ts";
 import type { AcquireOptions, Attempt, ExecuteOptions } from "./load-balancer.ts";
 import type { OpenPick } from "./open-pick.ts";
 import { CANCELLED, type Outcome } from "./outcome.ts";

@@ -1,5 +1,4 @@
 /** Shared with sibling packages only. Any release can change it. */
 export { type Cancellation, sharedSignal, unlessAborted } from "./cancellation.ts";
-export { anySignal, followSignal } from "./follow-signal.ts";
 export { LruMap } from "./lru-map.ts";
 export { serialQueue } from "./serial-queue.ts";

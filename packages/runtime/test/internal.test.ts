@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { anySignal, LruMap, serialQueue, sharedSignal, unlessAborted } from "../src/internal.ts";
+import { LruMap, serialQueue, sharedSignal, unlessAborted } from "../src/internal.ts";
 
 it("an LruMap has the order of a Map whose keys are deleted before they are set", () => {
   const step = fc.tuple(
@@ -41,18 +41,13 @@ it("a serial queue runs work in order, and continues after a failure", async () 
   expect(results).toMatchObject([{ status: "rejected" }, { value: 2 }]);
 });
 
-it.each(["before", "after"])(
-  "an abort %s the call ends a wait and a combined signal",
-  async (when) => {
-    const controller = new AbortController();
-    if (when === "before") controller.abort("why");
-    const combined = anySignal(new AbortController().signal, undefined, controller.signal);
-    const wait = unlessAborted(controller.signal, new Promise(() => {}));
-    controller.abort("why");
-    expect(combined.reason).toBe("why");
-    await expect(wait).rejects.toBe("why");
-  },
-);
+it.each(["before", "after"])("an abort %s the call ends a wait", async (when) => {
+  const controller = new AbortController();
+  if (when === "before") controller.abort("why");
+  const wait = unlessAborted(controller.signal, new Promise(() => {}));
+  controller.abort("why");
+  await expect(wait).rejects.toBe("why");
+});
 
 it("waits on a shared signal add one listener to it, and leave none", async () => {
   const { signal } = new AbortController();

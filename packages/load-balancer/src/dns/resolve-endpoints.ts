@@ -6,7 +6,7 @@ import {
   systemClock,
   systemRandom,
 } from "@quorate/runtime";
-import { anySignal, unlessAborted } from "@quorate/runtime/internal";
+import { unlessAborted } from "@quorate/runtime/internal";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import type { Endpoint } from "../endpoint.ts";
 import { validate } from "../load-balancer-error.ts";
@@ -59,7 +59,10 @@ export function resolveEndpoints(
     [Symbol.asyncIterator]: (): SnapshotIterator => {
       // A generator's `return` does not interrupt a pending `next`, so abort that explicitly.
       const returned = new AbortController();
-      const signal = anySignal(returned.signal, polling.signal);
+      const signal = AbortSignal.any([
+        returned.signal,
+        ...(polling.signal ? [polling.signal] : []),
+      ]);
       let problem: string | undefined;
       const onPoll: PollListener = (failures, error) => {
         const polls = failures === 1 ? "latest poll" : `latest ${failures} polls`;

@@ -1,5 +1,4 @@
 import { type CleanupStack, Listeners, pause } from "@quorate/runtime";
-import { anySignal } from "@quorate/runtime/internal";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { describeMetrics } from "@quorate/runtime/metrics";
 import type { Transport } from "@quorate/transport";
@@ -250,7 +249,7 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
       force,
       cluster: lifecycle.watch.cluster,
       deadlineMs: link.clock.now() + timeoutMs,
-      signal: signal ? anySignal(signal, stopping) : stopping,
+      signal: signal ? AbortSignal.any([signal, stopping]) : stopping,
       knownLeader: () => this.log.status().leader,
     });
     return wasMember;

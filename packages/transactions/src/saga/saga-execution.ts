@@ -5,7 +5,7 @@
  * that run the same saga therefore take the same path. A process whose record did not win is late:
  * its step may have had its effect after the winner compensated it, so it compensates it again.
  */
-import { anySignal, unlessAborted } from "@quorate/runtime/internal";
+import { unlessAborted } from "@quorate/runtime/internal";
 import { describeValue, messageOf } from "@quorate/runtime/options";
 import { codeField, reasonOf } from "../failure-reason.ts";
 import { decodeValue, encodeValue, hashValue } from "../stored-value.ts";
@@ -71,7 +71,7 @@ export class SagaExecution {
   readonly #signal = (): AbortSignal => {
     const { signal } = this.#options;
     const lost = this.#saga.claim.signal;
-    return (this.#createdSignal ??= signal ? anySignal(signal, lost) : lost);
+    return (this.#createdSignal ??= signal ? AbortSignal.any([signal, lost]) : lost);
   };
 
   constructor(

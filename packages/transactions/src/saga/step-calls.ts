@@ -1,7 +1,6 @@
 /** Calls the application's steps and compensations, and converts values on the way in and out. */
 import { isDeepStrictEqual } from "node:util";
 import { withTimeout } from "@quorate/runtime";
-import { anySignal } from "@quorate/runtime/internal";
 import { describeValue, messageOf } from "@quorate/runtime/options";
 import { decodeValue, encodeValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";
@@ -121,7 +120,7 @@ export class StepCalls {
     if (timeoutMs === Infinity) return call(signal);
     let either: AbortSignal | undefined;
     return withTimeout(this.#environment.clock, timeoutMs, timeout, () =>
-      call(() => (either ??= anySignal(signal(), timeout.signal))),
+      call(() => (either ??= AbortSignal.any([signal(), timeout.signal]))),
     );
   }
 

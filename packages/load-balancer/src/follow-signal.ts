@@ -1,7 +1,7 @@
-/** The signals that follow each source. */
+/** The attempts' controllers that follow each caller's signal. */
 const followers = new WeakMap<AbortSignal, Set<WeakRef<AbortSignal>>>();
-/** Keeps a controller and its sources alive for as long as its own signal is in use. */
-const links = new WeakMap<AbortSignal, readonly [AbortController, ...AbortSignal[]]>();
+/** Keeps a controller and its source alive for as long as its own signal is in use. */
+const links = new WeakMap<AbortSignal, readonly [AbortController, AbortSignal]>();
 const unused = new FinalizationRegistry<() => void>((forget) => forget());
 
 /**
@@ -14,18 +14,8 @@ export function followSignal(source: AbortSignal, controller: AbortController): 
   const references = followers.get(source) ?? listenTo(source);
   const reference = new WeakRef(signal);
   references.add(reference);
-  links.set(signal, [...(links.get(signal) ?? [controller]), source]);
+  links.set(signal, [controller, source]);
   unused.register(signal, remover(references, reference));
-}
-
-/** Same as `AbortSignal.any`, by means of `followSignal`. */
-export function anySignal(...sources: readonly (AbortSignal | undefined)[]): AbortSignal {
-  const controller = new AbortController();
-  for (const source of sources) {
-    if (source?.aborted) controller.abort(source.reason);
-    else if (source) followSignal(source, controller);
-  }
-  return controller.signal;
 }
 
 function listenTo(source: AbortSignal): Set<WeakRef<AbortSignal>> {
