@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { decodeQuery } from "../src/codec/decode-operation.ts";
@@ -115,7 +116,7 @@ describe("maxBytes", () => {
   it("may be ignored by the range function that a caller passes to scan", async () => {
     for (let at = 0; at < 6; at++) run(store.machine, put(keyAt(at), "v".repeat(1_500_000)));
     const own = { range: (keys, { limit }) => kv.range(keys, { limit }) };
-    expect(await Array.fromAsync(scan(own, ITEMS))).toHaveLength(6);
+    expect(await Readable.from(scan(own, ITEMS)).toArray()).toHaveLength(6);
   });
 
   it("never enters the log, where every version rejects it", () => {
@@ -148,7 +149,7 @@ describe("maxBytes", () => {
 
     it("lets a scan exceed the size of a result, and still fails a read without it", async () => {
       for (let at = 0; at < 6; at++) run(store.machine, put(keyAt(at), "v".repeat(1_500_000)));
-      expect(await Array.fromAsync(scan(kv, ITEMS))).toHaveLength(6);
+      expect(await Readable.from(scan(kv, ITEMS)).toArray()).toHaveLength(6);
       const success = [range(ITEMS, { maxBytes: 8_192 }), range(ITEMS)];
       await expect(kv.read({ compares: [], success, failure: [] })).rejects.toThrow("too-large");
     });

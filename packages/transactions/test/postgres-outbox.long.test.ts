@@ -118,7 +118,7 @@ describe.skipIf(noPostgres)("the outbox", () => {
       onTestFinished(() => warn.mockRestore());
       await (await start({ deliver: async () => {} })).stop();
       const [first, second] = [await afterRestore(1), await afterRestore(2)];
-      await pool.query(String(warn.mock.calls[0][0]).split("run: ")[1]);
+      await pool.query(String(warn.mock.calls[0][0]).replace(/.*run: /, ""));
       expect(second).not.toEqual(first);
       expect(await keys()).toEqual(second);
       expect(await afterRestore(2)).not.toEqual(await afterRestore(2));

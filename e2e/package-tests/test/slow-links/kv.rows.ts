@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { connectKv, scan, startKvNode, withPrefix } from "@quorate/kv";
 import { addressOf, withAddresses } from "@quorate/test-kit/address-transport";
 import { expect } from "vitest";
@@ -80,7 +81,7 @@ export const rows: Rows = {
         const { kv } = await startStore(lab, ["a"]);
         await fill(kv, times(4, LARGEST));
         return async () =>
-          Promise.all([Array.fromAsync(await kv.exportFrom(0)), sizesOf(scan(kv, ITEMS))]);
+          Promise.all([Readable.from(await kv.exportFrom(0)).toArray(), sizesOf(scan(kv, ITEMS))]);
       },
     },
     {
@@ -101,7 +102,7 @@ export const rows: Rows = {
         const { kv } = await startStore(lab, ["a", "b", "c"]);
         return async () => {
           lab.freeze("b"); // An export starts with the second node.
-          await Array.fromAsync(await kv.exportFrom(0));
+          await Readable.from(await kv.exportFrom(0)).toArray();
         };
       },
     },

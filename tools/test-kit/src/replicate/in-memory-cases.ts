@@ -84,7 +84,7 @@ export function inMemoryCases(consensus: Consensus): void {
     const cluster = await start();
     mock.timers.reset();
     mock.timers.enable({ apis: ["setTimeout"] });
-    const fire = vi.fn();
+    const fire = vi.fn<() => void>();
     for (let ms = 1; ms <= 20; ms++) setTimeout(fire, ms);
     await cluster.stop();
     mock.timers.tick(20);
