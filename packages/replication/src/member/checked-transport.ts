@@ -7,7 +7,7 @@ import { type ClusterView, decodeView, VIEW_PROTOCOL } from "./member-protocol.t
  * The first use of each connection queries the node's cluster, because a node that has reconnected
  * may have been wiped. A failed check is `unreachable`: nothing was sent, so a retry is safe.
  *
- * @param timeoutMs Timeout for that query.
+ * @param timeoutMs Timeout for that query, unless the request that causes it has a shorter one.
  */
 export function checkedTransport(
   transport: Transport,
@@ -27,9 +27,9 @@ export function checkedTransport(
     const cluster = clusters.get(node);
     return cluster !== undefined && accepts(cluster);
   };
-  const query = (node: string): Promise<void> => {
+  const query = (node: string, maxMs: number): Promise<void> => {
     const pending: Promise<void> = transport
-      .request(node, VIEW_PROTOCOL, new Uint8Array(), { timeoutMs })
+      .request(node, VIEW_PROTOCOL, new Uint8Array(), { timeoutMs: Math.min(timeoutMs, maxMs) })
       .then((bytes) => {
         // The entry is gone if the connection has closed since the response arrived.
         if (queries.get(node) === pending) clusters.set(node, decodeView(bytes));
@@ -40,9 +40,13 @@ export function checkedTransport(
     queries.set(node, pending);
     return pending;
   };
-  const afterCheck = async <T>(node: string, use: () => Promise<T>): Promise<T> => {
+  const afterCheck = async <T>(
+    node: string,
+    use: () => Promise<T>,
+    maxMs = Infinity,
+  ): Promise<T> => {
     try {
-      await (queries.get(node) ?? query(node));
+      await (queries.get(node) ?? query(node, maxMs));
     } catch (cause) {
       if (cause instanceof TransportError && cause.code === "stopped") throw cause;
       throw new TransportError("unreachable", messageOf(cause), { cause });
@@ -57,7 +61,11 @@ export function checkedTransport(
     request: (to, protocol, message, options) =>
       isAccepted(to)
         ? transport.request(to, protocol, message, options)
-        : afterCheck(to, () => transport.request(to, protocol, message, options)),
+        : afterCheck(
+            to,
+            () => transport.request(to, protocol, message, options),
+            options?.timeoutMs,
+          ),
     openStream: (to, protocol, options) =>
       isAccepted(to)
         ? transport.openStream(to, protocol, options)
