@@ -86,7 +86,8 @@ export class BackupUser {
     const [fault] = await this.#archive.verify();
     if (fault) throw new Error(`${fault.part.name}: ${fault.error.message}`);
     const positions = Array.from({ length: RESTORED_REVISIONS }, () => this.#positionIn(parts));
-    for (const position of positions) await this.#checkRestore(position);
+    // In sequence, restores of a long archive would outlast the run's time to settle.
+    await Promise.all(positions.map((position) => this.#checkRestore(position)));
     await this.#checkPruning(parts, positions.slice(0, RETAINED_REVISIONS));
   }
 
