@@ -27,7 +27,10 @@ type NodeNames = readonly string[] | (() => readonly string[]);
 /** Longest wait for a page or value from a live node. It allows 16 MiB at 0.5 Mbit/s. */
 export const MAX_TRANSFER_MS = 300_000;
 
-/** With `fast`, a page must arrive within the timeout, unless it is one key of over 1 MiB. */
+/** It allows 16 MiB at 8 Mbit/s. */
+const LARGE_KEY = { maxTimeoutMs: 20_000 };
+
+/** With `fast`, a page must arrive within the timeout, and a key of over 1 MiB within `LARGE_KEY`. */
 export type Pace = "fast" | "any";
 
 const NAMES = is.arrayOf(is.nonEmptyString);
@@ -139,7 +142,7 @@ export class RemoteNodes {
       const page = parse(await this.#request(node, { ...request, maxBytes }));
       if (!page.changes?.some(({ versions }) => hasOmitted(versions.siblings))) return page;
     }
-    return parse(await this.#request(node, request, this.#transfer));
+    return parse(await this.#request(node, request, pace === "fast" ? LARGE_KEY : this.#transfer));
   }
 
   async #complete(node: string, changes: readonly Change[]): Promise<readonly Change[]> {
