@@ -134,6 +134,8 @@ export class AttemptHandler implements RawHandler {
     parsed?: ParsedHeaders,
   ): boolean | void {
     if (this.#stage !== "waiting") return true;
+    if (status < 100)
+      throw new errors.SocketError(`the endpoint responded with the status ${status}`);
     try {
       if (status < 200) {
         if (this.#isFirst) this.#caller.onHeaders(status, headers, resume, statusText, parsed);
@@ -229,7 +231,7 @@ export class AttemptHandler implements RawHandler {
       try {
         this.#caller.onUpgrade?.(status, headers, socket, parsed);
       } catch (error) {
-        socket.destroy();
+        socket.on("error", () => {}).destroy(error as Error);
         this.#hasHandlerThrown = true;
         this.onError(error as Error);
       }

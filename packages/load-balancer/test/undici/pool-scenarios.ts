@@ -104,6 +104,13 @@ const FORMS: Readonly<Record<string, Run>> = {
     text(
       undici.pipeline(`${origin}/echo`, { dispatcher, method: "PUT" }, ({ body }) => body).end("a"),
     ),
+  "an upgrade whose callback throws": ({ dispatcher, origin }) =>
+    new Promise((resolve) => {
+      dispatcher.upgrade({ origin, path: "/", protocol: "test" }, (_error, { socket }) => {
+        socket.on("error", (error) => resolve(describeError(error))).on("close", resolve);
+        throw OWN;
+      });
+    }),
   upgrade: async ({ undici, dispatcher, origin }) =>
     text((await undici.upgrade(origin, { dispatcher, protocol: "test" })).socket),
   connect: async ({ undici, dispatcher, origin }) =>
