@@ -73,7 +73,7 @@ export function endAfterUpload(request: IncomingMessage, response: ServerRespons
   const isUploading =
     !request.complete && !request.destroyed && request.headers.expect === undefined;
   request.resume();
-  if (isUploading && response.hasHeader("content-length") && !response.shouldKeepAlive) {
+  if (isUploading && response.hasHeader("content-length") && response.shouldKeepAlive === false) {
     request.once("close", () => response.end());
   } else {
     response.end();

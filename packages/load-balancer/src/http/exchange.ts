@@ -16,6 +16,7 @@ import {
   writeHead,
 } from "./response-headers.ts";
 import type { CookieAffinity } from "./session-affinity.ts";
+import { hasStubSocket, onceClosed } from "./stub-socket.ts";
 import { connectTunnel } from "./tunnel.ts";
 import type { UpgradeOffer } from "./upgrade.ts";
 
@@ -80,7 +81,7 @@ export class Exchange implements RawHandler {
         this.#fail(new RefusedRequest(504, message, { cause }));
       });
     }
-    response.once("close", () => this.#onResponseClosed());
+    onceClosed(response, () => this.#onResponseClosed());
   }
 
   /** Tells the client, if the head is still unsent, not to reuse the connection. */
@@ -115,7 +116,7 @@ export class Exchange implements RawHandler {
     const response = this.#response;
     if (status < 200) {
       // RFC 9110 §15.2: informational responses are forwarded, except to HTTP/1.0 clients.
-      if (this.#request.httpVersionMinor > 0) {
+      if (this.#request.httpVersionMinor > 0 && !hasStubSocket(response)) {
         const head = informationalHead(status, statusText, responseHeaders(raw, false));
         response.socket?.write(head, "latin1");
       }

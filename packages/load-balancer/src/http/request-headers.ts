@@ -1,4 +1,4 @@
-import { type IncomingMessage, validateHeaderName, validateHeaderValue } from "node:http";
+import { IncomingMessage, validateHeaderName, validateHeaderValue } from "node:http";
 import { RefusedRequest } from "./error-response.ts";
 import { addForwarding, type ClientClaims, isClaim } from "./forwarding.ts";
 import { connectionOptions, HOP_BY_HOP, withoutHeaders } from "./hop-by-hop.ts";
@@ -38,10 +38,15 @@ export const NOT_COPIED: ReadonlySet<string> = new Set([
  * Validates the head that the client sent. A request with an ambiguous length is rejected even if
  * the server's parser accepted it (RFC 9112 §6.1, §6.3), which prevents request smuggling.
  *
- * @throws {RefusedRequest} 400, or 501 for an unknown transfer coding.
+ * @throws {RefusedRequest} 400, 501 for an unknown transfer coding, or 505 for HTTP/2.
  */
 export function parseClientHead(request: IncomingMessage): ClientHead {
-  const { rawHeaders } = request;
+  const { rawHeaders, headers, method = "GET" } = request;
+  if (":method" in headers)
+    throw new RefusedRequest(
+      505,
+      "the proxy does not serve HTTP/2; mount it on node:http or node:https",
+    );
   const positions = new Map<string, number>();
   const hopByHop: string[] = [];
   let length: string | undefined;
@@ -72,10 +77,16 @@ export function parseClientHead(request: IncomingMessage): ClientHead {
         break;
     }
   }
-  const authority = targetHost(request);
+  // A serverless adapter fills only `headers`.
+  const isAdapted = rawHeaders.length === 0;
+  if (isAdapted) length = headers["content-length"]?.toString();
+  const authority = targetHost(request) ?? (isAdapted ? headers.host : undefined);
   if (authority !== undefined) host = validHost(authority);
   const contentLength = parseLength(length, coding);
-  const hasBody = coding !== undefined || (contentLength ?? 0) > 0;
+  // Fastify's `inject` announces no streamed body.
+  const mayStream = !(request instanceof IncomingMessage) && /^(POST|PUT|PATCH)$/.test(method);
+  const hasBody =
+    contentLength === undefined ? coding !== undefined || mayStream : contentLength > 0;
   return { positions, host, hopByHop, hasBody, contentLength, acceptsTrailers };
 }
 
@@ -101,7 +112,9 @@ export function upstreamHeaders(
     const value = current[name];
     if (value === undefined || NOT_COPIED.has(name)) continue;
     const at = head.positions.get(name);
-    if (at === undefined || !isClientValue(rawHeaders, at, name, value)) edited.push(name);
+    // Without raw headers, a client's claim would pass for that of a middleware.
+    if (rawHeaders.length === 0 && isClaim(name)) claims[name] = String(value);
+    else if (at === undefined || !isClientValue(rawHeaders, at, name, value)) edited.push(name);
     else if (name === "host" || head.hopByHop.includes(name)) continue;
     else if (isClaim(name)) claims[name] = value;
     else if (name === "max-forwards") headers.push(name, nextMaxForwards(request, value));

@@ -99,11 +99,11 @@ export function flushHead(response: ServerResponse): void {
 
 /** Node.js flushes a head in the socket's default encoding, and UTF-8 changes bytes above 127. */
 function inLatin1({ socket }: ServerResponse, write: () => void): void {
-  socket?.setDefaultEncoding("latin1");
+  socket?.setDefaultEncoding?.("latin1");
   try {
     write();
   } finally {
-    socket?.setDefaultEncoding("utf8");
+    socket?.setDefaultEncoding?.("utf8");
   }
 }
 

@@ -1,0 +1,22 @@
+import type { ServerResponse } from "node:http";
+
+/** Whether a serverless adapter collects this response, with a socket that is not a stream. */
+export function hasStubSocket({ socket }: ServerResponse): boolean {
+  return Boolean(socket) && typeof socket?.setDefaultEncoding !== "function";
+}
+
+/**
+ * Calls `listener` once, when the response has closed. A stub never closes, and its adapter waits for
+ * the response's `finish` or `error`, so destroying it must emit the latter.
+ */
+export function onceClosed(response: ServerResponse, listener: () => void): void {
+  if (!hasStubSocket(response)) return void response.once("close", listener);
+  void new Promise((resolve) => {
+    response.once("finish", resolve).once("close", resolve).on("error", resolve);
+  }).then(listener);
+  const socket = response.socket!;
+  socket.destroy = (error) => {
+    response.emit("error", error ?? new Error("the proxy aborted the response"));
+    return socket;
+  };
+}
