@@ -28,7 +28,7 @@ export interface LinkOptions extends BrokerEnvironment {
 
 export interface CallOptions {
   readonly timeoutMs?: number;
-  /** A later deadline for a request that is under way to a live leader. @default timeoutMs */
+  /** A later deadline for a request that is in flight to a live leader. @default timeoutMs */
   readonly maxTimeoutMs?: number;
   /** Aborts the call, which then rejects with `closed` or `unknown`. */
   readonly signal?: AbortSignal;
