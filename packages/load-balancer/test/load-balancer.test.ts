@@ -306,6 +306,42 @@ describe("health", () => {
     expect(after["e1"]! / 10_000).toBeCloseTo(0.7, 1);
   });
 
+  it.each([
+    [{}, true],
+    [{ maxEjectionPercent: 10 }, true],
+    [{ maxEjectionPercent: 0 }, false],
+    [{ consecutiveErrors: 1_000 }, false],
+    [false, false],
+  ] as const)(
+    "failing primaries with outlierDetection %j: standby used is %s, within the ejection limit",
+    (outlierDetection, isUsed) => {
+      const { balancer } = setUp(
+        [0, 0, 0, 0, 1, 2].map((priority, at) => endpoint(`e${at}`, { priority })),
+        { policy: "round-robin", outlierDetection },
+      );
+      const used = new Set<string>();
+      for (let sent = 0; sent < 100; sent++) {
+        const pick = balancer.pick();
+        used.add(pick.endpoint.id);
+        pick.done(pick.endpoint.priority === 0 ? FAILURE : SUCCESS);
+      }
+      expect([used.has("e4"), used.has("e5")]).toEqual([isUsed, false]);
+      const ejected = balancer.metrics().endpoints.filter(({ state }) => state === "ejected");
+      expect(ejected).toHaveLength(isUsed ? 1 : 0);
+    },
+  );
+
+  it("a key returns to its primary even if the hash gave that no request meanwhile", async () => {
+    const endpoints = [0, 1, 1, 1].map((priority, at) => endpoint(`e${at}`, { priority }));
+    const { balancer, clock } = setUp(endpoints, { policy: "ring-hash" });
+    const ownerOf = (hashKey: string): string => balancer.pick({ hashKey }).endpoint.id;
+    for (let sent = 0; sent < 3; sent++) balancer.pick({ hashKey: "a" }).done(FAILURE);
+    const moved = ["a", "b", "c", "d"].find((key) => ownerOf(key) !== "e0");
+    expect(moved).toBeDefined();
+    await clock.advance(40_000);
+    expect(ownerOf(moved!)).toBe("e0");
+  });
+
   it("zones: requests stay local while healthy, and spill over by the factor 1.4", () => {
     const zones = ["here", "here", "there", "there"];
     const { balancer } = setUp(

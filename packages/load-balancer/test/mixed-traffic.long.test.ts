@@ -10,6 +10,7 @@ import {
   randomTraffic,
   simulateTraffic,
 } from "./mixed-traffic.ts";
+import { judgePreferences } from "./preferences.ts";
 
 const SEEDS = Number(process.env.MIXED_TRAFFIC_SEEDS ?? 50);
 const FIRST_SEED = Number(process.env.MIXED_TRAFFIC_FIRST_SEED ?? 1);
@@ -57,6 +58,30 @@ it.each(MISS_RATES)(
   },
   900_000,
 );
+
+/**
+ * Until the first timeout, a hung zone gets all requests and not just its share. A policy that does
+ * not follow load keeps using failing servers, and an ejection can outlast the run.
+ */
+const PREFERENCE_MISS_RATES = [
+  ["failures", 0.14],
+  ["returns", 0.05],
+  ["stays", 0.04],
+] as const;
+
+it("zones and priorities rarely cost availability, and keep their traffic while they work", () => {
+  const seeds = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at);
+  const runs = seeds.map((seed) => ({ seed, ...judgePreferences(seed) }));
+  for (const [goal, rate] of PREFERENCE_MISS_RATES) {
+    const expected = rate * runs.filter(({ missed }) => missed[goal] !== undefined).length;
+    const misses = runs.filter(({ missed }) => missed[goal]).map(({ seed }) => seed);
+    const limit = expected + 3 * Math.sqrt(expected);
+    expect.soft(misses.length, `${goal}, seeds ${misses.join(", ")}`).toBeLessThanOrEqual(limit);
+  }
+  const judged = runs.filter(({ missed }) => missed.failures !== undefined);
+  const excess = judged.reduce((sum, run) => sum + run.ours.failedShare - run.plain.failedShare, 0);
+  expect(excess / judged.length).toBeLessThan(FAILURE_TOLERANCE);
+}, 900_000);
 
 const THREE_HEALTHY: MixedTraffic = {
   faults: [undefined, undefined, undefined],

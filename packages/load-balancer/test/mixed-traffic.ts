@@ -1,9 +1,11 @@
 import { type Random, seededRandom } from "@quorate/runtime";
 import { MinHeap } from "@quorate/runtime/min-heap";
-import { BalancerCore } from "../src/core/balancer-core.ts";
+import { BalancerCore, type CoreOptions } from "../src/core/balancer-core.ts";
 import type { PolicyName } from "../src/core/policy-options.ts";
 import { isResponse, type Result } from "../src/core/result.ts";
 import { RetryBudget } from "../src/core/retry-budget.ts";
+import type { Endpoint } from "../src/endpoint.ts";
+import type { PickContext } from "../src/pick.ts";
 import { type Fault, FAULTS } from "./partial-failure.ts";
 
 /** Requests that cost or fail the same on every server. */
@@ -27,6 +29,15 @@ export interface MixedTraffic {
   /** Whether a healthy server joins after 15 s, and needs 100 times the usual work to warm up. */
   readonly coldServer?: boolean;
   readonly idempotent: boolean;
+  readonly durationMs?: number;
+  readonly faultsUntilMs?: number;
+  readonly options?: Omit<CoreOptions, "policy">;
+  /** By server. */
+  readonly places?: readonly Pick<Endpoint, "zone" | "priority" | "weight">[];
+  /** The number of servers, from the first, that are not standbys. */
+  readonly preferred?: number;
+  /** The share of the requests that belong to a sticky session. */
+  readonly stickyShare?: number;
 }
 
 /** What the ordinary requests experienced. */
@@ -38,6 +49,10 @@ export interface Experience {
   readonly idleMs: number;
   /** The fewest that a healthy server got, as a fraction of an equal share. */
   readonly lowestShare: number;
+  /** The share of those without a session that went to a standby first. */
+  readonly standbyShare: number;
+  /** The same in the last 10 s. */
+  readonly finalStandbyShare: number;
 }
 
 interface Request {
@@ -47,6 +62,7 @@ interface Request {
   readonly atMs: number;
   readonly workMs: number;
   readonly waitMs: number;
+  readonly key: number;
   attempts: number;
   tried?: Set<string>;
 }
@@ -55,6 +71,8 @@ interface Request {
 type Response = readonly [result: Result, firstByteMs: number, endMs: number];
 
 const DURATION_MS = 60_000;
+const FINAL_MS = 10_000;
+const KEYS = 1_000;
 const WARM_UP_MS = 5_000;
 const FAULTS_FROM_MS = 10_000;
 const OUTAGE_FROM_MS = 20_000;
@@ -122,6 +140,11 @@ class Run {
   readonly #served: number[] = [];
   readonly #inFlight: number[] = [];
   readonly #latencies: number[] = [];
+  readonly #durationMs: number;
+  readonly #firstPicks: { atMs: number; isStandby: boolean }[] = [];
+  /** By key: the server that last responded to the session. */
+  readonly #sessions = new Map<number, string>();
+  readonly #keyRandom: Random;
   #nowMs = 0;
   #failed = 0;
   #idleMs = 0;
@@ -131,11 +154,14 @@ class Run {
     this.#traffic = traffic;
     this.#random = random.fork("requests");
     this.#faultRandom = random.fork("faults");
+    this.#keyRandom = random.fork("keys");
+    this.#durationMs = traffic.durationMs ?? DURATION_MS;
+    const options = { ...traffic.options, policy: { kind } };
     this.#meanWorkMs = (1_000 * load * faults.filter((fault) => !fault).length) / requestsPerSecond;
     this.#timeoutMs = TIMEOUT_FACTOR * this.#meanWorkMs;
     this.#cores = Array.from(
       { length: clients },
-      (_, at) => new BalancerCore({ policy: { kind } }, random.fork(`client ${at}`), () => {}, 0),
+      (_, at) => new BalancerCore(options, random.fork(`client ${at}`), () => {}, 0),
     );
     this.#budgets = this.#cores.map(() => new RetryBudget());
     this.#join(faults.length, 0);
@@ -153,7 +179,8 @@ class Run {
       let draw = this.#random.next();
       const route = routes.find(([, share]) => (draw -= share) < 0)?.[0] ?? "ordinary";
       this.#arrive(Math.floor(this.#random.next() * this.#cores.length), route);
-      if (this.#nowMs >= DURATION_MS) this.#usedAtMs.forEach((_, server) => this.#used(server));
+      if (this.#nowMs >= this.#durationMs)
+        this.#usedAtMs.forEach((_, server) => this.#used(server));
       else this.#after(this.#exponential(1_000 / requestsPerSecond), arrive);
     };
     arrive();
@@ -166,7 +193,19 @@ class Run {
     const p99Ms = sorted[Math.floor(0.99 * sorted.length)]!;
     const served = this.#served.filter((_, server) => !this.#traffic.faults[server]);
     const lowestShare = (Math.min(...served) * served.length) / served.reduce((a, b) => a + b);
-    return { failedShare: this.#failed / sorted.length, p99Ms, idleMs: this.#idleMs, lowestShare };
+    return {
+      failedShare: this.#failed / sorted.length,
+      p99Ms,
+      idleMs: this.#idleMs,
+      lowestShare,
+      standbyShare: this.#standbyShare(0),
+      finalStandbyShare: this.#standbyShare(this.#durationMs - FINAL_MS),
+    };
+  }
+
+  #standbyShare(fromMs: number): number {
+    const picks = this.#firstPicks.filter(({ atMs }) => atMs >= fromMs);
+    return picks.filter(({ isStandby }) => isStandby).length / picks.length;
   }
 
   /** The failing requests are additional, so that the servers stay as busy as `load` specifies. */
@@ -176,7 +215,7 @@ class Run {
     const gapMs = (1_000 * (1 - outage.share)) / (outage.share * requestsPerSecond);
     const arrive = (): void => {
       this.#arrive(Math.floor(this.#random.next() * this.#cores.length), "outage");
-      if (this.#nowMs < DURATION_MS) this.#after(this.#exponential(gapMs), arrive);
+      if (this.#nowMs < this.#durationMs) this.#after(this.#exponential(gapMs), arrive);
     };
     this.#after(outage.fromMs, arrive);
   }
@@ -188,7 +227,12 @@ class Run {
       this.#inFlight.push(0);
       this.#served.push(0);
     }
-    const endpoints = this.#freeAtMs.map((_, port) => ({ id: `${port}`, host: "simulated", port }));
+    const endpoints = this.#freeAtMs.map((_, port) => ({
+      id: `${port}`,
+      host: "simulated",
+      port,
+      ...this.#traffic.places?.[port],
+    }));
     for (const core of this.#cores) core.update(endpoints, this.#nowMs);
   }
 
@@ -204,18 +248,29 @@ class Run {
       atMs: this.#nowMs,
       workMs,
       waitMs,
+      key: Math.floor(this.#keyRandom.next() * KEYS),
       attempts: 0,
     });
   }
 
   #send(request: Request): void {
-    const { core, route, tried } = request;
+    const { core, route, tried, key } = request;
+    const { preferred = Infinity, stickyShare = 0 } = this.#traffic;
     const startedAtMs = this.#nowMs;
-    const server = core.pick(startedAtMs, tried && { exclude: tried });
+    const affinity = this.#sessions.get(key);
+    const context: PickContext = {
+      hashKey: `${key}`,
+      ...(affinity && { affinity }),
+      ...(tried && { exclude: tried }),
+    };
+    const server = core.pick(startedAtMs, context);
+    if (route === "ordinary" && !tried && !affinity) {
+      this.#firstPicks.push({ atMs: startedAtMs, isStandby: server >= preferred });
+    }
     this.#probe(core);
     const isRetry = request.attempts++ > 0;
     this.#inFlight[server]!++;
-    if (route === "ordinary" && startedAtMs < DURATION_MS) this.#used(server);
+    if (route === "ordinary" && startedAtMs < this.#durationMs) this.#used(server);
     const [result, firstByteMs, endMs] = this.#respond(server, request);
     const isStream = firstByteMs < endMs;
     if (isStream) this.#after(firstByteMs, () => core.fleet.countStream(server, 1));
@@ -223,6 +278,7 @@ class Run {
       this.#inFlight[server]!--;
       if (isStream) core.fleet.countStream(server, -1);
       core.finish(server, this.#nowMs, firstByteMs, result, false, startedAtMs, isRetry);
+      if (key < stickyShare * KEYS && isResponse(result)) this.#sessions.set(key, `${server}`);
       const isRetried = this.#traffic.idempotent && !isResponse(result) && result !== "cancelled";
       if (isRetried && request.attempts < MAX_ATTEMPTS && request.budget.withdraw(this.#nowMs)) {
         (request.tried ??= new Set()).add(`${server}`);
@@ -255,6 +311,7 @@ class Run {
   }
 
   #faultOf(server: number): Fault | undefined {
+    if (this.#nowMs >= (this.#traffic.faultsUntilMs ?? Infinity)) return undefined;
     const fault = this.#nowMs < FAULTS_FROM_MS ? undefined : this.#traffic.faults[server];
     if (fault === "flap") return Math.floor(this.#nowMs / FLAP_MS) % 2 === 0 ? fault : undefined;
     return fault === "fails half" && this.#faultRandom.next() < 0.5 ? undefined : fault;

@@ -10,6 +10,7 @@ import {
   type CircuitBreakerOptions,
   type CircuitState,
 } from "./circuit-breaker.ts";
+import { FailureStreaks } from "./failure-streaks.ts";
 import { Fleet } from "./fleet.ts";
 import { type LaneOptions, Lanes } from "./lanes.ts";
 import { isUsable, type Member, effectiveWeight } from "./member.ts";
@@ -55,6 +56,7 @@ export class BalancerCore {
   readonly #members: (Member | undefined)[] = [];
   readonly #retryTarget: RetryTarget;
   readonly #outliers: OutlierDetector | undefined;
+  readonly #streaks: FailureStreaks | undefined;
   /** The time passed to the call in progress. */
   #nowMs: number;
   /** Whether the lanes must be rebuilt before the next pick. */
@@ -83,9 +85,15 @@ export class BalancerCore {
     };
     this.#lanes = new Lanes(chooser, new BufferedRandom(random.fork("lanes")), options);
     this.#retryTarget = new RetryTarget(this.#lanes, this.fleet, this.#members, this.avoidance);
-    if (options.outlierDetection !== false) {
+    const { outlierDetection = {} } = options;
+    if (outlierDetection !== false) {
+      if (outlierDetection.maxEjectionPercent !== 0) {
+        this.#streaks = new FailureStreaks(outlierDetection, this.avoidance, () => {
+          this.#dirty = true;
+        });
+      }
       this.#outliers = new OutlierDetector(
-        options.outlierDetection ?? {},
+        outlierDetection,
         {
           ejected: (slot, _until, reason) => this.#changed(slot, "ejected", this.#nowMs, reason),
           readmitted: (slot, reason) => this.#recovered(slot, "readmitted", reason),
@@ -176,6 +184,7 @@ export class BalancerCore {
     const isExcused =
       mayBeOwnFault && this.avoidance !== undefined && member.excuses++ < MAX_EXCUSES;
     if (!isExcused) this.avoidance?.finished(slot, nowMs, latencyMs, result, startedAtMs);
+    if (this.#lanes.hasPreference && !isRetry) this.#streaks?.finished(slot, nowMs, result);
     const responded = isResponse(result);
     if (member.breaker !== undefined) {
       const unanswered = result === "cancelled" ? result : "failure";
@@ -209,6 +218,7 @@ export class BalancerCore {
   /** Performs the work that is due. Picks also call this; a timer only makes events punctual. */
   wake(nowMs: number): void {
     this.#nowMs = nowMs;
+    this.#streaks?.expire(nowMs);
     let next = Infinity;
     if (this.#outliers !== undefined) {
       if (nowMs >= this.#outliers.nextTickMs) this.#outliers.tick(nowMs);
@@ -334,6 +344,7 @@ export class BalancerCore {
     this.fleet.unregister(slot);
     this.avoidance?.left(slot);
     this.#outliers?.left(slot);
+    this.#streaks?.left(slot);
     this.#emit("draining", member.endpoint, this.#nowMs, "removed from the endpoint list");
     this.#freeIfIdle(slot, member);
   }
@@ -406,6 +417,7 @@ export class BalancerCore {
               priority: member.endpoint.priority ?? 0,
               zone: member.endpoint.zone,
               healthy: this.#isHealthy(slot, member),
+              failing: this.#streaks?.isFailing(slot) === true,
               usable: isUsable(member, this.#nowMs),
               reachable: !member.connectionFailed || this.ejectedUntilMs(slot) < 0,
             },

@@ -15,6 +15,8 @@ export interface LaneMember {
   readonly priority: number;
   readonly zone: string | undefined;
   readonly healthy: boolean;
+  /** Whether the endpoint has lost the preference of its zone or priority. */
+  readonly failing: boolean;
   /** False if the circuit breaker blocks requests. Such an endpoint is never picked. */
   readonly usable: boolean;
   /** False if the endpoint is ejected and its last connection was refused or reset. */
@@ -48,6 +50,8 @@ export class Lanes {
   /** All slots that a retry may use: the candidates and, unless panic mode is off, the others. */
   retrySlots: readonly number[] = [];
   panic = false;
+  /** Whether zones or priorities may put some endpoints before others. */
+  hasPreference = false;
 
   constructor(createChooser: () => Chooser, random: Random, options: LaneOptions) {
     this.#createChooser = createChooser;
@@ -79,12 +83,19 @@ export class Lanes {
     }));
     const loads = priorityLoads(health, overprovisioningFactor, panicThresholdPercent);
     this.panic = loads.some(({ panic, percent }) => panic && percent > 0);
-    const plans = loads.flatMap(({ percent, panic }, at) =>
+    this.hasPreference = priorities.length > 1 || this.#options.localZone !== undefined;
+    const byHealth = loads.flatMap(({ percent, panic }, at) =>
       this.#splitByZone(groups[at] as readonly LaneMember[], panic).map((plan) => ({
         name: `${priorities[at]}/${plan.name}`,
         slots: plan.slots,
         share: (plan.share * percent) / 100,
       })),
+    );
+    const failing = new Set(slotsOf(members.filter((member) => member.failing)));
+    const plans = spillOver(
+      byHealth.filter(({ slots }) => slots.length > 0),
+      failing,
+      overprovisioningFactor,
     );
     const active = plans.filter(({ slots, share }) => slots.length > 0 && share > 0);
     const standby = plans.filter(({ share }) => share === 0).map(({ slots }) => slots);
@@ -126,6 +137,41 @@ export class Lanes {
       return { chooser, cumulativeShare };
     });
   }
+}
+
+/**
+ * A lane with too few working endpoints passes part of its share to the next lane. Its failing
+ * endpoints move along, so that the policy treats them as it would without a preference, and
+ * notices their recovery. If no later lane works, the remaining lanes are merged instead.
+ *
+ * @param plans In order of preference.
+ */
+function spillOver(
+  plans: readonly LanePlan[],
+  failing: ReadonlySet<number>,
+  factor: number,
+): readonly LanePlan[] {
+  const works = (slot: number): boolean => !failing.has(slot);
+  const lastWorking = plans.findLastIndex(({ slots }) => slots.some(works));
+  const lastInUse = plans.findLastIndex(({ share }) => share > 0);
+  let passedSlots: readonly number[] = [];
+  let passedShare = 0;
+  return plans.map((plan, at) => {
+    const slots = [...passedSlots, ...plan.slots];
+    const share = passedShare + plan.share;
+    const working = plan.slots.filter(works);
+    const capacity = (factor * working.length) / plan.slots.length;
+    let kept = { ...plan, slots, share };
+    if (share > 0 && at < plans.length - 1) {
+      if (at >= lastWorking && (capacity < 1 || at < lastInUse))
+        kept = { ...plan, slots: [], share: 0 };
+      else if (capacity < 1) kept = { ...plan, slots: working, share: share * capacity };
+    }
+    const keptSlots = new Set(kept.slots);
+    passedSlots = slots.filter((slot) => !keptSlots.has(slot));
+    passedShare = share - kept.share;
+    return kept;
+  });
 }
 
 /**

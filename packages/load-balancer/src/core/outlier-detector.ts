@@ -89,7 +89,7 @@ interface Tally {
   countsTowardLimit: boolean;
 }
 
-const BASE_EJECTION_MS = 30_000;
+export const BASE_EJECTION_MS = 30_000;
 const UNAVAILABLE_EJECTION_MS = 1_000;
 /** Testing a host that drops packets costs a connect timeout, so it stays ejected longer. */
 const CONNECT_TIME_FACTOR = 10;
@@ -99,7 +99,7 @@ const BURST_MS = 1_000;
 const CHANCE_DEVIATIONS = 4;
 const CHANCE_SLACK = 5;
 /** Consecutive errors count as chance if they are likelier than this at the others' error rate. */
-const CHANCE_OF_STREAK = 1e-6;
+export const CHANCE_OF_STREAK = 1e-6;
 
 /**
  * Ejects endpoints based on the outcomes of requests. The caller passes the current time.

@@ -1,0 +1,98 @@
+import type { Avoidance } from "./avoidance.ts";
+import { BASE_EJECTION_MS, CHANCE_OF_STREAK, type OutlierOptions } from "./outlier-detector.ts";
+import type { Result } from "./result.ts";
+import { SharedFailures } from "./shared-failures.ts";
+
+/** Lower than for an ejection, because the endpoint stays in use, and one success undoes it. */
+const MIN_STREAK = 3;
+
+interface Streak {
+  length: number;
+  lastAtMs: number;
+  isFailing: boolean;
+}
+
+/**
+ * Finds the endpoints that lose the preference of their zone or priority: those with consecutive
+ * failures, alone or together, that a broken route does not explain.
+ */
+export class FailureStreaks {
+  readonly #options: OutlierOptions;
+  readonly #avoidance: Avoidance | undefined;
+  readonly #onChange: () => void;
+  readonly #streaks = new Map<number, Streak>();
+  readonly #shared = new SharedFailures();
+  /** The failures since the last success on any endpoint. */
+  #jointLength = 0;
+
+  constructor(options: OutlierOptions, avoidance: Avoidance | undefined, onChange: () => void) {
+    this.#options = options;
+    this.#avoidance = avoidance;
+    this.#onChange = onChange;
+  }
+
+  isFailing(slot: number): boolean {
+    return this.#streaks.get(slot)?.isFailing === true;
+  }
+
+  /** Records the outcome of a first attempt. Unavailability is left to ejection. */
+  finished(slot: number, nowMs: number, result: Result): void {
+    // Only a comparison with the other endpoints shows whether these are the endpoint's fault.
+    const isAmbiguous = result === "rejected" || result === "cancelled";
+    if (result === "failure" || result === "throttled" || (isAmbiguous && this.#isAvoided(slot))) {
+      this.#failed(slot, nowMs);
+    } else if (result === "success" || result === "rejected") {
+      this.#shared.record(slot, false);
+      this.#jointLength = 0;
+      this.#end(slot);
+    }
+  }
+
+  /** A policy may never pick a failing endpoint again. An avoided one is sure to get trials. */
+  expire(nowMs: number): void {
+    const { baseEjectionMs = BASE_EJECTION_MS } = this.#options;
+    for (const [slot, { isFailing, lastAtMs }] of this.#streaks) {
+      if (isFailing && nowMs - lastAtMs >= baseEjectionMs && !this.#isAvoided(slot))
+        this.#end(slot);
+    }
+  }
+
+  left(slot: number): void {
+    this.#shared.left(slot);
+    this.#end(slot);
+  }
+
+  #failed(slot: number, nowMs: number): void {
+    const own = this.#streaks.get(slot) ?? { length: 0, lastAtMs: nowMs, isFailing: false };
+    this.#streaks.set(slot, own);
+    this.#shared.record(slot, true);
+    own.length++;
+    own.lastAtMs = nowMs;
+    this.#jointLength++;
+    const limit = this.#limit();
+    // All are judged again, because the first failures of a broken route precede its rate.
+    for (const streak of this.#streaks.values()) {
+      if (this.#jointLength >= limit) streak.length = Math.max(streak.length, this.#jointLength);
+      const isFailing = streak.length >= limit;
+      if (isFailing !== streak.isFailing) this.#onChange();
+      streak.isFailing = isFailing;
+    }
+  }
+
+  /** The shortest streak that chance does not explain. */
+  #limit(): number {
+    const { consecutiveErrors = MIN_STREAK } = this.#options;
+    // No endpoint is left out, because a single primary has no others to compare with.
+    const rate = this.#shared.rateWithout(-1);
+    return Math.max(consecutiveErrors, Math.log(CHANCE_OF_STREAK) / Math.log(rate));
+  }
+
+  #isAvoided(slot: number): boolean {
+    return this.#avoidance?.reasonFor(slot) !== undefined;
+  }
+
+  #end(slot: number): void {
+    if (this.isFailing(slot)) this.#onChange();
+    this.#streaks.delete(slot);
+  }
+}
