@@ -315,7 +315,7 @@ describe("health", () => {
   ] as const)(
     "failing primaries with outlierDetection %j: standby used is %s, within the ejection limit",
     (outlierDetection, isUsed) => {
-      const { balancer } = setUp(
+      const { balancer, events } = setUp(
         [0, 0, 0, 0, 1, 2].map((priority, at) => endpoint(`e${at}`, { priority })),
         { policy: "round-robin", outlierDetection },
       );
@@ -326,8 +326,28 @@ describe("health", () => {
         pick.done(pick.endpoint.priority === 0 ? FAILURE : SUCCESS);
       }
       expect([used.has("e4"), used.has("e5")]).toEqual([isUsed, false]);
-      const ejected = balancer.metrics().endpoints.filter(({ state }) => state === "ejected");
+      const ejected = events.filter(({ type }) => type === "ejected");
       expect(ejected).toHaveLength(isUsed ? 1 : 0);
+    },
+  );
+
+  it.each([
+    [{}, 3],
+    [{ maxEjectionPercent: 10 }, 1],
+  ])(
+    "with a standby and %j, round robin ejects %i of 3 primaries that keep failing",
+    async (outlierDetection, count) => {
+      const endpoints = [0, 0, 0, 1].map((priority, at) => endpoint(`e${at}`, { priority }));
+      const { balancer, clock, events } = setUp(endpoints, {
+        policy: "round-robin",
+        outlierDetection,
+      });
+      for (let sent = 0; sent < 50; sent++) {
+        const pick = balancer.pick();
+        pick.done(pick.endpoint.priority === 0 ? FAILURE : SUCCESS);
+        await clock.advance(100);
+      }
+      expect(events.filter(({ type }) => type === "ejected")).toHaveLength(count);
     },
   );
 

@@ -198,7 +198,9 @@ export class BalancerCore {
       else if (result !== "failure") {
         const connectMs = result === "refused" ? latencyMs : 0;
         this.#outliers?.unavailable(slot, nowMs, connectMs, result === "unavailable");
-      } else if (!isExcused || this.#options.outlierDetection) this.#outliers?.failed(slot, nowMs);
+      } else if (!isExcused || this.#options.outlierDetection) {
+        this.#outliers?.failed(slot, nowMs, this.#lanes.replaceable.has(slot));
+      }
     }
     this.#reportAvoidance();
   }

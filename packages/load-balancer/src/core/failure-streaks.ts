@@ -42,7 +42,8 @@ export class FailureStreaks {
     if (result === "failure" || result === "throttled" || (isAmbiguous && this.#isAvoided(slot))) {
       this.#failed(slot, nowMs);
     } else if (result === "success" || result === "rejected") {
-      this.#shared.record(slot, false);
+      // Where 404 is a common response, a streak of them proves little.
+      this.#shared.record(slot, result === "rejected");
       this.#jointLength = 0;
       this.#end(slot);
     }

@@ -52,6 +52,8 @@ export class Lanes {
   panic = false;
   /** Whether zones or priorities may put some endpoints before others. */
   hasPreference = false;
+  /** The failing endpoints for which a later lane has a working one. */
+  replaceable: ReadonlySet<number> = new Set();
 
   constructor(createChooser: () => Chooser, random: Random, options: LaneOptions) {
     this.#createChooser = createChooser;
@@ -97,6 +99,11 @@ export class Lanes {
       failing,
       overprovisioningFactor,
     );
+    const lastWorking = byHealth.findLastIndex(({ slots }) =>
+      slots.some((slot) => !failing.has(slot)),
+    );
+    const earlier = byHealth.flatMap(({ slots }, at) => (at < lastWorking ? slots : []));
+    this.replaceable = new Set(earlier.filter((slot) => failing.has(slot)));
     const active = plans.filter(({ slots, share }) => slots.length > 0 && share > 0);
     const standby = plans.filter(({ share }) => share === 0).map(({ slots }) => slots);
     this.candidateGroups = [active.flatMap(({ slots }) => slots), ...standby];

@@ -33,7 +33,7 @@ export interface OutlierOptions {
    * this option, it also limits the ejection of unavailable endpoints, and consecutive errors
    * eject an endpoint even while all the others are failing too.
    *
-   * @default 10, with no limit on unavailable endpoints
+   * @default 10, with no limit on unavailable endpoints, or on those that a standby replaces
    */
   readonly maxEjectionPercent?: number;
   /**
@@ -185,8 +185,12 @@ export class OutlierDetector {
     tally.unavailableEjections = 0;
   }
 
-  /** Records a failure other than unavailability. */
-  failed(slot: number, nowMs: number): void {
+  /**
+   * Records a failure other than unavailability.
+   *
+   * @param hasStandby Whether another zone or priority can replace the endpoint.
+   */
+  failed(slot: number, nowMs: number, hasStandby = false): void {
     const tally = this.#tallies.get(slot);
     if (tally === undefined) return;
     const mayWait = this.#options.maxEjectionPercent === undefined;
@@ -197,7 +201,10 @@ export class OutlierDetector {
       return;
     }
     if (!isDue || (mayWait && this.#areAllFailing()) || this.#mayBeChance(slot, tally)) return;
-    this.#ejectOutlier(slot, tally, nowMs, `${tally.consecutiveErrors} consecutive errors`);
+    const isLasting = nowMs - tally.failingSinceMs >= BURST_MS;
+    const ignoresLimit = mayWait && hasStandby && isLasting && !this.#avoidance;
+    const reason = `${tally.consecutiveErrors} consecutive errors`;
+    this.#ejectOutlier(slot, tally, nowMs, reason, ignoresLimit);
   }
 
   /**
@@ -333,8 +340,14 @@ export class OutlierDetector {
     return Math.max(baseMs, this.#options.maxEjectionMs ?? 300_000);
   }
 
-  #ejectOutlier(slot: number, tally: Tally, nowMs: number, reason: string): void {
-    if (tally.ejectedUntilMs >= 0 || this.#isAtLimit()) return;
+  #ejectOutlier(
+    slot: number,
+    tally: Tally,
+    nowMs: number,
+    reason: string,
+    ignoresLimit = false,
+  ): void {
+    if (tally.ejectedUntilMs >= 0 || (!ignoresLimit && this.#isAtLimit())) return;
     const { baseEjectionMs = BASE_EJECTION_MS } = this.#options;
     const longestMs = this.#longestMs(baseEjectionMs);
     if (baseEjectionMs * tally.ejections < longestMs) tally.ejections++;
