@@ -6,6 +6,7 @@ import {
   type Contender,
   haproxy,
   nginx,
+  type Preference,
   quorate,
 } from "./support/failure-contenders.ts";
 import { BODY, type Fault, FAULTS, startFaultyServers } from "./support/faulty-servers.ts";
@@ -34,6 +35,7 @@ interface Scenario {
   readonly broken: number;
   readonly fault: Fault;
   readonly methods: readonly Method[];
+  readonly preference?: Preference;
 }
 
 interface Workload extends Sizes {
@@ -50,6 +52,22 @@ const TWO_OF_FOUR = { ...ONE_OF_THREE, servers: 4, broken: 2 };
 const SCENARIOS: readonly Scenario[] = [
   // A response that has begun is not retried, so a POST would show nothing more.
   { ...ONE_OF_THREE, name: "1 of 3 trickles its body", fault: FAULTS.trickle, methods: ["GET"] },
+  {
+    ...ONE_OF_THREE,
+    name: "preferred primaries hang",
+    servers: 4,
+    broken: 3,
+    fault: FAULTS.hang,
+    preference: { by: "priority", count: 3 },
+  },
+  {
+    ...ONE_OF_THREE,
+    name: "preferred zone responds 500",
+    servers: 6,
+    broken: 3,
+    fault: FAULTS.lostDatabase,
+    preference: { by: "zone", count: 3 },
+  },
   { ...TWO_OF_FOUR, name: "2 of 4 hang", fault: FAULTS.hang },
   { ...ONE_OF_THREE, name: "1 of 3 hangs", fault: FAULTS.hang },
   { ...ONE_OF_THREE, name: "1 of 3 responds 429", fault: FAULTS.rateLimit },
@@ -69,11 +87,13 @@ const SCENARIOS: readonly Scenario[] = [
  */
 export default defineBench(async (options) => {
   const sizes = options.quick ? QUICK : FULL;
-  const peers = {
+  const proxies = {
     ...(hasNginx() && { nginx }),
     ...(hasHaproxy() && { HAProxy: haproxy }),
-    "undici BalancedPool": balancedPool,
   };
+  // BalancedPool has no standby servers.
+  const peersOf = ({ scenario }: Workload) =>
+    scenario.preference ? proxies : { ...proxies, "undici BalancedPool": balancedPool };
   let started = 0;
   const turn = (): Promise<void> => sleep(sizes.rowIntervalMs * started++);
   const workloads = SCENARIOS.flatMap((scenario) => {
@@ -82,7 +102,9 @@ export default defineBench(async (options) => {
     );
     return options.quick ? all.slice(-1) : all;
   });
-  return allFinished(workloads.map((workload) => compare(options, workload, peers, turn)));
+  return allFinished(
+    workloads.map((workload) => compare(options, workload, peersOf(workload), turn)),
+  );
 });
 
 function compare(
@@ -128,7 +150,7 @@ async function countFailures(contender: Contender, workload: Workload): Promise<
   const { scenario, method, callers, requests, pauseMs } = workload;
   const servers = await startFaultyServers(scenario.servers);
   try {
-    const balanced = await contender(servers.ports);
+    const balanced = await contender(servers.ports, undefined, scenario.preference);
     try {
       await warmUp(balanced.dispatcher, workload);
       servers.break(scenario.broken, scenario.fault);

@@ -17,13 +17,33 @@ export interface Balanced {
   stop(): Promise<void>;
 }
 
+/** The first `count` servers are preferred. nginx and HAProxy have the others as `backup`. */
+export interface Preference {
+  readonly by: "zone" | "priority";
+  readonly count: number;
+}
+
 /** Starts a balancer for the servers on these ports of 127.0.0.1, with a timeout per attempt. */
-export type Contender = (ports: readonly number[], timeoutMs?: number) => Promise<Balanced>;
+export type Contender = (
+  ports: readonly number[],
+  timeoutMs?: number,
+  preference?: Preference,
+) => Promise<Balanced>;
 
 export function quorate(options: Pick<LoadBalancerOptions, "policy"> = {}): Contender {
-  return async (ports, timeoutMs = ATTEMPT_TIMEOUT_MS) => {
-    const endpoints = ports.map((port) => ({ id: String(port), host: "127.0.0.1", port }));
-    const balancer = createLoadBalancer({ ...options, endpoints });
+  return async (ports, timeoutMs = ATTEMPT_TIMEOUT_MS, preference) => {
+    const endpoints = ports.map((port, at) => ({
+      id: String(port),
+      host: "127.0.0.1",
+      port,
+      ...(preference?.by === "zone" && { zone: at < preference.count ? "near" : "far" }),
+      ...(preference?.by === "priority" && { priority: at < preference.count ? 0 : 1 }),
+    }));
+    const balancer = createLoadBalancer({
+      ...options,
+      endpoints,
+      ...(preference?.by === "zone" && { localZone: "near" }),
+    });
     await balancer.start();
     const settings = {
       attemptTimeoutMs: timeoutMs,
@@ -42,12 +62,12 @@ export function quorate(options: Pick<LoadBalancerOptions, "policy"> = {}): Cont
  * Passive checks with their default values; active ones need the commercial edition. nginx retries
  * a 404, but never counts it against the server, nor any status in response to a POST.
  */
-export const nginx: Contender = async (ports, timeoutMs = ATTEMPT_TIMEOUT_MS) =>
+export const nginx: Contender = async (ports, timeoutMs = ATTEMPT_TIMEOUT_MS, preference) =>
   through(
     await startNginxWith(
       (port) => `
   upstream servers {
-    ${ports.map((server) => `server 127.0.0.1:${server} max_fails=1 fail_timeout=10s;`).join(" ")}
+    ${ports.map((server, at) => `server 127.0.0.1:${server} max_fails=1 fail_timeout=10s${backup(at, preference)};`).join(" ")}
     keepalive 32;
   }
   server {
@@ -66,7 +86,7 @@ export const nginx: Contender = async (ports, timeoutMs = ATTEMPT_TIMEOUT_MS) =>
  * Layer 7 retries, and the circuit breaker of HAProxy's documentation with the default error limit.
  * That needs active checks, which no other contender has. HAProxy 2.6 cannot retry a 429.
  */
-export const haproxy: Contender = async (ports, timeoutMs = ATTEMPT_TIMEOUT_MS) =>
+export const haproxy: Contender = async (ports, timeoutMs = ATTEMPT_TIMEOUT_MS, preference) =>
   through(
     await startHaproxyWith(
       (port) => `
@@ -80,11 +100,12 @@ listen servers
   timeout check ${timeoutMs}ms
   retries 3
   retry-on all-retryable-errors 404
+  option allbackups
   option redispatch 1
   http-request disable-l7-retry if METH_POST
   option httpchk GET ${HEALTH_PATH}
   default-server check inter 1s rise 30 observe layer7 error-limit 10 on-error mark-down
-${ports.map((server) => `  server s${server} 127.0.0.1:${server}`).join("\n")}`,
+${ports.map((server, at) => `  server s${server} 127.0.0.1:${server}${backup(at, preference)}`).join("\n")}`,
     ),
   );
 
@@ -109,6 +130,10 @@ export const balancedPool: Contender = async (ports, timeoutMs = ATTEMPT_TIMEOUT
   });
   return { dispatcher: pool.compose(retry), stop: () => pool.destroy() };
 };
+
+function backup(index: number, preference: Preference | undefined): string {
+  return preference && index >= preference.count ? " backup" : "";
+}
 
 function through(proxy: { readonly port: number; stop(): Promise<void> }): Balanced {
   const dispatcher = new Pool(`http://127.0.0.1:${proxy.port}`);

@@ -23,6 +23,8 @@ export interface Fault {
 
 export const FAULTS = {
   hang: { respond: () => {}, breaksHealth: true },
+  // The health route does not use the database.
+  lostDatabase: { respond: (response) => response.writeHead(500).end(), breaksHealth: false },
   // A rate limiter exempts the health route.
   rateLimit: { respond: (response) => response.writeHead(429).end(), breaksHealth: false },
   // The wrong application has none of the routes.
