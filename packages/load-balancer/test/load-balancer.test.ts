@@ -306,6 +306,62 @@ describe("health", () => {
     expect(after["e1"]! / 10_000).toBeCloseTo(0.7, 1);
   });
 
+  it.each([
+    [{}, true],
+    [{ maxEjectionPercent: 10 }, true],
+    [{ maxEjectionPercent: 0 }, false],
+    [{ consecutiveErrors: 1_000 }, false],
+    [false, false],
+  ] as const)(
+    "failing primaries with outlierDetection %j: standby used is %s, within the ejection limit",
+    (outlierDetection, isUsed) => {
+      const { balancer, events } = setUp(
+        [0, 0, 0, 0, 1, 2].map((priority, at) => endpoint(`e${at}`, { priority })),
+        { policy: "round-robin", outlierDetection },
+      );
+      const used = new Set<string>();
+      for (let sent = 0; sent < 100; sent++) {
+        const pick = balancer.pick();
+        used.add(pick.endpoint.id);
+        pick.done(pick.endpoint.priority === 0 ? FAILURE : SUCCESS);
+      }
+      expect([used.has("e4"), used.has("e5")]).toEqual([isUsed, false]);
+      const ejected = events.filter(({ type }) => type === "ejected");
+      expect(ejected).toHaveLength(isUsed ? 1 : 0);
+    },
+  );
+
+  it.each([
+    [{}, 3],
+    [{ maxEjectionPercent: 10 }, 1],
+  ])(
+    "with a standby and %j, round robin ejects %i of 3 primaries that keep failing",
+    async (outlierDetection, count) => {
+      const endpoints = [0, 0, 0, 1].map((priority, at) => endpoint(`e${at}`, { priority }));
+      const { balancer, clock, events } = setUp(endpoints, {
+        policy: "round-robin",
+        outlierDetection,
+      });
+      for (let sent = 0; sent < 50; sent++) {
+        const pick = balancer.pick();
+        pick.done(pick.endpoint.priority === 0 ? FAILURE : SUCCESS);
+        await clock.advance(100);
+      }
+      expect(events.filter(({ type }) => type === "ejected")).toHaveLength(count);
+    },
+  );
+
+  it("a key returns to its primary even if the hash gave that no request meanwhile", async () => {
+    const endpoints = [0, 1, 1, 1].map((priority, at) => endpoint(`e${at}`, { priority }));
+    const { balancer, clock } = setUp(endpoints, { policy: "ring-hash" });
+    const ownerOf = (hashKey: string): string => balancer.pick({ hashKey }).endpoint.id;
+    for (let sent = 0; sent < 3; sent++) balancer.pick({ hashKey: "a" }).done(FAILURE);
+    const moved = ["a", "b", "c", "d"].find((key) => ownerOf(key) !== "e0");
+    expect(moved).toBeDefined();
+    await clock.advance(40_000);
+    expect(ownerOf(moved!)).toBe("e0");
+  });
+
   it("zones: requests stay local while healthy, and spill over by the factor 1.4", () => {
     const zones = ["here", "here", "there", "there"];
     const { balancer } = setUp(
