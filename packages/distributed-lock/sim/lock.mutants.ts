@@ -70,8 +70,20 @@ const mutants: MutantsOfTarget = {
     {
       bug: "semaphore: a waiter far from the front watches no contender",
       file: `${SRC}/acquire/permit-watcher.ts`,
-      original: "if (index === -1) await this.#locate(first);",
+      original: "if (index === -1) return this.#locate(first);",
       planted: "if (index === -1) return;",
+    },
+    {
+      bug: "semaphore: a waiter that the store returns beyond the limit watches no contender",
+      file: `${SRC}/acquire/permit-watcher.ts`,
+      original: "Math.max(0, index - this.#total), index)",
+      planted: "index > this.#total ? index : 0, index)",
+    },
+    {
+      bug: "semaphore: known contenders lose their number of permits",
+      file: `${SRC}/acquire/permit-watcher.ts`,
+      original: "this.#front = front;",
+      planted: 'this.#front = front.map((each) => ({ ...each, metadata: "" }));',
     },
     {
       bug: "a release removes the first contender",

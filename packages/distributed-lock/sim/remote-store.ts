@@ -1,5 +1,6 @@
 import { type Clock, pick, type Random } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
+import { decodePermits, permitsPrefix } from "../src/core/admission.ts";
 import type {
   Admission,
   AdmissionRequest,
@@ -147,6 +148,25 @@ export class RemoteStore implements CoordinationStore {
 class DecidingStore extends RemoteStore {
   override join(request: JoinRequest, call?: StoreCall): Promise<ContenderStatus | "refused"> {
     return this.send(call, "join", request, "decide");
+  }
+
+  override async contenders(
+    queue: string,
+    limit: number,
+    call?: StoreCall,
+    known?: readonly Contender[],
+  ): Promise<readonly Contender[]> {
+    if (!known) return super.contenders(queue, limit, call);
+    const front = await super.contenders(queue, 2 * limit, call);
+    const reduced = front.map((contender) => {
+      const { permits } = decodePermits(contender.metadata);
+      return { ...contender, metadata: permitsPrefix(permits, "") };
+    });
+    const start = front.findIndex(({ id }) => id === known[0]?.id);
+    const isIntact = known.every(
+      ({ id, ref }, at) => front[start + at]?.id === id && front[start + at]?.ref === ref,
+    );
+    return isIntact ? reduced.toSpliced(start, known.length, ...known) : reduced;
   }
 
   joinIfFree(

@@ -27,6 +27,7 @@ const HOUR_MS = 3_600_000;
 onServer(REDIS, (bench) => {
   layoutCases(bench);
   decisionCases(bench);
+  fullSemaphoreCases(bench);
   permissionCases(bench);
   aclCases(bench);
   evictionCases(bench);
@@ -232,7 +233,21 @@ function decisionCases(bench: Workbench): void {
       const queue = `model ${totalPermits}`;
       const sessions = [];
       let list = [];
+      let front = [];
       for (let step = 0; step < 300; step++) {
+        if (step % 3 === 0) {
+          const refs = list.map(({ ref }) => ref);
+          if (list.length > 0) {
+            const { ahead } = await store.standing(list.at(-1), { roles: "any", limit: 3 });
+            expect(ahead).toEqual(refs.slice(-4, -1).toReversed());
+          }
+          // The caller's guess may be right, outdated, or missing a contender that is still queued.
+          const remaining = front.filter(({ ref }) => refs.includes(ref));
+          const known = pick(random, [remaining, remaining.slice(1), front, front.toSpliced(1, 1)]);
+          front = await store.contenders(queue, totalPermits, {}, known);
+          expect(front.map(({ ref }) => ref)).toEqual(refs.slice(0, 2 * totalPermits));
+          expect(front).toEqual(await store.contenders(queue, 2 * totalPermits));
+        }
         while (sessions.length < 4)
           sessions.push(...(await Promise.all([1, 2, 3].map(() => store.openSession(HOUR_MS)))));
         const { id: sessionId } = pick(random, sessions);
@@ -276,6 +291,70 @@ function decisionCases(bench: Workbench): void {
     await held.release();
     await Promise.all(waiting);
     expect(served).toEqual(["turn b", "turn c"]);
+  });
+}
+
+function fullSemaphoreCases(bench: Workbench): void {
+  /** Fills a semaphore with holders that have a session each, and adds four waiters. */
+  async function fill(total: number, pollMs: number) {
+    const admin = connect(bench);
+    await admin.flushall();
+    const store = openStore(connect(bench), { pollMs });
+    const holders = await Promise.all(
+      Array.from({ length: total }, () => joinQueue(store, "full")),
+    );
+    const locks = createLocks(store, { ttlMs: HOUR_MS });
+    onTestFinished(() => locks.stop());
+    const wait = async () => {
+      const waiters = [1, 2, 3, 4].map(() => locks.semaphore("full", total).acquire());
+      void Promise.allSettled(waiters);
+      for (const { ref } of holders) await untilSubscribed(admin, ref);
+      return waiters;
+    };
+    const stat = async (name: string) =>
+      Number(new RegExp(`${name}[:=](\\d+)`).exec(await admin.info("all"))?.[1] ?? 0);
+    return { admin, store, holders, wait, stat };
+  }
+
+  it.each([10, 1_000])(
+    "a handover among %i holders takes few commands and bytes",
+    async (total) => {
+      const { admin, store, holders, wait } = await fill(total, HOUR_MS);
+      const waiters = await wait();
+      const refs = new Set((await store.contenders("full", total)).map(({ ref }) => ref));
+      for (const at of [0, 7, 3]) {
+        await admin.config("RESETSTAT");
+        await store.leave(holders[at], holders[at].token);
+        refs.delete(holders[at].ref);
+        const { ref, alongside } = await waiters.shift();
+        expect(alongside).toEqual([...refs].toReversed());
+        refs.add(ref);
+      }
+      const stats = await admin.info("stats");
+      expect(Number(/total_commands_processed:(\d+)/.exec(stats)[1])).toBeLessThan(150);
+      expect(Number(/total_net_output_bytes:(\d+)/.exec(stats)[1])).toBeLessThan(3_000);
+    },
+  );
+
+  it("one poll covers all holders, and finds a removal that was not announced", async () => {
+    const { admin, holders, wait, stat } = await fill(200, 20);
+    const [first] = await wait();
+    // Each shared poll renews the index once.
+    for (let round = 0; round < 2; round++) {
+      await admin.config("RESETSTAT");
+      while ((await stat("cmdstat_pexpire:calls")) < 3);
+    }
+    expect(await stat("cmdstat_evalsha:calls")).toBeLessThan(200);
+    await admin.zrem(`${BASE}:order:full`, holders[77].ref);
+    expect((await first).alongside).not.toContain(holders[77].ref);
+  });
+
+  it("a waiter takes over at a dead holder's deadline, without waiting for a poll", async () => {
+    const { admin, holders, store } = await fill(50, HOUR_MS);
+    await admin.zadd(`${BASE}:deadlines`, Date.now() + 300, holders[20].sessionId);
+    await using locks = createLocks(store, { ttlMs: HOUR_MS });
+    const { alongside } = await locks.semaphore("full", 50).acquire();
+    expect(new Set(alongside)).toEqual(new Set(holders.toSpliced(20, 1).map(({ ref }) => ref)));
   });
 }
 
@@ -343,7 +422,10 @@ function aclCases(bench: Workbench): void {
     await locks.once("acl-job", 1, () => {});
     const semaphore = locks.semaphore("acl-burst", 9);
     const burst = await Promise.all([1, 2, 3, 4].map(() => semaphore.acquire()));
-    await Promise.all(burst.map((each) => each.release()));
+    const waiting = semaphore.run(() => {}, { permits: 9 });
+    const gone = burst.map(({ ref }) => store.whenGone("acl-burst", ref));
+    await untilSubscribed(admin, burst[3].ref);
+    await Promise.all([waiting, ...gone, ...burst.map((each) => each.release())]);
     for (const permits of [2, 3, 9]) await semaphore.tryAcquire({ permits });
     await locks.mutexes(["acl-a", "acl-b"]).run(() => {});
     await locks.stop();

@@ -81,6 +81,10 @@ class PermitWatcher {
   readonly #watches = new Map<string, AbortController>();
   /** For contenders of this process that are not watched yet, the timer that starts the watch. */
   readonly #delayedWatches = new Map<string, Timer>();
+  /** The result of the last read. */
+  #front: readonly Contender[] = [];
+  /** The refs whose watches have ended since the last read started. */
+  readonly #departed = new Set<string>();
   /** True if the queue may have changed since the last read started. */
   #isStale = false;
   #isRefreshing = false;
@@ -150,7 +154,10 @@ class PermitWatcher {
     const { store } = this.#env;
     this.#isStale = false;
     // There are at most `total` holders. One more entry usually includes the first waiter.
-    const front = await this.#read((call) => store.contenders(this.#queue, this.#total + 1, call));
+    const front = await this.#read((call) =>
+      store.contenders(this.#queue, this.#total + 1, call, this.#takeKnown()),
+    );
+    this.#front = front;
     const refs = front.map(({ ref }) => ref);
     // Admitting the first waiter invalidates the watcher, but this read also covers its successor.
     const wasStale = this.#isStale;
@@ -159,8 +166,26 @@ class PermitWatcher {
     const first = this.#line[0];
     if (!first) return;
     const index = front.findIndex(({ id }) => id === first.place.id);
-    if (index === -1) await this.#locate(first);
-    else this.#watchAll(this.#withoutOwn(front.slice(0, index), first.session));
+    if (index === -1) return this.#locate(first);
+    const nearest = front.slice(Math.max(0, index - this.#total), index);
+    this.#watchAll(this.#withoutOwn(nearest, first.session));
+  }
+
+  /** Guesses which contenders remain. Those ahead of all watches may have left unnoticed. */
+  #takeKnown(): readonly Contender[] {
+    const remaining = this.#front.filter(({ ref }) => !this.#departed.has(ref));
+    this.#departed.clear();
+    const start = remaining.findIndex(({ ref }) => this.#isWatched(ref));
+    return start === -1 ? [] : remaining.slice(start);
+  }
+
+  #isWatched(ref: string): boolean {
+    return this.#watches.has(ref) || this.#delayedWatches.has(ref);
+  }
+
+  #onDeparture(ref: string): void {
+    this.#departed.add(ref);
+    this.#invalidate();
   }
 
   #admit(front: readonly Contender[], refs: readonly string[]): void {
@@ -219,7 +244,7 @@ class PermitWatcher {
   #withoutOwn(contenders: readonly Contender[], session: DrivenSession): readonly string[] {
     const others = contenders.slice(0, 1).map(({ ref }) => ref);
     for (const { id, ref } of contenders.slice(1)) {
-      if (this.#delayedWatches.has(ref) || this.#watches.has(ref)) continue;
+      if (this.#isWatched(ref)) continue;
       if (!this.#delayWatch(session, id, ref)) others.push(ref);
     }
     return others;
@@ -228,7 +253,7 @@ class PermitWatcher {
   #delayWatch(session: DrivenSession, id: string, ref: string): boolean {
     const onLeft = (): void => {
       this.#delayedWatches.get(ref)?.cancel();
-      if (this.#delayedWatches.delete(ref)) this.#invalidate();
+      if (this.#delayedWatches.delete(ref)) this.#onDeparture(ref);
     };
     if (this.#closed.aborted || !session.onLeft(id, onLeft)) return false;
     const timer = this.#env.clock.setTimer(OWN_WATCH_DELAY_MS, () => {
@@ -256,6 +281,6 @@ class PermitWatcher {
       if (!this.#closed.aborted) this.#fail(asLockError(error));
     }
     this.#watches.delete(ref);
-    this.#invalidate();
+    this.#onDeparture(ref);
   }
 }

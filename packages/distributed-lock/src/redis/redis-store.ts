@@ -34,21 +34,26 @@ import { RedisKeys } from "./redis-keys.ts";
 import {
   parseAdmissions,
   parseBurst,
+  parseFront,
   parseInteger,
   parseJoin,
   parsePair,
-  parseRef,
+  parsePresence,
   parseString,
   parseStrings,
   ROLE_LETTERS,
+  toContender,
 } from "./replies.ts";
 import {
   CONTENDERS,
+  describeRun,
   END_SESSION,
   JOIN,
   KEEP_ALIVE,
   LEAVE,
   OPEN_SESSION,
+  PERMIT_FRONT,
+  POLL,
   READ_CHANNEL_PREFIX,
   READ_RECORD,
   type Script,
@@ -56,6 +61,7 @@ import {
   TIME_LEFT,
   WRITE_RECORD,
 } from "./scripts.ts";
+import { type Presence, SharedPolls } from "./shared-polls.ts";
 import { Subscriptions } from "./subscriptions.ts";
 
 /** Options for `createRedisStore`. */
@@ -105,6 +111,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   readonly #bursts = new Bursts((requests: readonly JoinRequest[]) => this.#joinBurst(requests));
   readonly #keys: RedisKeys;
   readonly #eviction: EvictionCheck;
+  readonly #polls: SharedPolls;
   readonly #subscriptions: Subscriptions;
 
   constructor(
@@ -119,6 +126,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     this.#calls = new BackendCalls(clock, backendTimeouts(checked), isRefusal, isReadOnly);
     this.#keys = new RedisKeys(checked.prefix ?? "quorate:locks");
     this.#eviction = new EvictionCheck(checked.eviction ?? "warn");
+    this.#polls = new SharedPolls(clock, (queue, refs) => this.#pollAll(queue, refs));
     this.#subscriptions = new Subscriptions(this.#client, clock, async () =>
       parseString(await this.#run(READ_CHANNEL_PREFIX, [this.#keys.deadlines], [])),
     );
@@ -207,25 +215,32 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     return this.#leave(departures);
   }
 
-  async contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]> {
+  async contenders(
+    queue: string,
+    limit: number,
+    call?: StoreCall,
+    known?: readonly Contender[],
+  ): Promise<readonly Contender[]> {
+    if (known) {
+      // Known contenders are not sent, so it is cheap to include as many waiters as holders.
+      const values = [`${2 * limit}`, ...describeRun(known.map(({ ref }) => ref))];
+      const keys = this.#keys.forQueue(queue, "permits");
+      return parseFront(await this.#run(PERMIT_FRONT, keys, values, call), queue, known);
+    }
     const reply = await this.#run(CONTENDERS, this.#keys.forQueue(queue), [String(limit)], call);
-    return parseStrings(reply).map((entry) => {
-      const [ref, metadata] = parsePair(entry);
-      const { token, role, id, sessionId } = parseRef(ref);
-      return { queue, token, role, id, sessionId, ref, metadata };
-    });
+    return parseStrings(reply).map((entry) => toContender(queue, ...parsePair(entry)));
   }
 
   async whenGone(queue: string, ref: string, call?: StoreCall): Promise<void> {
-    await this.#calls.wait(call, {
-      listen: (wake) => this.#subscriptions.listen(`gone:${ref}`, wake),
-      // Nothing is published when a session expires, so poll again just after its deadline.
-      look: async () => {
-        const reply = await this.#run(TIME_LEFT, this.#keys.forQueue(queue), [ref], call);
-        const remainingMs = parseInteger(reply);
-        return remainingMs < 0 ? "over" : remainingMs + 1;
-      },
-    });
+    const poller = this.#polls.poller(queue, ref);
+    try {
+      await this.#calls.wait(call, {
+        listen: (wake) => this.#subscriptions.listen(`gone:${ref}`, wake),
+        look: async () => (await poller.poll()) ?? this.#pollOne(queue, ref, call),
+      });
+    } finally {
+      poller.stop();
+    }
   }
 
   async whenJoined(queue: string, call?: StoreCall): Promise<void> {
@@ -266,6 +281,23 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Nothing is published when a session expires, so the next poll is just after its deadline. */
+  async #pollOne(queue: string, ref: string, call?: StoreCall): Promise<number | "over"> {
+    const reply = await this.#run(TIME_LEFT, this.#keys.forQueue(queue), [ref], call);
+    const remainingMs = parseInteger(reply);
+    return remainingMs < 0 ? "over" : remainingMs + 1;
+  }
+
+  async #pollAll(queue: string, watched: readonly string[]): Promise<Presence> {
+    // Tokens have 16 digits, so this is the order of the queue.
+    const refs = watched.toSorted();
+    const values = [...describeRun(refs), `${this.#calls.pollMs}`];
+    return parsePresence(
+      await this.#run(POLL, this.#keys.forQueue(queue, "permits"), values),
+      refs,
+    );
   }
 
   async #join(request: JoinRequest): Promise<ContenderStatus | "refused"> {

@@ -3,6 +3,7 @@
  * node-redis can turn strings into buffers, and both libraries can return integers as strings.
  */
 import { describeValue } from "@quorate/runtime/options";
+import { permitsPrefix } from "../core/admission.ts";
 import type {
   Admission,
   Contender,
@@ -11,6 +12,7 @@ import type {
   Role,
 } from "../store/coordination-store.ts";
 import { StoreError } from "../store/store-error.ts";
+import type { Presence } from "./shared-polls.ts";
 
 export const ROLE_LETTERS: Readonly<Record<Role, string>> = { exclusive: "x", shared: "s" };
 
@@ -69,6 +71,31 @@ function parseHolders(reply: unknown): readonly string[] {
   return text === "" ? [] : text.split(" ").toReversed();
 }
 
+export function parseFront(
+  reply: unknown,
+  queue: string,
+  known: readonly Contender[],
+): Contender[] {
+  const text = parseString(reply);
+  if (text === "") return [];
+  return text.split(" ").flatMap((entry) => {
+    if (entry === "known") return known;
+    const [permits, ref] = parsePair(entry);
+    return toContender(queue, ref, permitsPrefix(parseInteger(permits), ""));
+  });
+}
+
+export function toContender(queue: string, ref: string, metadata: string): Contender {
+  const { token, role, id, sessionId } = parseRef(ref);
+  return { queue, token, role, id, sessionId, ref, metadata };
+}
+
+export function parsePresence(reply: unknown, expected: readonly string[]): Presence {
+  const [validMs, actual] = parseArray(reply);
+  const refs = new Set(actual === undefined ? expected : parseHolders(actual));
+  return { refs, validMs: parseInteger(validMs) };
+}
+
 export function parseInteger(reply: unknown): number {
   const value = typeof reply === "string" && reply !== "" ? Number(reply) : reply;
   if (typeof value === "number" && Number.isInteger(value)) return value;
@@ -82,7 +109,7 @@ export function parsePair(text: string): [string, string] {
   return [text.slice(0, end), text.slice(end + 1)];
 }
 
-export function parseRef(ref: string): Pick<Contender, "token" | "role" | "id" | "sessionId"> {
+function parseRef(ref: string): Pick<Contender, "token" | "role" | "id" | "sessionId"> {
   const [, token, role, id] = REF.exec(ref) ?? [];
   if (token === undefined || id === undefined) throw unexpected("a contender's ref", ref);
   const dot = id.indexOf(".");

@@ -21,6 +21,8 @@ const MAX_EXPIRED_SESSIONS = 16;
 const MAX_PLACES_PER_CALL = 1_000;
 /** The number of refs that a script reads from a sorted set with one command. */
 const SCAN_BATCH = 16;
+/** The most refs that `POLL` returns per watched contender. Those beyond are polled one by one. */
+const MAX_POLL_SPREAD = 4;
 /** The indexes of writers and of permits are caches. They expire when unused for this long. */
 const INDEX_TTL_MS = 60_000;
 
@@ -127,33 +129,41 @@ end
 `;
 
 /**
- * Defines `holdersOf`, which returns the refs of a semaphore's holders in order, and the permits of
- * the holders and the first waiter. The number of commands does not depend on the holders.
- *
- * The index, which replaces `writers` in `KEYS`, has the contenders with several permits and a mark
- * `seen` like that of the writers. A session is looked up only if it is listed as expired, or is the
- * oldest holder's, which catches deadlines that were evicted.
+ * Defines `liveRange`, which returns up to `limit` live refs from a score on, backwards if `isBack`.
+ * The number of commands does not depend on `limit`: a session is looked up only if it is listed as
+ * expired, or is the oldest contender's, which catches deadlines that were evicted.
  */
-const PERMIT_FUNCTIONS = `
-local index = KEYS[4]
-local function permitsOf(metadata)
-  return tonumber(string.match(metadata, '^quorate%-permits=([1-9]%d?%d?%d?);') or 1)
-end
-
-local function liveFront(limit)
-  local refs = redis.call('ZRANGEBYSCORE', order, '0', '+inf', 'LIMIT', '0', limit)
+const RANGE_FUNCTIONS = `
+local function liveRange(from, limit, isBack)
+  local command = isBack and 'ZREVRANGEBYSCORE' or 'ZRANGEBYSCORE'
+  local refs = redis.call(command, order, from, isBack and '0' or '+inf', 'LIMIT', '0', limit)
   if #refs == 0 then return refs end
-  local expired, isIntact = {}, isAlive(refs[1])
+  local oldest = isBack and #refs or 1
+  local expired, isIntact = {}, isAlive(refs[oldest])
   for _, session in ipairs(redis.call('ZRANGEBYSCORE', deadlines, '-inf', now)) do
     expired[session] = true
   end
   if isIntact and not next(expired) then return refs end
-  for at = 2, #refs do
-    local isSuspect = not isIntact or expired[sessionOf(idOf(refs[at]))]
-    if isSuspect and not isAlive(refs[at]) then isIntact = false end
+  for at, ref in ipairs(refs) do
+    local isSuspect = not isIntact or expired[sessionOf(idOf(ref))]
+    if at ~= oldest and isSuspect and not isAlive(ref) then isIntact = false end
   end
   if isIntact then return refs end
-  return liveFront(limit)
+  return liveRange(from, limit, isBack)
+end
+`;
+
+/**
+ * Defines `holdersOf`, which returns the refs of a semaphore's holders in order, and the permits of
+ * the holders and the first waiter. The number of commands does not depend on the holders.
+ *
+ * The index, which replaces `writers` in `KEYS`, has the contenders with several permits and a mark
+ * `seen` like that of the writers.
+ */
+const PERMIT_FUNCTIONS = `${RANGE_FUNCTIONS}
+local index = KEYS[4]
+local function permitsOf(metadata)
+  return tonumber(string.match(metadata, '^quorate%-permits=([1-9]%d?%d?%d?);') or 1)
 end
 
 local function indexPermits(refs)
@@ -184,7 +194,7 @@ local function indexPermits(refs)
 end
 
 local function holdersOf(total)
-  local refs, taken = liveFront(total), 0
+  local refs, taken = liveRange('0', total), 0
   local permits = #refs > 0 and indexPermits(refs)
   for at = 1, #refs do
     taken = taken + (permits[refs[at]] or 1)
@@ -196,6 +206,11 @@ end
 
 function script(source: string): Script {
   return { source, sha: createHash("sha1").update(source).digest("hex") };
+}
+
+/** Identifies consecutive refs in constant space: by the first one, their number and their SHA-1. */
+export function describeRun(refs: readonly string[]): string[] {
+  return [refs[0] ?? "", `${refs.length}`, createHash("sha1").update(refs.join(" ")).digest("hex")];
 }
 
 /** Returns the prefix of all channels. Only the server sees the client's `keyPrefix` applied. */
@@ -295,7 +310,8 @@ if total == 1 or (wasEmpty and count == 1) or call('ZCARD', order) - count >= to
   return replies
 end
 ${PERMIT_FUNCTIONS}
-replies[count + 1] = holdersOf(total)
+local holders = holdersOf(total)
+if string.find(holders, replies[1][1] or '', 1, true) then replies[count + 1] = holders end
 return replies
 `;
 
@@ -405,7 +421,10 @@ return standingOf(isNew and ref or refOf(id), ARGV[5], tonumber(ARGV[6]))
 export const STANDING: Script = script(`${CLOCK}${STANDING_FUNCTIONS}
 local ref = refOf(ARGV[1])
 if not ref or not isAlive(ref) then return {} end
-return standingOf(ref, ARGV[2], tonumber(ARGV[3]))
+local roles, limit = ARGV[2], tonumber(ARGV[3])
+if roles ~= 'any' or limit <= 1 then return standingOf(ref, roles, limit) end
+${RANGE_FUNCTIONS}
+return liveRange(tokenOf(ref), limit + 1, true)
 `);
 
 /**
@@ -458,6 +477,45 @@ while #found < limit do
   end
 end
 return found
+`);
+
+/**
+ * Returns the first contenders of a semaphore, each as `<permits>\n<ref>`, separated by spaces.
+ * `ARGV` has the limit, and `describeRun` of a run that the caller knows. If
+ * the queue has exactly that run, `known` takes its place in the reply.
+ */
+export const PERMIT_FRONT: Script = script(`${CLOCK}${QUEUE_FUNCTIONS}${PERMIT_FUNCTIONS}
+local refs, first, count, digest = liveRange('0', ARGV[1]), ARGV[2], ARGV[3], ARGV[4]
+local permits = #refs > 0 and indexPermits(refs)
+local found, at = {}, 1
+while at <= #refs do
+  local ref, last = refs[at], at + count - 1
+  if ref == first and last <= #refs and redis.sha1hex(table.concat(refs, ' ', at, last)) == digest then
+    found[#found + 1], at = 'known', last + 1
+  else
+    found[#found + 1], at = (permits[ref] or '1') .. '\\n' .. ref, at + 1
+  end
+end
+return table.concat(found, ' ')
+`);
+
+/**
+ * Polls a run of contenders. `ARGV` has its `describeRun` and the poll interval.
+ * Returns the milliseconds until the next poll, which is earlier if a session may expire, followed
+ * by the actual refs if they differ. The index of permits is retained for as long as a caller waits.
+ */
+export const POLL: Script = script(`${CLOCK}${QUEUE_FUNCTIONS}${RANGE_FUNCTIONS}
+local from, count, due, expiring = tokenOf(ARGV[1]), ARGV[2], now + ARGV[4], {}
+local refs = liveRange(from, count)
+local differs = redis.sha1hex(table.concat(refs, ' ')) ~= ARGV[3]
+if differs then refs = liveRange(from, count * ${MAX_POLL_SPREAD}) end
+local scored = redis.call('ZRANGEBYSCORE', deadlines, now, due, 'WITHSCORES')
+for at = 1, #scored, 2 do expiring[scored[at]] = scored[at + 1] + 1 end
+for at = 1, #scored > 0 and #refs or 0 do
+  due = math.min(due, expiring[sessionOf(idOf(refs[at]))] or due)
+end
+redis.call('PEXPIRE', KEYS[4], ${INDEX_TTL_MS})
+return { math.ceil(math.min(due - now, ${Number.MAX_SAFE_INTEGER})), differs and table.concat(refs, ' ') or nil }
 `);
 
 /** Returns the milliseconds until a contender's session expires, or -1 if the contender is gone. */

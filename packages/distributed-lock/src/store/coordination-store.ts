@@ -100,8 +100,19 @@ export interface CoordinationStore {
   /** Same as `leave` for up to 1,000 places of one session. It need not be atomic. */
   leaveAll?(departures: readonly Departure[], call?: StoreCall): Promise<void>;
 
-  /** Returns the first `limit` contenders of a queue, in order. A linearizable read. */
-  contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]>;
+  /**
+   * Returns the first `limit` contenders of a queue, in order. A linearizable read.
+   *
+   * @param known Passed by a semaphore's waiters, and may be ignored: contenders of an earlier result
+   * that are probably still queued, one after the other. A store that verifies this need not
+   * transfer them again. It may also exceed `limit`, and cut metadata after the number of permits.
+   */
+  contenders(
+    queue: string,
+    limit: number,
+    call?: StoreCall,
+    known?: readonly Contender[],
+  ): Promise<readonly Contender[]>;
 
   /**
    * Resolves once the contender with this `ref` is not in the queue. Resolves immediately if it is
