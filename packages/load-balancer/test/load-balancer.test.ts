@@ -351,6 +351,21 @@ describe("health", () => {
     },
   );
 
+  it.each([
+    ["stays with a single primary if the standby has the same errors", ["e0", "e1"], 0],
+    ["leaves a single primary that alone has them", ["e0"], 1],
+  ])("with a broken route, traffic %s", (_, broken, standbyShare) => {
+    const { balancer } = setUp([0, 1].map((priority) => endpoint(`e${priority}`, { priority })));
+    let moved = 0;
+    for (let sent = 0; sent < 3_000; sent++) {
+      const pick = balancer.pick();
+      const isBadRoute = sent % 3 === 0 || (sent >= 60 && sent < 65);
+      moved += pick.endpoint.priority;
+      pick.done(isBadRoute && broken.includes(pick.endpoint.id) ? FAILURE : SUCCESS);
+    }
+    expect(moved / 3_000).toBeCloseTo(standbyShare, 1);
+  });
+
   it("a key returns to its primary even if the hash gave that no request meanwhile", async () => {
     const endpoints = [0, 1, 1, 1].map((priority, at) => endpoint(`e${at}`, { priority }));
     const { balancer, clock } = setUp(endpoints, { policy: "ring-hash" });

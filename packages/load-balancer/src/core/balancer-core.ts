@@ -200,6 +200,8 @@ export class BalancerCore {
         this.#outliers?.unavailable(slot, nowMs, connectMs, result === "unavailable");
       } else if (!isExcused || this.#options.outlierDetection) {
         this.#outliers?.failed(slot, nowMs, this.#lanes.replaceable.has(slot));
+        if (this.#lanes.hasPreference)
+          this.#outliers?.reconsider((each) => this.#streaks?.isFailing(each) === true);
       }
     }
     this.#reportAvoidance();

@@ -89,6 +89,7 @@ interface Tally {
   countsTowardLimit: boolean;
 }
 
+const CONSECUTIVE_ERRORS = 5;
 export const BASE_EJECTION_MS = 30_000;
 const UNAVAILABLE_EJECTION_MS = 1_000;
 /** Testing a host that drops packets costs a connect timeout, so it stays ejected longer. */
@@ -233,6 +234,18 @@ export class OutlierDetector {
     this.#eject(slot, tally, nowMs, durationMs, reason);
   }
 
+  /**
+   * Ends the ejections that chance explains by now. An idle standby shows that it has the same
+   * errors only after it has taken over.
+   */
+  reconsider(isFailing: (slot: number) => boolean): void {
+    for (const [slot, tally] of this.#tallies) {
+      const isForStreak = tally.countsTowardLimit && tally.consecutiveErrors >= CONSECUTIVE_ERRORS;
+      if (isForStreak && !isFailing(slot) && this.#mayBeChance(slot, tally))
+        this.#readmit(slot, tally, "the other endpoints have the same errors");
+    }
+  }
+
   /** Readmits an ejected endpoint early, because an active health check succeeded. */
   checkedHealthy(slot: number): void {
     const tally = this.#tallies.get(slot);
@@ -263,7 +276,7 @@ export class OutlierDetector {
     tally.requests++;
     tally.failedAtMs = nowMs;
     if (tally.consecutiveErrors === 0) tally.failingSinceMs = nowMs;
-    return ++tally.consecutiveErrors >= (this.#options.consecutiveErrors ?? 5);
+    return ++tally.consecutiveErrors >= (this.#options.consecutiveErrors ?? CONSECUTIVE_ERRORS);
   }
 
   /**
