@@ -1272,6 +1272,9 @@ importers:
       '@quorate/stream':
         specifier: workspace:^
         version: link:../stream
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@types/bytes':
         specifier: ^3.1.6
         version: 3.1.6

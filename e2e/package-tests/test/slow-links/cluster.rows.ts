@@ -2,7 +2,7 @@ import { Api } from "@quorate/cluster/http";
 import { BalancedServices } from "@quorate/cluster/services";
 import { createLoadBalancer } from "@quorate/load-balancer";
 import { expect } from "vitest";
-import type { Lab, Rows } from "./lab.ts";
+import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
 const route = (handle) => ({ schemas: {}, handle });
 

@@ -2,7 +2,7 @@ import { createFileSystem, createStorageNode } from "@quorate/file-system";
 import { startLocalKv } from "@quorate/kv/local";
 import { pause } from "@quorate/runtime";
 import { expect } from "vitest";
-import type { Lab, Rows } from "./lab.ts";
+import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
 const MIB = 2 ** 20;
 

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { connectKv, scan, startKvNode, withPrefix } from "@quorate/kv";
 import { addressOf, withAddresses } from "@quorate/test-kit/address-transport";
 import { expect } from "vitest";
-import type { Lab, Rows } from "./lab.ts";
+import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
 export const ITEMS = withPrefix("item/");
 export const LARGEST = 1_570_000;

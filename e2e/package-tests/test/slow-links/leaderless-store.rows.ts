@@ -5,7 +5,7 @@ import {
 } from "@quorate/leaderless-store";
 import { pause } from "@quorate/runtime";
 import { expect } from "vitest";
-import type { Lab, Rows } from "./lab.ts";
+import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
 const nodes = ["a", "b", "c"];
 

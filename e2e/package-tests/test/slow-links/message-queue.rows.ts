@@ -1,7 +1,7 @@
 import { bytes, connectMessageQueue, createMessageQueue } from "@quorate/message-queue";
 import { randomBytes } from "node:crypto";
 import { expect } from "vitest";
-import type { Lab, Rows } from "./lab.ts";
+import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
 const LARGEST = 7_999_000;
 const MEDIUM = 900_000;

@@ -1,6 +1,6 @@
 import { createRegisterNode, LogRegisterStorage } from "@quorate/paxos/register";
 import { expect } from "vitest";
-import type { Lab, Rows } from "./lab.ts";
+import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
 const members = ["a", "b", "c"];
 

@@ -2,7 +2,7 @@ import { raftConsensus } from "@quorate/raft";
 import { connect, replicateWith } from "@quorate/replication/replicate";
 import { addressOf, withAddresses } from "@quorate/test-kit/address-transport";
 import { expect } from "vitest";
-import type { Lab, Rows } from "./lab.ts";
+import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
 const actions = { upload: (state, bytes) => (state.bytes += bytes.length) };
 

@@ -1,7 +1,7 @@
 import { createShardAdmin, createShardedKv, inNamespace } from "@quorate/sharding";
 import { expect } from "vitest";
 import { fill, ITEMS, LARGEST, sizesOf, startStore, sum, times } from "./kv.rows.ts";
-import type { Lab, Rows } from "./lab.ts";
+import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
 async function start(lab: Lab) {
   const [a, b] = [await startStore(lab, ["a"]), await startStore(lab, ["b"])];

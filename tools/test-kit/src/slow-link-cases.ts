@@ -1,7 +1,8 @@
-import { pause, seededRandom } from "@quorate/runtime";
+import { pause, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { SlowLink } from "@quorate/servers/slow-link";
-import { createTcpTransport } from "@quorate/transport/tcp";
+import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
+import { expect, it } from "vitest";
 
 /** 8 Mbit/s. */
 const BYTES_PER_SECOND = 1_000_000;
@@ -20,16 +21,23 @@ export interface Rows {
   readonly freezes: readonly (Row & { readonly withinMs: number })[];
 }
 
+interface Dependencies {
+  readonly transport: TcpTransport;
+  readonly clock: VirtualClock;
+  readonly random: Random;
+  readonly fileSystem: MemoryFileSystem;
+}
+
 /** Processes with TCP transports, and a throttled link between each two, in virtual time. */
 export class Lab {
-  readonly clock = new VirtualClock();
-  readonly link = new SlowLink(this.clock, Infinity);
-  readonly #transports = [];
-  readonly #limits = new Map();
-  readonly #cleanups = [];
+  readonly clock: VirtualClock = new VirtualClock();
+  readonly link: SlowLink = new SlowLink(this.clock, Infinity);
+  readonly #transports: { transport: TcpTransport; port: number }[] = [];
+  readonly #limits = new Map<string, number>();
+  readonly #cleanups: (() => unknown)[] = [];
 
   /** Returns the dependencies of a new process. Its transport has started, and knows all others. */
-  async process(name, transportOptions = {}) {
+  async process(name: string, transportOptions: object = {}): Promise<Dependencies> {
     const { clock, link } = this;
     const random = seededRandom(name);
     const options = { clusterId: "lab", nodeId: name, listen: { port: 0 }, flushTimeoutMs: 0 };
@@ -40,7 +48,8 @@ export class Lab {
     this.#transports.push({ transport, port });
     for (const other of others) {
       const { nodeId } = other.transport;
-      const rate = () => this.#limits.get(name) ?? this.#limits.get(nodeId) ?? link.bytesPerSecond;
+      const rate = (): number =>
+        this.#limits.get(name) ?? this.#limits.get(nodeId) ?? link.bytesPerSecond;
       transport.addPeer(nodeId, await link.open(other.port, rate));
       other.transport.addPeer(name, await link.open(port, rate));
     }
@@ -48,22 +57,22 @@ export class Lab {
   }
 
   /** Stops all bytes to and from a process. Its connections stay open. */
-  freeze(name) {
+  freeze(name: string): void {
     this.limit(name, 0);
   }
 
   /** Gives the links of one process another bandwidth. */
-  limit(name, bytesPerSecond) {
+  limit(name: string, bytesPerSecond: number): void {
     this.#limits.set(name, bytesPerSecond);
   }
 
   /** Runs `cleanup` at the end, before those that were added earlier. */
-  defer(cleanup) {
+  defer(cleanup: () => unknown): void {
     this.#cleanups.unshift(cleanup);
   }
 
   /** Prepares a row on unlimited links, and measures its work on slow ones. */
-  async measure({ prepare }: Row) {
+  async measure({ prepare }: Row): Promise<{ bytes: number; ms: number }> {
     const { clock, link } = this;
     try {
       const work = await this.#run(prepare(this));
@@ -81,10 +90,26 @@ export class Lab {
     }
   }
 
-  #run(work) {
+  #run<T>(work: T): Promise<Awaited<T>> {
     const expiry = pause(this.clock, MAX_RUN_MS).then(() => {
       throw new Error(`unfinished after ${MAX_RUN_MS} ms and ${this.link.bytesCarried} bytes`);
     });
     return this.link.until(Promise.race([work, expiry]));
+  }
+}
+
+export function slowLinkCases({ transfers, freezes }: Rows): void {
+  for (const row of transfers) {
+    it(`${row.name} takes at most twice its bytes`, async () => {
+      const { bytes } = await new Lab().measure(row);
+      expect(bytes).toBeGreaterThan(row.bytes / 2);
+      expect(bytes).toBeLessThanOrEqual(2 * row.bytes);
+    });
+  }
+
+  for (const row of freezes) {
+    it(`${row.name} leaves the failing node within ${row.withinMs} ms`, async () => {
+      expect((await new Lab().measure(row)).ms).toBeLessThanOrEqual(row.withinMs);
+    });
   }
 }

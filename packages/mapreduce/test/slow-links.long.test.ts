@@ -1,10 +1,10 @@
-import { fileJournal, startMaster, startWorker } from "@quorate/mapreduce/cluster";
-import { MemoryDisk } from "@quorate/mapreduce/testing";
+import { fileJournal, startMaster, startWorker } from "../src/cluster/index.ts";
+import { MemoryDisk } from "../src/testing/index.ts";
 import { pause } from "@quorate/runtime";
 import { crc32 } from "node:zlib";
-import { ToyOutput, toyPlan } from "../../../../packages/mapreduce/test/cluster/toy-job.ts";
-import { report } from "../../../../packages/mapreduce/test/tracker/tracked.ts";
-import type { Lab, Rows } from "./lab.ts";
+import { ToyOutput, toyPlan } from "./cluster/toy-job.ts";
+import { report } from "./tracker/tracked.ts";
+import { type Lab, slowLinkCases } from "@quorate/test-kit/slow-link-cases";
 
 async function master(lab: Lab, name, { maps = 1, partitions = 0, spec = "", ...options } = {}) {
   const { transport, clock, fileSystem } = await lab.process(name);
@@ -92,7 +92,7 @@ function failover(name, breakMaster) {
   };
 }
 
-export const rows: Rows = {
+slowLinkCases({
   transfers: [
     assignments(8, 900_000),
     assignments(1, 16_000_000, { deadAfterMs: 30_000 }),
@@ -105,4 +105,4 @@ export const rows: Rows = {
       journal.append = () => new Promise(() => {});
     }),
   ],
-};
+});

@@ -1,9 +1,9 @@
-import { startKeeper } from "@quorate/keeper";
+import { startKeeper } from "../src/index.ts";
 import { pause } from "@quorate/runtime";
 import { addressOf, withAddresses } from "@quorate/test-kit/address-transport";
 import { expect } from "vitest";
-import { create, RawClient } from "../../../../packages/keeper/test/raw-client.ts";
-import type { Lab, Rows } from "./lab.ts";
+import { create, RawClient } from "./raw-client.ts";
+import { type Lab, slowLinkCases } from "@quorate/test-kit/slow-link-cases";
 
 const names = ["a", "b", "c"];
 
@@ -43,7 +43,7 @@ function writes(count, size, nodes = 1) {
   };
 }
 
-export const rows: Rows = {
+slowLinkCases({
   transfers: [writes(10, 1_048_000), writes(60, 200_000, 3)],
   freezes: [
     {
@@ -56,4 +56,4 @@ export const rows: Rows = {
       },
     },
   ],
-};
+});
