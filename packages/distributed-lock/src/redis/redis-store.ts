@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/runtime";
 import { critical, is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { unlessAborted } from "../cancellation.ts";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
   BACKEND_OPTION_RULES,
@@ -236,7 +237,10 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     try {
       await this.#calls.wait(call, {
         listen: (wake) => this.#subscriptions.listen(`gone:${ref}`, wake),
-        look: async () => (await poller.poll()) ?? this.#pollOne(queue, ref, call),
+        look: async () => {
+          const shared = call?.signal ? unlessAborted(call.signal, poller.poll()) : poller.poll();
+          return (await shared) ?? this.#pollOne(queue, ref, call);
+        },
       });
     } finally {
       poller.stop();
