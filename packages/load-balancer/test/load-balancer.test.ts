@@ -347,9 +347,26 @@ describe("health", () => {
         pick.done(pick.endpoint.priority === 0 ? FAILURE : SUCCESS);
         await clock.advance(100);
       }
-      expect(events.filter(({ type }) => type === "ejected")).toHaveLength(count);
+      const ejected = events.filter(({ type }) => type === "ejected");
+      expect(new Set(ejected.map((event) => event.endpoint.id)).size).toBe(count);
     },
   );
+
+  it.each([
+    ["standbys that fail too", (id) => id !== "e1" && id !== "e2"],
+    ["an outage of the primaries that lasts 2 s", (id, sent) => id < "e3" && sent < 200],
+  ])("working primaries keep their traffic despite %s", async (_, fails) => {
+    const endpoints = [0, 0, 0, 1, 1, 1].map((priority, at) => endpoint(`e${at}`, { priority }));
+    const { balancer, clock } = setUp(endpoints, { policy: "round-robin" });
+    let moved = 0;
+    for (let sent = 0; sent < 2_000; sent++) {
+      const pick = balancer.pick();
+      moved += pick.endpoint.priority;
+      pick.done(fails(pick.endpoint.id, sent) ? FAILURE : SUCCESS);
+      await clock.advance(10);
+    }
+    expect(moved).toBeLessThan(400);
+  });
 
   it.each([
     ["stays with a single primary if the standby has the same errors", ["e0", "e1"], 0],

@@ -198,8 +198,10 @@ export class BalancerCore {
       else if (result !== "failure") {
         const connectMs = result === "refused" ? latencyMs : 0;
         this.#outliers?.unavailable(slot, nowMs, connectMs, result === "unavailable");
+      } else if (this.#lanes.replaceable.has(slot) && this.#outliers?.isAsUnavailable(slot)) {
+        this.#outliers.unavailable(slot, nowMs, latencyMs, true);
       } else if (!isExcused || this.#options.outlierDetection) {
-        this.#outliers?.failed(slot, nowMs, this.#lanes.replaceable.has(slot));
+        this.#outliers?.failed(slot, nowMs);
         if (this.#lanes.hasPreference)
           this.#outliers?.reconsider((each) => this.#streaks?.isFailing(each) === true);
       }

@@ -5,6 +5,8 @@ import { SharedFailures } from "./shared-failures.ts";
 
 /** Lower than for an ejection, because the endpoint stays in use, and one success undoes it. */
 const MIN_STREAK = 3;
+/** With up to this many streaks, each change is announced at once. */
+const FEW_STREAKS = 10;
 
 interface Streak {
   length: number;
@@ -24,6 +26,8 @@ export class FailureStreaks {
   readonly #shared = new SharedFailures();
   /** The failures since the last success on any endpoint. */
   #jointLength = 0;
+  /** The changes that `onChange` has not announced, and the failures since. */
+  #unannounced = 0;
 
   constructor(options: OutlierOptions, avoidance: Avoidance | undefined, onChange: () => void) {
     this.#options = options;
@@ -56,6 +60,7 @@ export class FailureStreaks {
       if (isFailing && nowMs - lastAtMs >= baseEjectionMs && !this.#isAvoided(slot))
         this.#end(slot);
     }
+    this.#announce(1);
   }
 
   left(slot: number): void {
@@ -70,14 +75,23 @@ export class FailureStreaks {
     own.length++;
     own.lastAtMs = nowMs;
     this.#jointLength++;
+    if (this.#unannounced > 0) this.#unannounced++;
     const limit = this.#limit();
     // All are judged again, because the first failures of a broken route precede its rate.
     for (const streak of this.#streaks.values()) {
       if (this.#jointLength >= limit) streak.length = Math.max(streak.length, this.#jointLength);
       const isFailing = streak.length >= limit;
-      if (isFailing !== streak.isFailing) this.#onChange();
+      if (isFailing !== streak.isFailing) this.#unannounced++;
       streak.isFailing = isFailing;
     }
+    this.#announce();
+  }
+
+  /** Each announcement rebuilds the lanes and their hash tables, so a wide outage is batched. */
+  #announce(batch: number = this.#streaks.size - FEW_STREAKS): void {
+    if (this.#unannounced === 0 || this.#unannounced < batch) return;
+    this.#unannounced = 0;
+    this.#onChange();
   }
 
   /** The shortest streak that chance does not explain. */
@@ -93,7 +107,8 @@ export class FailureStreaks {
   }
 
   #end(slot: number): void {
-    if (this.isFailing(slot)) this.#onChange();
+    if (this.isFailing(slot)) this.#unannounced++;
     this.#streaks.delete(slot);
+    this.#announce();
   }
 }

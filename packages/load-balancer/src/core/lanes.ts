@@ -52,7 +52,7 @@ export class Lanes {
   panic = false;
   /** Whether zones or priorities may put some endpoints before others. */
   hasPreference = false;
-  /** The failing endpoints for which a later lane has a working one. */
+  /** The failing endpoints before the last lane, for which their own or a later lane has a working one. */
   replaceable: ReadonlySet<number> = new Set();
 
   constructor(createChooser: () => Chooser, random: Random, options: LaneOptions) {
@@ -94,15 +94,14 @@ export class Lanes {
       })),
     );
     const failing = new Set(slotsOf(members.filter((member) => member.failing)));
-    const plans = spillOver(
-      byHealth.filter(({ slots }) => slots.length > 0),
-      failing,
-      overprovisioningFactor,
-    );
-    const lastWorking = byHealth.findLastIndex(({ slots }) =>
+    const occupied = byHealth.filter(({ slots }) => slots.length > 0);
+    const plans = spillOver(occupied, failing, overprovisioningFactor);
+    const lastWorking = occupied.findLastIndex(({ slots }) =>
       slots.some((slot) => !failing.has(slot)),
     );
-    const earlier = byHealth.flatMap(({ slots }, at) => (at < lastWorking ? slots : []));
+    const earlier = occupied
+      .slice(0, -1)
+      .flatMap(({ slots }, at) => (at <= lastWorking ? slots : []));
     this.replaceable = new Set(earlier.filter((slot) => failing.has(slot)));
     const active = plans.filter(({ slots, share }) => slots.length > 0 && share > 0);
     const standby = plans.filter(({ share }) => share === 0).map(({ slots }) => slots);
@@ -149,7 +148,7 @@ export class Lanes {
 /**
  * A lane with too few working endpoints passes part of its share to the next lane. Its failing
  * endpoints move along, so that the policy treats them as it would without a preference, and
- * notices their recovery. If no later lane works, the remaining lanes are merged instead.
+ * notices their recovery. The last lane that works passes nothing on.
  *
  * @param plans In order of preference.
  */
@@ -160,7 +159,6 @@ function spillOver(
 ): readonly LanePlan[] {
   const works = (slot: number): boolean => !failing.has(slot);
   const lastWorking = plans.findLastIndex(({ slots }) => slots.some(works));
-  const lastInUse = plans.findLastIndex(({ share }) => share > 0);
   let passedSlots: readonly number[] = [];
   let passedShare = 0;
   return plans.map((plan, at) => {
@@ -170,9 +168,9 @@ function spillOver(
     const capacity = (factor * working.length) / plan.slots.length;
     let kept = { ...plan, slots, share };
     if (share > 0 && at < plans.length - 1) {
-      if (at >= lastWorking && (capacity < 1 || at < lastInUse))
-        kept = { ...plan, slots: [], share: 0 };
-      else if (capacity < 1) kept = { ...plan, slots: working, share: share * capacity };
+      if (at > lastWorking) kept = { ...plan, slots: [], share: 0 };
+      else if (at < lastWorking && capacity < 1)
+        kept = { ...plan, slots: working, share: share * capacity };
     }
     const keptSlots = new Set(kept.slots);
     passedSlots = slots.filter((slot) => !keptSlots.has(slot));

@@ -117,6 +117,8 @@ export class OutlierDetector {
   readonly #intervalMs: number;
   readonly #avoidance: Avoidance | undefined;
   #countedEjections = 0;
+  /** When the latest successful request started. */
+  #lastServedMs = -Infinity;
   #intervalEndsMs: number;
 
   /** @param avoidance If given, it keeps requests from a failing endpoint, so ejection can wait. */
@@ -181,17 +183,14 @@ export class OutlierDetector {
     }
     tally.requests++;
     tally.successes++;
+    this.#lastServedMs = Math.max(this.#lastServedMs, startedAtMs);
     this.#shared.record(slot, false);
     tally.consecutiveErrors = 0;
     tally.unavailableEjections = 0;
   }
 
-  /**
-   * Records a failure other than unavailability.
-   *
-   * @param hasStandby Whether another zone or priority can replace the endpoint.
-   */
-  failed(slot: number, nowMs: number, hasStandby = false): void {
+  /** Records a failure other than unavailability. */
+  failed(slot: number, nowMs: number): void {
     const tally = this.#tallies.get(slot);
     if (tally === undefined) return;
     const mayWait = this.#options.maxEjectionPercent === undefined;
@@ -202,17 +201,27 @@ export class OutlierDetector {
       return;
     }
     if (!isDue || (mayWait && this.#areAllFailing()) || this.#mayBeChance(slot, tally)) return;
-    const isLasting = nowMs - tally.failingSinceMs >= BURST_MS;
-    const ignoresLimit = mayWait && hasStandby && isLasting && !this.#avoidance;
-    const reason = `${tally.consecutiveErrors} consecutive errors`;
-    this.#ejectOutlier(slot, tally, nowMs, reason, ignoresLimit);
+    this.#ejectOutlier(slot, tally, nowMs, `${tally.consecutiveErrors} consecutive errors`);
+  }
+
+  /**
+   * Whether a failure of an endpoint that a standby can replace counts as unavailability, whose
+   * ejections are short and unlimited: it has lasted, while another endpoint has served.
+   */
+  isAsUnavailable(slot: number): boolean {
+    const tally = this.#tallies.get(slot);
+    if (!tally || this.#avoidance || this.#options.maxEjectionPercent !== undefined) return false;
+    if (!this.#isAtLimit()) return false;
+    const hasLasted =
+      tally.consecutiveErrors > 0 && this.#lastServedMs - tally.failingSinceMs >= BURST_MS;
+    return hasLasted || tally.unavailableEjections > 0;
   }
 
   /**
    * Records a refused or reset connection, or a 503. An endpoint that has had no success since its
    * last such ejection is ejected again on the first failure.
    *
-   * @param connectMs How long connecting took to fail, or 0 if the connection was established.
+   * @param connectMs What it costs to test the endpoint, such as the time that connecting took to fail.
    * @param hasResponded Whether it is a 503, which may be limited to one route.
    */
   unavailable(slot: number, nowMs: number, connectMs: number, hasResponded = false): void {
@@ -353,14 +362,8 @@ export class OutlierDetector {
     return Math.max(baseMs, this.#options.maxEjectionMs ?? 300_000);
   }
 
-  #ejectOutlier(
-    slot: number,
-    tally: Tally,
-    nowMs: number,
-    reason: string,
-    ignoresLimit = false,
-  ): void {
-    if (tally.ejectedUntilMs >= 0 || (!ignoresLimit && this.#isAtLimit())) return;
+  #ejectOutlier(slot: number, tally: Tally, nowMs: number, reason: string): void {
+    if (tally.ejectedUntilMs >= 0 || this.#isAtLimit()) return;
     const { baseEjectionMs = BASE_EJECTION_MS } = this.#options;
     const longestMs = this.#longestMs(baseEjectionMs);
     if (baseEjectionMs * tally.ejections < longestMs) tally.ejections++;
