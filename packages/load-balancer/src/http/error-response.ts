@@ -72,8 +72,9 @@ export function sendError(
 export function endAfterUpload(request: IncomingMessage, response: ServerResponse): void {
   const isUploading =
     !request.complete && !request.destroyed && request.headers.expect === undefined;
+  const closes = !response.shouldKeepAlive && request.httpVersionMajor < 2;
   request.resume();
-  if (isUploading && response.hasHeader("content-length") && response.shouldKeepAlive === false) {
+  if (isUploading && response.hasHeader("content-length") && closes) {
     request.once("close", () => response.end());
   } else {
     response.end();

@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { IncomingMessage, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Clock, Timer } from "@quorate/runtime";
 import type { Endpoint } from "../endpoint.ts";
@@ -124,6 +124,8 @@ export class Exchange implements RawHandler {
     }
     this.#forwardsTrailers =
       this.#options.acceptsTrailers && mayHaveTrailers(this.#request, raw, status);
+    // Fastify's `inject` collects a plain body, which serverless-http would then parse as chunks.
+    if (!(this.#request instanceof IncomingMessage)) response.useChunkedEncodingByDefault = false;
     this.#writeHead(status, statusText, raw);
     this.#resume = resume;
     this.#flushesChunks =
@@ -209,7 +211,8 @@ export class Exchange implements RawHandler {
     const { cookies, settings } = this.#context;
     const endpoint = this.#endpoint;
     let status = upstreamStatus;
-    let headers = responseHeaders(raw, this.#forwardsTrailers);
+    const announcesTrailers = this.#forwardsTrailers && this.#response.useChunkedEncodingByDefault;
+    let headers = responseHeaders(raw, announcesTrailers);
     const { stickyId } = this.#options;
     // A retry that failed too is no reason to move the session.
     const keepsSession = stickyId !== undefined && upstreamStatus >= 500;

@@ -20,6 +20,15 @@ async function overHttp(listener, { method, path, headers, body }) {
   return { status: response.statusCode, headers: response.headers, body: await text(response) };
 }
 
+async function asLambda(app, { method, path, headers, body }) {
+  const [rawPath, rawQueryString] = path.split("?");
+  const requestContext = { http: { method, sourceIp: "127.0.0.1" } };
+  const event = { version: "2.0", rawPath, rawQueryString, headers, body, requestContext };
+  const response = await serverless(app)(event, {});
+  const all = { ...response.headers, "set-cookie": response.cookies };
+  return { status: response.statusCode, headers: all, body: response.body };
+}
+
 /** Each sends one request to a proxy. Without a Content-Length, the body is streamed. */
 const HOSTS = {
   "node:http": overHttp,
@@ -41,14 +50,9 @@ const HOSTS = {
     const response = await app.inject({ method, url: path, headers, payload });
     return { status: response.statusCode, headers: response.headers, body: response.body };
   },
-  async "serverless-http"(proxy, { method, path, headers, body }) {
-    const [rawPath, rawQueryString] = path.split("?");
-    const requestContext = { http: { method, sourceIp: "127.0.0.1" } };
-    const event = { version: "2.0", rawPath, rawQueryString, headers, body, requestContext };
-    const response = await serverless(express().use(proxy))(event, {});
-    const all = { ...response.headers, "set-cookie": response.cookies };
-    return { status: response.statusCode, headers: all, body: response.body };
-  },
+  "Express on serverless-http": (proxy, request) => asLambda(express().use(proxy), request),
+  "Fastify on serverless-http": (proxy, request) =>
+    asLambda(fastify().register(fastifyProxy(proxy)), request),
 };
 
 const echo = (request, response) =>
@@ -64,7 +68,7 @@ const post = (body, headers = {}) => ({
 });
 
 /** A title, the request, the endpoint's listener, and the response. */
-const REQUESTS = [
+const REQUESTS: [string, object, unknown, object][] = [
   [
     "a GET keeps its target and headers",
     { path: "/a?b=1", headers: { "x-own": "1" } },

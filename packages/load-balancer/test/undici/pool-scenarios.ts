@@ -106,7 +106,7 @@ const FORMS: Readonly<Record<string, Run>> = {
     ),
   "an upgrade whose callback throws": ({ dispatcher, origin }) =>
     new Promise((resolve) => {
-      dispatcher.upgrade({ origin, path: "/", protocol: "test" }, (_error, { socket }) => {
+      void dispatcher.upgrade({ origin, path: "/", protocol: "test" }, (_error, { socket }) => {
         socket.on("error", (error) => resolve(describeError(error))).on("close", resolve);
         throw OWN;
       });
