@@ -201,6 +201,8 @@ export class DrivenLoadBalancer implements LoadBalancer {
       policy: this.#options.policy.kind,
       endpoints: this.endpoints,
       avoidedFor: (id) => avoidance?.reasonFor(fleet.slotOf(id)),
+      isFailing: (id) => this.#core.isFailing(fleet.slotOf(id)),
+      isStandby: (id) => this.#core.isStandby(fleet.slotOf(id)),
       sourceProblems: [this.#sourceProblem, this.#source?.explain?.()],
       usesDraining,
       panic,

@@ -14,6 +14,8 @@ export interface ExplainedState {
   readonly endpoints: readonly EndpointStatus[];
   /** Why an endpoint is avoided, if it is. */
   readonly avoidedFor: (id: string) => string | undefined;
+  readonly isFailing: (id: string) => boolean;
+  readonly isStandby: (id: string) => boolean;
   /** Problems with the source of snapshots. */
   readonly sourceProblems: readonly (string | undefined)[];
   readonly usesDraining: boolean;
@@ -43,7 +45,7 @@ export function explain(state: ExplainedState): readonly string[] {
 
 function explainEndpoint(
   status: EndpointStatus,
-  { nowMs, avoidedFor }: ExplainedState,
+  { nowMs, avoidedFor, isFailing }: ExplainedState,
 ): string | undefined {
   const { endpoint, state, inFlight, circuit = "closed", ejectedUntilMs = nowMs } = status;
   const { id, weight } = endpoint;
@@ -57,7 +59,9 @@ function explainEndpoint(
   if (state === "unhealthy") return `${id} is failing its health checks`;
   if (circuit !== "closed") return `the circuit of ${id} is ${circuit}`;
   const reason = avoidedFor(id);
-  return reason && `${id} gets only trial requests: ${reason}`;
+  const lost = "keeps failing, so its zone and priority give it no preference";
+  if (!reason) return isFailing(id) ? `${id} ${lost}` : undefined;
+  return `${id} gets only trial requests: ${reason}${isFailing(id) ? `; it ${lost}` : ""}`;
 }
 
 function explainStreak({
@@ -65,9 +69,12 @@ function explainStreak({
   streak,
   endpoints,
   avoidedFor,
+  isFailing,
+  isStandby,
 }: ExplainedState): string | undefined {
   const healthy = endpoints.filter(
-    ({ state, endpoint }) => state === "healthy" && !avoidedFor(endpoint.id),
+    ({ state, endpoint: { id } }) =>
+      state === "healthy" && !avoidedFor(id) && !isFailing(id) && !isStandby(id),
   ).length;
   if (!FASTEST_FIRST.has(policy) || streak.picks < LONG_STREAK || healthy < 2) return undefined;
   if (streak.id === undefined) return undefined;

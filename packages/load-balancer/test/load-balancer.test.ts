@@ -383,6 +383,34 @@ describe("health", () => {
     expect(moved / 3_000).toBeCloseTo(standbyShare, 1);
   });
 
+  it("a standby that has seen only retries of a broken route takes over, and explain() says why", async () => {
+    const { balancer, clock } = setUp(
+      [0, 1].map((priority) => endpoint(`e${priority}`, { priority })),
+    );
+    for (let sent = 0; sent < 600; sent++) {
+      balancer.pick().done(sent % 10 === 0 ? FAILURE : SUCCESS);
+      if (sent % 10 === 0) balancer.pick({ exclude: new Set(["e0"]) }).done(FAILURE);
+      await clock.advance(200);
+    }
+    expect(balancer.endpoints.map(({ state }) => state)).toEqual(["healthy", "healthy"]);
+    let failures = 0;
+    for (let sent = 0; sent < 100; sent++) {
+      const pick = balancer.pick();
+      pick.done(pick.endpoint.id === "e0" && ++failures ? FAILURE : SUCCESS);
+      await clock.advance(100);
+    }
+    expect(failures).toBeLessThan(20);
+    expect(balancer.explain()).toEqual([expect.stringMatching(/^e0 /)]);
+  });
+
+  it("explain() names a lost preference, and does not take a priority for speed", () => {
+    const { balancer } = setUp([0, 1].map((priority) => endpoint(`e${priority}`, { priority })));
+    for (let sent = 0; sent < 30; sent++) balancer.pick().done(SUCCESS);
+    expect(balancer.explain()).toEqual([]);
+    for (let sent = 0; sent < 3; sent++) balancer.pick().done(FAILURE);
+    expect(balancer.explain()).toEqual([expect.stringContaining("no preference")]);
+  });
+
   it("a key returns to its primary even if the hash gave that no request meanwhile", async () => {
     const endpoints = [0, 1, 1, 1].map((priority, at) => endpoint(`e${at}`, { priority }));
     const { balancer, clock } = setUp(endpoints, { policy: "ring-hash" });

@@ -109,6 +109,16 @@ export class BalancerCore {
     return this.#lanes.panic;
   }
 
+  /** Whether an endpoint has lost the preference of its zone or priority. */
+  isFailing(slot: number): boolean {
+    return this.#streaks?.isFailing(slot) === true;
+  }
+
+  /** Whether an endpoint's zone or priority gets no first attempts. */
+  isStandby(slot: number): boolean {
+    return this.#lanes.candidateGroups.some((slots, at) => at > 0 && slots.includes(slot));
+  }
+
   /** The next time at which `wake` has work to do: a readmission, a trial or a slow-start step. */
   get wakeAtMs(): number {
     return this.#wakeAtMs;
@@ -185,6 +195,8 @@ export class BalancerCore {
       mayBeOwnFault && this.avoidance !== undefined && member.excuses++ < MAX_EXCUSES;
     if (!isExcused) this.avoidance?.finished(slot, nowMs, latencyMs, result, startedAtMs);
     if (this.#lanes.hasPreference && !isRetry) this.#streaks?.finished(slot, nowMs, result);
+    // An idle standby sees only the retries of a broken route.
+    const isStandbyRetry = mayBeOwnFault && this.isStandby(slot);
     const responded = isResponse(result);
     if (member.breaker !== undefined) {
       const unanswered = result === "cancelled" ? result : "failure";
@@ -198,12 +210,10 @@ export class BalancerCore {
       else if (result !== "failure") {
         const connectMs = result === "refused" ? latencyMs : 0;
         this.#outliers?.unavailable(slot, nowMs, connectMs, result === "unavailable");
-      } else if (this.#lanes.replaceable.has(slot) && this.#outliers?.isAsUnavailable(slot)) {
-        this.#outliers.unavailable(slot, nowMs, latencyMs, true);
-      } else if (!isExcused || this.#options.outlierDetection) {
+      } else if (this.#options.outlierDetection || !(isExcused || isStandbyRetry)) {
         this.#outliers?.failed(slot, nowMs);
-        if (this.#lanes.hasPreference)
-          this.#outliers?.reconsider((each) => this.#streaks?.isFailing(each) === true);
+        if (this.#lanes.replaceable.has(slot)) this.#outliers?.replace(slot, nowMs, latencyMs);
+        if (this.#lanes.hasPreference) this.#outliers?.reconsider((each) => this.isFailing(each));
       }
     }
     this.#reportAvoidance();
@@ -423,7 +433,7 @@ export class BalancerCore {
               priority: member.endpoint.priority ?? 0,
               zone: member.endpoint.zone,
               healthy: this.#isHealthy(slot, member),
-              failing: this.#streaks?.isFailing(slot) === true,
+              failing: this.isFailing(slot),
               usable: isUsable(member, this.#nowMs),
               reachable: !member.connectionFailed || this.ejectedUntilMs(slot) < 0,
             },

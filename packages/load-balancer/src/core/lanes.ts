@@ -35,6 +35,9 @@ interface Lane {
   readonly cumulativeShare: number;
 }
 
+/** Short ejections of more endpoints would rebuild the lanes all the time. */
+const MAX_REPLACEABLE = 16;
+
 /**
  * Divides requests among lanes. A lane is the set of candidates of one priority and zone, with its
  * own chooser. The lanes are rebuilt after every change of health.
@@ -102,7 +105,8 @@ export class Lanes {
     const earlier = occupied
       .slice(0, -1)
       .flatMap(({ slots }, at) => (at <= lastWorking ? slots : []));
-    this.replaceable = new Set(earlier.filter((slot) => failing.has(slot)));
+    const replaceable = earlier.filter((slot) => failing.has(slot));
+    this.replaceable = new Set(replaceable.length <= MAX_REPLACEABLE ? replaceable : []);
     const active = plans.filter(({ slots, share }) => slots.length > 0 && share > 0);
     const standby = plans.filter(({ share }) => share === 0).map(({ slots }) => slots);
     this.candidateGroups = [active.flatMap(({ slots }) => slots), ...standby];

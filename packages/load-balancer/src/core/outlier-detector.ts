@@ -205,23 +205,29 @@ export class OutlierDetector {
   }
 
   /**
-   * Whether a failure of an endpoint that a standby can replace counts as unavailability, whose
-   * ejections are short and unlimited: it has lasted, while another endpoint has served.
+   * Call it after `failed` for an endpoint that a standby can replace. If its failures have lasted
+   * while another endpoint has served, it is ejected past the limit, as briefly as an unavailable one.
    */
-  isAsUnavailable(slot: number): boolean {
+  replace(slot: number, nowMs: number, latencyMs: number): void {
+    const { maxEjectionPercent, unavailableEjectionMs = UNAVAILABLE_EJECTION_MS } = this.#options;
     const tally = this.#tallies.get(slot);
-    if (!tally || this.#avoidance || this.#options.maxEjectionPercent !== undefined) return false;
-    if (!this.#isAtLimit()) return false;
-    const hasLasted =
-      tally.consecutiveErrors > 0 && this.#lastServedMs - tally.failingSinceMs >= BURST_MS;
-    return hasLasted || tally.unavailableEjections > 0;
+    if (!tally || tally.ejectedUntilMs >= 0 || this.#avoidance || maxEjectionPercent !== undefined)
+      return;
+    const isRepeat = tally.unavailableEjections > 0;
+    const hasLasted = this.#lastServedMs - tally.failingSinceMs >= BURST_MS;
+    if (!this.#isAtLimit() || !(isRepeat || hasLasted)) return;
+    // The first timeouts may be late reports of a stall that is over.
+    const costMs = isRepeat ? Math.min(BASE_EJECTION_MS, CONNECT_TIME_FACTOR * latencyMs) : 0;
+    const baseMs = Math.max(unavailableEjectionMs, costMs);
+    const durationMs = Math.min(baseMs * ++tally.unavailableEjections, this.#longestMs(baseMs));
+    this.#eject(slot, tally, nowMs, durationMs, "it keeps failing, and a standby replaces it");
   }
 
   /**
    * Records a refused or reset connection, or a 503. An endpoint that has had no success since its
    * last such ejection is ejected again on the first failure.
    *
-   * @param connectMs What it costs to test the endpoint, such as the time that connecting took to fail.
+   * @param connectMs How long connecting took to fail, or 0 if the connection was established.
    * @param hasResponded Whether it is a 503, which may be limited to one route.
    */
   unavailable(slot: number, nowMs: number, connectMs: number, hasResponded = false): void {
