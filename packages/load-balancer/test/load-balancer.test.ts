@@ -389,7 +389,7 @@ describe("health", () => {
     );
     for (let sent = 0; sent < 600; sent++) {
       balancer.pick().done(sent % 10 === 0 ? FAILURE : SUCCESS);
-      if (sent % 10 === 0) balancer.pick({ exclude: new Set(["e0"]) }).done(FAILURE);
+      if (sent % 10 === 1) balancer.pick({ exclude: new Set(["e0"]) }).done(FAILURE);
       await clock.advance(200);
     }
     expect(balancer.endpoints.map(({ state }) => state)).toEqual(["healthy", "healthy"]);
