@@ -403,6 +403,35 @@ describe("health", () => {
     expect(balancer.explain()).toEqual([expect.stringMatching(/^e0 /)]);
   });
 
+  it("retries leave a broken standby for the next one", async () => {
+    const { balancer, clock } = setUp(
+      [0, 1, 2].map((priority) => endpoint(`e${priority}`, { priority })),
+    );
+    let failures = 0;
+    for (let sent = 0; sent < 100; sent++) {
+      balancer.pick().done(SUCCESS);
+      const retry = balancer.pick({ exclude: new Set(["e0"]) });
+      retry.done(retry.endpoint.id === "e1" && ++failures ? FAILURE : SUCCESS);
+      await clock.advance(100);
+    }
+    expect(failures).toBeLessThan(20);
+  });
+
+  it("primaries that a standby has replaced return when it fails too", async () => {
+    const endpoints = [0, 0, 0, 1].map((priority, at) => endpoint(`e${at}`, { priority }));
+    const outlierDetection = { unavailableEjectionMs: 60_000 };
+    const { balancer, clock } = setUp(endpoints, { policy: "round-robin", outlierDetection });
+    for (const brokenPriority of [0, 1]) {
+      let failures = 0;
+      for (let sent = 0; sent < 100; sent++) {
+        const pick = balancer.pick();
+        pick.done(pick.endpoint.priority === brokenPriority && ++failures ? FAILURE : SUCCESS);
+        await clock.advance(100);
+      }
+      expect(failures).toBeLessThan(30);
+    }
+  });
+
   it("explain() names a lost preference, and does not take a priority for speed", () => {
     const { balancer } = setUp([0, 1].map((priority) => endpoint(`e${priority}`, { priority })));
     for (let sent = 0; sent < 30; sent++) balancer.pick().done(SUCCESS);

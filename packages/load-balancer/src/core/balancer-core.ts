@@ -195,8 +195,12 @@ export class BalancerCore {
       mayBeOwnFault && this.avoidance !== undefined && member.excuses++ < MAX_EXCUSES;
     if (!isExcused) this.avoidance?.finished(slot, nowMs, latencyMs, result, startedAtMs);
     if (this.#lanes.hasPreference && !isRetry) this.#streaks?.finished(slot, nowMs, result);
-    // An idle standby sees only the retries of a broken route.
-    const isStandbyRetry = mayBeOwnFault && this.isStandby(slot);
+    // An idle standby sees only the retries of a broken route. Where there is another standby, an
+    // ejection must still move the retries there.
+    const isStandbyRetry =
+      mayBeOwnFault &&
+      this.#lanes.candidateGroups.slice(1).flat().length === 1 &&
+      this.isStandby(slot);
     const responded = isResponse(result);
     if (member.breaker !== undefined) {
       const unanswered = result === "cancelled" ? result : "failure";
@@ -212,8 +216,10 @@ export class BalancerCore {
         this.#outliers?.unavailable(slot, nowMs, connectMs, result === "unavailable");
       } else if (this.#options.outlierDetection || !(isExcused || isStandbyRetry)) {
         this.#outliers?.failed(slot, nowMs);
-        if (this.#lanes.replaceable.has(slot)) this.#outliers?.replace(slot, nowMs, latencyMs);
-        if (this.#lanes.hasPreference) this.#outliers?.reconsider((each) => this.isFailing(each));
+        const { replaceable, isLastFailing } = this.#lanes;
+        if (replaceable.has(slot)) this.#outliers?.replace(slot, nowMs, latencyMs, isLastFailing);
+        if (this.#lanes.hasPreference)
+          this.#outliers?.reconsider((each) => this.isFailing(each), isLastFailing);
       }
     }
     this.#reportAvoidance();

@@ -53,6 +53,8 @@ export class Lanes {
   /** All slots that a retry may use: the candidates and, unless panic mode is off, the others. */
   retrySlots: readonly number[] = [];
   panic = false;
+  /** Whether the last lane has only failing endpoints. */
+  isLastFailing = false;
   /** Whether zones or priorities may put some endpoints before others. */
   hasPreference = false;
   /** The failing endpoints before the last lane, for which their own or a later lane has a working one. */
@@ -102,6 +104,7 @@ export class Lanes {
     const lastWorking = occupied.findLastIndex(({ slots }) =>
       slots.some((slot) => !failing.has(slot)),
     );
+    this.isLastFailing = lastWorking < occupied.length - 1;
     const earlier = occupied
       .slice(0, -1)
       .flatMap(({ slots }, at) => (at <= lastWorking ? slots : []));

@@ -33,7 +33,7 @@ export interface OutlierOptions {
    * this option, it also limits the ejection of unavailable endpoints, and consecutive errors
    * eject an endpoint even while all the others are failing too.
    *
-   * @default 10, with no limit on unavailable endpoints, or on those that a standby replaces
+   * @default 10, with no limit on unavailable endpoints, or on up to 16 that a standby replaces
    */
   readonly maxEjectionPercent?: number;
   /**
@@ -87,6 +87,8 @@ interface Tally {
   ejectedUntilMs: number;
   /** Whether the endpoint is ejected and counts toward `maxEjectionPercent`. */
   countsTowardLimit: boolean;
+  /** Whether it is ejected only because a standby works. */
+  isReplaced?: boolean;
 }
 
 const CONSECUTIVE_ERRORS = 5;
@@ -208,18 +210,22 @@ export class OutlierDetector {
    * Call it after `failed` for an endpoint that a standby can replace. If its failures have lasted
    * while another endpoint has served, it is ejected past the limit, as briefly as an unavailable one.
    */
-  replace(slot: number, nowMs: number, latencyMs: number): void {
+  replace(slot: number, nowMs: number, latencyMs: number, standbysFail: boolean): void {
     const { maxEjectionPercent, unavailableEjectionMs = UNAVAILABLE_EJECTION_MS } = this.#options;
     const tally = this.#tallies.get(slot);
     if (!tally || tally.ejectedUntilMs >= 0 || this.#avoidance || maxEjectionPercent !== undefined)
       return;
+    // A request from before the last ejection says nothing new.
+    if (nowMs - latencyMs <= tally.ejectedAtMs) return;
     const isRepeat = tally.unavailableEjections > 0;
     const hasLasted = this.#lastServedMs - tally.failingSinceMs >= BURST_MS;
     if (!this.#isAtLimit() || !(isRepeat || hasLasted)) return;
     // The first timeouts may be late reports of a stall that is over.
-    const costMs = isRepeat ? Math.min(BASE_EJECTION_MS, CONNECT_TIME_FACTOR * latencyMs) : 0;
+    const { baseEjectionMs = BASE_EJECTION_MS } = this.#options;
+    const costMs = isRepeat ? Math.min(baseEjectionMs, CONNECT_TIME_FACTOR * latencyMs) : 0;
     const baseMs = Math.max(unavailableEjectionMs, costMs);
     const durationMs = Math.min(baseMs * ++tally.unavailableEjections, this.#longestMs(baseMs));
+    tally.isReplaced = !standbysFail;
     this.#eject(slot, tally, nowMs, durationMs, "it keeps failing, and a standby replaces it");
   }
 
@@ -251,10 +257,11 @@ export class OutlierDetector {
 
   /**
    * Ends the ejections that chance explains by now. An idle standby shows that it has the same
-   * errors only after it has taken over.
+   * errors only after it has taken over. If the standbys fail, it also ends those of `replace`.
    */
-  reconsider(isFailing: (slot: number) => boolean): void {
+  reconsider(isFailing: (slot: number) => boolean, standbysFail: boolean): void {
     for (const [slot, tally] of this.#tallies) {
+      if (tally.isReplaced && standbysFail) this.#readmit(slot, tally, "its standbys fail too");
       const isForStreak = tally.countsTowardLimit && tally.consecutiveErrors >= CONSECUTIVE_ERRORS;
       if (isForStreak && !isFailing(slot) && this.#mayBeChance(slot, tally))
         this.#readmit(slot, tally, "the other endpoints have the same errors");
@@ -387,6 +394,7 @@ export class OutlierDetector {
   #readmit(slot: number, tally: Tally, reason: string): void {
     if (tally.countsTowardLimit) this.#countedEjections--;
     tally.countsTowardLimit = false;
+    tally.isReplaced = false;
     tally.ejectedUntilMs = -1;
     tally.consecutiveErrors = 0;
     tally.successes = 0;
