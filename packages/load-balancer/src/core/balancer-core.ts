@@ -110,9 +110,7 @@ export class BalancerCore {
   }
 
   /** Whether an endpoint has lost the preference of its zone or priority. */
-  isFailing(slot: number): boolean {
-    return this.#streaks?.isFailing(slot) === true;
-  }
+  readonly isFailing = (slot: number): boolean => this.#streaks?.isFailing(slot) === true;
 
   /** Whether an endpoint's zone or priority gets no first attempts. */
   isStandby(slot: number): boolean {
@@ -218,8 +216,7 @@ export class BalancerCore {
         this.#outliers?.failed(slot, nowMs);
         const { replaceable, isLastFailing } = this.#lanes;
         if (replaceable.has(slot)) this.#outliers?.replace(slot, nowMs, latencyMs, isLastFailing);
-        if (this.#lanes.hasPreference)
-          this.#outliers?.reconsider((each) => this.isFailing(each), isLastFailing);
+        if (this.#lanes.hasPreference) this.#outliers?.reconsider(this.isFailing, isLastFailing);
       }
     }
     this.#reportAvoidance();
