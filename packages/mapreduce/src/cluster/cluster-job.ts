@@ -1,7 +1,9 @@
+import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { inDfs } from "../disk/dfs-disk.ts";
+import { warnIfEdited } from "../executors/edited-modules.ts";
 import { planned } from "../executors/job-plan.ts";
 import {
   jobOfStep,
@@ -112,6 +114,7 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
       // Anything other than an existing file is a URL or a package name.
       const isPath = typeof module === "string" && existsSync(module);
       const url = String(isPath ? pathToFileURL(module) : module);
+      warnIfEdited(url);
       const loaded = await loadJobModule(url, args);
       const current =
         step === 0
@@ -136,6 +139,7 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
         ...(steps > 1 && { steps }),
         maxBadRecords,
         ...(!settings.warnsOfBadRecords && { warnsOfBadRecords: false }),
+        ...(step === 0 && { runId: randomUUID() }),
         spec,
       };
     },

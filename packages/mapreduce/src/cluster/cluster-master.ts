@@ -22,6 +22,7 @@ export class ClusterMaster implements Master {
   readonly #dependencies: MasterDependencies;
   readonly #clock: Clock;
   readonly #epoch: number;
+  readonly #runId: string | undefined;
   readonly #operation: JobOperation | undefined;
   readonly #previous: JobTotals[];
   /** The records that earlier steps skipped. They are published with the final output. */
@@ -46,6 +47,7 @@ export class ClusterMaster implements Master {
     this.#dependencies = dependencies;
     this.#clock = dependencies.clock ?? systemClock;
     this.#epoch = epoch;
+    this.#runId = (finishedSteps[0]?.plan ?? plan).runId;
     this.#previous = [...previous];
     this.#earlierBadRecords = finishedSteps.flatMap((step) => replayBadRecords(step, settings));
     this.#step = this.#createStep(plan, previous.length);
@@ -110,7 +112,7 @@ export class ClusterMaster implements Master {
     const { steps = 1 } = plan;
     return new StepMaster({
       settings: this.#settings,
-      run: { job: this.#settings.job, step, epoch: this.#epoch },
+      run: { job: this.#settings.job, step, epoch: this.#epoch, runId: this.#runId },
       plan,
       transport,
       journal,

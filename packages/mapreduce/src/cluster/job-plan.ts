@@ -35,6 +35,8 @@ export interface JobPlan {
    * @default true
    */
   readonly warnsOfBadRecords?: boolean;
+  /** Distinguishes runs that have the same job ID. For a chain, the first step's plan decides. */
+  readonly runId?: string;
   /** Passed to the workers' `runTask`, for example the job's module and arguments. */
   readonly spec: unknown;
 }

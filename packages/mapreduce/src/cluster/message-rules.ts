@@ -71,6 +71,7 @@ const PLANNED_SPLIT = {
   split: shape("a split", { hosts: is.optional(list(is.string)) }),
 };
 const RANGES = is.optional(list(is.string));
+const RUN_ID = is.optional(is.string);
 const JOB_STEP = { job: is.string, step: COUNT };
 const JOINING = { host: is.string, slots: is.integer({ min: 1 }), holds: is.optional(ATTEMPTS) };
 const ENDED = {
@@ -91,6 +92,7 @@ export const JOB_PLAN: Rule = shape(
     partitions: COUNT,
     steps: is.optional(is.integer({ min: 1 })),
     ranges: RANGES,
+    runId: RUN_ID,
   },
 );
 
@@ -100,6 +102,7 @@ export const SYNC_REQUEST: Rule = shape("a worker's sync request", {
   job: is.optional(is.string),
   step: COUNT,
   epoch: COUNT,
+  runId: RUN_ID,
   running: ATTEMPTS,
   progressed: ATTEMPTS,
   journalTimeoutMs: is.optional(is.positiveNumber),
@@ -116,7 +119,7 @@ const ASSIGNMENT = union("an assignment", {
 });
 
 export const SYNC_RESPONSE: Rule = union("a master's sync response", {
-  join: { ...JOB_STEP, epoch: COUNT, deadAfterMs: is.optional(is.positiveNumber) },
+  join: { ...JOB_STEP, epoch: COUNT, runId: RUN_ID, deadAfterMs: is.optional(is.positiveNumber) },
   work: {
     ...JOB_STEP,
     epoch: COUNT,

@@ -26,6 +26,8 @@ export interface Sync {
   readonly job?: string;
   readonly step: number;
   readonly epoch: number;
+  /** The `runId` that the master of `job` sent. */
+  readonly runId?: string | undefined;
   /** The finished map attempts whose output the worker has. Sent only when joining. */
   readonly holds?: readonly AttemptId[];
   readonly running: readonly AttemptId[];
@@ -77,6 +79,8 @@ export interface JobStep {
 /** A step, and the epoch of the master that runs it. */
 export interface Run extends JobStep {
   readonly epoch: number;
+  /** See `JobPlan.runId`. */
+  readonly runId?: string | undefined;
 }
 
 export interface Work {

@@ -11,7 +11,10 @@ export interface AttemptDependencies extends FetchDependencies {
 }
 
 /** The directory, signal and progress callback of one attempt. */
-export interface AttemptContext extends Pick<WorkerEnvironment, "folder" | "onProgress"> {
+export interface AttemptContext extends Pick<
+  WorkerEnvironment,
+  "folder" | "onProgress" | "stepEnded"
+> {
   readonly signal: AbortSignal;
 }
 

@@ -16,7 +16,10 @@ export type RunTask = (request: TaskRequest, environment: WorkerEnvironment) => 
 export type WorkerEnvironment = Pick<
   TaskEnvironment,
   "disk" | "folder" | "memoryBytes" | "signal" | "onProgress"
->;
+> & {
+  /** Aborted when the worker leaves the job or step. Nothing loaded for it may be used afterward. */
+  readonly stepEnded?: AbortSignal;
+};
 
 /**
  * The attempt that `RunTask` must run.

@@ -193,7 +193,9 @@ export class StepMaster {
    * Computes the response immediately, and returns it after the inputs it reflects are journaled.
    */
   async #sync(from: NodeId, sync: Sync): Promise<SyncResponse> {
-    const { job, step, epoch } = this.#dependencies.run;
+    const { job, step, epoch, runId } = this.#dependencies.run;
+    // The worker missed the end of an earlier run with this job ID, and still has its attempts.
+    if (sync.job === job && sync.runId && sync.runId !== runId) return { kind: "over", job };
     if (sync.job === job && sync.epoch > epoch) {
       this.#halt("another master has taken over the job");
       throw new Error("this master has been replaced by a newer one");
@@ -214,7 +216,7 @@ export class StepMaster {
         this.#dependencies.settings.deadAfterMs,
         Number.MAX_SAFE_INTEGER,
       );
-      return { kind: "join", job, step, epoch, deadAfterMs };
+      return { kind: "join", job, step, epoch, runId, deadAfterMs };
     }
     if (!isKnown) this.#join(from, sync);
     this.#roster.recordContact(sync.worker);

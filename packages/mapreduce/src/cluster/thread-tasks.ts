@@ -17,7 +17,7 @@ export interface ClusterJobSpec {
   readonly output: CommitterOptions;
 }
 
-/** A pool of task threads. Each thread loads the job's module once and runs many attempts. */
+/** A pool of task threads. Each loads the job's module, and runs attempts of one step of one run. */
 export interface ThreadTasks extends AsyncDisposable {
   readonly runTask: RunTask;
   /** Terminates the threads, including any that are running an attempt. */
@@ -32,18 +32,23 @@ export function threadTasks(): ThreadTasks {
   return new TaskThreads();
 }
 
+/** The threads that have loaded one step of one run. */
+interface StepThreads {
+  readonly key: string;
+  readonly idle: Runner[];
+  readonly logs: ThreadLogs;
+}
+
 class TaskThreads implements ThreadTasks {
-  /** Idle threads, keyed by the JSON of their startup data. */
-  readonly #idle = new Map<string, Runner[]>();
+  /** Includes the threads that are stopping. */
   readonly #busy = new Set<Runner>();
-  #logs: readonly [key: string, logs: ThreadLogs] | undefined;
+  #step: StepThreads | undefined;
 
   readonly runTask: RunTask = (request, environment) => this.#run(request, environment);
 
   async stop(): Promise<void> {
-    const idle = [...this.#idle.values()].flat();
-    this.#idle.clear();
-    await Promise.all([...idle, ...this.#busy].map((runner) => runner.stop()));
+    this.#endStep();
+    await Promise.all([...this.#busy].map((runner) => runner.stop()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -61,9 +66,10 @@ class TaskThreads implements ThreadTasks {
       const message = `job "${output.job}" has already committed ${output.output}`;
       throw new MapReduceError("output-exists", message);
     }
-    const data = { job, options, memoryBytes };
-    const key = JSON.stringify(data);
-    const runner = await this.#acquire(key, data);
+    const step = this.#enterStep(JSON.stringify([spec, memoryBytes]));
+    environment.stepEnded?.addEventListener("abort", this.#endStep);
+    const runner = step.idle.pop() ?? new ThreadWorker({ job, options, memoryBytes }, step.logs);
+    this.#busy.add(runner);
     const abort = (): void => void runner.stop();
     signal?.addEventListener("abort", abort, { once: true });
     try {
@@ -72,7 +78,8 @@ class TaskThreads implements ThreadTasks {
       const report = await runner.run({ work, folder, outputFolder }, onProgress);
       const result = withChecksums(disk, work, report as MapReport);
       // Release the thread last: an error above stops it, and it must then not be reused.
-      this.#release(key, runner);
+      if (step === this.#step && !signal?.aborted) step.idle.push(runner);
+      else await runner.stop();
       return result;
     } catch (error) {
       await runner.stop();
@@ -84,31 +91,19 @@ class TaskThreads implements ThreadTasks {
     }
   }
 
-  /** Also stops the idle threads of other jobs, because a worker runs one job at a time. */
-  async #acquire(
-    key: string,
-    data: ConstructorParameters<typeof ThreadWorker>[0],
-  ): Promise<Runner> {
-    for (const [other, runners] of this.#idle) {
-      if (other === key) continue;
-      this.#idle.delete(other);
-      await Promise.all(runners.map((runner) => runner.stop()));
+  /** Ends any other step, because a worker runs one at a time. */
+  #enterStep(key: string): StepThreads {
+    if (this.#step?.key !== key) this.#endStep();
+    return (this.#step ??= { key, idle: [], logs: new ThreadLogs() });
+  }
+
+  readonly #endStep = (): void => {
+    for (const runner of this.#step?.idle ?? []) {
+      this.#busy.add(runner);
+      void runner.stop().then(() => this.#busy.delete(runner));
     }
-    const runner = this.#idle.get(key)?.pop() ?? new ThreadWorker(data, this.#logsOf(key));
-    this.#busy.add(runner);
-    return runner;
-  }
-
-  #logsOf(key: string): ThreadLogs {
-    if (this.#logs?.[0] !== key) this.#logs = [key, new ThreadLogs()];
-    return this.#logs[1];
-  }
-
-  #release(key: string, runner: Runner): void {
-    const idle = this.#idle.get(key);
-    if (idle) idle.push(runner);
-    else this.#idle.set(key, [runner]);
-  }
+    this.#step = undefined;
+  };
 }
 
 function dropAttempt(committer: OutputCommitter, work: MapWork | ReduceWork): void {

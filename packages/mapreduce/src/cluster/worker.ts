@@ -116,7 +116,9 @@ class ClusterWorker implements Worker {
   #rejoins = 0;
   #ended: Ended[] = [];
   #job: string | undefined;
+  #runId: string | undefined;
   #step = 0;
+  #stepEnded = new AbortController();
   #epoch = 0;
   #master = 0;
   /** By master, the longest wait for a large response. A later one finds this worker declared dead. */
@@ -256,6 +258,7 @@ class ClusterWorker implements Worker {
     this.#step = response.step;
     this.#epoch = response.epoch;
     this.#isJoining = response.kind === "join";
+    if (response.kind === "join") this.#runId = response.runId;
     if (response.kind === "join") this.#requestSync();
     else this.#applyResponse(sync, response);
     return true;
@@ -275,6 +278,7 @@ class ClusterWorker implements Worker {
       ...(this.#job !== undefined && { job: this.#job }),
       step: this.#step,
       epoch: this.#epoch,
+      runId: this.#runId,
       ...(this.#isJoining && { holds: this.#outputs.attempts }),
       running: running.map(({ attempt }) => attempt),
       progressed: progressed.map(({ attempt }) => attempt),
@@ -314,7 +318,9 @@ class ClusterWorker implements Worker {
     for (const attempt of this.#outputs.attempts) this.#remove(attempt);
     this.#outputs.clear();
     this.#ended = [];
-    this.#job = undefined;
+    this.#stepEnded.abort();
+    this.#stepEnded = new AbortController();
+    this.#job = this.#runId = undefined;
     this.#step = this.#epoch = 0;
   }
 
@@ -345,7 +351,12 @@ class ClusterWorker implements Worker {
       const run = this.#running.get(name);
       if (run) run.hasProgressed = true;
     };
-    const place = { folder: this.#directoryOf(attempt), signal: controller.signal, onProgress };
+    const place = {
+      folder: this.#directoryOf(attempt),
+      signal: controller.signal,
+      stepEnded: this.#stepEnded.signal,
+      onProgress,
+    };
     const dependencies = { ...this.#attemptDependencies, worker: this.id, of };
     const ended = runAttempt(assignment, place, dependencies).then((end) => {
       this.#running.delete(name);

@@ -13,6 +13,7 @@ import { warnOfBadRecords } from "../task/bad-records.ts";
 import { taskError } from "../task/task-error.ts";
 import type { BadRecord } from "../task/task.ts";
 import { JOB } from "../tracing.ts";
+import { warnIfEdited } from "./edited-modules.ts";
 import { type JobStep, jobOfStep, loadJobModule } from "./job-reference.ts";
 import type { JobResult } from "./job-result.ts";
 import { removeLeftovers } from "./killed-runs.ts";
@@ -89,6 +90,7 @@ async function loadAndRun(
   const module = isObject ? undefined : moduleUrl(job);
   const settings = validated(options, isObject);
   const { clock = systemClock } = validate.options("runJob", dependencies, DEPENDENCY_RULES);
+  if (module !== undefined) warnIfEdited(module);
   const loaded = isObject ? job : await loadJobModule(module!, settings.args);
   return JOB.trace({ job: loaded.name }, () =>
     runLoaded(loaded, module, settings, clock, onPlanned),
