@@ -3,7 +3,7 @@ import pc from "picocolors";
 import { type InputSummary, inputSummaries } from "../executors/input-summary.ts";
 import { planned } from "../executors/job-plan.ts";
 import { jobOfStep, loadJobModule } from "../executors/job-reference.ts";
-import type { JobResult } from "../executors/job-result.ts";
+import { type JobResult, totalOf } from "../executors/job-result.ts";
 import { type RunOptions, validated } from "../executors/run-options.ts";
 import { isChain } from "../job/chain.ts";
 import { formatBytes, formatCount, formatDuration, formatNumber } from "./format.ts";
@@ -77,33 +77,42 @@ const MIN_SKEWED_REDUCE_MS = 5_000;
 
 /** Describes a finished job, with warnings for skipped records and likely mistakes. */
 export function describeResult(result: JobResult): string {
-  const { times } = result;
-  const counters = Object.entries(result.counters);
+  const { times, spills, shuffledBytes } = totalOf(result);
+  const { recordsIn, bytesIn, splits } = result.previous?.[0] ?? result;
+  const bytesPerSecond = times.total > 0 ? (1_000 * bytesIn) / times.total : 0;
   return [
     `${pc.green("done")}: ${result.output}`,
     ...describeSteps(result),
-    `  in     ${formatCount(result.recordsIn, "record")}, ${formatBytes(result.bytesIn)} in ${formatCount(result.splits, "split")}`,
+    `  in     ${formatCount(recordsIn, "record")}, ${formatBytes(bytesIn)} in ${formatCount(splits, "split")}`,
     `  out    ${formatCount(result.recordsOut, "record")}, ${formatBytes(result.bytesOut)}`,
-    `  time   ${formatDuration(times.total)} (map ${formatDuration(times.map)}, reduce ${formatDuration(times.reduce)}), ${formatBytes(result.bytesPerSecond)}/s`,
-    `  memory ${formatBytes(result.peakRssBytes)} peak, ${formatCount(result.spills, "spill")}, ${formatBytes(result.shuffledBytes)} from map to reduce`,
-    ...counters.map(([name, count]) => `  ${printable(name)}: ${formatNumber(count)}`),
+    `  time   ${formatDuration(times.total)} (map ${formatDuration(times.map)}, reduce ${formatDuration(times.reduce)}), ${formatBytes(bytesPerSecond)}/s`,
+    `  memory ${formatBytes(result.peakRssBytes)} peak, ${formatCount(spills, "spill")}, ${formatBytes(shuffledBytes)} from map to reduce`,
+    ...describeCounters(result).map((counter) => `  ${counter}`),
     ...warnings(result).map((warning) => `${pc.yellow("warning")}: ${warning}`),
   ].join("\n");
 }
 
-/** Returns one line per job of a chain. The rest of the report describes the last job. */
-function describeSteps(result: JobResult): string[] {
-  const { previous = [] } = result;
-  if (previous.length === 0) return [];
-  return [...previous, result].map(
-    ({ job, recordsIn, recordsOut, times }, step) =>
-      `  step ${step + 1} of ${previous.length + 1}, ${job}: ${formatCount(recordsIn, "record")} in, ` +
-      `${formatNumber(recordsOut)} out, ${formatDuration(times.total)}`,
+function describeCounters({ counters }: JobResult): string[] {
+  return Object.entries(counters).map(
+    ([name, count]) => `${printable(name)}: ${formatNumber(count)}`,
   );
 }
 
-function warnings(result: JobResult): string[] {
-  const { skew, partitions, badRecords, output, failedAttempts, times } = result;
+/** Describes each job of a chain. The counters of the last one end the report. */
+function describeSteps(result: JobResult): string[] {
+  const { previous = [] } = result;
+  if (previous.length === 0) return [];
+  return [...previous, result].map((step, index) =>
+    [
+      `  step ${index + 1} of ${previous.length + 1}, ${step.job}: ${formatCount(step.recordsIn, "record")} in, ` +
+        `${formatNumber(step.recordsOut)} out, ${formatDuration(step.times.total)}`,
+      ...(step === result ? [] : describeCounters(step)),
+    ].join(", "),
+  );
+}
+
+function likelyMistakes(result: JobResult): string[] {
+  const { skew, partitions, badRecords, times } = result;
   const found: string[] = [];
   if (partitions > 0 && result.recordsIn > badRecords && result.pairs === 0) {
     found.push(
@@ -116,12 +125,24 @@ function warnings(result: JobResult): string[] {
         "a few keys have most of the values; add combine or change partition",
     );
   }
+  return found;
+}
+
+function warnings(result: JobResult): string[] {
+  const { output, previous = [] } = result;
+  const { badRecords, failedAttempts } = totalOf(result);
+  const found = [
+    ...previous.flatMap((step) =>
+      likelyMistakes(step).map((text) => `in job "${step.job}", ${text}`),
+    ),
+    ...likelyMistakes(result),
+  ];
   if (badRecords > 0) {
     found.push(
       `${formatCount(badRecords, "bad record")} skipped; see ${output}/_bad-records.jsonl`,
     );
   }
-  for (const step of result.previous ?? []) {
+  for (const step of previous) {
     if (step.badRecords === 0) continue;
     found.push(`${formatCount(step.badRecords, "bad record")} skipped in job "${step.job}"`);
   }

@@ -3,7 +3,7 @@ import type { JobDriver } from "./job-driver.ts";
 import { peakRssBytes } from "./peak-rss.ts";
 import type { RunSettings } from "./run-options.ts";
 
-/** Statistics of a finished job. For a chain, they describe its last job; see `previous`. */
+/** Statistics of a finished job. For a chain, they describe its last job; see `total`. */
 export interface JobResult {
   readonly job: string;
   /** The output directory. */
@@ -28,7 +28,7 @@ export interface JobResult {
   readonly bytesOut: number;
   /**
    * The number of records skipped because they were invalid or too large, or because `map` threw.
-   * `_bad-records.jsonl` in the output lists them.
+   * `_bad-records.jsonl` in the output lists them. `total.badRecords` covers a whole chain.
    */
   readonly badRecords: number;
   /** The largest partition's number of pairs divided by the average. 1 means perfectly even. */
@@ -47,6 +47,33 @@ export interface JobResult {
   readonly peakRssBytes: number;
   /** For a chain, the results of its earlier jobs. */
   readonly previous?: readonly JobResult[];
+  /** Sums over all jobs of the run. Always set, except in the elements of `previous`. */
+  readonly total?: {
+    readonly badRecords: number;
+    readonly failedAttempts: number;
+    readonly shuffledBytes: number;
+    readonly spills: number;
+    readonly times: JobResult["times"];
+  };
+}
+
+export function totalOf(last: JobResult): NonNullable<JobResult["total"]> {
+  const steps = [...(last.previous ?? []), last];
+  const sum = (read: (step: JobResult) => number): number =>
+    steps.reduce((total, step) => total + read(step), 0);
+  return {
+    badRecords: sum((step) => step.badRecords),
+    failedAttempts: sum((step) => step.failedAttempts),
+    shuffledBytes: sum((step) => step.shuffledBytes),
+    spills: sum((step) => step.spills),
+    times: {
+      plan: sum(({ times }) => times.plan),
+      map: sum(({ times }) => times.map),
+      reduce: sum(({ times }) => times.reduce),
+      commit: sum(({ times }) => times.commit),
+      total: sum(({ times }) => times.total),
+    },
+  };
 }
 
 /** The time at which a job reached each stage, in ms. */

@@ -15,7 +15,7 @@ import type { BadRecord } from "../task/task.ts";
 import { JOB } from "../tracing.ts";
 import { warnIfEdited } from "./edited-modules.ts";
 import { type JobStep, jobOfStep, loadJobModule } from "./job-reference.ts";
-import type { JobResult } from "./job-result.ts";
+import { type JobResult, totalOf } from "./job-result.ts";
 import { removeLeftovers } from "./killed-runs.ts";
 import { nextStep, stepsAfter } from "./next-step.ts";
 import { type RunOptions, type RunSettings, validated } from "./run-options.ts";
@@ -113,8 +113,11 @@ async function runLoaded(
         threads,
       }),
     );
-    if (settings.warnsOfBadRecords) reportBadRecords(result);
-    return result;
+    const total = totalOf(result);
+    if (settings.warnsOfBadRecords && total.badRecords > 0) {
+      warnOfBadRecords(result.job, total.badRecords, `${result.output}/_bad-records.jsonl`);
+    }
+    return { ...result, total };
   } catch (error) {
     throw taskError(error);
   } finally {
@@ -136,11 +139,6 @@ async function runToOutput(
   const result = await run(join(scratchDirectory, "result"));
   await copyToDfs(result.output, output, { overwrite, signal });
   return { ...result, output };
-}
-
-function reportBadRecords({ job, output, badRecords, previous = [] }: JobResult): void {
-  const count = previous.reduce((total, step) => total + step.badRecords, badRecords);
-  if (count > 0) warnOfBadRecords(job, count, `${output}/_bad-records.jsonl`);
 }
 
 function withScratch(settings: RunSettings, scratchDirectory: string): RunSettings {

@@ -76,7 +76,7 @@ export interface RunOptions {
    * 1,000 of each task.
    *
    * If any were skipped, `runJob` emits the process warning `QUORATE_BAD_RECORDS`. Set `warn:
-   * false` if your program reports the result's `badRecords` itself.
+   * false` if your program reports the result's `total.badRecords` itself.
    *
    * @default { limit: 0, warn: true }
    */

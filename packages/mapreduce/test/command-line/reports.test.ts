@@ -40,6 +40,15 @@ describe("the final report", () => {
     expect(describeResult({ ...RESULT, previous })).toContain("1,234 bad records skipped in job");
   });
 
+  it("covers all jobs of a chain", () => {
+    const times = { ...RESULT.times, total: 30_000 };
+    const differences = { recordsIn: 101, badRecords: 40, failedAttempts: 2, pairs: 0, times };
+    const previous = [{ ...RESULT, ...differences, job: "first", counters: { refunds: 7 } }];
+    const report = describeResult({ ...RESULT, badRecords: 1, previous });
+    expect(report).toMatch(/refunds: 7.*in +101 records.*time +30.*2 spills/s);
+    expect(report).toMatch(/"first", map emitted no pairs.*41 bad records.*2 task attempts/s);
+  });
+
   it("escapes control characters from the data", () => {
     expect(describeResult({ ...RESULT, counters: { "\x1b[2J": 1 } })).toContain("\\x1b[2J: 1");
   });

@@ -220,6 +220,7 @@ describe("runJob", () => {
     const allowing = { ...options(), maxRecordBytes: 100, badRecords: { limit: 2 } };
     const result = await runJob(chain, allowing);
     expect(result.previous).toMatchObject([{ badRecords: 2 }]);
+    expect(result).toMatchObject({ badRecords: 0, total: { badRecords: 2 } });
     const file = join(directory, "out", "_bad-records.jsonl");
     expect(warn.mock.calls).toMatchObject([
       [`job "copy" skipped 2 bad records; see ${file}`, { code: "QUORATE_BAD_RECORDS" }],
