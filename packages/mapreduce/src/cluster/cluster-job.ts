@@ -31,6 +31,7 @@ export interface ClusterJobOptions extends Omit<
   | "scratchDirectory"
   | "scratchFolder"
   | "maxAttempts"
+  | "reuseThreads"
   | "signal"
   | "onProgress"
   | "onInput"

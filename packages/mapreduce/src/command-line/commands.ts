@@ -36,6 +36,7 @@ export function runCommand(): Command {
     .option("--max-record <size>", "treat a longer record as bad (default: 16mb)", byteSize)
     .option("--compress", "compress the data between map and reduce")
     .option("--scratch <directory>", "directory for temporary files (default: the system's)")
+    .option("--no-reuse-threads", "start new threads for every step of a chain")
     .option("--status-port <port>", "serve a progress page on 127.0.0.1", portNumber)
     .option("--dry-run", "print the splits and the plan without running the job")
     .option("--json", "print the result as one JSON object, without progress")

@@ -94,6 +94,7 @@ export interface RunArguments {
   readonly maxRecord?: number;
   readonly compress?: true;
   readonly scratch?: string;
+  readonly reuseThreads: boolean;
   readonly statusPort?: number;
   readonly dryRun?: true;
   readonly json?: true;
@@ -103,6 +104,7 @@ function runOptions(given: RunArguments): RunOptions {
   const { output, input, workers, memory, partitions, split, skipBad, maxRecord, scratch } = given;
   return {
     output,
+    reuseThreads: given.reuseThreads,
     ...(memory !== undefined && { memoryBytes: memory }),
     ...(input && { input }),
     ...(given.arg && { args: given.arg }),

@@ -109,6 +109,13 @@ export interface RunOptions {
    * @default 4
    */
   readonly maxAttempts?: number;
+  /**
+   * Whether the steps of a chain may share worker threads. Set it to false if the job's module
+   * changes a built-in object, for example by wrapping `console.log`.
+   *
+   * @default true
+   */
+  readonly reuseThreads?: boolean;
   /** Aborts the job. It then rejects with `aborted` and leaves no files behind. */
   readonly signal?: AbortSignal;
   /** Called periodically and after each task. If it throws, the job fails. */
@@ -138,6 +145,7 @@ export interface RunSettings {
   readonly compressSpills: boolean;
   readonly scratchDirectory: string;
   readonly maxAttempts: number;
+  readonly reuseThreads: boolean;
   readonly signal: AbortSignal | undefined;
   readonly onProgress: ((progress: JobProgress) => void) | undefined;
   readonly onInput: RunOptions["onInput"] | undefined;
@@ -196,6 +204,7 @@ export const RUN_RULES: OptionRules<RunOptions> = {
   scratchDirectory: is.nonEmptyString,
   scratchFolder: renamedTo("scratchDirectory"),
   maxAttempts: is.integer({ min: 1, max: 1_000 }),
+  reuseThreads: is.boolean,
   signal: is.abortSignal,
   onProgress: is.function,
   onInput: is.function,
@@ -248,6 +257,7 @@ export function validated(
     compressSpills: checked.compressSpills ?? false,
     scratchDirectory: checked.scratchDirectory ?? tmpdir(),
     maxAttempts: checked.maxAttempts ?? 4,
+    reuseThreads: checked.reuseThreads ?? true,
     signal: checked.signal,
     onProgress: checked.onProgress,
     onInput: checked.onInput,

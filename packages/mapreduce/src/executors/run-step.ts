@@ -135,7 +135,8 @@ function startWorkers(
   const options = { maxRecordBytes, compressSpills, maxBadRecords };
   const inThisThread = new InProcessWorker(job, taskBytes, options);
   if (!reference) return { workers: [inThisThread], inThisThread };
-  const maxLeftoverBytes = isOfChain ? Math.min(MAX_LEFTOVER_BYTES, taskBytes / 2) : undefined;
+  const maxLeftoverBytes =
+    isOfChain && settings.reuseThreads ? Math.min(MAX_LEFTOVER_BYTES, taskBytes / 2) : undefined;
   const data = { job: reference, memoryBytes: taskBytes, options, maxLeftoverBytes };
   const workers = threads.startStep(data);
   const needed = job.kind === "reduce" ? settings.partitions : 1;

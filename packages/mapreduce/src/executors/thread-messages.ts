@@ -16,7 +16,7 @@ export interface ThreadData {
   readonly options: TaskOptions;
   /** Whether the thread sends its warnings to its parent. */
   readonly forwardsLogs?: boolean;
-  /** The heap and buffers that the thread may carry into a chain's next step. Unset for one job. */
+  /** The heap and buffers that the thread may carry into a chain's next step. Unset without reuse. */
   readonly maxLeftoverBytes?: number | undefined;
 }
 

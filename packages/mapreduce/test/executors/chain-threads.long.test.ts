@@ -15,7 +15,8 @@ const FILES = {
   "counter.cjs": "let calls = 0; exports.count = () => ++calls;",
   "node_modules/counter/index.mjs": COUNTER,
   "main.mjs": `import { runJob } from "@quorate/mapreduce";
-    await runJob("job.mjs", { output: "out", workers: 1, maxAttempts: 1 })
+    const { job, ...options } = JSON.parse(process.argv[2]);
+    await runJob(job, { output: "out", workers: 1, maxAttempts: 1, ...options })
       .catch((error) => console.log(error.message));`,
 };
 const CHAIN = `
@@ -34,6 +35,7 @@ async function runChain(
   definesCount: string,
   flags: string[] = [],
   nodeOptions = "",
+  run: { job: string; reuseThreads?: boolean } = { job: "job.mjs" },
 ): Promise<string> {
   const cwd = mkdtempSync(join(tmpdir(), "mapreduce chain-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
@@ -41,11 +43,15 @@ async function runChain(
   mkdirSync(join(cwd, "node_modules/@quorate"));
   const thisPackage = fileURLToPath(new URL("../..", import.meta.url));
   symlinkSync(thisPackage, join(cwd, "node_modules/@quorate/mapreduce"));
-  for (const [name, text] of Object.entries({ ...FILES, "job.mjs": definesCount + CHAIN })) {
+  for (const [name, text] of Object.entries({ ...FILES, [run.job]: definesCount + CHAIN })) {
     writeFileSync(join(cwd, name), text);
   }
   const options = { cwd, env: { ...process.env, NODE_OPTIONS: nodeOptions } };
-  const { stdout } = await promisify(execFile)(process.execPath, [...flags, "main.mjs"], options);
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    [...flags, "main.mjs", JSON.stringify(run)],
+    options,
+  );
   return stdout || readFileSync(join(cwd, "out/part-00000"), "utf8");
 }
 
@@ -79,6 +85,12 @@ it.each([
 ])("every step finds a module as a preload from %s left it", async (_, flags, nodeOptions) => {
   const line = await runChain('import { count } from "./counter.mjs";', flags, nodeOptions);
   expect(line.match(/count=\d+/g)).toEqual(["count=2", "count=2", "count=2"]);
+});
+
+it("a changed built-in does not reach the next step if reuseThreads is false", async () => {
+  const code = "const count = () => (Math.calls = (Math.calls ?? 0) + 1);";
+  const line = await runChain(code, [], "", { job: "job.mjs", reuseThreads: false });
+  expect(line.match(/count=\d+/g)).toEqual(["count=1", "count=1", "count=1"]);
 });
 
 it("reports the error of a later step, and lets the process exit", async () => {
