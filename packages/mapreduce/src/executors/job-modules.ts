@@ -30,7 +30,10 @@ interface Importer {
 type Resolve = (specifier: string, context: Importer) => Resolved;
 type RegisterHooks = (hooks: {
   resolve(specifier: string, context: Importer, next: Resolve): Resolved;
-}) => unknown;
+}) => { deregister(): void };
+
+/** Node.js has this function from version 22.15. Without it, no module can be reloaded. */
+export const registerHooks = Reflect.get(nodeModule, "registerHooks") as RegisterHooks | undefined;
 
 /** Tracks the modules that a job imports in this thread. Create it before loading the job. */
 export class JobModules {
@@ -44,7 +47,7 @@ export class JobModules {
   constructor(entry: string, maxLeftoverBytes: number) {
     this.#maxLeftoverBytes = maxLeftoverBytes;
     this.#entry = entry;
-    if (PRELOAD_FLAG.test([...process.execArgv, process.env["NODE_OPTIONS"]].join(" "))) return;
+    if (hasPreload()) return;
     // Node.js does not list a timer after `unref`, and it would run during all later steps.
     globalThis.setInterval = new Proxy(setInterval, {
       apply: (target, self, args): unknown => {
@@ -52,8 +55,6 @@ export class JobModules {
         return Reflect.apply(target, self, args);
       },
     });
-    // Node.js has this function from version 22.15. Without it, no module can be reloaded.
-    const registerHooks = Reflect.get(nodeModule, "registerHooks") as RegisterHooks | undefined;
     registerHooks?.({
       resolve: (specifier, context, next) =>
         this.#track(specifier, context, next(specifier, context)),
@@ -98,6 +99,10 @@ export class JobModules {
     url.searchParams.set("quorate-reload", String(this.#reloads));
     return url.href;
   }
+}
+
+export function hasPreload(): boolean {
+  return PRELOAD_FLAG.test([...process.execArgv, process.env["NODE_OPTIONS"]].join(" "));
 }
 
 function describeGlobals(): string {

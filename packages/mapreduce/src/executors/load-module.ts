@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { importModule } from "@quorate/runtime/command-line";
 import { messageOf } from "@quorate/runtime/options";
 import { MapReduceError } from "../mapreduce-error.ts";
+import { withTypeScriptImports } from "./typescript-imports.ts";
 
 /**
  * Imports a job's module, which may be written in TypeScript.
@@ -12,7 +13,7 @@ import { MapReduceError } from "../mapreduce-error.ts";
  */
 export async function loadModule(url: string): Promise<unknown> {
   try {
-    return await importModule(url, () => import("jiti"));
+    return await withTypeScriptImports(url, () => importModule(url, () => import("jiti")));
   } catch (error) {
     if (error instanceof MapReduceError) throw error;
     const path = url.startsWith("file:") ? fileURLToPath(url) : url;

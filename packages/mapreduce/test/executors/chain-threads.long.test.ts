@@ -11,6 +11,11 @@ const COUNTER = "let calls = 0; export const count = () => ++calls;";
 const FILES = {
   input: "start\n",
   "counter.mjs": COUNTER,
+  "package.json": '{ "type": "module" }',
+  "typed.ts": `export type Count = number; ${COUNTER}`,
+  "enum.ts": "export enum Step { One = 1 }",
+  "paths.ts": "export const here = () => __dirname;",
+  "node_modules/counter/compiled.js": "exports.__esModule = true; exports.default = () => 1;",
   "preload.mjs": 'import { count } from "./counter.mjs"; count();',
   "counter.cjs": "let calls = 0; exports.count = () => ++calls;",
   "node_modules/counter/index.mjs": COUNTER,
@@ -85,6 +90,21 @@ it.each([
 ])("every step finds a module as a preload from %s left it", async (_, flags, nodeOptions) => {
   const line = await runChain('import { count } from "./counter.mjs";', flags, nodeOptions);
   expect(line.match(/count=\d+/g)).toEqual(["count=2", "count=2", "count=2"]);
+});
+
+it.each([
+  ["nothing else", Reflect.get(process.features, "typescript") ? ONE : 3, ""],
+  ["an enum", 3, 'import { Step } from "./enum.js"; Step.One;'],
+  ["an unmarked type import", 3, 'import { Count } from "./typed.js";'],
+  ["__dirname", 3, 'import { here } from "./paths.js"; here();'],
+  ["import()", 3, 'await import("./enum.js");'],
+  ["a compiled default export", 3, 'import one from "counter/compiled.js"; one();'],
+])("TypeScript can import ./x.ts as ./x.js and use %s (threads: %i)", async (_, threads, code) => {
+  const line = await runChain(`import { count } from "./typed.js"; ${code}`, [], "", {
+    job: "job.ts",
+  });
+  expect(line.match(/count=\d+/g)).toEqual(["count=1", "count=1", "count=1"]);
+  expect(new Set(line.match(/thread=\d+/g)).size).toBe(threads);
 });
 
 it("a changed built-in does not reach the next step if reuseThreads is false", async () => {

@@ -1,0 +1,78 @@
+/**
+ * TypeScript imports `./x.ts` as `./x.js`, which Node.js does not resolve. jiti does, but it is slow
+ * to load and prevents a chain from reusing its threads. jiti also accepts code that Node.js rejects
+ * only while running it, so the files are scanned first. In any doubt, they are left to jiti.
+ */
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import nodeModule from "node:module";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { hasPreload, registerHooks } from "./job-modules.ts";
+
+const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
+const SPECIFIER = /(?<!["'])\b(?:from|import)\s*["'](.+?)["']/g;
+const MAY_NEED_JITI =
+  /\b(__dirname|__filename|require|exports)\b|\bmodule\.\w|\bimport\s*\(|\bimport\.meta(?!\.(url|dirname|filename))/;
+/** For other packages, jiti and Node.js may disagree about the default export. */
+const QUORATE = /^@?quorate\//;
+
+/** Runs `load` while Node.js resolves the `./x.js` imports of a job's files to `./x.ts`. */
+export async function withTypeScriptImports<T>(url: string, load: () => Promise<T>): Promise<T> {
+  const renamed = renamedImports(url);
+  if (renamed.size === 0) return load();
+  const hooks = registerHooks?.({
+    resolve: (specifier, context, next) => {
+      const isRelative = specifier.startsWith(".") && context.parentURL?.startsWith("file:");
+      const source = isRelative && renamed.get(new URL(specifier, context.parentURL).href);
+      return next(source || specifier, context);
+    },
+  });
+  try {
+    return await load();
+  } finally {
+    hooks?.deregister();
+  }
+}
+
+/** Maps the URLs of missing JavaScript files to their sources. Empty if the job may need jiti. */
+function renamedImports(entry: string): ReadonlyMap<string, string> {
+  if (!isStrippedByNode(entry)) return new Map();
+  const renamed = new Map<string, string>();
+  /** False while a file is being scanned, because jiti tolerates more import cycles. */
+  const isPlain = new Map<string, boolean>();
+  const scanImport = (specifier: string, parent: string): boolean => {
+    if (!specifier.startsWith("."))
+      return nodeModule.isBuiltin(specifier) || QUORATE.test(specifier);
+    const url = new URL(specifier, pathToFileURL(parent));
+    if (!existsSync(url)) renamed.set(url.href, url.href.replace(/js$/, "ts"));
+    return scanFile(renamed.get(url.href) ?? url.href);
+  };
+  const scanFile = (url: string): boolean => {
+    const path = realpathSync(fileURLToPath(url));
+    if (isPlain.has(path)) return isPlain.get(path)!;
+    isPlain.set(path, false);
+    if (!isEsModule(path)) return false;
+    const code = readFileSync(path, "utf8").replace(TYPE_IMPORT, "");
+    if (MAY_NEED_JITI.test(code)) return false;
+    if (![...code.matchAll(SPECIFIER)].every(([, each]) => scanImport(each!, path))) return false;
+    isPlain.set(path, true);
+    return true;
+  };
+  try {
+    return scanFile(entry) ? renamed : new Map();
+  } catch {
+    return new Map(); // jiti finds the file, or reports the error.
+  }
+}
+
+function isStrippedByNode(url: string): boolean {
+  if (!Reflect.get(process.features, "typescript") || !/^file:.*\.m?ts($|\?)/.test(url))
+    return false;
+  const hasLoader = hasPreload() || ".ts" in nodeModule.createRequire(url).extensions;
+  return !hasLoader;
+}
+
+function isEsModule(path: string): boolean {
+  if (!/\.[jt]s$/.test(path)) return /\.m[jt]s$/.test(path);
+  const manifest: string = Reflect.get(nodeModule, "findPackageJSON")(pathToFileURL(path));
+  return JSON.parse(readFileSync(manifest, "utf8")).type === "module";
+}
