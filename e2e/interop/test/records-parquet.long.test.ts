@@ -34,6 +34,7 @@ describe("readParquet", () => {
     ", ROW_GROUP_SIZE 2048",
     ", COMPRESSION zstd, PARQUET_VERSION v2",
     ", COMPRESSION gzip",
+    ", COMPRESSION lz4",
     ", COMPRESSION brotli",
     ", COMPRESSION uncompressed, DICTIONARY_SIZE_LIMIT 0",
   ])("reads the same rows as DuckDB%s", async (settings) => {
@@ -120,12 +121,10 @@ describe("readParquet", () => {
   it("names the cause when it cannot read a file", async () => {
     const path = await written("SELECT 1 AS a, INTERVAL 1 DAY AS span");
     const bytes = readFileSync(path);
-    const lz4 = await written("SELECT 1 AS a", ", COMPRESSION lz4");
     const cases = [
       [path, {}, /"span" has the Parquet type INTERVAL/],
       [path, { columns: ["b"] }, /"b".*span/],
       [path, { columns: ["a"], maxRowGroupBytes: 1 }, /more than maxRowGroupBytes/],
-      [lz4, {}, /LZ4_RAW is not supported/],
       [bytes.subarray(0, -1), {}, /truncated/],
       [gzipSync(bytes), {}, /gzipped/],
       [Buffer.from("a,b\n1,2\n"), {}, /not Parquet/],

@@ -10,7 +10,15 @@ import { WorkspaceCopy } from "../src/workspace-copy.ts";
 const TIMEOUT_MS = 1_200_000;
 const read = (path) => JSON.parse(readFileSync(path, "utf8"));
 const PEERS = [...Object.keys(read(join(ROOT, "package.json")).peerDependencies), "undici"];
-const OUTDATED = ["@platformatic/kafka@1.11", "esbuild@0.21", "lmdb@2", "pg@7", "vitest@2", "ws@7"];
+const OUTDATED = [
+  "@platformatic/kafka@1.11",
+  "esbuild@0.21",
+  "hyparquet@1.31.0",
+  "lmdb@2",
+  "pg@7",
+  "vitest@2",
+  "ws@7",
+];
 
 /** Quorate has its own copy of these, and its public API accepts objects of the app's copy. */
 const SHARED = ["fastify", "pino", "undici"];
@@ -70,7 +78,12 @@ it("the newest peers install and work without a warning", { timeout: TIMEOUT_MS 
 });
 
 it("outdated peers install, and only one in use is reported", { timeout: TIMEOUT_MS }, async () => {
-  const report = await importWith("outdated", OUTDATED, ["stream", "kv", "stream/lmdb"]);
+  const report = await importWith("outdated", OUTDATED, [
+    "stream",
+    "kv",
+    "records/parquet",
+    "stream/lmdb",
+  ]);
   expect(report.match(/QUORATE_UNSUPPORTED_PEER.*? is installed/g)).toEqual([
     expect.stringContaining("lmdb 2."),
   ]);

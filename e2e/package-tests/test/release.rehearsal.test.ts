@@ -42,13 +42,14 @@ async function expectExampleToRun(app, { code, language }) {
 
 describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
   const CONSENSUS = ["replication", "runtime", "transport", "wal"];
+  const FOR_RECORDS = ["fzstd", "hyparquet", "hyparquet-compressors", "hysnappy"];
   const FOR_MAPREDUCE = [
     "ansi-regex",
     "bytes",
     "cli-progress",
     "commander",
     "emoji-regex",
-    "fzstd",
+    ...FOR_RECORDS,
     "is-fullwidth-code-point",
     "jiti",
     "picocolors",
@@ -66,7 +67,7 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
     ["distributed-lock", ["runtime"], []],
     ["load-balancer", ["consistent-hashing", "runtime"], []],
     ["mapreduce", ["records", "runtime", "transport", "wal"], FOR_MAPREDUCE],
-    ["stream", ["records", "runtime"], ["eventsource-parser", "fzstd", "jiti"]],
+    ["stream", ["records", "runtime"], ["eventsource-parser", ...FOR_RECORDS, "jiti"]],
     ["keeper", ["paxos", "raft", ...CONSENSUS, "zab"], ["commander", "snappyjs"]],
   ])("%s installs alone, with nothing but %j", async (name, siblings, thirdParty) => {
     const command = await workspace.run("pnpm", ["pack:one", name]);

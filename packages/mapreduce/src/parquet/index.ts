@@ -1,6 +1,5 @@
 /**
- * Apache Parquet as a job's input and output. Needs the optional dependencies `hyparquet` and
- * `hyparquet-writer`.
+ * Apache Parquet as a job's input and output. Needs the optional dependency `hyparquet-writer`.
  *
  * @packageDocumentation
  */

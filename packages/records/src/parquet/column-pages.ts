@@ -1,27 +1,12 @@
 /** Reads the pages of a column chunk from the file, one at a time. */
-import { brotliDecompressSync, gunzipSync } from "node:zlib";
-import { decompress as decompressZstd } from "fzstd";
-import type {
-  ColumnMetaData,
-  Compressors,
-  DataReader,
-  DecodedArray,
-  Encoding,
-  SchemaTree,
-} from "hyparquet";
+import type { ColumnMetaData, DataReader, DecodedArray, Encoding, SchemaTree } from "hyparquet";
 import { parquetHeader } from "hyparquet/src/column.js";
 import { convert, DEFAULT_PARSERS } from "hyparquet/src/convert.js";
 import { decompressPage } from "hyparquet/src/datapage.js";
 import { readRleBitPackedHybrid } from "hyparquet/src/encoding.js";
+import { DECOMPRESSORS } from "./decompressors.ts";
 import { PARSERS } from "./json-encoder.ts";
 import { pageValues, readerOf } from "./page-values.ts";
-
-/** Snappy is built into hyparquet. */
-export const DECOMPRESSORS: Compressors = {
-  GZIP: (bytes) => gunzipSync(bytes),
-  BROTLI: (bytes) => brotliDecompressSync(bytes),
-  ZSTD: (bytes, length) => decompressZstd(bytes, new Uint8Array(length)),
-};
 
 /** An estimate of the heap that a value needs, in addition to its stored bytes. */
 export const VALUE_HEAP_BYTES = 64;

@@ -3,7 +3,7 @@
  * value of a page, and DuckDB writes millions of values into one.
  */
 import type { DataReader, DecodedArray, Encoding, SchemaElement } from "hyparquet";
-import { readDataPage } from "hyparquet/src/datapage.js";
+import { alpDecode } from "hyparquet/src/alp.js";
 import { deltaBinaryUnpack } from "hyparquet/src/delta.js";
 import { readRleBitPackedHybrid } from "hyparquet/src/encoding.js";
 import { readPlain } from "hyparquet/src/plain.js";
@@ -47,7 +47,7 @@ export function pageValues(
       return onDemand((index) => bits[index] === 1);
     }
     case "ALP":
-      return numbers(alpNumbers(bytes, count, element));
+      return numbers(alpDecode(reader, count, element.type!) as Numbers);
     case "DELTA_BINARY_PACKED": {
       const values = element.type === "INT32" ? new Int32Array(count) : new BigInt64Array(count);
       deltaBinaryUnpack(reader, count, values);
@@ -83,14 +83,6 @@ function plainValues(bytes: Uint8Array, count: number, element: SchemaElement): 
   if (type === "FIXED_LEN_BYTE_ARRAY") return byteArrays(bytes, new Int32Array(count).fill(width));
   if (type !== "INT96") return numbers(readPlain(reader, type, count, undefined) as Numbers);
   return onDemand((index) => readPlain({ view, offset: index * width }, type, 1, undefined)[0]);
-}
-
-/** Decodes the values as a page without levels, because older versions of hyparquet lack `alp.js`. */
-function alpNumbers(bytes: Uint8Array, count: number, element: SchemaElement): Numbers {
-  type Arguments = Parameters<typeof readDataPage>;
-  const header = { num_values: count, encoding: "ALP" } as Arguments[1];
-  const column: Partial<Arguments[2]> = { type: element.type!, element, schemaPath: [] };
-  return readDataPage(bytes, header, column as Arguments[2]).dataPage as Numbers;
 }
 
 function widthOf({ type, type_length: length }: SchemaElement): number {

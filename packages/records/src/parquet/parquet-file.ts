@@ -10,9 +10,10 @@ import {
 } from "hyparquet";
 import { columnIndex } from "../csv-head.ts";
 import type { RandomAccess } from "../record-start.ts";
-import { DECOMPRESSORS, type PageSource } from "./column-pages.ts";
+import type { PageSource } from "./column-pages.ts";
 import { decodeRowGroup } from "./decode-row-group.ts";
 import { constantColumn, storedColumn } from "./decoded-column.ts";
+import { DECOMPRESSORS } from "./decompressors.ts";
 import { withoutLossyAnnotation } from "./json-encoder.ts";
 import { LineOffsets } from "./line-offsets.ts";
 import { invalid, unreadable } from "./parquet-errors.ts";
@@ -209,7 +210,7 @@ function checkChunks(chunks: readonly ColumnMetaData[], maxBytes: number): void 
     bytes += Number(size);
     if (codec === "UNCOMPRESSED" || codec === "SNAPPY" || codec in DECOMPRESSORS) continue;
     throw invalid(
-      `Parquet compression ${codec} is not supported; use Snappy, zstd, gzip or Brotli`,
+      `Parquet compression ${codec} is not supported; use Snappy, zstd, LZ4, gzip or Brotli`,
     );
   }
   if (bytes <= maxBytes) return;
