@@ -146,6 +146,20 @@ export async function recordReader<T>(
   };
 }
 
+/** Returns a built-in format that passes each decoded record to `amend`, and keeps its fast path. */
+export function amended<T>(format: RecordFormat<T>, amend: (record: T) => void): RecordFormat<T> {
+  const finish = (record: T | undefined): T | undefined => {
+    if (record !== undefined) amend(record);
+    return record;
+  };
+  const decode = (record: string, header: string): T | undefined =>
+    finish(format.decode(record, header));
+  return new BatchFormat(decode, optionsOf(format)!, async (text) => {
+    const reader = await recordReader(format, text);
+    return { ...reader, value: (index) => finish(reader.value(index)) };
+  });
+}
+
 /** Decodes each record from its text, except a record that starts at `skippedOffset`. */
 function decodeEach<T>(
   decode: (record: string) => T,

@@ -171,6 +171,12 @@ export interface RecordBatch {
    * @internal
    */
   readonly storedBytes?: number;
+  /**
+   * Adds the properties that JSON cannot express to the result of `record.json()`.
+   *
+   * @internal
+   */
+  readonly addAliases?: ((row: unknown) => void) | undefined;
 }
 
 /**

@@ -89,7 +89,9 @@ export class RecordView implements InputRecord {
   json(): unknown {
     const text = this.text();
     try {
-      return parseJson(text, this.#batch.numbers?.largeIntegers);
+      const value = parseJson(text, this.#batch.numbers?.largeIntegers);
+      this.#batch.addAliases?.(value);
+      return value;
     } catch (error) {
       throw this.#bad(error);
     }

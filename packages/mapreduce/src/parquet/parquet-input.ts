@@ -79,6 +79,7 @@ class ParquetFormat implements FileFormat {
       if (rowGroup.offset < split.start || rowGroup.offset >= (split.end ?? Infinity)) continue;
       if (!options.acceptsRows) {
         yield* this.#cut(
+          parquet,
           parquet.lines(rowGroup),
           { offset: rowGroup.offset, line: rowGroup.firstRow },
           options,
@@ -88,7 +89,7 @@ class ParquetFormat implements FileFormat {
       for await (const rows of parquet.rows(rowGroup)) {
         if (rows.maxLineBytes > options.maxRecordBytes) {
           const lines = rows.lines();
-          yield* this.#cut(Readable.from([lines.bytes]), lines, options);
+          yield* this.#cut(parquet, Readable.from([lines.bytes]), lines, options);
           continue;
         }
         const storedBytes = Math.round((rowGroup.bytes * rows.count) / rowGroup.rows);
@@ -99,6 +100,7 @@ class ParquetFormat implements FileFormat {
 
   /** Cuts JSON lines into records, and enforces `maxRecordBytes`. */
   async *#cut(
+    { addAliases }: ParquetFile,
     lines: AsyncIterable<string | Uint8Array>,
     { offset, line }: { readonly offset: number; readonly line: number },
     { maxRecordBytes, onTooLarge, signal }: ReadOptions,
@@ -106,7 +108,7 @@ class ParquetFormat implements FileFormat {
     const onChunk = (): void => checkAborted(signal);
     const options = { offset, line, maxRecordBytes, onTooLarge, onChunk };
     for await (const batch of readBatches(chunkSource(lines), options)) {
-      yield { ...batch, ...this.ofRecords, lineOf: (index) => batch.line + index + 1 };
+      yield { ...batch, ...this.ofRecords, addAliases, lineOf: (index) => batch.line + index + 1 };
     }
   }
 

@@ -5,7 +5,7 @@ import { convert, DEFAULT_PARSERS } from "hyparquet/src/convert.js";
 import { decompressPage } from "hyparquet/src/datapage.js";
 import { readRleBitPackedHybrid } from "hyparquet/src/encoding.js";
 import { DECOMPRESSORS } from "./decompressors.ts";
-import { PARSERS } from "./json-encoder.ts";
+import { PARSERS, withoutLossyAnnotation } from "./json-encoder.ts";
 import { pageValues, readerOf } from "./page-values.ts";
 
 /** An estimate of the heap that a value needs, in addition to its stored bytes. */
@@ -75,7 +75,7 @@ export class ColumnPages {
       pathInSchema: chunk.path_in_schema,
       type: chunk.type,
       codec: chunk.codec,
-      element: schemaPath.at(-1)!.element,
+      element: withoutLossyAnnotation(schemaPath.at(-1)!.element),
       schemaPath,
       parsers: { ...DEFAULT_PARSERS, ...PARSERS },
       utf8: false,

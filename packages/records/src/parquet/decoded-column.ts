@@ -1,4 +1,5 @@
 import type { SchemaTree } from "hyparquet";
+import { type AddAliases, fieldAliases } from "./group-aliases.ts";
 import { isQuotedDecimal, type JsonEncoder, jsonEncoder, kindOf } from "./json-encoder.ts";
 
 /** A selected column of a Parquet file. */
@@ -10,6 +11,7 @@ export interface Column {
   /** The value in every row, if the file does not store the column. */
   readonly constant: unknown;
   readonly encode: JsonEncoder;
+  readonly addAliases: AddAliases | undefined;
   /**
    * A scalar is decoded as a string, number, bigint or boolean, and a decimal as its unscaled
    * integer. Any other value is read from its JSON text, and encoding it can fail.
@@ -32,6 +34,7 @@ export function storedColumn(key: string, node: SchemaTree, binaryAsString: bool
     name: element.name,
     constant: undefined,
     encode: jsonEncoder(node, binaryAsString),
+    addAliases: fieldAliases(node),
     kind,
     isUnbounded: kind === "other" || element.type?.endsWith("BYTE_ARRAY") === true,
     scale: kind === "decimal" ? (element.scale ?? 0) : 0,
@@ -50,6 +53,7 @@ export function constantColumn(key: string, json: string): Column {
     name: undefined,
     constant,
     encode: () => json,
+    addAliases: undefined,
     kind,
     isUnbounded: true,
     scale: 0,

@@ -4,6 +4,7 @@
  */
 import type { ParquetParsers, SchemaElement, SchemaTree } from "hyparquet";
 import { RecordsError } from "../records-error.ts";
+import { annotationOf, collectionOf, isPropertyName, TEXTS } from "./collections.ts";
 
 /** Returns the JSON text of a value that hyparquet has decoded. */
 export type JsonEncoder = (value: unknown) => string;
@@ -43,17 +44,15 @@ export function jsonEncoder(column: SchemaTree, binaryAsString: boolean): JsonEn
 function valueEncoder(node: SchemaTree, binaryAsString: boolean): JsonEncoder {
   const annotation = annotationOf(node.element);
   if (["INTERVAL", "BSON", "VARIANT"].includes(annotation)) throw unsupported(node, annotation);
-  const [group] = node.children;
-  if (!group) return orNull(leafEncoder(node.element, binaryAsString));
-  // Like hyparquet, recognize lists and maps by the converted type, and treat the rest as structs.
-  const { converted_type: kind } = node.element;
-  if (kind === "LIST" && group.children.length <= 1) {
-    const [item] = group.children;
+  if (node.children.length === 0) return orNull(leafEncoder(node.element, binaryAsString));
+  const collection = collectionOf(node);
+  if (collection) {
+    const { kind, group, item } = collection;
+    if (kind === "map") return mapEncoder(group, binaryAsString);
     return listEncoder(
       item ? jsonEncoder(item, binaryAsString) : valueEncoder(group, binaryAsString),
     );
   }
-  if (kind === "MAP" && group.children.length === 2) return mapEncoder(group, binaryAsString);
   const fields = node.children.map((child) => ({
     name: child.element.name,
     encode: jsonEncoder(child, binaryAsString),
@@ -69,20 +68,12 @@ function listEncoder(encodeItem: JsonEncoder): JsonEncoder {
 
 function mapEncoder(pair: SchemaTree, binaryAsString: boolean): JsonEncoder {
   const [key, value] = pair.children as [SchemaTree, SchemaTree];
-  // hyparquet uses keys as property names, which garbles those that are not text or integers.
-  const annotation = annotationOf(key.element);
-  const isBinary = key.element.type?.endsWith("BYTE_ARRAY") && !TEXTS.includes(annotation);
-  if (key.children.length > 0 || annotation === "DECIMAL" || isBinary) {
-    throw unsupported(pair, "MAP with binary, decimal or nested keys");
-  }
+  if (!isPropertyName(key)) throw unsupported(pair, "MAP with binary, decimal or nested keys");
   const encode = jsonEncoder(value, binaryAsString);
   return orNull((map: object) =>
     formatObject(Object.entries(map).map(([name, item]) => [name, encode(item)])),
   );
 }
-
-/** Annotations of byte arrays that hyparquet decodes to strings. */
-const TEXTS = ["STRING", "UTF8", "UUID"];
 
 /** Parsing a longer fraction as a JSON number would round it. Integers follow `largeIntegers`. */
 export function isQuotedDecimal({ scale = 0, precision = 0 }: SchemaElement): boolean {
@@ -159,10 +150,6 @@ function formatDate(days: number): string {
   const date = new Date(days * MS_PER_DAY);
   if (Number.isNaN(date.getTime())) return days < 0 ? "-infinity" : "infinity";
   return date.toISOString().slice(0, -"T00:00:00.000Z".length);
-}
-
-function annotationOf(element: SchemaElement): string {
-  return element.logical_type?.type ?? element.converted_type ?? "";
 }
 
 function unsupported(node: SchemaTree, type: string): RecordsError {

@@ -1,6 +1,6 @@
 /** Assembles lists, maps and structs from the values and levels of their leaves. */
 import type { SchemaTree } from "hyparquet";
-import { isListLike, isMapLike } from "hyparquet/src/schema.js";
+import { collectionOf } from "./collections.ts";
 import type { Entries } from "./leaf-cursor.ts";
 
 /** The entries of whole rows, with the positions of the next entry and the next value. */
@@ -58,10 +58,12 @@ function fieldReader(
 }
 
 function valueReader(node: SchemaTree, levels: Levels, entriesOf: EntriesOf): Reader {
-  const [group] = node.children;
-  if (!group) return leafReader(entriesOf(node));
-  if (isListLike(node)) return fieldReader(group, levels, entriesOf, itemReader);
-  if (isMapLike(node)) {
+  if (node.children.length === 0) return leafReader(entriesOf(node));
+  const collection = collectionOf(node);
+  if (collection) {
+    const { kind, group, item } = collection;
+    if (kind === "list")
+      return fieldReader(group, levels, entriesOf, item ? itemReader : valueReader);
     const { leaves, read } = fieldReader(group, levels, entriesOf, pairReader);
     return { leaves, read: () => Object.fromEntries(read() as [string, unknown][]) };
   }
@@ -75,10 +77,8 @@ function valueReader(node: SchemaTree, levels: Levels, entriesOf: EntriesOf): Re
   return { leaves: fields.flatMap(({ leaves }) => leaves), read };
 }
 
-/** The repeated node of a list contains the item, or in older files is the item. */
-function itemReader(node: SchemaTree, levels: Levels, entriesOf: EntriesOf): Reader {
-  const [item] = node.children;
-  return item ? fieldReader(item, levels, entriesOf) : valueReader(node, levels, entriesOf);
+function itemReader({ children }: SchemaTree, levels: Levels, entriesOf: EntriesOf): Reader {
+  return fieldReader(children[0]!, levels, entriesOf);
 }
 
 function pairReader({ children }: SchemaTree, levels: Levels, entriesOf: EntriesOf): Reader {

@@ -14,7 +14,6 @@ import type { PageSource } from "./column-pages.ts";
 import { decodeRowGroup } from "./decode-row-group.ts";
 import { constantColumn, storedColumn } from "./decoded-column.ts";
 import { DECOMPRESSORS } from "./decompressors.ts";
-import { withoutLossyAnnotation } from "./json-encoder.ts";
 import { LineOffsets } from "./line-offsets.ts";
 import { invalid, unreadable } from "./parquet-errors.ts";
 import { type DecodedRows, layoutOf, ParquetRows, type RowLayout } from "./parquet-rows.ts";
@@ -88,6 +87,8 @@ const FOOTER_OPTIONS = { initialFetchSize: 64 * 2 ** 10, geoparquet: false };
  */
 export class ParquetFile {
   readonly rowGroups: readonly ParquetRowGroup[];
+  /** To be called with each row that is parsed from `lines`. See `group-aliases.ts`. */
+  readonly addAliases: ((row: unknown) => void) | undefined;
   readonly #source: PageSource;
   readonly #schema: SchemaTree;
   /** The metadata of each row group, by its first row. */
@@ -101,7 +102,8 @@ export class ParquetFile {
     constants: Constants = [],
   ) {
     const { binaryAsString = false, maxRowGroupBytes } = options;
-    const { children } = parquetSchema(metadata);
+    this.#schema = parquetSchema(metadata);
+    const { children } = this.#schema;
     const names = children.map(({ element }) => element.name);
     names.push(...constants.map(([name]) => name));
     const columns = [...new Set(options.columns ?? names)].map((name) => {
@@ -114,8 +116,8 @@ export class ParquetFile {
       return storedColumn(name, column, binaryAsString);
     });
     this.#layout = layoutOf(columns);
+    this.addAliases = this.#layout.addAliases;
     this.#source = { slice: bytes.slice, maxPageBytes: maxRowGroupBytes ?? MAX_PAGE_BYTES };
-    this.#schema = parquetSchema({ schema: metadata.schema.map(withoutLossyAnnotation) });
     const selected = new Set(columns.map(({ name }) => name));
     const groups = metadata.row_groups.filter((group) => group.num_rows > 0n);
     let firstRow = 0;

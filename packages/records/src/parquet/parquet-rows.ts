@@ -3,6 +3,7 @@ import { type LargeIntegers, parseJson } from "../json/parse-json.ts";
 import { numberReader } from "../number.ts";
 import type { RecordBatch } from "../record-cutter.ts";
 import { type Column, numberOf } from "./decoded-column.ts";
+import { type AddAliases, structAliases } from "./group-aliases.ts";
 import type { LineOffsets } from "./line-offsets.ts";
 
 /** A batch ends when its JSON lines may have reached this size. */
@@ -27,6 +28,7 @@ export interface RowLayout {
   readonly unbounded: readonly number[];
   /** A limit for the rest of a line. */
   readonly fixedBytes: number;
+  readonly addAliases: AddAliases | undefined;
 }
 
 export function layoutOf(columns: readonly Column[]): RowLayout {
@@ -36,6 +38,7 @@ export function layoutOf(columns: readonly Column[]): RowLayout {
     columns,
     indexes: new Map(columns.map(({ key }, at) => [key, at])),
     prefixes,
+    addAliases: structAliases(columns.map(({ key, addAliases }) => [key, addAliases])),
     template: Object.fromEntries(columns.map(({ key }) => [key, null])),
     unbounded: [...columns.keys()].filter((at) => columns[at]!.isUnbounded),
     fixedBytes: scalarBytes.reduce(
@@ -158,6 +161,7 @@ export class ParquetRows {
       if (member === undefined) return undefined;
       object[column.key] = member;
     }
+    this.#layout.addAliases?.(object);
     return object;
   }
 

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { type Fields, parseFields, type RowOf } from "../fields.ts";
-import { jsonLines, type RecordFormat } from "../formats.ts";
+import { amended, jsonLines, type RecordFormat } from "../formats.ts";
 import { JSON_OPTION_RULES, type JsonOptions } from "../json/parse-json.ts";
 import { READ_OPTION_RULES, type ReadOptions, readRecords } from "../read-records.ts";
 import type { RandomAccess } from "../record-start.ts";
@@ -64,14 +64,17 @@ export function readParquet(
   const format: RecordFormat<unknown> = fields
     ? jsonLines({ fields, largeIntegers })
     : jsonLines({ largeIntegers });
-  const lines = linesOf(file, { ...options, columns }, optional);
-  return readRecords(lines, format, { maxRecordBytes, onInvalid });
+  let parquet: ParquetFile;
+  const lines = linesOf(file, { ...options, columns }, optional, (opened) => (parquet = opened));
+  const rows = amended(format, (row) => parquet.addAliases?.(row));
+  return readRecords(lines, rows, { maxRecordBytes, onInvalid });
 }
 
 async function* linesOf(
   file: string | Uint8Array,
   options: ParquetOptions,
   optional: readonly string[],
+  onOpen: (parquet: ParquetFile) => void,
 ): AsyncGenerator<string> {
   const bytes = typeof file === "string" ? openFile(file) : inMemory(file);
   try {
@@ -80,6 +83,7 @@ async function* linesOf(
       .filter((name) => !stored.some((each) => normalized(each) === normalized(name)))
       .map((name) => [name, "null"] as const);
     const parquet = await ParquetFile.open(bytes, options, nulls);
+    onOpen(parquet);
     for (const rowGroup of parquet.rowGroups) yield* parquet.lines(rowGroup);
   } finally {
     bytes.close?.();
