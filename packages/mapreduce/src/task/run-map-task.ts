@@ -2,6 +2,7 @@ import {
   type LoadedJob,
   type MapReport,
   type MapWork,
+  shuffleCodec,
   TaskCounters,
   type TaskEnvironment,
 } from "./task.ts";
@@ -229,8 +230,9 @@ function pairMap(
   const { disk, folder, options } = environment;
   const isCompressed = options.compressSpills;
   const spiller = new Spiller({ disk, folder, blockBytes: block, isCompressed });
-  const output = pairOutput(job, work, environment, spiller);
-  const staged = options.maxBadRecords > 0 ? new StagedPairs(job, output, pair) : undefined;
+  const shuffled = { ...job, value: shuffleCodec(job, options) };
+  const output = pairOutput(shuffled, work, environment, spiller);
+  const staged = options.maxBadRecords > 0 ? new StagedPairs(shuffled, output, pair) : undefined;
   const emitter = staged ?? output;
   const watch = new MistakeWatch(job, "map");
   return {

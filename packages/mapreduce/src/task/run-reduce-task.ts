@@ -15,6 +15,7 @@ import { memoryShares, TaskMemory } from "./task-memory.ts";
 import {
   type LoadedJob,
   type ReduceWork,
+  shuffleCodec,
   TaskCounters,
   type TaskEnvironment,
   type TaskReport,
@@ -35,7 +36,7 @@ export async function runReduceTask(
   environment: TaskEnvironment,
   outputDirectory: string,
 ): Promise<TaskReport> {
-  const { disk, folder, onLargeGroup } = environment;
+  const { disk, folder } = environment;
   const counters = new TaskCounters(false);
   let merge: Merge | undefined;
   let out: RecordWriter<unknown> | undefined;
@@ -43,7 +44,7 @@ export async function runReduceTask(
     merge = mergeRuns(work.segments, mergeOptions(job, environment));
     out = job.output.open({ disk, folder: outputDirectory, part: work.task });
     const context = { side, count: counters.count, scratch: { disk, folder } };
-    const reducer = new Reducer(job, merge, out, context, onLargeGroup);
+    const reducer = new Reducer(job, merge, out, context, environment);
     await reduceAll(reducer, environment);
     out.close();
     reducer.watch.finish(reducer.recordsOut > 0);
@@ -114,7 +115,7 @@ class Reducer {
     merge: Merge,
     out: RecordWriter<unknown>,
     context: TaskContext<unknown>,
-    onLargeGroup: TaskEnvironment["onLargeGroup"],
+    { onLargeGroup, options }: TaskEnvironment,
   ) {
     this.#job = job;
     this.watch = new MistakeWatch(job, "reduce");
@@ -126,7 +127,8 @@ class Reducer {
         onLargeGroup?.(describeKey(this.#key));
       },
     });
-    this.#values = new GroupValues(this.#groups, job.value, this.watch.onSecondIteration);
+    const codec = shuffleCodec(job, options);
+    this.#values = new GroupValues(this.#groups, codec, this.watch.onSecondIteration);
     this.#context = context;
     this.#write = (record, second?: unknown, third?: unknown) => {
       this.watch.checkWrite(second, third);

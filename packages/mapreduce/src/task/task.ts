@@ -2,9 +2,10 @@ import { messageOf } from "@quorate/runtime/options";
 import type { TaskMemory } from "./task-memory.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { Split } from "../input/input.ts";
-import type { Job } from "../job/job.ts";
+import type { Job, ReduceJob } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { refuse } from "../codec/codec.ts";
+import { withBinaryFractions } from "../codec/binary-fractions.ts";
+import { type Codec, refuse } from "../codec/codec.ts";
 
 /** The resources of a task, whether it runs in a worker thread, in this thread or on a cluster. */
 export interface TaskEnvironment {
@@ -36,6 +37,16 @@ export interface TaskOptions {
   readonly compressSpills: boolean;
   /** The number of bad records that the whole job may skip. One more fails the task. */
   readonly maxBadRecords: number;
+  /** Set if one process runs all tasks, so that no other version of the code reads their runs. */
+  readonly isLocal?: boolean;
+}
+
+/**
+ * The codec of the values in runs. With `combine` it is the job's own, because the size of values
+ * decides when a task spills, and so how a sum is rounded.
+ */
+export function shuffleCodec({ value, combine }: ReduceJob, options: TaskOptions): Codec<unknown> {
+  return options.isLocal && !combine ? withBinaryFractions(value) : value;
 }
 
 /** The work done since the previous report. */

@@ -20,6 +20,7 @@ export interface Plan {
   readonly order: (tasks: number) => readonly number[];
   readonly maxBadRecords?: number;
   readonly maxRecordBytes?: number;
+  readonly isLocal?: boolean;
   readonly ranges?: readonly string[];
 }
 
@@ -51,7 +52,7 @@ export async function runByHand(job: Job, disk: MemoryDisk, plan: Plan): Promise
       folder,
       memoryBytes,
       memory,
-      options: { maxRecordBytes, compressSpills, maxBadRecords },
+      options: { maxRecordBytes, compressSpills, maxBadRecords, isLocal: plan.isLocal ?? false },
     };
   };
   disk.makeFolder("/out");
