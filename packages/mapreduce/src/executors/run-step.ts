@@ -132,7 +132,7 @@ function startWorkers(
   settings: RunSettings,
 ): Workers {
   const { taskBytes, maxRecordBytes, compressSpills, maxBadRecords } = settings;
-  const options = { maxRecordBytes, compressSpills, maxBadRecords };
+  const options = { maxRecordBytes, compressSpills, maxBadRecords, isLocal: true };
   const inThisThread = new InProcessWorker(job, taskBytes, options);
   if (!reference) return { workers: [inThisThread], inThisThread };
   const maxLeftoverBytes = isOfChain ? Math.min(MAX_LEFTOVER_BYTES, taskBytes / 2) : undefined;
