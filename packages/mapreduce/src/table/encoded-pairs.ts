@@ -4,6 +4,7 @@ import { padded, VALUE_LENGTH_WORD, VALUE_START_WORD } from "../sort/arena.ts";
 import { writeCombined } from "./folds.ts";
 import { KeyTable } from "./key-table.ts";
 import type { Combine, TableMemory, TablePairs } from "./table-pairs.ts";
+import type { ValueChains } from "./value-chains.ts";
 
 /**
  * Stores values in encoded form, so that their size is known and the table stays within its memory.
@@ -13,6 +14,8 @@ import type { Combine, TableMemory, TablePairs } from "./table-pairs.ts";
 export class EncodedPairs<V> implements TablePairs<V> {
   readonly keys: KeyTable;
   readonly maxTextBytes = -1;
+  /** While set, it receives the further values of a key, and nothing is combined. */
+  chains: ValueChains<V> | undefined;
   readonly #codec: Codec<V>;
   readonly #combine: Combine<V>;
   /** The key of the pending pair that did not fit. */
@@ -68,6 +71,7 @@ export class EncodedPairs<V> implements TablePairs<V> {
 
   /** Returns false and changes nothing if the combined value does not fit. */
   #combineInto(ref: number): boolean {
+    if (this.chains) return this.chains.append(ref, this.#value);
     const { bytes, words } = this.keys;
     const start = words[2 * ref + VALUE_START_WORD]!;
     const end = start + words[2 * ref + VALUE_LENGTH_WORD]!;

@@ -8,6 +8,7 @@ import { EncodedPairs } from "./encoded-pairs.ts";
 import { writeCombined } from "./folds.ts";
 import type { KeyTable } from "./key-table.ts";
 import type { Combine, TableMemory, TablePairs } from "./table-pairs.ts";
+import { ValueChains } from "./value-chains.ts";
 import { ValueLog } from "./value-log.ts";
 
 /** The objects may use this fraction of the table's size, which is an eighth of a task's memory. */
@@ -32,6 +33,8 @@ const SHORT_ENCODED_BYTES = 128;
 /** With fewer pairs per accumulator, decoding the accumulators has not paid off. */
 const MIN_PAIRS_PER_ACCUMULATOR = 4;
 const MAX_THRESHOLD_FACTOR = 32;
+/** About 1,000 IDs, or 4 KiB of JSON. A value that has grown steadily to this size is a list. */
+const LIST_BYTES = 16 * 1_024;
 
 /** The combined value of one key. Its entry's value address is its index in `#accumulators`. */
 interface Accumulator<V> {
@@ -68,6 +71,9 @@ interface Accumulator<V> {
  * The mode becomes `copying` when `combine` throws, returns something that the codec changes, or is
  * seen to return the same object twice. An affected in-place accumulator is then computed again from
  * its log. If that throws, the task fails, because the pair's `emit` has already returned.
+ *
+ * If `combine` only collects lists for many keys, calling it early saves little memory. The values
+ * then go into `ValueChains` until the next spill, which combines them one key at a time.
  */
 export class ObjectPairs<V> implements TablePairs<V> {
   readonly keys: KeyTable;
@@ -87,6 +93,10 @@ export class ObjectPairs<V> implements TablePairs<V> {
   #thresholdFactor = 1;
   /** The most that an accumulator has grown per byte that was combined with it. */
   #growth = 1;
+  /** False once `combine` has absorbed a value, as it does for a sum, a set or a sketch. */
+  #hasAlwaysGrown = true;
+  /** Whether an accumulator has grown to `LIST_BYTES`. */
+  #hasList = false;
   #mode: "inspecting" | "in-place" | "copying" = "inspecting";
   #inspectedResults = 0;
   /** The arrays and objects of the inspected results. */
@@ -104,6 +114,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 
   add(key: Uint8Array, start: number, end: number, value: V): boolean {
+    if (this.#encoded.chains) return this.#encoded.add(key, start, end, value);
     const ref = this.keys.lookUp(key, start, end);
     if (ref === 0 || !this.#belongsOnHeap(ref))
       return this.#encoded.add(key, start, end, value, ref);
@@ -117,7 +128,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
       this.#check(accumulator);
       this.#combineWithCopy(accumulator, right, rightBytes);
     }
-    return this.#heapBytes <= this.#maxHeapBytes;
+    return this.#heapBytes <= this.#maxHeapBytes && !this.#collectsManyLists();
   }
 
   addWords(): never {
@@ -129,6 +140,15 @@ export class ObjectPairs<V> implements TablePairs<V> {
       // Large values would be decoded again by their next pair, and fill the heap at once.
       const areLarge = this.#largeBytes() > this.#heapBytes / 2;
       if (areLarge || !this.#encodeAll()) return false;
+    } else if (this.#collectsManyLists()) {
+      if (!this.#encodeAll()) return false;
+      const maxKeyBytes = this.#maxHeapBytes / (HEAP_BYTES_PER_ENCODED_BYTE * this.#growth);
+      this.#encoded.chains = new ValueChains(
+        this.keys,
+        this.#codec,
+        this.#maxHeapBytes,
+        maxKeyBytes,
+      );
     }
     return this.#encoded.settle();
   }
@@ -139,6 +159,8 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 
   readonly writeHeapValue = (index: number, into: ByteSink): void => {
+    const { chains } = this.#encoded;
+    if (chains) return writeCombined(this.#codec, this.#combineChain(chains, index), into);
     const accumulator = this.#accumulators[index]!;
     this.#check(accumulator);
     writeCombined(this.#codec, accumulator.value, into);
@@ -147,6 +169,29 @@ export class ObjectPairs<V> implements TablePairs<V> {
   clear(): void {
     this.#accumulators.length = 0;
     this.#heapBytes = this.#pairsOnHeap = 0;
+    this.#hasList = false;
+    this.#encoded.chains = undefined;
+  }
+
+  #collectsManyLists(): boolean {
+    const collects = this.#hasList && this.#hasAlwaysGrown && this.#mode === "in-place";
+    return collects && this.#accumulators.length >= FEW_KEYS;
+  }
+
+  /** Combines in place, and again with copies if that fails or the codec would change the result. */
+  #combineChain(chains: ValueChains<V>, last: number): V {
+    try {
+      const isInPlace = this.#mode === "in-place";
+      const copy = isInPlace ? this.#tryCopy(chains.fold(last, this.#combine)) : NOT_COPIED;
+      if (copy !== NOT_COPIED) return copy as V;
+    } catch {
+      // The cause may be a result that the codec would have converted.
+    }
+    try {
+      return chains.fold(last, (left, right) => this.#copyResult(this.#combine(left, right)));
+    } catch (error) {
+      throw lateFailure(error);
+    }
   }
 
   /** True for a value that is already on the heap, because `VALUE_ON_HEAP` is a large length. */
@@ -243,6 +288,8 @@ export class ObjectPairs<V> implements TablePairs<V> {
     const { bytes, containers } = this.#report;
     if (into.addedBytes > 0) {
       this.#growth = Math.max(this.#growth, (bytes - into.copiedBytes) / into.addedBytes);
+      this.#hasAlwaysGrown &&= bytes > into.copiedBytes;
+      this.#hasList ||= bytes >= LIST_BYTES;
     }
     into.value = copy;
     into.isFlat = containers === 1;

@@ -318,3 +318,79 @@ describe("combine on objects", () => {
     await expect(outcome).rejects.toThrow(/combine.*BigInt/);
   });
 });
+
+describe("combine on the lists of many keys", () => {
+  /** After these, 4,100 keys have repeated, and one has a long list. */
+  const START = [...Array.from({ length: 8_200 }, (_, index) => index >> 1), ...ONE_KEY(300)];
+  const LATE = START.length + 20;
+  const ALL = [...START, ...Array.from({ length: 90 }, (_, index) => ["the", 1, "new"][index % 3])];
+  const options = { memoryBytes: 2 ** 25 };
+  const value = (n: number): unknown[] => [n, "a", "b"];
+
+  it.each<[string, boolean, Program["combine"]]>([
+    ["waits for the spill if it only appends", true, append],
+    ["runs at once if it has absorbed a value", false, (a, b) => (b[0] === 1 ? a : append(a, b))],
+  ])("%s", async (_, waits, combine) => {
+    let emitted = 0;
+    let hasWaited = false;
+    const program: Program = {
+      value: (n) => value((emitted = n)),
+      combine: (a, b) => ((hasWaited ||= b[0] < emitted), combine(a, b)),
+    };
+    await run(program, ALL, options);
+    expect(hasWaited).toBe(waits);
+  });
+
+  it.each<[string, Program]>([
+    ["prepends", { value, combine: (a, b) => append(b, a) }],
+    [
+      "emits values that JSON changes",
+      {
+        value: (n) => (n < LATE ? value(n) : [changed(n)]),
+        combine: (a, b) => append(a, [...b, typeOf(b[0])]),
+      },
+    ],
+    [
+      "returns values that JSON changes",
+      {
+        value,
+        combine: (a, b) => append(a, b[0] < LATE ? b : [typeOf(a.at(-1)), changed(b[0])]),
+      },
+    ],
+    [
+      "calls a method of a Date's text",
+      {
+        value,
+        combine: (a, b) => append(a, b[0] < LATE ? b : [a.at(-1).slice(0, 4), new Date(0)]),
+      },
+    ],
+  ])("has the results of encoded values for a job that %s", async (_, program) => {
+    expect((await run(program, ALL, options)).parts).toEqual(
+      (await run(encoded(program), ALL, options)).parts,
+    );
+  });
+
+  it.each([
+    ["one key", 150, () => "the"],
+    ["many keys", 600, (index: number) => index % 500],
+    ["new keys", 2_600, (index: number) => `new${index}`],
+  ])("keeps all values in order when those of %s outgrow the memory", async (_, length, keyOf) => {
+    const keys = [...START, ...Array.from({ length }, (_key, index) => keyOf(index))];
+    const text = "x".repeat(10_000);
+    const program = { value: (n: number) => (n < LATE ? value(n) : [n, text]), combine: append };
+    const { parts, maps } = await run(program, keys, options);
+    const expected: Record<string, number[]> = {};
+    for (const [index, key] of keys.entries()) (expected[key] ??= []).push(index);
+    const found = parts[0]!.map((line) => {
+      const [key, ...lists] = JSON.parse(line) as unknown[];
+      return [key, lists.flat().filter((item) => typeof item === "number")];
+    });
+    expect(Object.fromEntries(found)).toEqual(expected);
+    expect(maps[0]!.spills).toBeGreaterThan(1);
+  });
+
+  it("fails the task if it throws during the spill", async () => {
+    const combine: Program["combine"] = (a, b) => (b[0] === LATE ? fail() : append(a, b));
+    await expect(run({ value, combine }, ALL, options)).rejects.toThrow(/combine failed.*: no/);
+  });
+});
