@@ -41,3 +41,13 @@ it("reads LZ4 pages with and without Hadoop's framing", () => {
   expect(textOf("LZ4", block, 15)).toBe(text);
   expect(textOf("LZ4", `0000000f0000000b${block}`.repeat(2), 30)).toBe(text + text);
 });
+
+it.each([
+  ["LZ4_RAW", "2461620200506364656667", 16],
+  ["LZ4_RAW", "2461620200506364656667", 14],
+  ["LZ4_RAW", "2461620200", 15],
+  ["LZ4", "2461620200506364656667", 16],
+  ["LZ4", "0000000f0000000b2461620200506364656667", 30],
+] as const)("rejects the %s page %s, which does not have %i bytes", (codec, hex, length) => {
+  expect(() => textOf(codec, hex, length)).toThrow(/lz4|out of bounds/);
+});

@@ -2,7 +2,7 @@ import zlib from "node:zlib";
 import { Decompress } from "fzstd";
 import type { Compressors } from "hyparquet";
 // @ts-expect-error Only the entry point has types, but importing it compiles WebAssembly.
-import { decompressLz4, decompressLz4Raw } from "hyparquet-compressors/src/lz4.js";
+import { decompressLz4 } from "hyparquet-compressors/src/lz4.js";
 
 type Decompressor = (bytes: Uint8Array, length: number) => Uint8Array;
 
@@ -16,10 +16,36 @@ type NativeZstd = (
 export const DECOMPRESSORS: Compressors = {
   GZIP: (bytes) => zlib.gunzipSync(bytes),
   BROTLI: (bytes) => zlib.brotliDecompressSync(bytes),
-  LZ4: decompressLz4 as Decompressor,
-  LZ4_RAW: decompressLz4Raw as Decompressor,
+  LZ4: (bytes, length) =>
+    (framedLength(bytes) === length ? decompressLz4Frames : decompressLz4Block)(bytes, length),
+  LZ4_RAW: decompressLz4Block,
   ZSTD: decompressZstd,
 };
+
+/** Hadoop's frame: the decompressed and the compressed length, followed by an LZ4 block. */
+const FRAME_HEADER_BYTES = 8;
+const decompressLz4Frames = decompressLz4 as Decompressor;
+
+/** The library checks the length of a framed block, but pads or cuts one without a frame. */
+function decompressLz4Block(block: Uint8Array, length: number): Uint8Array {
+  if (length === 0) return new Uint8Array(0);
+  const header = Buffer.alloc(FRAME_HEADER_BYTES);
+  header.writeUInt32BE(length, 0);
+  header.writeUInt32BE(block.length, 4);
+  return decompressLz4Frames(Buffer.concat([header, block]), length);
+}
+
+/** The decompressed length of a sequence of Hadoop's frames, or undefined for other bytes. */
+function framedLength(bytes: Uint8Array): number | undefined {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  let length = 0;
+  let at = 0;
+  while (at + FRAME_HEADER_BYTES < bytes.length) {
+    length += view.getUint32(at);
+    at += FRAME_HEADER_BYTES + view.getUint32(at + 4);
+  }
+  return at === bytes.length ? length : undefined;
+}
 
 function decompressZstd(bytes: Uint8Array, length: number): Uint8Array {
   const { zstdDecompressSync } = zlib as unknown as { readonly zstdDecompressSync?: NativeZstd };
