@@ -48,6 +48,7 @@ export {
 } from "./job/define-map-job.ts";
 export { type Chain, defineChain } from "./job/chain.ts";
 export { type FinishedRound, type RepeatOptions, repeatStep } from "./job/repeat.ts";
+export { type TypedRecords, typedRecords } from "./job/typed-records.ts";
 export type { Job } from "./job/job.ts";
 export { eachWord, emitWords } from "./job/each-word.ts";
 export type { InputRecord } from "./job/input-record.ts";

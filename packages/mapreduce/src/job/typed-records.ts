@@ -1,0 +1,46 @@
+import type { Input } from "../input/input.ts";
+import { jsonLines } from "../input/text-input.ts";
+import type { Output } from "../output/output.ts";
+import { jsonLinesFiles } from "../output/text-files.ts";
+import type { InputRecord } from "./input-record.ts";
+
+/** The records that one job writes and a later job reads, stored as JSON lines. */
+export interface TypedRecords<R> {
+  /** The `output` of the job that writes the records. */
+  readonly output: Output<R>;
+  /** Returns the `input` of a job that reads the records from the writer's output directory. */
+  readonly input: (paths: string | readonly string[]) => Input;
+  /** Parses a record of `input`. Only the compiler checks its fields. */
+  readonly read: (record: InputRecord) => Parsed<R>;
+}
+
+/** What JSON makes of a `T`: a `Date` becomes a string, and a `Map` or `Set` loses its entries. */
+type Parsed<T> = T extends { toJSON(): infer Json }
+  ? Json
+  : T extends string | number | boolean
+    ? T
+    : T extends Function | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | ArrayBufferView
+      ? unknown
+      : T extends object
+        ? { [Key in keyof T]: Parsed<T[Key]> }
+        : T;
+
+/**
+ * Declares the type of the records between two jobs, so that a field which they name differently is
+ * a compile error. The jobs can be steps of a chain, or separate modules, as on Hadoop.
+ *
+ * @example
+ * ```ts
+ * const totals = typedRecords<{ merchant: string; cents: number }>();
+ * const chain = defineChain("top merchants", defineJob({ …, output: totals.output }), (previous) =>
+ *   topK({ input: totals.input(previous), k: 3, score: (record) => totals.read(record).cents }),
+ * );
+ * ```
+ */
+export function typedRecords<R>(): TypedRecords<R> {
+  return {
+    output: jsonLinesFiles(),
+    input: (paths) => jsonLines(paths),
+    read: (record) => record.json() as Parsed<R>,
+  };
+}
