@@ -1,4 +1,4 @@
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options";
 import {
@@ -69,7 +69,8 @@ export function committedOutputs(
       step + 1 < steps ? committedOutput(stepOutput(options, step, steps), { disk }) : last;
     return {
       ...own,
-      begin: async () => {
+      begin: async (newRunId) => {
+        if (newRunId !== undefined) removeEarlierRun(disk, options, newRunId);
         await last.begin(); // Reports an existing output before the first step runs.
         if (own === last) return;
         await own.begin();
@@ -86,6 +87,19 @@ export function committedOutputs(
       },
     };
   };
+}
+
+/** Leaves a marker, so that a replaced master that calls this late keeps its successor's work. */
+function removeEarlierRun(disk: Disk, options: CommitterOptions, runId: string): void {
+  const committer = new OutputCommitter(options, { disk });
+  const marker = join(stepsFolder(options), `run-${runId}`);
+  writing(`cannot prepare the output ${options.output}`, () => {
+    if (disk.exists(marker) || committer.isCommitted()) return;
+    committer.abort();
+    disk.remove(stepsFolder(options));
+    committer.begin(); // Syncs the removals, and rejects an existing output before it gets a marker.
+    disk.makeFolder(marker);
+  });
 }
 
 function syncDirectory(disk: Disk, directory: string): void {

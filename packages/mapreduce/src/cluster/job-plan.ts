@@ -76,9 +76,11 @@ export interface JobOutput {
    * Prepares the storage for attempts, and preserves what is already committed. Called first, each
    * time a master starts.
    *
+   * @param newRunId The plan's `runId`, if the journal shows that no task has started. The first
+   * call with this ID removes what an unfinished run with the same job ID has left.
    * @throws {MapReduceError} `output-exists`.
    */
-  begin(): Promise<void>;
+  begin(newRunId?: string): Promise<void>;
   /** Commits the attempt's output atomically and durably. If it rejects, nothing was committed. */
   commit(attempt: AttemptId): Promise<void>;
   /**

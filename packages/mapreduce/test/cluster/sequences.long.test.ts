@@ -1,4 +1,12 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BroadcastChannel } from "node:worker_threads";
@@ -8,6 +16,7 @@ import {
   fileJournal,
   startMaster,
   startWorker,
+  type StepOutputs,
   threadTasks,
 } from "@quorate/mapreduce/cluster";
 import { createMemoryNetwork } from "@quorate/transport";
@@ -133,4 +142,61 @@ it("a run does not depend on the earlier runs of its workers, even with the same
     void hanging.then(() => master.stop());
     await master.result;
   });
+});
+
+const COPIES = `
+  import { defineChain, defineMapJob, textFiles, textLines } from "@quorate/mapreduce";
+  const copy = (path) => defineMapJob({
+    name: "copy",
+    input: textLines(path),
+    map: (line, write) => write(line.text()),
+    output: textFiles(),
+  });
+  export default ({ kind, input }) =>
+    kind === "chain" ? defineChain("copies", copy(input), copy) : copy(input);`;
+
+it.each(["job", "chain"])("a %s keeps only the tasks that its own run committed", async (kind) => {
+  const directory = createDirectory();
+  const path = (name: string): string => join(directory, name);
+  writeFileSync(path("job.mjs"), COPIES);
+  const network = createMemoryNetwork();
+  await using transport = network.transport("master");
+  await using ofWorker = network.transport("worker");
+  await Promise.all([transport.start(), ofWorker.start()]);
+  await using tasks = threadTasks();
+  await using _worker = await startWorker(
+    { masters: ["master"], directory: path("worker"), slots: 1, heartbeatMs: 50 },
+    { transport: ofWorker, runTask: tasks.runTask },
+  );
+  const args = { kind, input: path("input") };
+  const job = clusterJob(path("job.mjs"), { job: "nightly", slots: 1, output: path("out"), args });
+  const run = async (journal: string, output: StepOutputs): Promise<void> => {
+    const dependencies = { transport, journal: fileJournal(path(journal)), output };
+    await using master = await startMaster(job, dependencies);
+    await master.result;
+  };
+  const kill = (): Promise<void> => Promise.reject(new Error("killed"));
+  const killedAtEnd: StepOutputs = (step, steps) => ({
+    ...job.output(step, steps),
+    ...(step + 1 === steps && { finish: kill }),
+  });
+  let beginLate = kill;
+  const pausedAtStart: StepOutputs = (step, steps) => ({
+    ...job.output(step, steps),
+    begin: (newRunId) => {
+      beginLate = () => job.output(step, steps).begin(newRunId);
+      return kill();
+    },
+  });
+
+  writeFileSync(path("input"), "monday\n");
+  await expect(run("monday", killedAtEnd)).rejects.toThrow("killed");
+  writeFileSync(path("input"), "tuesday\n");
+  await expect(run("tuesday", pausedAtStart)).rejects.toThrow("killed");
+  await expect(run("tuesday", killedAtEnd)).rejects.toThrow("killed");
+  await beginLate();
+  await run("tuesday", job.output);
+
+  expect(readFileSync(path("out/part-00000"), "utf8")).toBe("tuesday\n");
+  expect(readdirSync(directory).filter((name) => name.startsWith("."))).toEqual([]);
 });
