@@ -33,6 +33,11 @@ export async function withTypeScriptImports<T>(url: string, load: () => Promise<
   }
 }
 
+/** Returns the specifiers of static imports other than types. It may also match text in comments. */
+export function staticImports(code: string): string[] {
+  return Array.from(code.replace(TYPE_IMPORT, "").matchAll(SPECIFIER), ([, each]) => each!);
+}
+
 /** Maps the URLs of missing JavaScript files to their sources. Empty if the job may need jiti. */
 function renamedImports(entry: string): ReadonlyMap<string, string> {
   if (!isStrippedByNode(entry)) return new Map();
@@ -53,7 +58,7 @@ function renamedImports(entry: string): ReadonlyMap<string, string> {
     if (!isEsModule(path)) return false;
     const code = readFileSync(path, "utf8").replace(TYPE_IMPORT, "");
     if (MAY_NEED_JITI.test(code)) return false;
-    if (![...code.matchAll(SPECIFIER)].every(([, each]) => scanImport(each!, path))) return false;
+    if (!staticImports(code).every((each) => scanImport(each, path))) return false;
     isPlain.set(path, true);
     return true;
   };
