@@ -2,6 +2,7 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
+import nodeModule from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -63,6 +64,18 @@ function run(args: readonly string[], stdin = ""): Promise<Ran> {
 }
 
 describe("quorate-mapreduce run", () => {
+  it.each([
+    { flags: [], second: "registerHooks" in nodeModule ? "patched" : "clean" },
+    { flags: ["--no-reuse-threads"], second: "clean" },
+  ])("with the flags $flags, the next step's thread is $second", async ({ flags, second }) => {
+    const { folder } = setUp("start\n");
+    const chain = join(import.meta.dirname, "patching-chain.ts");
+    const paths = ["--input", join(folder, "text"), "--output", join(folder, "result")];
+    const ran = await run(["run", chain, "--workers", "1", ...paths, ...flags]);
+    expect(ran).toMatchObject({ code: 0 });
+    expect(readFileSync(join(folder, "result/part-00000"), "utf8")).toBe(`start clean ${second}\n`);
+  });
+
   it("reports each step of a chain in the progress, the report and the JSON", async () => {
     const { run: args } = setUp();
     const chain = join(import.meta.dirname, "../executors/jobs/three-steps.ts");
