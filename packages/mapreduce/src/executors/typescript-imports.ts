@@ -10,6 +10,7 @@ import { hasPreload, registerHooks } from "./job-modules.ts";
 
 const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
 const SPECIFIER = /(?<!["'])\b(?:from|import)\s*["'](.+?)["']/g;
+const RELATIVE_IMPORT = /\b(import|export)\b([\w\s{},*$]+?)\bfrom\s*["']\..*?["']/g;
 const MAY_NEED_JITI =
   /\b(__dirname|__filename|require|exports)\b|\bmodule\.\w|\bimport\s*\(|\bimport\.meta(?!\.(url|dirname|filename))/;
 /** For other packages, jiti and Node.js may disagree about the default export. */
@@ -57,7 +58,7 @@ function renamedImports(entry: string): ReadonlyMap<string, string> {
     isPlain.set(path, false);
     if (!isEsModule(path)) return false;
     const code = readFileSync(path, "utf8").replace(TYPE_IMPORT, "");
-    if (MAY_NEED_JITI.test(code)) return false;
+    if (MAY_NEED_JITI.test(code) || mayImportOnlyTypes(code)) return false;
     if (!staticImports(code).every((each) => scanImport(each, path))) return false;
     isPlain.set(path, true);
     return true;
@@ -67,6 +68,21 @@ function renamedImports(entry: string): ReadonlyMap<string, string> {
   } catch {
     return new Map(); // jiti finds the file, or reports the error.
   }
+}
+
+/** jiti drops an import whose names are unused or only used as types, but Node.js runs the file. */
+function mayImportOnlyTypes(code: string): boolean {
+  const body = code.replace(RELATIVE_IMPORT, "").replace(/\btypeof \w+/g, "");
+  return [...code.matchAll(RELATIVE_IMPORT)].some(([, keyword, clause]) => {
+    const names = clause!.replace(/\btype\s[\w\s]+/g, "").match(/\w+|\*/g) ?? [];
+    if (keyword === "export") return names.length === 0;
+    return !names.some((name) => {
+      if (name === "*" || name === "as") return false;
+      // A class or a namespace can occur in a type, so only a call shows that it is needed.
+      const needsCall = names.includes("*") || /^[A-Z].*[a-z]/.test(name);
+      return new RegExp(`\\b${name}\\b${needsCall ? "[.\\w]*\\(" : ""}`).test(body);
+    });
+  });
 }
 
 function isStrippedByNode(url: string): boolean {
