@@ -63,3 +63,6 @@ const averaged = { input: base.input, key: () => "", value: () => 1 };
 averageByKey({ ...averaged, output: typedRecords<Average>().output });
 // @ts-expect-error: a built-in job does not write these fields.
 averageByKey({ ...averaged, output: totals.output });
+
+type Tree = string | Tree[] | { [name: string]: Tree };
+expectTypeOf(typedRecords<{ tree: Tree }>().read).returns.toHaveProperty("tree");

@@ -1,6 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
+import { isDeepStrictEqual } from "node:util";
+import { emitWarning } from "@quorate/runtime";
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { inDfs } from "../disk/dfs-disk.ts";
 import { warnIfEdited } from "../executors/edited-modules.ts";
@@ -63,6 +65,8 @@ export interface ClusterJob {
    */
   readonly plan: (step?: number, finished?: FinishedStep) => Promise<JobPlan>;
   readonly output: StepOutputs;
+  /** @internal */
+  readonly onResume?: (plan: JobPlan) => void;
 }
 
 const RULES: OptionRules<ClusterJobOptions> = {
@@ -145,7 +149,19 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
       };
     },
     output: committedOutputs(output),
+    onResume: ({ spec }) => {
+      const first = (spec as ClusterJobSpec).job;
+      if (isSameJson([first.args ?? {}, first.step.input], [args ?? {}, input])) return;
+      const message =
+        `job "${job}" resumes from a journal with other args or input, so its result is not ` +
+        "that of the current ones; give each run its own job ID and journal";
+      emitWarning("QUORATE_JOB_RESUMED", message, { job });
+    },
   };
+}
+
+function isSameJson(left: unknown, right: unknown): boolean {
+  return isDeepStrictEqual(JSON.parse(JSON.stringify(left)), JSON.parse(JSON.stringify(right)));
 }
 
 async function laterStep(

@@ -35,9 +35,15 @@ export interface MasterOptions {
    * @default 60_000
    */
   readonly withoutWorkersMs?: number;
+  /**
+   * Called with the plan of the first step, if it comes from the journal.
+   *
+   * @internal
+   */
+  readonly onResume?: (plan: JobPlan) => void;
 }
 
-export type MasterSettings = Required<MasterOptions>;
+export type MasterSettings = Required<Omit<MasterOptions, "onResume">>;
 
 const RULES: OptionRules<MasterOptions & { readonly output?: unknown }> = {
   job: required(is.nonEmptyString),
@@ -46,6 +52,7 @@ const RULES: OptionRules<MasterOptions & { readonly output?: unknown }> = {
   heartbeatMs: is.positiveNumber,
   deadAfterMs: POSITIVE_OR_INFINITY,
   withoutWorkersMs: POSITIVE_OR_INFINITY,
+  onResume: is.function,
   // The result of `clusterJob` can be passed as the options, and it includes the output.
   output: is.anything,
 };

@@ -77,7 +77,8 @@ export async function startMaster(
   const operation = JOB.start({ job: settings.job });
   try {
     const { epoch, records } = await withJournalError(journal.open());
-    const job = journaledJob(records) ?? (await planAndJournal(settings, journal));
+    const resumed = journaledJob(records);
+    const job = resumed ?? (await planAndJournal(settings, journal));
     if (job.job !== settings.job) {
       throw new MapReduceError(
         "invalid-job",
@@ -90,6 +91,7 @@ export async function startMaster(
         "the output of a chain must be a function of the step",
       );
     }
+    if (resumed) options.onResume?.((resumed.finishedSteps[0] ?? resumed).plan);
     const master = new ClusterMaster(settings, dependencies, epoch, job, operation);
     await outsideTraces(() => master.begin(job));
     if (operation) {

@@ -19,7 +19,7 @@ import { type JobResult, totalOf } from "./job-result.ts";
 import { removeLeftovers } from "./killed-runs.ts";
 import { nextStep, stepsAfter } from "./next-step.ts";
 import { type RunOptions, type RunSettings, validated } from "./run-options.ts";
-import { runStep, type StepJob } from "./run-step.ts";
+import { checkOutput, runStep, type StepJob } from "./run-step.ts";
 import { RunThreads } from "./run-threads.ts";
 import { makeScratchDirectory } from "./scratch-directory.ts";
 
@@ -159,6 +159,7 @@ async function runSteps(
   shared: Pick<StepJob, "onPlanned" | "threads">,
 ): Promise<JobResult> {
   const { input, args, scratchDirectory } = settings;
+  if (job.kind === "chain") checkOutput(settings);
   const results: JobResult[] = [];
   let earlierBadRecords: readonly BadRecord[] = [];
   for (let step: JobStep = { number: 0, ...(input && { input }) }; ;) {

@@ -73,6 +73,11 @@ export async function runStep(
   }
 }
 
+/** Rejects an output that cannot be written, so that a chain fails before its first step. */
+export function checkOutput(settings: RunSettings): void {
+  abandon(beginOutput(settings));
+}
+
 function beginOutput({ output, overwrite }: RunSettings): OutputCommitter {
   const committer = new OutputCommitter({ output, job: newRunId(), overwrite });
   const names = outputNames(resolve(output));

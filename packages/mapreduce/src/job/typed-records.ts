@@ -14,11 +14,20 @@ export interface TypedRecords<R> {
   readonly read: (record: InputRecord) => Parsed<R>;
 }
 
+type Json =
+  | string
+  | number
+  | boolean
+  | null
+  | undefined
+  | readonly Json[]
+  | { readonly [key: string]: Json };
+
 /** What JSON makes of a `T`: a `Date` becomes a string, and a `Map` or `Set` loses its entries. */
-type Parsed<T> = T extends { toJSON(): infer Json }
-  ? Json
-  : T extends string | number | boolean
-    ? T
+type Parsed<T> = T extends Json
+  ? T
+  : T extends { toJSON(): infer Converted }
+    ? Converted
     : T extends Function | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | ArrayBufferView
       ? unknown
       : T extends object

@@ -1,6 +1,6 @@
 import { messageOf } from "@quorate/runtime/options";
 import { ByteSink } from "../codec/bytes.ts";
-import type { Codec } from "../codec/codec.ts";
+import { type Codec, shown } from "../codec/codec.ts";
 import { type Copy, CopyReport, NOT_COPIED } from "../codec/value-copy.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { VALUE_LENGTH_WORD, VALUE_ON_HEAP, VALUE_START_WORD } from "../sort/arena.ts";
@@ -187,11 +187,13 @@ export class ObjectPairs<V> implements TablePairs<V> {
     } catch {
       // The cause may be a result that the codec would have converted.
     }
-    try {
-      return chains.fold(last, (left, right) => this.#copyResult(this.#combine(left, right)));
-    } catch (error) {
-      throw lateFailure(error);
-    }
+    return chains.fold(last, (left, right) => {
+      try {
+        return this.#copyResult(this.#combine(left, right));
+      } catch (error) {
+        throw lateFailure(error, shown(right));
+      }
+    });
   }
 
   /** True for a value that is already on the heap, because `VALUE_ON_HEAP` is a large length. */
@@ -381,7 +383,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 }
 
-function lateFailure(cause: unknown): MapReduceError {
-  const message = `combine failed for the pair of an earlier record: ${messageOf(cause)}`;
+function lateFailure(cause: unknown, subject = "the pair"): MapReduceError {
+  const message = `combine failed for ${subject} of an earlier record: ${messageOf(cause)}`;
   return new MapReduceError("bad-record", message, { cause });
 }

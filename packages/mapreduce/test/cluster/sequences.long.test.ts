@@ -169,7 +169,8 @@ it.each(["job", "chain"])("a %s keeps only the tasks that its own run committed"
     { transport: ofWorker, runTask: tasks.runTask },
   );
   const args = { kind, input: path("input") };
-  const job = clusterJob(path("job.mjs"), { job: "nightly", slots: 1, output: path("out"), args });
+  const options = { job: "nightly", slots: 1, output: path("out"), args };
+  let job = clusterJob(path("job.mjs"), options);
   const run = async (journal: string, output: StepOutputs): Promise<void> => {
     const dependencies = { transport, journal: fileJournal(path(journal)), output };
     await using master = await startMaster(job, dependencies);
@@ -199,4 +200,12 @@ it.each(["job", "chain"])("a %s keeps only the tasks that its own run committed"
 
   expect(readFileSync(path("out/part-00000"), "utf8")).toBe("tuesday\n");
   expect(readdirSync(directory).filter((name) => name.startsWith("."))).toEqual([]);
+
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await run("tuesday", job.output);
+  expect(warn).not.toHaveBeenCalled();
+  job = clusterJob(path("job.mjs"), { ...options, args: { ...args, day: "wednesday" } });
+  await run("tuesday", job.output);
+  expect(String(warn.mock.calls[0])).toContain("other args or input");
 });

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { clusterJob } from "@quorate/mapreduce/cluster";
+import { wordCount } from "@quorate/mapreduce/jobs";
 import {
   defineChain,
   defineMapJob,
@@ -93,5 +94,13 @@ describe("a job whose output is in its input gives the same result on every run"
     const output = join(directory, "out");
     await runJob(marking(output), { output, overwrite: true });
     expect(resultIn(output)).toEqual(["a!!", "b!!"]);
+  });
+});
+
+it("a chain rejects an existing output before it reads its input", async () => {
+  const first = wordCount({ input: textLines("/nowhere") });
+  const chain = defineChain("twice", first, (counts) => wordCount({ input: textLines(counts) }));
+  await expect(runJob(chain, { output: join(directory, "more") })).rejects.toMatchObject({
+    code: "output-exists",
   });
 });
