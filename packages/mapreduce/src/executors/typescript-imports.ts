@@ -74,7 +74,7 @@ function renamedImports(entry: string): ReadonlyMap<string, string> {
 function mayImportOnlyTypes(code: string): boolean {
   const body = code.replace(RELATIVE_IMPORT, "").replace(/\btypeof \w+/g, "");
   return [...code.matchAll(RELATIVE_IMPORT)].some(([, keyword, clause]) => {
-    const names = clause!.replace(/\btype\s[\w\s]+/g, "").match(/\w+|\*/g) ?? [];
+    const names: string[] = clause!.replace(/\btype\s[\w\s]+/g, "").match(/\w+|\*/g) ?? [];
     if (keyword === "export") return names.length === 0;
     return !names.some((name) => {
       if (name === "*" || name === "as") return false;
