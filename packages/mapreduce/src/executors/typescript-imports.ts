@@ -11,6 +11,9 @@ import { hasPreload, registerHooks } from "./job-modules.ts";
 const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
 const SPECIFIER = /(?<!["'])\b(?:from|import)\s*["'](.+?)["']/g;
 const RELATIVE_IMPORT = /\b(import|export)\b([\w\s{},*$]+?)\bfrom\s*["']\..*?["']/g;
+/** Comments, and names in a position that may be part of a type. */
+const NO_VALUE =
+  /\/\/.*|\/\*[^]*?\*\/|\btypeof \w+|([:<|&]|\b(as|implements|extends))\s*[A-Z]\w*\b(?![(.])/g;
 const MAY_NEED_JITI =
   /\b(__dirname|__filename|require|exports)\b|\bmodule\.\w|\bimport\s*\(|\bimport\.meta(?!\.(url|dirname|filename))/;
 /** For other packages, jiti and Node.js may disagree about the default export. */
@@ -72,7 +75,7 @@ function renamedImports(entry: string): ReadonlyMap<string, string> {
 
 /** jiti drops an import whose names are unused or only used as types, but Node.js runs the file. */
 function mayImportOnlyTypes(code: string): boolean {
-  const body = code.replace(RELATIVE_IMPORT, "").replace(/\btypeof \w+/g, "");
+  const body = code.replace(RELATIVE_IMPORT, "").replace(NO_VALUE, "");
   return [...code.matchAll(RELATIVE_IMPORT)].some(([, keyword, clause]) => {
     const names: string[] = clause!.replace(/\btype\s[\w\s]+/g, "").match(/\w+|\*/g) ?? [];
     if (keyword === "export") return names.length === 0;

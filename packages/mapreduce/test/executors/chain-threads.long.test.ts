@@ -99,6 +99,7 @@ it.each([
   ["an unmarked type import", 3, 'import { Count } from "./typed.js";'],
   ["an inline type import", 3, 'import { type Db } from "./script.js";'],
   ["values as types", 3, 'import { Db, url } from "./script.js"; let all: [Db, typeof url];'],
+  ["a name in a comment", 3, 'import { Db as DB, url } from "./script.js"; let db: DB; /* url */'],
   ["__dirname", 3, 'import { here } from "./paths.js"; here();'],
   ["import()", 3, 'await import("./enum.js");'],
   ["a compiled default export", 3, 'import one from "counter/compiled.js"; one();'],
