@@ -60,6 +60,12 @@ export interface Batch<T> {
    */
   readonly isLast?: boolean;
   /**
+   * With `isLast`, removes the split and its position from later checkpoints.
+   *
+   * @internal
+   */
+  readonly isRemoved?: boolean;
+  /**
    * Set on an empty batch when this reader currently has no split. The reader then does not hold
    * the watermark back until it announces one.
    *

@@ -15,16 +15,11 @@ import {
 } from "./source-splits.ts";
 import { TableLoad, type TableLoadOptions } from "./table-load.ts";
 import type { Horizon } from "./time/horizon.ts";
+import { Idleness } from "./time/idleness.ts";
 import { isIdlenessUnset, type WatermarkStrategy } from "./time/watermarks.ts";
 
 /** A joined source may lead the other by this many records, and by at most twice as many. */
 const LEAD_RECORDS = 4_096;
-
-/**
- * The share of the idle timeout that one blockage can use up while a read is pending. The response
- * may be waiting for the event loop, so a single long blockage proves nothing.
- */
-const MAX_BLOCKED_SHARE = 0.1;
 
 /** With `followClock`, a split causes a warning after this long without a record or a report. */
 const UNREPORTED_WARNING_MS = 60_000;
@@ -43,6 +38,8 @@ export class SourceInput<T> {
   isReadPending = false;
   /** Set while the source's position cannot be resumed. See `Batch.defersCheckpoints`. */
   defersCheckpoints = false;
+  /** The time in which the process did not run, until a tick has taken it into account. */
+  pausedMs = 0;
   readonly pauses: PauseHistory;
   /** The watermark as it was at least `LEAD_RECORDS` records ago. */
   earlierWatermarkMs: number = -Infinity;
@@ -57,9 +54,8 @@ export class SourceInput<T> {
   readonly #splits: SourceSplits;
   /** Set for one of `tableSources`, which is idle whenever it has no unread records. */
   readonly #table: TableLoad | undefined;
-  readonly #idleAfterMs: number;
+  readonly #idleness: Idleness;
   #isIdle = false;
-  #tickedAtMs: number;
   /** The current batch. While `isBusy`, only a part of it has been pushed. */
   #batch: Batch<T> = { records: [], position: undefined };
   #split: Split | undefined;
@@ -94,13 +90,13 @@ export class SourceInput<T> {
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
     this.pauses = { ...states[subtask]?.pauses };
     this.#table = table && new TableLoad(table);
-    this.#idleAfterMs = table?.loadedAfterMs ?? strategy.idleAfterMs;
+    const idleAfterMs = table?.loadedAfterMs ?? strategy.idleAfterMs;
+    this.#idleness = new Idleness(this.#splits, idleAfterMs, processingTime.nowMs);
     this.#horizon = horizon;
     horizon.isNear(this.#splits.watermarkMs);
     const rest = states[subtask]?.rest;
     // After rescaling, this subtask may have other splits, whose watermarks are unknown.
     this.#rest = rest && states.length !== subtasks ? { ...rest, othersMs: -Infinity } : rest;
-    this.#tickedAtMs = processingTime.nowMs;
     processingTime.onTick((nowMs) => this.#tick(nowMs));
   }
 
@@ -137,8 +133,12 @@ export class SourceInput<T> {
     return this.#table !== undefined;
   }
 
+  get idleAfterMs(): number {
+    return this.#idleness.afterMs;
+  }
+
   get hasIdleTimeout(): boolean {
-    return this.#idleAfterMs < Infinity;
+    return this.idleAfterMs < Infinity;
   }
 
   get hasDefaultIdleness(): boolean {
@@ -218,14 +218,11 @@ export class SourceInput<T> {
 
   /** Excludes time in which the reader was blocked from the idle timeout, unless it is quiet. */
   notRead(forMs: number): void {
-    this.#tickedAtMs += forMs;
-    this.#pauseIdleTimeout(forMs);
+    this.#idleness.notRead(forMs, this.#mayBeQuiet);
   }
 
-  #pauseIdleTimeout(forMs: number): void {
-    const isQuiet = this.isReadPending && !this.isBusy;
-    const quietMs = isQuiet ? Math.min(forMs, MAX_BLOCKED_SHARE * this.#idleAfterMs) : 0;
-    this.#splits.notRead(forMs - quietMs);
+  get #mayBeQuiet(): boolean {
+    return this.isReadPending && !this.isBusy;
   }
 
   /** Ends the input and emits an infinite watermark. Call it only while `isReady`. */
@@ -375,6 +372,7 @@ export class SourceInput<T> {
     const mayAdvance = split.isKnown;
     split.isKnown = true;
     this.#splits.setEnded(split, isLast);
+    if (this.#batch.isRemoved) this.#splits.remove(split);
     if (mayAdvance && (isLast || isRaised || clockMs !== undefined)) this.#advance();
     if (this.records >= this.#sample.records + LEAD_RECORDS) {
       this.earlierWatermarkMs = this.#sample.watermarkMs;
@@ -398,18 +396,31 @@ export class SourceInput<T> {
   }
 
   #tick(nowMs: number): void {
-    const passedMs = nowMs - this.#tickedAtMs;
-    this.#tickedAtMs = nowMs;
-    if (this.#isIdle || this.isEnded) return;
-    if (!this.isReady || this.isAhead) return this.#pauseIdleTimeout(passedMs);
+    const passedMs = this.#idleness.tick(nowMs);
+    if (this.isEnded) return;
+    const isHeld = !this.isReady || this.isAhead;
+    if (isHeld && !this.#isIdle) this.#idleness.exclude(passedMs, this.#mayBeQuiet);
+    if (this.pausedMs > 0) this.#endPause(isHeld ? 0 : passedMs);
+    if (isHeld || this.#isIdle) return;
     if (this.#table && !this.hasMore) this.#table.waited(passedMs);
     if (this.#strategy.atClock && passedMs > 0) this.#warnIfSilent(nowMs);
-    const sinceMs = nowMs - this.#idleAfterMs;
-    if (!this.#splits.goIdle(sinceMs)) return;
-    this.#advance();
-    if (!this.#splits.isIdle(sinceMs)) return;
+    const expired = this.#idleness.expire();
+    if (expired !== "nothing") this.#advance();
+    if (expired !== "source") return;
     this.#table?.timedOut();
     this.#goIdle();
+  }
+
+  /** @param countedMs The time since the last tick that still counts toward the idle timeout. */
+  #endPause(countedMs: number): void {
+    // Waking emits a watermark, which must wait for the end of backpressure.
+    if (this.#isIdle && !this.isReady) return;
+    const { pausedMs } = this;
+    this.pausedMs = 0;
+    if (countedMs > 0) this.#idleness.exclude(Math.min(pausedMs, countedMs), true);
+    if (this.#table) return;
+    this.#idleness.wakeAfter(pausedMs, this.#isIdle);
+    this.#wake();
   }
 
   #warnIfSilent(nowMs: number): void {

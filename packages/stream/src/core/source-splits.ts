@@ -42,6 +42,8 @@ interface SplitState {
 export interface SourceState {
   readonly watermarkMs: number;
   readonly splits: readonly SplitState[];
+  /** The restored splits that this subtask has removed, of which subtask 0 still has copies. */
+  readonly removed?: readonly string[];
   readonly rest?: Rest;
   readonly pauses?: PauseHistory;
 }
@@ -67,6 +69,7 @@ export class SourceSplits {
   /** The known splits that have not ended. */
   readonly #open = new Set<Split>();
   readonly #restored = new Map<string, SplitState>();
+  readonly #removed: string[] = [];
   readonly #copiesRestored: boolean;
   #highestEndedMs = -Infinity;
   /** Start of the idle timeout while no split is open. */
@@ -79,8 +82,9 @@ export class SourceSplits {
     const checkpointedMs = Math.min(...states.map((state) => state.watermarkMs));
     this.watermarkMs = resumedWatermarkMs(checkpointedMs, horizonMs);
     const hadEnded = checkpointedMs === Infinity;
+    const removed = new Set(states.flatMap((state) => state.removed ?? []));
     for (const split of states.flatMap(({ splits }) => splits)) {
-      if (!split.isOwn && this.#restored.has(split.name)) continue;
+      if (!split.isOwn && (this.#restored.has(split.name) || removed.has(split.name))) continue;
       const watermarkMs = hadEnded ? -Infinity : resumedWatermarkMs(split.watermarkMs, horizonMs);
       this.#restored.set(split.name, { ...split, watermarkMs });
     }
@@ -126,6 +130,12 @@ export class SourceSplits {
     this.#highestEndedMs = Math.max(this.#highestEndedMs, split.watermarkMs);
   }
 
+  /** Forgets a split that has ended. */
+  remove({ name }: Split): void {
+    this.#known.delete(name);
+    if (this.#restored.delete(name) && !this.#copiesRestored) this.#removed.push(name);
+  }
+
   /** Returns the lowest watermark of the active splits other than `except`, or `Infinity`. */
   othersMs(except?: Split): number {
     let leastMs = Infinity;
@@ -162,6 +172,15 @@ export class SourceSplits {
   notRead(forMs: number): void {
     this.#activeAtMs += forMs;
     for (const split of this.#open) split.activeAtMs += forMs;
+  }
+
+  /** Restarts the idle timeout at `activeAtMs`, for the idle splits or the whole idle source. */
+  wake(activeAtMs: number, isSourceIdle: boolean): void {
+    if (isSourceIdle) this.#activeAtMs = activeAtMs;
+    for (const split of this.#open) {
+      if (split.isIdle || isSourceIdle) split.activeAtMs = activeAtMs;
+      split.isIdle = false;
+    }
   }
 
   /**
@@ -213,7 +232,8 @@ export class SourceSplits {
         if (!this.#known.has(split.name)) splits.push({ ...split, isOwn: false });
       }
     }
-    return { watermarkMs: this.watermarkMs, splits };
+    const removed = this.#removed.length > 0 && { removed: this.#removed };
+    return { watermarkMs: this.watermarkMs, splits, ...removed };
   }
 
   #highestMs(): number {

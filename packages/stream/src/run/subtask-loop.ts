@@ -155,7 +155,7 @@ export class SubtaskLoop implements SubtaskHandle {
     const { subtask } = this;
     const { isWriteDue } = subtask;
     if (isWriteDue) await this.#waitForSinks(subtask.drain());
-    subtask.job.tick(this.#clock.wallTime());
+    subtask.tick(this.#clock.wallTime());
     return subtask.workOn() || isWriteDue;
   }
 

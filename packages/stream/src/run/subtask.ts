@@ -1,8 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
+import type { Clock } from "@quorate/runtime";
 import type { CheckpointLayer } from "../core/state/layer.ts";
 import type { Graph } from "../graph.ts";
 import { Job, type JobOptions } from "../job.ts";
 import type { DroppedByOperator } from "./dropped-records.ts";
+import { PauseWatch } from "./pause-watch.ts";
 import { Reading } from "./reading.ts";
 import { awaitedSources, SourcePacing, type Alignment } from "./watermark-alignment.ts";
 import { Writing } from "./writing.ts";
@@ -32,6 +34,7 @@ interface Barrier {
 type Wait = (closing: Promise<unknown>) => Promise<unknown>;
 
 export interface SubtaskOptions extends JobOptions {
+  readonly clock?: Clock;
   /**
    * A source is paused while it is more than this much event time ahead of the slowest source that
    * has a watermark and is not idle.
@@ -55,6 +58,7 @@ export class Subtask {
   readonly #options: SubtaskOptions;
   readonly #pacing: SourcePacing;
   readonly #createdAtMs: number;
+  #pauses: PauseWatch | undefined;
   readonly #aborted = new AbortController();
   readonly #writings: Writing[] = [];
   /** The sources that have not ended, in the order in which they are read next. */
@@ -148,6 +152,18 @@ export class Subtask {
     this.#readings = (turns ?? [...readings.keys()]).flatMap((id) => readings.get(id) ?? []);
     // Restoring state and opening connectors can take longer than an idle timeout.
     this.notRead((this.#options.clock?.now() ?? 0) - this.#createdAtMs);
+    const idleAfterMs = Math.min(...this.#readings.map(({ input }) => input.idleAfterMs));
+    if (this.#options.clock && idleAfterMs < Infinity)
+      this.#pauses = new PauseWatch(this.#options.clock, idleAfterMs);
+  }
+
+  /** Advances processing time. A pause of the process does not count as idleness. */
+  tick(nowMs: number): void {
+    const pausedMs = this.#pauses?.take(nowMs) ?? 0;
+    if (pausedMs > 0) {
+      for (const { input } of this.#readings) if (input.hasIdleTimeout) input.pausedMs += pausedMs;
+    }
+    this.job.tick(nowMs);
   }
 
   /**
@@ -292,6 +308,7 @@ export class Subtask {
   /** Closes the sources first, so that nothing is read without a sink, then sinks and state. */
   async close(wait: Wait = (closing) => closing): Promise<void> {
     this.#isStopped = true;
+    this.#pauses?.stop();
     this.#aborted.abort();
     await this.#closeConnectors(wait);
     await this.job.close();

@@ -10,6 +10,7 @@ import {
   runPipeline,
   tumbling,
 } from "../../src/index.ts";
+import { BlockableClock } from "./blockable-clock.ts";
 import { Fed } from "./fed.ts";
 import { pump, pumpUntil } from "./pump.ts";
 
@@ -52,4 +53,46 @@ it("a quiet source becomes idle while the backlog of another keeps the sinks bus
   await pumpUntil(clock, () => results.length > 0);
   expect(written).toBeLessThan(50);
   await pump(clock, run.stop());
+});
+
+describe.each([100, 500])("with an idle timeout of %i ms", (idleAfterMs) => {
+  const watermarks = boundedDisorder<number>(Number, 0, { idleAfterMs });
+
+  it.each([
+    ["active", 20],
+    ["idle", 600],
+  ])("a pause of the process makes no record of an %s source late", async (_, quietMs) => {
+    const clock = new BlockableClock();
+    const wait = (ms: number) => pump(clock.timers, pause(clock, ms, []));
+    const [fast, slow] = [new Fed<number>(), new Fed<number>()];
+    const pipeline = createPipeline();
+    const read = (source: Fed<number>) => pipeline.from(source, { watermarks });
+    const results = firstOfWindows(read(fast).union(read(slow)));
+    const run = runPipeline(pipeline, { clock });
+    fast.feed(1);
+    slow.feed(1);
+    await wait(quietMs);
+    clock.blockedMs += 8_000;
+    fast.feed(25, 45);
+    await wait(40);
+    slow.feed(15);
+    await wait(idleAfterMs + 40);
+    expect(results).toEqual([1, 15, 25]);
+    await pump(clock.timers, run.stop());
+  });
+
+  it("a quiet source becomes idle although every record of another blocks the process", async () => {
+    const clock = new BlockableClock();
+    const busy = new Fed<number>();
+    for (let at = 0; at < 100; at++) busy.feed(10 * at);
+    const pipeline = createPipeline();
+    const blocking = pipeline.from(busy, { watermarks }).filter(() => !!(clock.blockedMs += 2_000));
+    const results = firstOfWindows(
+      blocking.union(pipeline.from(new Fed<number>(), { watermarks })),
+    );
+    const run = runPipeline(pipeline, { clock });
+    await pumpUntil(clock.timers, () => results.length > 0);
+    expect(busy.taken).toBeLessThan(50);
+    await pump(clock.timers, run.stop());
+  });
 });

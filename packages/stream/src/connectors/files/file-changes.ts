@@ -115,6 +115,13 @@ export class FileChanges {
     return this.#listing.isSelective ? all.map((file) => archives.addTo(file)) : all;
   }
 
+  /** Returns a new file with an earlier position of its name, if that belongs to it. */
+  async resumed(file: FoundFile, position: FilePosition | undefined): Promise<FoundFile> {
+    if (!position || file.renamedFrom !== undefined) return file;
+    const fingerprint = await this.#ifMatches(file.name, position);
+    return fingerprint ? { ...file, position: afterChange(position, fingerprint) } : file;
+  }
+
   /**
    * Checks that no records are lost or repeated when a file has left the directory.
    *

@@ -38,6 +38,8 @@ export interface FilePosition {
   readonly isRotated?: boolean;
   /** Checksums of the log's old rotated files, which are not selected and must not be read. */
   readonly archives?: readonly number[];
+  /** The wall time at which the file vanished together with its directory. */
+  readonly missingSinceMs?: number;
 }
 
 /** A checksum of the bytes that precede the file offset `end`. */

@@ -28,6 +28,10 @@ export class FileListing {
   #only: string | undefined;
   #isFirst = true;
   #skippedLinks = new Set<string>();
+  /** The IDs of the directories in the last listing, by name. The top one is named ".". */
+  readonly #directoryIds = new Map<string, string>();
+  /** The directories in which the last listing selected a name. */
+  #populated = new Set<string>();
 
   constructor(disk: InputDisk, options: ListingOptions, context: SourceContext) {
     this.#disk = disk;
@@ -52,6 +56,19 @@ export class FileListing {
   /** Whether the last listing left this symbolic link out, because its target is read. */
   isSkippedLink(name: string): boolean {
     return this.#skippedLinks.has(name);
+  }
+
+  directoryIdOf(name: string): string | undefined {
+    return this.#directoryIds.get(posix.dirname(name));
+  }
+
+  /**
+   * Whether a file that the last listing lacks was deleted. An empty directory shows that only if
+   * it is the one in which the file was seen, because it may be a mount point without its volume.
+   */
+  showsDeleted(name: string, directoryId?: string): boolean {
+    if (this.#populated.has(posix.dirname(name))) return true;
+    return directoryId !== undefined && directoryId === this.directoryIdOf(name);
   }
 
   /** Whether the options select this file. */
@@ -79,11 +96,17 @@ export class FileListing {
     if (isFirst) await this.#resolveDirectory();
     const top = await this.#disk.list(this.#directory);
     if (!top) throw this.#notFound();
+    const [topEntry] = await this.#disk.stat([this.#directory]);
+    this.#directoryIds.clear();
+    if (topEntry) this.#directoryIds.set(".", topEntry.id);
     const isRecursive = this.#options.recursive && this.#only === undefined;
-    const all = isRecursive ? await this.#withDescendants("", top, new Set()) : top;
+    const all = isRecursive
+      ? await this.#withDescendants("", top, new Set([topEntry?.id ?? ""]))
+      : top;
     const wanted = new Set<string>();
     for (const name of all) if (await this.isWanted(name)) wanted.add(name);
     this.selected = wanted.size;
+    this.#populated = new Set([...wanted].map((name) => posix.dirname(name)));
     const logs = new Set([...known, ...wanted].map(logOf));
     const names = all.filter((name) => logs.has(logOf(name)) && this.isOurs(name));
     const files = await this.#entries(names, "file");
@@ -125,13 +148,14 @@ export class FileListing {
     children: readonly string[],
     visited: Set<string>,
   ): Promise<readonly string[]> {
-    if (prefix === "") visited.add((await this.#disk.stat([this.#directory]))[0]?.id ?? "");
     const names = children.map((name) => prefix + name);
     const visible = children.filter((name) => !isHiddenFileName(name)).map((name) => prefix + name);
     for (const [name, { id }] of await this.#entries(visible, "directory")) {
       if (visited.has(id)) continue;
       visited.add(id);
-      const inside = (await this.#disk.list(this.path(name))) ?? [];
+      const inside = await this.#disk.list(this.path(name));
+      if (!inside) continue;
+      this.#directoryIds.set(name, id);
       for (const path of await this.#withDescendants(`${name}/`, inside, visited)) names.push(path);
     }
     return names;

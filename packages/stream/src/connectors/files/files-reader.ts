@@ -1,3 +1,4 @@
+import { basename } from "node:path";
 import { type Clock, emitWarning, pause } from "@quorate/runtime";
 import type { Batch, SourceContext } from "../../connector.ts";
 import { foreignPosition } from "../failures.ts";
@@ -8,6 +9,7 @@ import { CHECK_READ_BYTES, checkOrder, type FileOrder } from "./file-order.ts";
 import { FileReading } from "./file-reading.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { Entry, InputDisk } from "./input-disk.ts";
+import { MissingFiles } from "./missing-files.ts";
 import { QuietDirectory } from "./quiet-directory.ts";
 
 interface TrackedFile {
@@ -15,6 +17,8 @@ interface TrackedFile {
   position: FilePosition;
   /** The status at the previous scan. `undefined` forces the next scan to check the file. */
   entry: Entry | undefined;
+  /** The directory in which this reader last saw the file change. */
+  directoryId?: string | undefined;
   /** When a scan last saw the file change. */
   changedAtMs: number;
   /** See `Read.retryAtQuietMs`. */
@@ -55,6 +59,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #clock: Clock;
   readonly #listing: FileListing;
   readonly #changes: FileChanges;
+  readonly #missing: MissingFiles;
   readonly #files = new Map<string, TrackedFile>();
   /** Files that may have unread records, in reading order. */
   #queue = new Set<TrackedFile>();
@@ -89,13 +94,16 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#startedAtMs = clock.now();
     this.#listing = new FileListing(disk, settings, context);
     this.#changes = new FileChanges(disk, this.#listing, settings.follow);
+    this.#missing = new MissingFiles(this.#listing, clock);
     for (const [name, stored] of context.positions) {
       if (name === "" && stored === undefined) continue;
       const position = Object(stored) as FilePosition;
       if (typeof position.at !== "number" || typeof position.head !== "string") {
         throw foreignPosition("filesSource", context.id);
       }
-      if (this.#listing.isOurs(name)) this.#track(name, position);
+      if (!this.#listing.isOurs(name)) continue;
+      if (position.missingSinceMs === undefined) this.#track(name, position);
+      else this.#missing.add(name, position);
     }
   }
 
@@ -246,7 +254,9 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     const { moved } = comparison;
     // Read what a log had before its rotation first, which keeps its records in order.
     for (const file of moved) yield* this.#drain(file, false);
-    const found = await this.#changes.identify(comparison, this.#files);
+    const found: FoundFile[] = [];
+    for (const file of await this.#changes.identify(comparison, this.#files))
+      found.push(await this.#changes.resumed(file, this.#missing.take(file.name, file.entry)));
     const renamed = new Set(found.map(({ renamedFrom }) => renamedFrom));
     for (const file of moved) {
       if (!renamed.has(file.name)) {
@@ -266,11 +276,20 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     for (const file of queued.toSorted((a, b) => this.#compare(a, b))) this.#queue.add(file);
     for (const file of queued) yield await this.#announce(file);
     // Splits end only after the announcements, because ending one can advance the watermark.
-    for (const { name, position } of moved) {
+    for (const { name, position, directoryId } of moved) {
       if (this.#files.has(name)) continue;
-      const last = renamed.has(name) ? EMPTY : position;
-      yield { records: [], split: name, position: last, isLast: true };
+      const isNeedless = renamed.has(name) || position.head === "";
+      if (isNeedless || this.#listing.showsDeleted(name, directoryId))
+        yield this.#removal(name, position);
+      else
+        yield {
+          records: [],
+          split: name,
+          position: this.#missing.add(name, position),
+          isLast: true,
+        };
     }
+    for (const name of this.#missing.takeDeleted()) yield this.#removal(name);
     if (this.#isHolding && !this.#quiet.isWaitingForOthers) {
       this.#isHolding = false;
       yield { records: [], position: undefined, isLast: true };
@@ -279,6 +298,13 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     if (follow) yield* this.#settleQuietFiles();
     this.#queue = new Set([...this.#queue].toSorted((a, b) => a.watermarkMs - b.watermarkMs || 0));
     this.#nextScanAtMs = follow ? this.#clock.now() + pollMs : Infinity;
+  }
+
+  /** A single log keeps its name, which tells the next run that its path is not a mistake. */
+  #removal(split: string, { archives }: FilePosition = EMPTY): Batch<T> {
+    const isRemoved = !this.#listing.isSingleFile || split !== basename(this.#settings.directory);
+    const position = archives ? { ...EMPTY, archives } : EMPTY;
+    return { records: [], split, position, isLast: true, isRemoved };
   }
 
   /** After the first scan, a file counts from its arrival, because a copy may keep an old time. */
@@ -312,6 +338,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     const file = this.#files.get(name) ?? this.#track(name, position);
     file.position = position;
     file.entry = entry;
+    file.directoryId = this.#listing.directoryIdOf(name);
     file.changedAtMs = this.#clock.now();
     file.isSettled = false;
     this.#hasSettled ||= this.#isIdle;

@@ -118,10 +118,10 @@ export interface FilesSourceDependencies {
  * source fails with `position-lost`. If `directory` does not exist, it fails with `invalid-option`.
  *
  * The compared ranges are the first 4 KiB and the last 4 KiB that were read (8 bytes, if the file
- * is compressed). A change between them is not noticed, and a new file that has both ranges of a
- * removed file is read from the old position. A file that is compressed again with other settings
- * counts as another file. A compressed file is decompressed from its start each time reading
- * resumes in it.
+ * is compressed). A change between them is not noticed, and a new file that has both ranges of one
+ * that was removed since the last poll counts as renamed. A file that is compressed again with other
+ * settings counts as another file. A compressed file is decompressed from its start each time
+ * reading resumes in it.
  *
  * A finished file that is overwritten is read from its start if it differs in the first 64 bytes.
  * Otherwise the source fails with `position-lost` if the file is shorter than the position or

@@ -21,6 +21,8 @@ export interface Entry {
   readonly version: string;
   /** The wall time of the last modification, if the file system has it. */
   readonly modifiedAtMs?: number;
+  /** The wall time of the creation, or of the last modification if that is earlier or all there is. */
+  readonly createdAtMs?: number;
   /** The final target of a symbolic link, relative to the link's directory, with slashes. */
   readonly target?: string;
 }
@@ -98,7 +100,9 @@ async function statOne(path: string): Promise<Entry> {
   const kind = stats.isFile() ? "file" : stats.isDirectory() ? "directory" : "other";
   const id = `${stats.dev}:${stats.ino}`;
   const version = `${id}:${stats.size}:${stats.mtimeNs}`;
-  const entry = { kind, id, version, modifiedAtMs: Number(stats.mtimeMs) } as const;
+  const modifiedAtMs = Number(stats.mtimeMs);
+  const createdAtMs = Math.min(modifiedAtMs, Number(stats.birthtimeMs) || Infinity);
+  const entry = { kind, id, version, modifiedAtMs, createdAtMs } as const;
   return isLink && kind === "file" ? { ...entry, target: await targetOf(path).catch(fail) } : entry;
 }
 

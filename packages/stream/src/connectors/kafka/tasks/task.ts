@@ -262,7 +262,7 @@ export class Task {
   async #work(subtask: Subtask, signal: AbortSignal): Promise<void> {
     const { clock, commitEveryMs } = this.#options;
     for (let commitAtMs = clock.now() + commitEveryMs; !signal.aborted;) {
-      subtask.job.tick(clock.wallTime());
+      subtask.tick(clock.wallTime());
       const isBusy = await this.#excludeFromIdleTime(subtask, this.#step(subtask));
       this.#isChanged ||= isBusy;
       const waitMs = commitAtMs - clock.now();
