@@ -10,7 +10,7 @@ export { findProgram, hasProgram, PEERS } from "./programs.ts";
 export { noMariadb, startMariadb } from "./mariadb.ts";
 export { noMysql, startMysql } from "./mysql.ts";
 export { noPgBouncer, startPgBouncer } from "./pg-bouncer.ts";
-export { noPostgres, startPostgres, startStandbyOf } from "./postgres.ts";
+export { noPostgres, type PostgresStandby, startPostgres, startStandbyOf } from "./postgres.ts";
 export { signalTree } from "./process-tree.ts";
 export { startRedis } from "./redis.ts";
 export { type Ready, ServerProcess } from "./server-process.ts";

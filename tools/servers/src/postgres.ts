@@ -1,10 +1,12 @@
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { type StartedServer, startServer } from "./start-server.ts";
 
 const DEBIAN = "/usr/lib/postgresql";
+const COMMAND_TIMEOUT_MS = 45_000;
 const binaries = process.env["QUORATE_POSTGRES_BIN"] ?? findBinaries();
 
 /** The reason to skip tests that need PostgreSQL, or `undefined` if it is installed. */
@@ -35,9 +37,29 @@ export function startPostgres(
   return start("initdb", options, settings);
 }
 
-/** Starts a hot standby that uses streaming replication from the server at `port`. */
-export function startStandbyOf(port: number): Promise<StartedServer> {
-  return start("pg_basebackup", [
+/** A hot standby. */
+export interface PostgresStandby extends StartedServer {
+  /** Stops replication, so that a promotion loses the primary's later commits. */
+  disconnect(): Promise<void>;
+  /** Replays the WAL that it has received, and resolves once it accepts writes. */
+  promote(): Promise<void>;
+}
+
+/**
+ * Starts a hot standby that uses streaming replication from the server at `port`.
+ *
+ * @param settings Server options. Those passed to `startPostgres` are not inherited. A
+ * `primary_slot_name` is created on the primary.
+ */
+export async function startStandbyOf(
+  port: number,
+  settings: Readonly<Record<string, string | number>> = {},
+): Promise<PostgresStandby> {
+  const slot = settings["primary_slot_name"];
+  const options = [
+    ...(slot ? ["--create-slot", `--slot=${slot}`] : []),
+    // Slot synchronization needs a database in primary_conninfo.
+    "--dbname=dbname=postgres",
     "--host",
     "127.0.0.1",
     "--port",
@@ -48,7 +70,26 @@ export function startStandbyOf(port: number): Promise<StartedServer> {
     "fast",
     "--write-recovery-conf",
     "--no-sync",
-  ]);
+  ];
+  const server = await start("pg_basebackup", options, settings);
+  return {
+    ...server,
+    disconnect: () =>
+      psql(server.port, [
+        "ALTER SYSTEM SET primary_conninfo = ''",
+        "SELECT pg_reload_conf()",
+        `DO $$ BEGIN
+          WHILE EXISTS (TABLE pg_stat_wal_receiver) LOOP PERFORM pg_sleep(0.01); END LOOP;
+        END $$`,
+      ]),
+    promote: () => psql(server.port, ["DO $$ BEGIN ASSERT pg_promote(); END $$"]),
+  };
+}
+
+async function psql(port: number, commands: readonly string[]): Promise<void> {
+  const url = `postgres://postgres@127.0.0.1:${port}/postgres`;
+  const options = ["-X", "--set=ON_ERROR_STOP=1", ...commands.flatMap((text) => ["-c", text]), url];
+  await promisify(execFile)(join(binaries!, "psql"), options, { timeout: COMMAND_TIMEOUT_MS });
 }
 
 /** Creates a data directory with the program `maker`, and starts a server on it. */
