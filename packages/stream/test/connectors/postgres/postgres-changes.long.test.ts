@@ -338,6 +338,13 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       await expect(open(position).all()).rejects.toMatchObject(lost(reason));
     });
 
+    it("does not follow a truncation together with a table that lacks the full identity", async () => {
+      await pool.query("ALTER TABLE other ADD note text; CREATE PUBLICATION s FOR ALL TABLES");
+      const reader = await started();
+      await pool.query(`TRUNCATE t, other; ${insert(1)}; DELETE FROM t`);
+      expect(await reader.all()).toHaveLength(3);
+    });
+
     it("follows unpublishing while it runs", async () => {
       const reader = await started();
       await pool.query("ALTER PUBLICATION s DROP TABLE t");
@@ -409,6 +416,8 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       ],
       [`${CREATE}; ${ATTACH}`, ""],
       [`CREATE TABLE t3 PARTITION OF t DEFAULT; ${FULL}; ${insert(3)}`, ""],
+      ["ALTER TABLE t ADD w int DEFAULT 1", "column w was added"],
+      ["ALTER TABLE t ADD w serial", "column w was added"],
       ["VACUUM FULL t1", ""],
       ["VACUUM FULL t", ""],
       ["TRUNCATE t", ""],
@@ -423,6 +432,14 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       await reader.all();
       await open(await reader.close()).all();
       expect(warnings).toEqual(trace ? [expect.stringContaining(trace)] : []);
+    });
+
+    it("include an added default, which an update of every row then sends", async () => {
+      await pool.query(insert(1, 2));
+      const reader = await started();
+      await pool.query("ALTER TABLE t ADD w int DEFAULT 1; UPDATE t SET w = w");
+      expect(rowsOf(await reader.all())).toEqual(await select("TABLE t"));
+      expect(warnings).toEqual([expect.stringContaining("an UPDATE of every row")]);
     });
 
     it("are found while the source runs, which does not wait for a locked table", async () => {
@@ -544,6 +561,17 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       ]);
       await pool.query("DELETE FROM t");
       await expect(reader.all()).rejects.toMatchObject(lost("IDENTITY FULL"));
+    });
+
+    it("gives the SQL that fixes a new partition while that still avoids a rebuild", async () => {
+      await pool.query(`${PARTITIONED}; ALTER TABLE t1 REPLICA IDENTITY FULL`);
+      const reader = await started();
+      await pool.query("CREATE TABLE t2 PARTITION OF t DEFAULT; INSERT INTO t VALUES (2)");
+      await reader.all();
+      await reader.all();
+      expect(warnings).toHaveLength(1);
+      await pool.query(`${warnings[0]!.split("Run: ")[1]} DELETE FROM t`);
+      expect(await reader.all()).toMatchObject([{ op: "delete", row: { id: 2, v: null } }]);
     });
 
     it("leaves the running instance alone if a release does not fit its checkpoint", async () => {

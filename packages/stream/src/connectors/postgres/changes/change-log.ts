@@ -80,7 +80,7 @@ export class ChangeLog {
         this.#relations.defineType(message.oid, message.baseName);
         break;
       case "relation":
-        this.#relations.define(message, this.#defined);
+        this.#relations.define(message);
         this.#defined = message;
         break;
       case "origin":
@@ -93,6 +93,9 @@ export class ChangeLog {
         }
         break;
       default:
+        // A row of a partition has its root's OID, and follows the definitions of both.
+        if (this.#defined && this.#defined.oid !== message.oid)
+          this.#relations.definePartition(message.oid, this.#defined);
         if (this.#countChange()) this.#relations.convert(message, this.#timeMs, this.#changes);
     }
   }

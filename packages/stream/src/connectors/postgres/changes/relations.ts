@@ -32,8 +32,8 @@ export class Relations {
   readonly #baseTypes = new Map<number, number>();
   readonly #relations = new Map<number, Relation>();
   readonly #layouts = new Map<number, Layout>();
-  /** For a table with a partition that lacks the full identity, the columns that it omits. */
-  readonly #unlogged = new Map<number, ReadonlySet<string>>();
+  /** The partitions that lack the full identity, and the columns that their old rows omit. */
+  readonly #keyOnly = new Map<number, { root: number; omitted: ReadonlySet<string> }>();
 
   constructor({ slot, tables }: ChangesPosition, types: Types) {
     this.tables = tables;
@@ -45,13 +45,15 @@ export class Relations {
     this.#baseTypes.set(oid, this.#types.oids.get(baseName) ?? oid);
   }
 
-  /** A partition's definition follows that of its root, which is then `previous`. */
-  define(relation: Relation, previous: Relation | undefined): void {
+  define(relation: Relation): void {
     this.#relations.set(relation.oid, relation);
     this.#layouts.delete(relation.oid);
-    const unlogged = relation.columns.filter(({ isIdentity }) => !isIdentity);
-    if (previous && !relation.hasFullIdentity && unlogged.length > 0)
-      this.#unlogged.set(previous.oid, new Set(unlogged.map(({ name }) => name)));
+  }
+
+  definePartition(root: number, { oid, columns, hasFullIdentity }: Relation): void {
+    const omitted = columns.filter(({ isIdentity }) => !isIdentity).map(({ name }) => name);
+    if (hasFullIdentity || omitted.length === 0) this.#keyOnly.delete(oid);
+    else this.#keyOnly.set(oid, { root, omitted: new Set(omitted) });
   }
 
   /** Appends the changes of one message to `changes`, unless its table is not being read. */
@@ -80,10 +82,12 @@ export class Relations {
 
   /** The server pads a partition's key with nulls, and marks it as whole if the root's rows are. */
   #isKeyOnly(oid: number, before: Tuple): boolean {
-    const unlogged = this.#unlogged.get(oid);
-    if (!unlogged) return false;
+    if (this.#keyOnly.size === 0) return false;
     const { columns } = this.#relations.get(oid) as Relation;
-    return columns.every(({ name }, at) => before[at] === null || !unlogged.has(name));
+    return [...this.#keyOnly.values()].some(
+      ({ root, omitted }) =>
+        root === oid && columns.every(({ name }, at) => before[at] === null || !omitted.has(name)),
+    );
   }
 
   /** The parsers must agree too: by default, an integer is a number and a bigint a string. */

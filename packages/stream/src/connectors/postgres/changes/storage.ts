@@ -2,7 +2,7 @@
 // The catalog does not show whether any row was affected, so these are warnings.
 import { emitWarning } from "@quorate/runtime";
 import { START_OVER, type TableStorage, type TrackedTable } from "./position.ts";
-import type { Session } from "./session.ts";
+import { quoteText, type Session } from "./session.ts";
 
 /** Avoids `pg_partition_tree`, whose locks would wait for `VACUUM FULL`. */
 export function readStorage(
@@ -37,12 +37,54 @@ export async function checkStorage(
     const after = current.find((each) => each.oid === oid);
     if (!before || !after) continue;
     const added = Object.keys(after.leaves).filter((leaf) => !before.leaves[leaf]);
-    const traces = [...differences(before, after), ...(await attachments(sql, added))];
+    await warnOfFilledColumns(sql, table, before, after);
+    await warnOfMissingIdentity(sql, table, added);
+    const traces = [
+      ...differences(before, after),
+      ...(await attachments(sql, added)),
+      ...(await unlogged(sql, before, after)),
+    ];
     if (traces.length === 0) continue;
     const message = `the output for ${table} may be outdated, because PostgreSQL sent no changes when ${traces.join(", and ")}. ${START_OVER}`;
     emitWarning("QUORATE_STREAM_MISSED_CHANGES", message, { table });
   }
   return current;
+}
+
+/** The existing rows get a new column's values from the catalog, or by a rewrite. */
+async function warnOfFilledColumns(
+  sql: Session,
+  table: string,
+  before: TableStorage,
+  after: TableStorage,
+): Promise<void> {
+  const known = new Set(Object.values(before.numbers ?? {}));
+  const added = Object.entries(after.numbers ?? {})
+    .filter(([name, number]) => !known.has(number) && !Object.hasOwn(before.columns ?? {}, name))
+    .map(([name]) => quoteText(name));
+  if (added.length === 0) return;
+  const files = Object.entries(after.leaves).map(
+    ([oid, { file }]) => before.leaves[oid]?.file ?? file,
+  );
+  const filled = await sql.select<{ column: string }[]>(`
+    SELECT DISTINCT attname AS "column" FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+    WHERE c.oid = ANY('{${Object.keys(after.leaves).join()}}') AND attname IN (${added.join()})
+      AND (atthasmissing OR attgenerated <> '' OR relfilenode <> ALL('{${files.join()}}'))`);
+  for (const { column } of filled) {
+    const message = `the output for ${table} may be outdated, because PostgreSQL sent no changes when the column ${column} was added to the existing rows. Before the pipeline uses it, send them again with an UPDATE of every row`;
+    emitWarning("QUORATE_STREAM_MISSED_CHANGES", message, { table, column });
+  }
+}
+
+async function warnOfMissingIdentity(
+  sql: Session,
+  table: string,
+  leaves: readonly string[],
+): Promise<void> {
+  for (const partition of await namesWhere(sql, leaves, "relreplident <> 'f'")) {
+    const message = `the next update or delete in a new partition of ${table} would fail the run with position-lost. Run: ALTER TABLE ${partition} REPLICA IDENTITY FULL;`;
+    emitWarning("QUORATE_STREAM_REPLICA_IDENTITY", message, { table, partition });
+  }
 }
 
 function* differences(before: TableStorage, after: TableStorage): Generator<string> {
@@ -69,11 +111,35 @@ function* differences(before: TableStorage, after: TableStorage): Generator<stri
 
 /** Unlike `PARTITION OF`, `ATTACH` writes the columns and the link to the parent in one command. */
 async function attachments(sql: Session, leaves: readonly string[]): Promise<readonly string[]> {
+  const isAttached = `CASE WHEN EXISTS (
+    SELECT FROM pg_partition_ancestors(c.oid) JOIN pg_inherits i ON inhrelid = relid
+      JOIN pg_attribute a ON attrelid = relid AND a.xmin = i.xmin AND a.cmin = i.cmin)
+    THEN pg_relation_size(c.oid) > 0 END`;
+  const names = await namesWhere(sql, leaves, isAttached);
+  return names.map((name) => `the partition ${name} was attached`);
+}
+
+/** `SET UNLOGGED` gives a partition a new file. */
+async function unlogged(
+  sql: Session,
+  before: TableStorage,
+  { leaves }: TableStorage,
+): Promise<readonly string[]> {
+  const changed = Object.keys(leaves).filter(
+    (oid) => leaves[oid]?.file !== before.leaves[oid]?.file,
+  );
+  const names = await namesWhere(sql, changed, "relpersistence = 'u'");
+  return names.map((name) => `the unlogged partition ${name} was written`);
+}
+
+/** `condition` is SQL for the `pg_class` row `c`. */
+async function namesWhere(
+  sql: Session,
+  leaves: readonly string[],
+  condition: string,
+): Promise<readonly string[]> {
   if (leaves.length === 0) return [];
-  const attached = await sql.select<{ relname: string }[]>(`
-    SELECT relname FROM pg_class c WHERE c.oid IN (${leaves.join()}) AND CASE WHEN EXISTS (
-      SELECT FROM pg_partition_ancestors(c.oid) JOIN pg_inherits i ON inhrelid = relid
-        JOIN pg_attribute a ON attrelid = relid AND a.xmin = i.xmin AND a.cmin = i.cmin)
-      THEN pg_relation_size(c.oid) > 0 END`);
-  return attached.map(({ relname }) => `the partition ${relname} was attached`);
+  const found = await sql.select<{ name: string }[]>(`
+    SELECT c.oid::regclass AS name FROM pg_class c WHERE c.oid IN (${leaves.join()}) AND ${condition}`);
+  return found.map(({ name }) => name);
 }
