@@ -638,6 +638,23 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       expect(warnings).toEqual([expect.stringContaining("bytes of WAL")]);
     });
 
+    it.each(["TABLE t", "ALL TABLES"])(
+      "gets no checkpoint for the WAL of a checkpoint: FOR %s",
+      async (scope) => {
+        await pool.query(`CREATE PUBLICATION s FOR ${scope}; ${insert(1)}`);
+        const sink = new MemorySink<unknown>();
+        const source = postgresChanges(pool, { slot: "s", tables: ["t"] });
+        const checkpoints = postgresCheckpoints(pool, { name: "idle" });
+        const pipeline = createPipeline().from(source).to(sink, "out");
+        await using run = runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 10 });
+        await expect.poll(() => sink.committed, WAIT).toHaveLength(1);
+        const save = vi.spyOn(checkpoints, "save");
+        const completed = async () => (await run.metrics()).checkpoints.completed;
+        await expect.poll(completed, WAIT).toBeGreaterThan((await completed()) + 20);
+        expect(save.mock.calls.length).toBeLessThan(3);
+      },
+    );
+
     it("stays connected under backpressure, beyond every timeout", async () => {
       const from = poolWith({ statement_timeout: 1_000, query_timeout: 1_000 });
       const reader = await started({ from, timeoutMs: 1_500 });

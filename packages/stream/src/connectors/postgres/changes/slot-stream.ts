@@ -4,8 +4,15 @@ import { StreamError } from "../../../stream-error.ts";
 import type { ChangeLog } from "./change-log.ts";
 import type { PostgresChange } from "./change.ts";
 import { parseMessage, statusMessage } from "./pgoutput.ts";
-import type { ChangesPosition } from "./position.ts";
+import { type ChangesPosition, parseLsn } from "./position.ts";
 import { quoteName, type Session } from "./session.ts";
+
+/**
+ * Without changes, the position advances only after this much WAL or this many polls. Storing it
+ * can itself write WAL, so every checkpoint would otherwise cause another.
+ */
+const MAX_UNREPORTED_BYTES = 2n ** 20n;
+const MAX_UNREPORTED_POLLS = 60;
 
 /** The end of the server's WAL, and the wall time just before it was queried. */
 interface WalEnd {
@@ -23,6 +30,8 @@ export class SlotStream {
   /** The newest known end of the WAL, until it has been delivered. */
   #end: WalEnd | undefined;
   #isBehind = true;
+  #reported: ChangesPosition | undefined;
+  #unreportedPolls = 0;
 
   constructor(session: Session, log: ChangeLog, clock: Clock) {
     this.#session = session;
@@ -48,7 +57,7 @@ export class SlotStream {
       // A temporary slot cannot be resumed, so it need not wait for checkpoints.
       if (isTemporary) this.acknowledge(log.lsn);
       const hasMore = this.#isBehind || log.isInTransaction;
-      yield { ...log.take(), hasMore, ...(isCaughtUp && { caughtUpAtMs: end.atMs }) };
+      yield { ...this.#take(), hasMore, ...(isCaughtUp && { caughtUpAtMs: end.atMs }) };
     }
     throw new StreamError("unavailable", "PostgreSQL ended the replication stream");
   }
@@ -57,6 +66,7 @@ export class SlotStream {
   expect(end: WalEnd): void {
     if (this.#end) this.#isBehind = true;
     this.#end = end;
+    this.#unreportedPolls++;
     this.#session.wake();
   }
 
@@ -74,6 +84,20 @@ export class SlotStream {
     this.#sendStatus(lsn, false);
     // A reader with a flush position can be chosen as a synchronous standby, and delay commits.
     this.#sendStatus(0n, false);
+  }
+
+  #take(): ReturnType<ChangeLog["take"]> {
+    const { records, position } = this.#log.take();
+    if (
+      !this.#reported ||
+      records.length > 0 ||
+      this.#unreportedPolls >= MAX_UNREPORTED_POLLS ||
+      this.#log.lsn - parseLsn(this.#reported.lsn) >= MAX_UNREPORTED_BYTES
+    ) {
+      this.#reported = position;
+      this.#unreportedPolls = 0;
+    }
+    return { records, position: this.#reported };
   }
 
   #receive(bytes: Buffer): void {
