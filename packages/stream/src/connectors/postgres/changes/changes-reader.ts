@@ -25,6 +25,7 @@ export interface ReaderOptions {
   readonly slot: string;
   readonly tables: readonly string[];
   readonly publication: string;
+  readonly failover?: boolean | undefined;
   readonly warnAtRetainedBytes: number;
   readonly pollMs: number;
   readonly timeoutMs: number;
@@ -114,11 +115,11 @@ export class ChangesReader {
   }
 
   async *#read(): AsyncGenerator<Batch<PostgresChange>> {
-    const { publication, tables, timeoutMs, clock } = this.#options;
+    const { publication, tables, failover, timeoutMs, clock } = this.#options;
     const replication = this.#replication;
     await this.#sql.connect();
     await this.#sql.runHooks();
-    const version = await checkServer(this.#sql);
+    const version = await checkServer(this.#sql, this.#options.failover);
     // Compiling a poll's queries would cost far more than running them.
     await this.#sql.command("SET jit = off");
     const pid = await this.#connectReplication();
@@ -128,14 +129,19 @@ export class ChangesReader {
     if (!this.#isDurable && !this.#start) this.#slot = `${this.#slot.slice(0, 48)}_tmp_${pid}`;
     await lockSlot(replication, this.#slot, timeoutMs);
     const isResuming = this.#start !== undefined;
-    const start = (this.#start ??= yield* this.#snapshot(version));
+    this.#start ??= yield* this.#snapshot(version);
     this.#waitingPid = undefined;
-    const slotLsn = await checkSlot(replication, start);
+    const slotLsn = await checkSlot(replication, this.#start);
+    const start = { ...this.#start, history: (await identifyServer(replication)).history };
     await checkStillPublished(replication, publication, start);
     if (isResuming) {
       await unmarkSlot(replication, this.#slot);
       await checkTables(replication, tables);
     }
+    if (failover !== undefined && version >= 17 && !start.isTemporary)
+      await replication.command(
+        `ALTER_REPLICATION_SLOT ${quoteName(this.#slot)} (FAILOVER ${failover})`,
+      );
     this.#storage = start.storage ?? [];
     const types = { oids: await readBaseTypes(replication), parserOf: this.#parserOf };
     yield { records: [], position: start, hasMore: true };

@@ -24,6 +24,14 @@ export interface PostgresChangesOptions<Table extends string = string> {
   readonly tables: readonly Table[];
   /** The publication of the tables. It is created if missing. @default the slot's name */
   readonly publication?: string;
+  /**
+   * Whether standbys may synchronize the slot, so that the source can resume after a promotion. It
+   * needs PostgreSQL 17. Changes then wait for every standby in `synchronized_standby_slots`, also
+   * while one is down.
+   *
+   * @default false for a new slot, and unchanged for an existing one
+   */
+  readonly failover?: boolean;
   /** Warns when the slot retains more WAL than this. @default 1073741824 (1 GiB) */
   readonly warnAtRetainedBytes?: number;
   /**
@@ -58,6 +66,7 @@ const RULES: OptionRules<PostgresChangesOptions> = {
     accepts: (value) => Array.isArray(value) && value.length > 0,
   }),
   publication: critical(NAME),
+  failover: is.boolean,
   warnAtRetainedBytes: is.number({ min: 0, max: Infinity }),
   pollMs: is.positiveNumber,
   timeoutMs: TIMEOUT,
@@ -80,11 +89,21 @@ export function postgresChanges<Tables = Record<string, Record<string, unknown>>
     slot,
     tables,
     publication = slot,
+    failover,
     warnAtRetainedBytes = 2 ** 30,
     pollMs = 1_000,
     timeoutMs = DEFAULT_TIMEOUT_MS,
   } = validate.options<PostgresChangesOptions>("postgresChanges", options, RULES);
-  const settings = { slot, tables, publication, warnAtRetainedBytes, pollMs, timeoutMs, clock };
+  const settings = {
+    slot,
+    tables,
+    publication,
+    failover,
+    warnAtRetainedBytes,
+    pollMs,
+    timeoutMs,
+    clock,
+  };
   const source: Source<unknown> = {
     checkPositions: (context) => void restoredPosition(context, settings),
     open: (context) =>

@@ -7,6 +7,7 @@ const QUERY_CANCELED = "57014";
 interface Slot {
   /** Whether it is a pgoutput slot of this database. Slot names are shared by all databases. */
   readonly isUsable: boolean | null;
+  readonly isFailover: boolean | null;
   readonly lsn: string;
   readonly retainedBytes: number | null;
   /** The reason why the server has invalidated it. */
@@ -14,9 +15,10 @@ interface Slot {
 }
 
 export async function readSlot(sql: Session, slot: string): Promise<Slot | undefined> {
-  // invalidation_reason exists from PostgreSQL 17 on.
+  // failover and invalidation_reason exist from PostgreSQL 17 on.
   const [found] = await sql.select<Slot[]>(`
     SELECT plugin = 'pgoutput' AND database = current_database() AS "isUsable",
+      to_json(s) -> 'failover' AS "isFailover",
       confirmed_flush_lsn AS lsn, pg_current_wal_lsn() - restart_lsn AS "retainedBytes",
       coalesce(to_json(s) ->> 'invalidation_reason',
         CASE wal_status WHEN 'lost' THEN 'wal_removed' END) AS invalidation
@@ -69,17 +71,34 @@ export async function identifyServer(
   return { history: `system ${found.systemid}, timeline ${found.timeline}`, lsn: found.xlogpos };
 }
 
+/** Returns the LSN at which the server left an `earlier` history, if it descends from that. */
+async function forkOf(
+  replication: Session,
+  current: string,
+  earlier: string,
+): Promise<string | undefined> {
+  const [system, timeline] = current.split(", timeline ");
+  const [earlierSystem, ancestor] = earlier.split(", timeline ");
+  if (system !== earlierSystem || Number(timeline) < Number(ancestor)) return undefined;
+  const { content } = await replication.command<"content">(`TIMELINE_HISTORY ${timeline}`);
+  return new RegExp(`^${ancestor}\\t(\\S+)`, "m").exec(content)?.[1];
+}
+
 /** Returns the slot's LSN, if the slot still has all changes that follow the position. */
 export async function checkSlot(replication: Session, position: ChangesPosition): Promise<bigint> {
   const { slot, history, lsn } = position;
   const server = await identifyServer(replication);
+  const found = await readSlot(replication, slot);
   if (server.history !== history) {
+    const fork = found?.isFailover && (await forkOf(replication, server.history, history));
     const reason = `the server is ${server.history} instead of ${history}, as after a failover or a restore`;
-    throw positionLost(slot, reason);
+    if (!fork) throw positionLost(slot, reason);
+    // The slot looks healthy even if the standby was behind the reader.
+    if (parseLsn(fork) < parseLsn(lsn))
+      throw positionLost(slot, `a failover lost the WAL from ${fork} to the checkpoint's ${lsn}`);
   }
   if (parseLsn(server.lsn) < parseLsn(lsn))
     throw positionLost(slot, `the WAL ends at ${server.lsn}, before ${lsn}, as after a restore`);
-  const found = await readSlot(replication, slot);
   if (!found?.isUsable) throw positionLost(slot, "it no longer exists");
   if (found.invalidation)
     throw positionLost(slot, `the server invalidated it (${found.invalidation})`);

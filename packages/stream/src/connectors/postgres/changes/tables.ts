@@ -29,12 +29,14 @@ export function setupError(problem: string, fixes: readonly string[] = []): Stre
 }
 
 /** Returns the server's major version. */
-export async function checkServer(sql: Session): Promise<number> {
+export async function checkServer(sql: Session, needsFailover = false): Promise<number> {
   const [{ version, level, isStandby }] = await sql.select<
     [{ version: number; level: string; isStandby: boolean }]
   >(`SELECT current_setting('server_version_num')::int / 10000 AS version,
        current_setting('wal_level') AS level, pg_is_in_recovery() AS "isStandby"`);
   if (version < 15) throw setupError(`needs PostgreSQL 15 or later, but the server is ${version}`);
+  if (version < 17 && needsFailover)
+    throw setupError(`needs PostgreSQL 17 or later for failover, but the server is ${version}`);
   if (isStandby)
     throw new StreamError("unavailable", "the server is a standby. Connect to the primary");
   if (level === "logical") return version;
