@@ -184,6 +184,13 @@ export interface Source<T> {
    * @internal
    */
   checkPositions?(context: Pick<SourceContext, "id" | "positions">): void;
+  /**
+   * Rejects if the source could not start. Called after `checkPositions`, while the other run is
+   * still reading, so it must change nothing.
+   *
+   * @internal
+   */
+  checkSetup?(context: SourceContext): Promise<void>;
 }
 
 /** A sequence of batches. The run closes it by calling the iterator's `return()`. */

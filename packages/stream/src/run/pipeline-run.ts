@@ -241,9 +241,18 @@ export class PipelineRun implements AsyncDisposable {
   async #loadStart(): Promise<StartingPoint | "cancelled"> {
     const { checkpoints, from, state } = this.#options;
     if (checkpoints.openBeforeTakeover) {
-      await trialRestore(this.#graph, this.#options, async () =>
-        checkpoints.openBeforeTakeover?.(),
-      );
+      const peek = async () => checkpoints.openBeforeTakeover?.();
+      try {
+        await trialRestore(this.#graph, this.#options, peek, this.#cancelled.signal);
+      } catch (error) {
+        // A run that has not taken over has nothing to commit, so `stop()` waits for no source.
+        const isOutage =
+          error instanceof StreamError &&
+          error.code === "source-failed" &&
+          !isPermanentFailure(error, false);
+        if (isOutage && this.#stopping.signal.aborted) return "cancelled";
+        throw error;
+      }
       if (this.#cancelled.signal.aborted) return "cancelled";
     }
     const checkpoint = await this.#latest(this.#mustVerify);

@@ -59,7 +59,7 @@ export class Reading {
     try {
       await this.#reader.checkpointed?.(positions);
     } catch (error) {
-      throw this.#failed(error);
+      throw sourceFailed(this.id, error);
     }
   }
 
@@ -95,11 +95,11 @@ export class Reading {
       this.#isAsync = true;
       next.then(
         (ready) => this.#settle(() => (this.#ready = ready)),
-        (error) => this.#settle(() => (this.#error = this.#failed(error))),
+        (error) => this.#settle(() => (this.#error = sourceFailed(this.id, error))),
       );
       return undefined;
     } catch (error) {
-      throw this.#failed(error);
+      throw sourceFailed(this.id, error);
     }
   }
 
@@ -108,9 +108,8 @@ export class Reading {
     saveResult();
     this.#onReady();
   }
+}
 
-  #failed(cause: unknown): StreamError {
-    const message = `source ${this.id} failed: ${messageOf(cause)}`;
-    return new StreamError("source-failed", message, { cause });
-  }
+export function sourceFailed(id: string, cause: unknown): StreamError {
+  return new StreamError("source-failed", `source ${id} failed: ${messageOf(cause)}`, { cause });
 }

@@ -5,18 +5,20 @@ import { checkFits } from "../core/state/restored-layers.ts";
 import type { Graph } from "../graph.ts";
 import { Job } from "../job.ts";
 import { StreamError } from "../stream-error.ts";
+import { sourceFailed } from "./reading.ts";
 import type { CheckedRunOptions } from "./run-options.ts";
 
 /**
  * Restores a sample of another run's checkpoint, so that a program that cannot resume from it
  * fails before it takes over. It opens no source, sink or state backend.
  *
- * @throws {StreamError} `incompatible-state`
+ * @throws {StreamError} `incompatible-state`, or `source-failed` if a source could not start
  */
 export async function trialRestore(
   graph: Graph,
   { codec, keyGroups, allowDropped, clock }: CheckedRunOptions,
   peek: () => Promise<StoredCheckpoint | undefined>,
+  signal: AbortSignal,
 ): Promise<void> {
   let restored: readonly StoredLayer[];
   try {
@@ -34,8 +36,12 @@ export async function trialRestore(
   await job.close();
   for (const node of graph) {
     const positions = job.sources.get(node.id)?.positions;
-    if (node.role === "source" && positions)
-      node.source.checkPositions?.({ id: node.id, positions });
+    if (node.role !== "source" || !positions) continue;
+    const context = { id: node.id, subtask: 0, subtasks: 1, positions, signal };
+    node.source.checkPositions?.(context);
+    await node.source.checkSetup?.(context).catch((error: unknown) => {
+      throw sourceFailed(node.id, error);
+    });
   }
 }
 

@@ -598,6 +598,46 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       expect(await healthy.stop()).toBe("stopped");
     });
 
+    it("takes over only with a release whose sources can start", async () => {
+      const deploy = (from?: pg.Pool, options?: Partial<PostgresChangesOptions>) => {
+        const pipeline = createPipeline();
+        const sources = [postgresChanges(pool, { slot: "s", tables: ["t"] })];
+        if (from) sources.push(postgresChanges(from, { slot: "z", tables: ["t"], ...options }));
+        for (const [at, source] of sources.entries())
+          pipeline.from(source).named(`in${at}`).to(new MemorySink(), `out${at}`);
+        const checkpoints = postgresCheckpoints(pool, { name: "sources", pollIntervalMs: 20 });
+        return runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 600_000 });
+      };
+      const streaming = (count: number) =>
+        eventually(`SELECT count(*) = ${count} FROM pg_stat_replication WHERE state = 'streaming'`);
+      await pool.query(`CREATE USER plain; CREATE USER reader REPLICATION; GRANT SELECT ON t TO reader;
+        CREATE USER crowded CONNECTION LIMIT 0`);
+      await using healthy = deploy();
+      await streaming(1);
+      await healthy.savepoint({ write: async () => {} });
+      for (const [user, options, problem] of [
+        ["postgres", { tables: ["other"] }, "REPLICA IDENTITY FULL"],
+        ["postgres", { slot: "s" }, "existing replication slot"],
+        ["plain", {}, "replication privilege"],
+        ["reader", {}, "CREATE PUBLICATION"],
+      ] as const) {
+        const cause = failure("invalid-option", problem);
+        await expect(deploy(poolWith({ user }), options).done).rejects.toMatchObject({ cause });
+      }
+      expect(await deploy(poolWith({ database: "absent" })).stop()).toBe("cancelled");
+      await pool.query(insert(1));
+      await healthy.savepoint({ write: async () => {} });
+
+      await using next = deploy(pool);
+      await expect(healthy.done).rejects.toMatchObject({ code: "fenced" });
+      await streaming(2);
+      // The missing connections may be those of the running instance.
+      await using crowded = deploy(poolWith({ user: "crowded" }));
+      await expect(next.done).rejects.toMatchObject({ code: "fenced" });
+      await crowded.cancel();
+      await dropPostgresSlot(pool, "z");
+    });
+
     it("rejects the checkpoint of other tables, another slot or another source", async () => {
       const { position } = await started();
       expect(() => open(position, { tables: ["t", "other"] })).toThrow("the tables t.");

@@ -14,7 +14,7 @@ import {
 import { checkStillPublished, describePublished, publish } from "./publication.ts";
 import type { ValueParser } from "./row-parser.ts";
 import { INSUFFICIENT_PRIVILEGE, quoteName, quoteText, Session, sqlStateOf } from "./session.ts";
-import { markSlot, unmarkMissingSlot, unmarkSlot } from "./slot-marker.ts";
+import { checkReplaceable, markSlot, unmarkMissingSlot, unmarkSlot } from "./slot-marker.ts";
 import { SlotStream } from "./slot-stream.ts";
 import { checkSlot, dropSlot, identifyServer, lockSlot, readSlot } from "./slot.ts";
 import { beginSnapshot, readTable } from "./snapshot.ts";
@@ -31,6 +31,8 @@ export interface ReaderOptions {
   readonly timeoutMs: number;
   readonly clock: Clock;
 }
+
+const TOO_MANY_CONNECTIONS = "53300";
 
 /** The settings that determine the text of a value. */
 const FORMAT_SETTINGS =
@@ -91,6 +93,35 @@ export class ChangesReader {
     await unmarkSlot(this.#sql, this.#slot).catch((error: unknown) => this.#fail(error));
   }
 
+  /** Runs the checks of a start instead of reading. Another run may be reading the slot. */
+  async check(): Promise<void> {
+    const { publication, tables: names } = this.#options;
+    const { signal } = this.#context;
+    const replication = this.#replication;
+    const onAbort = (): void => void this.#close();
+    if (signal.aborted) return;
+    signal.addEventListener("abort", onAbort);
+    try {
+      this.#scheduleTick();
+      const version = await this.#connectSql();
+      await this.#connectReplication();
+      if (this.#start) await checkStillPublished(replication, publication, this.#start);
+      // The start itself emits the warnings.
+      const tables = await checkTables(replication, names, () => {});
+      if (this.#start) return;
+      await checkReplaceable(replication, this.#slot);
+      await replication.command("BEGIN");
+      await publish(replication, publication, tables, version);
+      await replication.command("ROLLBACK");
+    } catch (error) {
+      // The takeover frees the connections of the other run.
+      if (!signal.aborted && sqlStateOf(error) !== TOO_MANY_CONNECTIONS) throw this.#explain(error);
+    } finally {
+      signal.removeEventListener("abort", onAbort);
+      await this.#close();
+    }
+  }
+
   async *[Symbol.asyncIterator](): AsyncGenerator<Batch<PostgresChange>> {
     const { signal } = this.#context;
     const close = (): Promise<void> => (this.#closed ??= this.#close());
@@ -102,12 +133,7 @@ export class ChangesReader {
       yield { records: [], position: this.#start, hasMore: true };
       yield* this.#read();
     } catch (error) {
-      if (signal.aborted) return;
-      if (error instanceof StreamError) throw error;
-      const { failure } = this.#replication;
-      if (failure instanceof StreamError) throw failure;
-      const message = `cannot read the replication slot ${this.#slot}: ${reasonOf(error)}`;
-      throw new StreamError("unavailable", message, { cause: error });
+      if (!signal.aborted) throw this.#explain(error);
     } finally {
       signal.removeEventListener("abort", onAbort);
       await close();
@@ -117,11 +143,7 @@ export class ChangesReader {
   async *#read(): AsyncGenerator<Batch<PostgresChange>> {
     const { publication, tables, failover, timeoutMs, clock } = this.#options;
     const replication = this.#replication;
-    await this.#sql.connect();
-    await this.#sql.runHooks();
-    const version = await checkServer(this.#sql, this.#options.failover);
-    // Compiling a poll's queries would cost far more than running them.
-    await this.#sql.command("SET jit = off");
+    const version = await this.#connectSql();
     const pid = await this.#connectReplication();
     this.#waitingPid = pid;
     this.#busyTicks = undefined;
@@ -152,6 +174,16 @@ export class ChangesReader {
         ...batch,
         position: { ...(batch.position as ChangesPosition), storage: this.#storage },
       };
+  }
+
+  /** Returns the server's major version. */
+  async #connectSql(): Promise<number> {
+    await this.#sql.connect();
+    await this.#sql.runHooks();
+    const version = await checkServer(this.#sql, this.#options.failover);
+    // Compiling a poll's queries would cost far more than running them.
+    await this.#sql.command("SET jit = off");
+    return version;
   }
 
   /** Returns the ID of the server process. */
@@ -285,6 +317,14 @@ export class ChangesReader {
   #warn(code: string, problem: string): void {
     const details = { operator: this.#context.id, slot: this.#slot };
     emitWarning(code, `the replication slot ${this.#slot} ${problem}`, details);
+  }
+
+  #explain(error: unknown): StreamError {
+    if (error instanceof StreamError) return error;
+    const { failure } = this.#replication;
+    if (failure instanceof StreamError) return failure;
+    const message = `cannot read the replication slot ${this.#slot}: ${reasonOf(error)}`;
+    return new StreamError("unavailable", message, { cause: error });
   }
 
   #fail(error: unknown): void {

@@ -106,6 +106,8 @@ export function postgresChanges<Tables = Record<string, Record<string, unknown>>
   };
   const source: Source<unknown> = {
     checkPositions: (context) => void restoredPosition(context, settings),
+    checkSetup: (context) =>
+      new ChangesReader(pool, settings, context, restoredPosition(context, settings)).check(),
     open: (context) =>
       context.subtask === 0
         ? new ChangesReader(pool, settings, context, restoredPosition(context, settings))

@@ -10,17 +10,22 @@ function markerOf(slot: string): string {
   return `${slot.slice(0, 50)}_new_${createHash("sha256").update(slot).digest("hex").slice(0, 8)}`;
 }
 
-/** Marks a slot that is about to be created. Fails if it exists without a marker. */
-export async function markSlot(sql: Session, slot: string): Promise<void> {
-  const marker = markerOf(slot);
-  if (await readSlot(sql, marker)) return;
-  if (await readSlot(sql, slot)) {
+/** Fails if the slot exists without a marker. */
+export async function checkReplaceable(sql: Session, slot: string): Promise<void> {
+  if (!(await readSlot(sql, markerOf(slot))) && (await readSlot(sql, slot))) {
     throw setupError(
       `has no checkpoint for the existing replication slot ${slot}. If another pipeline or program ` +
         "owns it, use another name. Otherwise restore the checkpoints, or clear the output and " +
         "call dropPostgresSlot to start over",
     );
   }
+}
+
+/** Marks a slot that is about to be created or replaced. */
+export async function markSlot(sql: Session, slot: string): Promise<void> {
+  const marker = markerOf(slot);
+  if (await readSlot(sql, marker)) return;
+  await checkReplaceable(sql, slot);
   // A server that refuses the marker is usable, but an interrupted snapshot then fails as above.
   await sql
     .command(`SELECT pg_create_physical_replication_slot(${quoteText(marker)})`)

@@ -48,6 +48,7 @@ export async function checkServer(sql: Session, needsFailover = false): Promise<
 export async function checkTables(
   sql: Session,
   names: readonly string[],
+  warn: typeof emitWarning = emitWarning,
 ): Promise<readonly Table[]> {
   const tables = await sql
     .select<TableFacts[]>(`
@@ -99,11 +100,11 @@ export async function checkTables(
     }
     for (const column of table.unpublished) {
       const message = `the rows of ${name} do not have the generated column ${column}, which needs PostgreSQL 18. Compute it in the pipeline`;
-      emitWarning("QUORATE_STREAM_MISSING_COLUMN", message, { table: name, column });
+      warn("QUORATE_STREAM_MISSING_COLUMN", message, { table: name, column });
     }
     if (table.isKeyDeferrable) {
       const message = `the primary key of ${name} is deferrable, so it does not identify a row while a transaction shifts or swaps keys`;
-      emitWarning("QUORATE_STREAM_DEFERRABLE_KEY", message, { table: name });
+      warn("QUORATE_STREAM_DEFERRABLE_KEY", message, { table: name });
     }
   }
   const fixes = new Set(tables.flatMap((table) => table.fixes));
