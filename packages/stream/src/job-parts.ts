@@ -6,6 +6,7 @@ import { ExchangeOutput } from "./core/exchange/exchange-output.ts";
 import type { Deferred } from "./core/deferred.ts";
 import type { Backpressure, Flow } from "./core/flow.ts";
 import { Port } from "./core/inputs.ts";
+import { Operator } from "./core/operator.ts";
 import type { OperatorContext } from "./core/operator-context.ts";
 import { OperatorCounter } from "./core/operator-counts.ts";
 import { OperatorInput, type OnRecordError } from "./core/operator-input.ts";
@@ -24,6 +25,7 @@ import { type ExchangeEdge, Wiring } from "./core/wiring.ts";
 import type { Graph, GraphNode, SourceNode } from "./graph.ts";
 import type { ExchangeOptions, JobOptions } from "./job.ts";
 import { tableLoadOptions } from "./table-sources.ts";
+import { warnDiscardedState } from "./warnings.ts";
 
 /** An operator that had to pause while it was firing timers. */
 export interface Stopped {
@@ -178,6 +180,7 @@ export class JobParts {
   }
 
   #sink(id: string, at: number): SinkBuffer<unknown> {
+    this.#warnIfStored(id);
     const { sinkRecords = SINK_RECORDS } = this.#options;
     const backpressure = this.#wiring.backpressureOn(at);
     const buffer = new SinkBuffer<unknown>(sinkRecords, backpressure, this.#hooks.onBarrier);
@@ -193,6 +196,7 @@ export class JobParts {
   ): readonly Channel<unknown>[] {
     const context = this.#contextOf(node.id, at, outputs);
     const inputs = node.create(context, outputs.main) as readonly Channel<unknown>[];
+    if (inputs[0] instanceof Operator) this.#warnIfStored(node.id);
     inputs.forEach((input, number) => {
       if (input instanceof Port) input.backpressure = this.#wiring.backpressureOnInput(at, number);
     });
@@ -207,6 +211,13 @@ export class JobParts {
     );
     counter.inputs = observed;
     return observed;
+  }
+
+  /** Called for a stateless node. Older layers may have state that an earlier run discarded. */
+  #warnIfStored(id: string): void {
+    const { restored, subtask = 0, allowDropped } = this.#options;
+    if (subtask === 0 && restored?.at(-1)?.operators.has(id) && !allowDropped?.includes(id))
+      warnDiscardedState(id, []);
   }
 
   #onError({ id, onError }: GraphNode, context: OperatorContext): OnRecordError {

@@ -18,9 +18,10 @@ export function warnNoSink(id: string): void {
 }
 
 export function warnDiscardedState(id: string, states: readonly string[]): void {
+  const names = states.length > 0 ? ` (${states.join(", ")})` : "";
   emitWarning(
     "QUORATE_STREAM_DISCARDED_STATE",
-    `${id} starts without its stored state (${states.join(", ")}), because it is now another ` +
+    `${id} starts without its stored state${names}, because it is now another ` +
       "kind of operator or has other state names. If you need that state, run the earlier " +
       "program from a savepoint, or process the input again",
     { operator: id, states },
