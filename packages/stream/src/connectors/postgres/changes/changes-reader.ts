@@ -95,7 +95,7 @@ export class ChangesReader {
 
   /** Runs the checks of a start instead of reading. Another run may be reading the slot. */
   async check(): Promise<void> {
-    const { publication, tables: names } = this.#options;
+    const { publication, tables: names, timeoutMs } = this.#options;
     const { signal } = this.#context;
     const replication = this.#replication;
     const onAbort = (): void => void this.#close();
@@ -105,6 +105,8 @@ export class ChangesReader {
       this.#scheduleTick();
       const version = await this.#connectSql();
       await this.#connectReplication();
+      // A server process that waits for a lock would outlive its connection.
+      await replication.command(`SET lock_timeout = ${timeoutMs}`);
       if (this.#start) await checkStillPublished(replication, publication, this.#start);
       // The start itself emits the warnings.
       const tables = await checkTables(replication, names, () => {});
