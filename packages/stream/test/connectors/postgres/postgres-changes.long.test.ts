@@ -338,6 +338,13 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       await expect(open(position).all()).rejects.toMatchObject(lost(reason));
     });
 
+    it("does not follow a truncation together with a table that lacks the full identity", async () => {
+      await pool.query("ALTER TABLE other ADD note text; CREATE PUBLICATION s FOR ALL TABLES");
+      const reader = await started();
+      await pool.query(`TRUNCATE t, other; ${insert(1)}; DELETE FROM t`);
+      expect(await reader.all()).toHaveLength(3);
+    });
+
     it("follows unpublishing while it runs", async () => {
       const reader = await started();
       await pool.query("ALTER PUBLICATION s DROP TABLE t");
@@ -409,6 +416,8 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       ],
       [`${CREATE}; ${ATTACH}`, ""],
       [`CREATE TABLE t3 PARTITION OF t DEFAULT; ${FULL}; ${insert(3)}`, ""],
+      ["ALTER TABLE t ADD w int DEFAULT 1", "column w was added"],
+      ["ALTER TABLE t ADD w serial", "column w was added"],
       ["VACUUM FULL t1", ""],
       ["VACUUM FULL t", ""],
       ["TRUNCATE t", ""],
@@ -423,6 +432,14 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       await reader.all();
       await open(await reader.close()).all();
       expect(warnings).toEqual(trace ? [expect.stringContaining(trace)] : []);
+    });
+
+    it("include an added default, which an update of every row then sends", async () => {
+      await pool.query(insert(1, 2));
+      const reader = await started();
+      await pool.query("ALTER TABLE t ADD w int DEFAULT 1; UPDATE t SET w = w");
+      expect(rowsOf(await reader.all())).toEqual(await select("TABLE t"));
+      expect(warnings).toEqual([expect.stringContaining("an UPDATE of every row")]);
     });
 
     it("are found while the source runs, which does not wait for a locked table", async () => {
@@ -546,6 +563,17 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       await expect(reader.all()).rejects.toMatchObject(lost("IDENTITY FULL"));
     });
 
+    it("gives the SQL that fixes a new partition while that still avoids a rebuild", async () => {
+      await pool.query(`${PARTITIONED}; ALTER TABLE t1 REPLICA IDENTITY FULL`);
+      const reader = await started();
+      await pool.query("CREATE TABLE t2 PARTITION OF t DEFAULT; INSERT INTO t VALUES (2)");
+      await reader.all();
+      await reader.all();
+      expect(warnings).toHaveLength(1);
+      await pool.query(`${warnings[0]!.split("Run: ")[1]} DELETE FROM t`);
+      expect(await reader.all()).toMatchObject([{ op: "delete", row: { id: 2, v: null } }]);
+    });
+
     it("leaves the running instance alone if a release does not fit its checkpoint", async () => {
       const sink = new MemorySink<unknown>();
       const deploy = ({ tables = ["t"], name = "state", initial = 0 as unknown }) => {
@@ -568,6 +596,59 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       await pool.query(insert(21));
       await healthy.savepoint({ write: async () => {} });
       expect(await healthy.stop()).toBe("stopped");
+    });
+
+    it("takes over only with a release whose sources can start", async () => {
+      const deploy = (from?: pg.Pool, options?: Partial<PostgresChangesOptions>) => {
+        const pipeline = createPipeline();
+        const sources = [postgresChanges(pool, { slot: "s", tables: ["t"] })];
+        if (from) sources.push(postgresChanges(from, { slot: "z", tables: ["t"], ...options }));
+        for (const [at, source] of sources.entries())
+          pipeline.from(source).named(`in${at}`).to(new MemorySink(), `out${at}`);
+        const checkpoints = postgresCheckpoints(pool, { name: "sources", pollIntervalMs: 20 });
+        return runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 600_000 });
+      };
+      const streaming = (count: number) =>
+        eventually(`SELECT count(*) = ${count} FROM pg_stat_replication WHERE state = 'streaming'`);
+      await pool.query(`CREATE USER plain; CREATE USER reader REPLICATION; GRANT SELECT ON t TO reader;
+        CREATE USER crowded CONNECTION LIMIT 0`);
+      await using healthy = deploy();
+      await streaming(1);
+      await healthy.savepoint({ write: async () => {} });
+      for (const [user, options, problem] of [
+        ["postgres", { tables: ["other"] }, "REPLICA IDENTITY FULL"],
+        ["postgres", { slot: "s" }, "existing replication slot"],
+        ["plain", {}, "replication privilege"],
+        ["reader", {}, "CREATE PUBLICATION"],
+      ] as const) {
+        const cause = failure("invalid-option", problem);
+        await expect(deploy(poolWith({ user }), options).done).rejects.toMatchObject({ cause });
+      }
+      expect(await deploy(poolWith({ database: "absent" })).stop()).toBe("cancelled");
+      await pool.query(insert(1));
+      await healthy.savepoint({ write: async () => {} });
+
+      await using next = deploy(pool);
+      await expect(healthy.done).rejects.toMatchObject({ code: "fenced" });
+      await streaming(2);
+      // The missing connections may be those of the running instance.
+      await using crowded = deploy(poolWith({ user: "crowded" }));
+      await expect(next.done).rejects.toMatchObject({ code: "fenced" });
+      await crowded.cancel();
+      await dropPostgresSlot(pool, "z");
+    });
+
+    it("leaves no server process and no publication after checking its setup", async () => {
+      const source = postgresChanges(pool, { slot: "s", tables: ["t"], timeoutMs: 1_000 });
+      const { signal } = new AbortController();
+      const context = { id: "", subtask: 0, subtasks: 1, positions: new Map(), signal };
+      const client = await pool.connect();
+      await client.query("BEGIN; LOCK t");
+      await expect(source.checkSetup!(context)).rejects.toMatchObject({ code: "unavailable" });
+      await eventually("SELECT count(*) = 0 FROM pg_stat_replication");
+      client.release(true);
+      await postgresChanges(pool, { slot: "s", tables: ["t"] }).checkSetup!(context);
+      expect(await select("TABLE pg_publication")).toEqual([]);
     });
 
     it("rejects the checkpoint of other tables, another slot or another source", async () => {
@@ -609,6 +690,23 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       }
       expect(warnings).toEqual([expect.stringContaining("bytes of WAL")]);
     });
+
+    it.each(["TABLE t", "ALL TABLES"])(
+      "gets no checkpoint for the WAL of a checkpoint: FOR %s",
+      async (scope) => {
+        await pool.query(`CREATE PUBLICATION s FOR ${scope}; ${insert(1)}`);
+        const sink = new MemorySink<unknown>();
+        const source = postgresChanges(pool, { slot: "s", tables: ["t"] });
+        const checkpoints = postgresCheckpoints(pool, { name: "idle" });
+        const pipeline = createPipeline().from(source).to(sink, "out");
+        await using run = runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 10 });
+        await expect.poll(() => sink.committed, WAIT).toHaveLength(1);
+        const save = vi.spyOn(checkpoints, "save");
+        const completed = async () => (await run.metrics()).checkpoints.completed;
+        await expect.poll(completed, WAIT).toBeGreaterThan((await completed()) + 20);
+        expect(save.mock.calls.length).toBeLessThan(3);
+      },
+    );
 
     it("stays connected under backpressure, beyond every timeout", async () => {
       const from = poolWith({ statement_timeout: 1_000, query_timeout: 1_000 });

@@ -29,12 +29,14 @@ export function setupError(problem: string, fixes: readonly string[] = []): Stre
 }
 
 /** Returns the server's major version. */
-export async function checkServer(sql: Session): Promise<number> {
+export async function checkServer(sql: Session, needsFailover = false): Promise<number> {
   const [{ version, level, isStandby }] = await sql.select<
     [{ version: number; level: string; isStandby: boolean }]
   >(`SELECT current_setting('server_version_num')::int / 10000 AS version,
        current_setting('wal_level') AS level, pg_is_in_recovery() AS "isStandby"`);
   if (version < 15) throw setupError(`needs PostgreSQL 15 or later, but the server is ${version}`);
+  if (version < 17 && needsFailover)
+    throw setupError(`needs PostgreSQL 17 or later for failover, but the server is ${version}`);
   if (isStandby)
     throw new StreamError("unavailable", "the server is a standby. Connect to the primary");
   if (level === "logical") return version;
@@ -46,6 +48,7 @@ export async function checkServer(sql: Session): Promise<number> {
 export async function checkTables(
   sql: Session,
   names: readonly string[],
+  warn: typeof emitWarning = emitWarning,
 ): Promise<readonly Table[]> {
   const tables = await sql
     .select<TableFacts[]>(`
@@ -97,11 +100,11 @@ export async function checkTables(
     }
     for (const column of table.unpublished) {
       const message = `the rows of ${name} do not have the generated column ${column}, which needs PostgreSQL 18. Compute it in the pipeline`;
-      emitWarning("QUORATE_STREAM_MISSING_COLUMN", message, { table: name, column });
+      warn("QUORATE_STREAM_MISSING_COLUMN", message, { table: name, column });
     }
     if (table.isKeyDeferrable) {
       const message = `the primary key of ${name} is deferrable, so it does not identify a row while a transaction shifts or swaps keys`;
-      emitWarning("QUORATE_STREAM_DEFERRABLE_KEY", message, { table: name });
+      warn("QUORATE_STREAM_DEFERRABLE_KEY", message, { table: name });
     }
   }
   const fixes = new Set(tables.flatMap((table) => table.fixes));
