@@ -111,7 +111,7 @@ export function pipelineOf(build: Kind["build"], disorderMs: number = DAY_MS): P
 }
 
 /** Returns the output. */
-export function push(job: Job, records: readonly View[], source = "views"): readonly unknown[] {
+export function push(job: Job, records: readonly object[], source = "views"): readonly unknown[] {
   job.push(job.sources.get(source)!, { records, position: undefined });
   return job.sinks.get("out")!.drain();
 }

@@ -20,6 +20,8 @@ interface Row {
   readonly key?: number | null;
   readonly value?: number;
   readonly truncates?: boolean;
+  /** A long text moves each row of the join key to a state row of its own. */
+  readonly text?: string;
 }
 
 const ROWS = {
@@ -61,6 +63,7 @@ describe("tableJoin with row IDs", () => {
       id: fc.nat(3),
       key: fc.option(fc.nat(3)),
       value: fc.nat(9),
+      text: fc.constantFrom("", "x".repeat(3_000)),
       truncates: fc.nat(14).map((one) => one === 7),
     },
     { requiredKeys: ["side", "id", "value"], noNullPrototype: true },

@@ -4,7 +4,8 @@ import { shallowCopy } from "../aggregate.ts";
 import type { CoProcessFactory } from "../co-process.ts";
 import type { ProcessFactory } from "../process.ts";
 import type { Key } from "../state/key-groups.ts";
-import type { MapState } from "../state/states.ts";
+import type { OperatorStates } from "../state/states.ts";
+import type { TableState } from "../state/table-state.ts";
 
 /** Describes a side of `tableJoin` whose records insert, replace and delete the rows of a table. */
 export interface TableRows<T, Id extends Key = Key> {
@@ -92,19 +93,18 @@ export function pairRows<Left, Right, Out>(
   join: (left: Left, right: Right) => Out,
 ): CoProcessFactory<Key, RowUpdate<Left>, RowUpdate<Right>, PairUpdate<Out>> {
   return (context) => {
-    const lefts = context.state.map<Key, StoredRow<Left>>("left rows");
-    const rights = context.state.map<Key, StoredRow<Right>>("right rows");
+    const state = context.state as OperatorStates;
+    const lefts = state.table<StoredRow<Left>>("left rows");
+    const rights = state.table<StoredRow<Right>>("right rows");
     const handler = <Own, Other>(
       side: "left" | "right",
-      own: MapState<Key, StoredRow<Own>>,
-      others: MapState<Key, StoredRow<Other>>,
+      own: TableState<StoredRow<Own>>,
+      others: TableState<StoredRow<Other>>,
       resultOf: (own: Own, other: Other) => Out,
     ) => {
       return ({ key, id, row }: RowUpdate<Own>, timestampMs: number): void => {
-        if (row === undefined) own.delete(id);
-        else own.set(id, { row, timestampMs });
         let failure: { readonly error: unknown } | undefined;
-        for (const [otherId, other] of others.entries()) {
+        others.forEach((other, otherId) => {
           let result: Out | undefined;
           try {
             if (row !== undefined) result = resultOf(row, other.row);
@@ -113,7 +113,10 @@ export function pairRows<Left, Right, Out>(
           }
           const [leftId, rightId] = side === "left" ? [id, otherId] : [otherId, id];
           context.emit({ key, leftId, rightId, result }, Math.max(timestampMs, other.timestampMs));
-        }
+        });
+        // The row is stored last, because `join` may modify it after the scan has evicted it.
+        if (row === undefined) own.delete(id);
+        else own.set(id, { row, timestampMs });
         if (failure) throw failure.error;
       };
     };
@@ -132,7 +135,7 @@ export function pairRows<Left, Right, Out>(
 export function orderResults<Out>(): ProcessFactory<Key, PairUpdate<Out>, TableJoinChange<Out>> {
   return (context) => {
     const currentKey = context.state.value<Key>("join key");
-    const results = context.state.map<Key, Out>("results");
+    const results = (context.state as OperatorStates).table<Out>("results");
     const waiting = context.state.map<Key, Map<Key, StoredRow<Out>>>("waiting results");
     const publish = (rightId: Key, after: Out | undefined, timestampMs: number): void => {
       const before = results.get(rightId);
@@ -155,7 +158,7 @@ export function orderResults<Out>(): ProcessFactory<Key, PairUpdate<Out>, TableJ
       onRecord(update, timestampMs) {
         if (update.key !== (currentKey.get() ?? update.key)) return postpone(update, timestampMs);
         publish(update.rightId, update.result, timestampMs);
-        if (results.entries().size > 0) return currentKey.set(update.key);
+        if (!results.isEmpty) return currentKey.set(update.key);
         const [next] = waiting.entries();
         if (!next) return currentKey.clear();
         const [key, ofKey] = next;

@@ -30,6 +30,20 @@ export function subtaskOfGroup(group: number, keyGroups: number, subtasks: numbe
   return Math.floor((group * subtasks) / keyGroups);
 }
 
+/** Seven digits in base 31, the factor of the string hash, can express any 32-bit number. */
+const ZEROS = "0000000";
+
+/** Appends digits that give `text` the hash of `key`, and so its group among any number of groups. */
+export function inGroupOf(key: Key, text: string): string {
+  let rest = (hashOf(key) - hashOfString(text + ZEROS)) >>> 0;
+  let digits = "";
+  for (; digits.length < ZEROS.length; rest = Math.floor(rest / 31)) {
+    digits = String.fromCharCode(ZEROS.charCodeAt(0) + (rest % 31)) + digits;
+  }
+  // Unlike `+`, `join` returns a flat string, which takes less memory.
+  return [text, digits].join("");
+}
+
 const float = new Float64Array(1);
 const halves = new Int32Array(float.buffer);
 

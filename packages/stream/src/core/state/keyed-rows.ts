@@ -5,9 +5,13 @@ import { SPLIT_LIMITS, type SplitLimits } from "./layer.ts";
 import type { StateDefinition, StateMigrations } from "./migrations.ts";
 import { checkKey } from "../../check-values.ts";
 import { StreamError } from "../../stream-error.ts";
+import { hashOf } from "./parts.ts";
 import { Row } from "./row.ts";
 import type { PagedRows, RowStore } from "./row-store.ts";
 import { takeParts } from "./split-rows.ts";
+
+/** Most rows that wait to be compared with their hashes, which a barrier does without yielding. */
+const MAX_WATCHED = 32_768;
 
 /** A slot whose collections may be stored in parts. */
 export interface CollectionSlot {
@@ -41,6 +45,8 @@ export class KeyedRows<K> {
   /** The undeclared states of which the restore has discarded a value. */
   readonly discardedStates: Set<string> = new Set();
   #changed: Row<K>[] = [];
+  /** The hash that each watched row had while it was unchanged. */
+  readonly #watched = new Map<Row<K>, number>();
   #dropped = new Set<K>();
   #droppedParts: (readonly EncodedRow[])[] = [];
   #frozen: FrozenRows<K> | undefined;
@@ -143,6 +149,15 @@ export class KeyedRows<K> {
     this.#row?.parts?.exposeAll();
   }
 
+  /** Same as `touch`, but called before an unlikely modification. Only a modified row is written. */
+  watch(): void {
+    const row = this.#row as Row<K>;
+    if (row.changedAt >= 0 || this.#watched.has(row)) return;
+    if (this.#watched.size >= MAX_WATCHED)
+      for (const one of this.#watched.keys()) this.#unwatch(one);
+    this.#watched.set(row, hashOf(row.slots));
+  }
+
   /** Counts a new value or timer of the row. */
   use(row: Row<K>): void {
     if (row.used === 0) this.#rows.set(row.key, row);
@@ -185,6 +200,7 @@ export class KeyedRows<K> {
    */
   freeze(user: RowUser<K>): FrozenRows<K> {
     if (this.#frozen) throw new Error("cannot freeze rows before the previous layer is complete");
+    for (const row of this.#watched.keys()) this.#unwatch(row);
     const keys = Array.from(this.#dropped, (key): EncodedRow => ({ key: key as Key }));
     const frozen = new FrozenRows(keys.concat(this.#droppedParts.flat()), this.#changed, user);
     this.#dropped = new Set();
@@ -205,6 +221,7 @@ export class KeyedRows<K> {
    */
   takeOut(row: Row<K>): boolean {
     if (this.#frozen) this.#frozen.use(row);
+    if (this.#watched.has(row)) this.#unwatch(row);
     if (row.changedAt < 0) return false;
     this.#unmarkChanged(row);
     return true;
@@ -214,6 +231,11 @@ export class KeyedRows<K> {
   #newRow(key: K): Row<K> {
     checkKey(key);
     return new Row(key, this.#names.length);
+  }
+
+  #unwatch(row: Row<K>): void {
+    if (row.changedAt < 0 && this.#watched.get(row) !== hashOf(row.slots)) this.#markChanged(row);
+    this.#watched.delete(row);
   }
 
   #markChanged(row: Row<K>): void {

@@ -5,7 +5,9 @@ import { formatValue } from "../../check-values.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import type { Aggregate } from "../aggregate.ts";
 import { type Cell, SlotCell } from "./cell.ts";
+import type { Key } from "./key-groups.ts";
 import type { KeyedRows } from "./keyed-rows.ts";
+import { TableState } from "./table-state.ts";
 import { ExpiringCell, type ExpiryHost, type TimeToLive, validTimeToLive } from "./time-to-live.ts";
 
 /** A single value for the current key. `undefined` means that no value is set. */
@@ -93,6 +95,7 @@ export function statesOf(host: ExpiryHost, expiring: ExpiringCell[]): OperatorSt
       mapState<K, V>(rows, name, declare(name, ttl, "entries")),
     buffer: <T>(name: string, ttl?: TimeToLive) =>
       bufferState<T>(rows, declare(name, ttl, "records")),
+    table: (name) => new TableState(rows as KeyedRows<Key>, slotOf(name, "entries")),
     reducing: <T>(name: string, reduce: (before: T, value: T) => T, ttl?: TimeToLive) =>
       aggregatingState<T, T, T>(rows, declare(name, ttl), (before, value) =>
         before === undefined ? value : reduce(before, value),
@@ -116,6 +119,7 @@ export interface BufferState<T> extends ValueState<T[]> {
 /** The states of built-in operators. */
 export interface OperatorStates extends KeyedStates {
   buffer<T>(name: string, ttl?: TimeToLive): BufferState<T>;
+  table<V>(name: string): TableState<V>;
 }
 
 function bufferState<T>(rows: KeyedRows<unknown>, cell: Cell): BufferState<T> {
