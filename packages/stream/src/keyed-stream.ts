@@ -239,7 +239,16 @@ export class KeyedStream<K extends Key, T> {
   tableJoin<Right, Out, LeftId extends Key, RightId extends Key>(
     right: KeyedStream<K, Right>,
     join: (left: T, right: Right) => Out,
-    options: { readonly left: TableRows<T, LeftId>; readonly right: TableRows<Right, RightId> },
+    options: {
+      readonly left: TableRows<T, LeftId>;
+      readonly right: TableRows<Right, RightId>;
+      /**
+       * Emits nothing for a row or result that is deeply equal to the one that it replaces.
+       *
+       * @default false
+       */
+      readonly skipUnchanged?: boolean;
+    },
   ): DataStream<TableJoinChange<Out, LeftId, RightId>>;
   /**
    * Joins each record with all records of its key on the other side, however long ago they arrived.
@@ -264,6 +273,7 @@ export class KeyedStream<K extends Key, T> {
         { input: this.#input, keyOf: keys.left, rows: rows.left },
         { input: right.#input, keyOf: keys.right, rows: rows.right },
         join,
+        rows.skipUnchanged,
       );
     }
     return this.#coProcess(right, "tableJoin", keys, tableJoin(join, options));

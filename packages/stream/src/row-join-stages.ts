@@ -32,9 +32,11 @@ export function addRowJoin<Left, Right, Out>(
   left: Side<Left>,
   right: Side<Right>,
   join: (left: Left, right: Right) => Out,
+  skipUnchanged = false,
 ): DataStream<TableJoinChange<Out>> {
   checkFunction("the function of tableJoin", join);
-  const pairing = pairRows(checkingFirstResult("the function of tableJoin", join));
+  const pairing = pairRows(checkingFirstResult("the function of tableJoin", join), skipUnchanged);
+  const ordering = orderResults(skipUnchanged);
   const lefts = addRouting(pipeline, left);
   const rights = addRouting(pipeline, right);
   const keys = { left: joinKeyOf, right: joinKeyOf };
@@ -47,7 +49,7 @@ export function addRowJoin<Left, Right, Out>(
     role: "operator",
     kind: "tableJoinResults",
     inputs: [keyed(pairs, leftIdOf)],
-    create: (context, next) => [new ProcessOperator(context, next, leftIdOf, orderResults())],
+    create: (context, next) => [new ProcessOperator(context, next, leftIdOf, ordering)],
     stages: { left: lefts.from, right: rights.from, pairs: pairs.from },
   };
   return pipeline.add(results);

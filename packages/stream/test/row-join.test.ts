@@ -86,12 +86,14 @@ describe("tableJoin with row IDs", () => {
         fc.array(row, { maxLength: 60, size: "max" }),
         fc.array(crash, { maxLength: 2 }),
         fc.nat(),
-        async (drawn, crashes, seed) => {
+        fc.boolean(),
+        async (drawn, crashes, seed, skipUnchanged) => {
           const rows = drawn.map((one) =>
             isToOne && one.side === "right" && "key" in one ? { ...one, key: one.id } : one,
           );
           const sink = new MemorySink<TableJoinChange<string | undefined, number, number>>();
-          await backend.runForTest(joined(rows).to(sink, "out"), {
+          const options = { left: ROWS, right: ROWS, skipUnchanged };
+          await backend.runForTest(joined(rows, pairOf, options).to(sink, "out"), {
             crashes,
             seed,
             checkpointEvery: 5,
@@ -101,6 +103,7 @@ describe("tableJoin with row IDs", () => {
           for (const { leftId, rightId, before, after } of sink.committed) {
             const id = idOf(leftId, rightId);
             expect(before).toBe(table.get(id));
+            expect(skipUnchanged && before === after).toBe(false);
             if (after === undefined) table.delete(id);
             else table.set(id, after);
           }
@@ -126,6 +129,24 @@ describe("tableJoin with row IDs", () => {
     await runForTest(changes.to(sink, "out"));
     expect(sink.committed).toMatchObject([{ after: "1" }, { before: "1", after: undefined }]);
     expect(letters.committed).toMatchObject([{ operator: "join (pairs)" }]);
+  });
+
+  it.each([
+    ["emits unchanged results by default", {}, 4, [1, 1, 1, 2]],
+    ["skips equal rows and results with skipUnchanged", { skipUnchanged: true }, 3, [1, 2]],
+  ])("%s", async (_, option, calls, values) => {
+    const updates = [{ value: 1 }, { value: 1 }, { value: 1, text: "unused" }, { value: 2 }];
+    const rows: Row[] = [
+      { side: "left", id: 1, key: 1 },
+      ...updates.map((update): Row => ({ side: "right", id: 1, key: 1, ...update })),
+    ];
+    const join = vi.fn<(left: Row, right: Row) => object>((_left, { value }) => ({ value }));
+    const sink = new MemorySink();
+    await runForTest(
+      joined(rows, join as never, { left: ROWS, right: ROWS, ...option }).to(sink, "out"),
+    );
+    expect(sink.committed).toMatchObject(values.map((value) => ({ after: { value } })));
+    expect(join).toHaveBeenCalledTimes(calls);
   });
 
   it("warns once if a deletion's ID has another type than the row's", async () => {

@@ -1,4 +1,5 @@
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { isDeepStrictEqual } from "node:util";
 import { validate } from "../../stream-error.ts";
 import { shallowCopy } from "../aggregate.ts";
 import type { CoProcessFactory } from "../co-process.ts";
@@ -39,6 +40,7 @@ export interface TableJoinChange<Out, LeftId extends Key = Key, RightId extends 
 export interface RowJoinOptions<Left, Right> {
   readonly left: TableRows<Left>;
   readonly right: TableRows<Right>;
+  readonly skipUnchanged?: boolean;
 }
 
 /** Puts a row under a join key. Without `row`, it removes the row from that key. */
@@ -72,6 +74,7 @@ const SIDE = is.options<TableRows<never> & { keep?: unknown; ttl?: unknown }>({
 const RULES: OptionRules<RowJoinOptions<never, never>> = {
   left: required(SIDE),
   right: required(SIDE),
+  skipUnchanged: is.boolean,
 };
 
 /** Returns `undefined` if no side describes rows. @throws {StreamError} `invalid-option` */
@@ -91,6 +94,7 @@ export function rowJoinOptions<Left, Right>(
  */
 export function pairRows<Left, Right, Out>(
   join: (left: Left, right: Right) => Out,
+  skipUnchanged: boolean,
 ): CoProcessFactory<Key, RowUpdate<Left>, RowUpdate<Right>, PairUpdate<Out>> {
   return (context) => {
     const state = context.state as OperatorStates;
@@ -103,6 +107,9 @@ export function pairRows<Left, Right, Out>(
       resultOf: (own: Own, other: Other) => Out,
     ) => {
       return ({ key, id, row }: RowUpdate<Own>, timestampMs: number): void => {
+        if (skipUnchanged && row !== undefined && isDeepStrictEqual(row, own.get(id)?.row)) {
+          return own.set(id, { row, timestampMs });
+        }
         let failure: { readonly error: unknown } | undefined;
         others.forEach((other, otherId) => {
           let result: Out | undefined;
@@ -132,7 +139,9 @@ export function pairRows<Left, Right, Out>(
  * the deletions from its old one, which come from another thread or task. This stage therefore
  * emits the results of one join key at a time. Those of others wait until that key has none left.
  */
-export function orderResults<Out>(): ProcessFactory<Key, PairUpdate<Out>, TableJoinChange<Out>> {
+export function orderResults<Out>(
+  skipUnchanged: boolean,
+): ProcessFactory<Key, PairUpdate<Out>, TableJoinChange<Out>> {
   return (context) => {
     const currentKey = context.state.value<Key>("join key");
     const results = (context.state as OperatorStates).table<Out>("results");
@@ -140,6 +149,7 @@ export function orderResults<Out>(): ProcessFactory<Key, PairUpdate<Out>, TableJ
     const publish = (rightId: Key, after: Out | undefined, timestampMs: number): void => {
       const before = results.get(rightId);
       if (before === undefined && after === undefined) return;
+      if (skipUnchanged && isDeepStrictEqual(before, after)) return;
       if (after === undefined) results.delete(rightId);
       else results.set(rightId, after);
       context.emit(
