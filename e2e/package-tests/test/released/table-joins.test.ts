@@ -49,3 +49,27 @@ describe.each(releases("join-truncation"))("a truncation that $release began", (
     expect(all.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 200 }, (_, id) => id));
   });
 });
+
+describe.each(releases("busy-join-key"))("a busy join key of $release", (recording) => {
+  it.each([
+    ["left", "right", "a"],
+    ["right", "left", 2],
+  ])("finds its %s rows by ID, and has them in order", async (side, otherSide, key) => {
+    const checkpoints = join(await storedData(recording), "checkpoints");
+    const { IDS, joinRows } = await import(join(recording.folder, "program.mjs"));
+    const deletionOf = (id: number) => ({
+      [`${side}Id`]: id,
+      before: expect.stringContaining(String(id)),
+      after: undefined,
+    });
+    expect(
+      await joinRows(checkpoints, [
+        { side, id: 7 },
+        { side, id: 999, key },
+      ]),
+    ).toMatchObject([deletionOf(7), { before: undefined }]);
+    expect(await joinRows(checkpoints, [{ side: otherSide, id: 0 }])).toMatchObject(
+      [...IDS, 999].filter((id) => id !== 7).map(deletionOf),
+    );
+  });
+});

@@ -1,0 +1,3 @@
+import { joinRows, STORED } from "./program.mjs";
+
+await joinRows("stored/checkpoints", STORED);
