@@ -1,10 +1,12 @@
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { isDeepStrictEqual } from "node:util";
 import { validate } from "../../stream-error.ts";
 import { shallowCopy } from "../aggregate.ts";
 import type { CoProcessFactory } from "../co-process.ts";
 import type { ProcessFactory } from "../process.ts";
 import type { Key } from "../state/key-groups.ts";
-import type { MapState } from "../state/states.ts";
+import type { OperatorStates } from "../state/states.ts";
+import type { TableState } from "../state/table-state.ts";
 
 /** Describes a side of `tableJoin` whose records insert, replace and delete the rows of a table. */
 export interface TableRows<T, Id extends Key = Key> {
@@ -38,6 +40,7 @@ export interface TableJoinChange<Out, LeftId extends Key = Key, RightId extends 
 export interface RowJoinOptions<Left, Right> {
   readonly left: TableRows<Left>;
   readonly right: TableRows<Right>;
+  readonly skipUnchanged?: boolean;
 }
 
 /** Puts a row under a join key. Without `row`, it removes the row from that key. */
@@ -71,6 +74,7 @@ const SIDE = is.options<TableRows<never> & { keep?: unknown; ttl?: unknown }>({
 const RULES: OptionRules<RowJoinOptions<never, never>> = {
   left: required(SIDE),
   right: required(SIDE),
+  skipUnchanged: is.boolean,
 };
 
 /** Returns `undefined` if no side describes rows. @throws {StreamError} `invalid-option` */
@@ -90,21 +94,24 @@ export function rowJoinOptions<Left, Right>(
  */
 export function pairRows<Left, Right, Out>(
   join: (left: Left, right: Right) => Out,
+  skipUnchanged: boolean,
 ): CoProcessFactory<Key, RowUpdate<Left>, RowUpdate<Right>, PairUpdate<Out>> {
   return (context) => {
-    const lefts = context.state.map<Key, StoredRow<Left>>("left rows");
-    const rights = context.state.map<Key, StoredRow<Right>>("right rows");
+    const state = context.state as OperatorStates;
+    const lefts = state.table<StoredRow<Left>>("left rows");
+    const rights = state.table<StoredRow<Right>>("right rows");
     const handler = <Own, Other>(
       side: "left" | "right",
-      own: MapState<Key, StoredRow<Own>>,
-      others: MapState<Key, StoredRow<Other>>,
+      own: TableState<StoredRow<Own>>,
+      others: TableState<StoredRow<Other>>,
       resultOf: (own: Own, other: Other) => Out,
     ) => {
       return ({ key, id, row }: RowUpdate<Own>, timestampMs: number): void => {
-        if (row === undefined) own.delete(id);
-        else own.set(id, { row, timestampMs });
+        if (skipUnchanged && row !== undefined && isDeepStrictEqual(row, own.get(id)?.row)) {
+          return own.set(id, { row, timestampMs });
+        }
         let failure: { readonly error: unknown } | undefined;
-        for (const [otherId, other] of others.entries()) {
+        others.forEach((other, otherId) => {
           let result: Out | undefined;
           try {
             if (row !== undefined) result = resultOf(row, other.row);
@@ -113,7 +120,10 @@ export function pairRows<Left, Right, Out>(
           }
           const [leftId, rightId] = side === "left" ? [id, otherId] : [otherId, id];
           context.emit({ key, leftId, rightId, result }, Math.max(timestampMs, other.timestampMs));
-        }
+        });
+        // The row is stored last, because `join` may modify it after the scan has evicted it.
+        if (row === undefined) own.delete(id);
+        else own.set(id, { row, timestampMs });
         if (failure) throw failure.error;
       };
     };
@@ -129,14 +139,17 @@ export function pairRows<Left, Right, Out>(
  * the deletions from its old one, which come from another thread or task. This stage therefore
  * emits the results of one join key at a time. Those of others wait until that key has none left.
  */
-export function orderResults<Out>(): ProcessFactory<Key, PairUpdate<Out>, TableJoinChange<Out>> {
+export function orderResults<Out>(
+  skipUnchanged: boolean,
+): ProcessFactory<Key, PairUpdate<Out>, TableJoinChange<Out>> {
   return (context) => {
     const currentKey = context.state.value<Key>("join key");
-    const results = context.state.map<Key, Out>("results");
+    const results = (context.state as OperatorStates).table<Out>("results");
     const waiting = context.state.map<Key, Map<Key, StoredRow<Out>>>("waiting results");
     const publish = (rightId: Key, after: Out | undefined, timestampMs: number): void => {
       const before = results.get(rightId);
       if (before === undefined && after === undefined) return;
+      if (skipUnchanged && isDeepStrictEqual(before, after)) return;
       if (after === undefined) results.delete(rightId);
       else results.set(rightId, after);
       context.emit(
@@ -155,7 +168,7 @@ export function orderResults<Out>(): ProcessFactory<Key, PairUpdate<Out>, TableJ
       onRecord(update, timestampMs) {
         if (update.key !== (currentKey.get() ?? update.key)) return postpone(update, timestampMs);
         publish(update.rightId, update.result, timestampMs);
-        if (results.entries().size > 0) return currentKey.set(update.key);
+        if (!results.isEmpty) return currentKey.set(update.key);
         const [next] = waiting.entries();
         if (!next) return currentKey.clear();
         const [key, ofKey] = next;
