@@ -1,3 +1,4 @@
+import { rmdir } from "node:fs/promises";
 import {
   bytesOnDisk,
   type Entry,
@@ -5,7 +6,7 @@ import {
   type Persisted,
   SnapshotStore,
 } from "@quorate/replication/driver";
-import { type FileSystem, FileSystemError } from "@quorate/runtime";
+import { type FileSystem, FileSystemError, usesSystemPaths } from "@quorate/runtime";
 import type { Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";
 import { type HardStateRecord, RecordedBirths } from "../storage/hard-state-record.ts";
@@ -87,7 +88,7 @@ export interface SharedStorageOptions {
   readonly whenFree?: () => Promise<void>;
 }
 
-/** Durably removes a group's snapshot files. The empty directory stays. */
+/** Durably removes a group's snapshot files, and on a real disk tries to remove their directory. */
 export async function removeSnapshots(directory: string, fileSystem: FileSystem): Promise<void> {
   let names: string[];
   try {
@@ -100,4 +101,6 @@ export async function removeSnapshots(directory: string, fileSystem: FileSystem)
     if (name.startsWith("snapshot-")) await fileSystem.remove(`${directory}/${name}`);
   }
   await fileSystem.syncDirectory(directory);
+  // A directory that stays, for example because it has other files, does not affect a later group.
+  if (usesSystemPaths(fileSystem)) await rmdir(directory).catch(() => {});
 }
