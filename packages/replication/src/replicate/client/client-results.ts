@@ -12,8 +12,10 @@ const MAX_STORED_BYTES = 64 * 1024 * 1024;
 
 interface Stored {
   readonly sequence: number;
-  readonly results: readonly Uint8Array[];
-  readonly bytes: number;
+  /** All results in one buffer, because a buffer for each takes many times their size. */
+  readonly joined: Uint8Array;
+  /** The offset in `joined` at which each result ends. */
+  readonly ends: readonly number[];
 }
 
 /**
@@ -26,7 +28,9 @@ export class ClientResults {
 
   get(caller: string, sequence: number): readonly Uint8Array[] | undefined {
     const stored = this.#byCaller.get(caller);
-    return stored?.sequence === sequence ? stored.results : undefined;
+    if (stored?.sequence !== sequence) return undefined;
+    const { joined, ends } = stored;
+    return ends.map((end, at) => joined.subarray(at === 0 ? 0 : ends[at - 1], end));
   }
 
   set(caller: string, sequence: number, given: readonly CallResult[]): void {
@@ -45,7 +49,13 @@ export class ClientResults {
       results[at] = detailed;
       bytes = otherBytes + detailed.length;
     }
-    this.#byCaller.set(caller, { sequence, results, bytes });
+    const joined = Buffer.alloc(bytes); // A pooled buffer would keep its whole pool alive.
+    let end = 0;
+    const ends = results.map((result) => {
+      joined.set(result, end);
+      return (end += result.length);
+    });
+    this.#byCaller.set(caller, { sequence, joined, ends });
     this.#bytes += bytes;
     while (this.#byCaller.size > MAX_STORED_CLIENTS || this.#bytes > MAX_STORED_BYTES) {
       this.#remove(this.#byCaller.oldest!.key);
@@ -58,7 +68,7 @@ export class ClientResults {
   }
 
   #remove(caller: string): void {
-    this.#bytes -= this.#byCaller.get(caller)?.bytes ?? 0;
+    this.#bytes -= this.#byCaller.get(caller)?.joined.length ?? 0;
     this.#byCaller.delete(caller);
   }
 }
