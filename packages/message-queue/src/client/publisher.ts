@@ -5,7 +5,7 @@ import { MAX_REPLACED_RANGES } from "../core/job-owners.ts";
 import { isDeferrable } from "../core/job-reading.ts";
 import { type AppendedJobs, SEQUENCES, tooLarge } from "../core/producers.ts";
 import { boundOf, encodeBatch, HEADER_BYTES, type NewRecord } from "../core/record-batch.ts";
-import { keyOf, type PartitionKey, type TopicState } from "../core/state.ts";
+import { keyOf, type PartitionKey, splitKey, type TopicState } from "../core/state.ts";
 import { NEEDS_KEY } from "../core/topics.ts";
 import { LAST_EPOCH } from "../core/transactions.ts";
 import { hasCode, QueueError, type QueueErrorCode } from "../queue-error.ts";
@@ -149,6 +149,15 @@ export class Publisher {
   /** Discards the cached settings of the topic. */
   invalidateTopic(): void {
     this.#cached = undefined;
+  }
+
+  /** Discards what belongs to a deleted topic. Returns whether a new publisher can replace this. */
+  forgetTopic(id: string): boolean {
+    this.invalidateTopic();
+    for (const key of this.#sessions.keys()) {
+      if (splitKey(key)[0] === id) this.#sessions.delete(key);
+    }
+    return this.#sessions.size === 0 && !this.#sending;
   }
 
   async #run(): Promise<void> {

@@ -73,6 +73,8 @@ export class QueueClient implements AsyncDisposable {
   readonly #link: LeaderLink;
   readonly #fileSystem: FileSystem;
   readonly #publishers = new Map<string, Publisher>();
+  /** The counts of the publishers that were removed with their topics. */
+  #removedCounts = clientMetrics([]);
 
   constructor(link: LeaderLink, fileSystem: FileSystem = systemFileSystem) {
     this.#fileSystem = fileSystem;
@@ -102,9 +104,11 @@ export class QueueClient implements AsyncDisposable {
     requireName(name);
     const codec = isSchema(format) ? schemaCodec(format) : format;
     validate.argument("codec", codec, CODEC);
-    const publisher = this.#publishers.get(name) ?? new Publisher(this.#link, name);
-    this.#publishers.set(name, publisher);
-    return new Topic(name, codec, this.#link, publisher);
+    return new Topic(name, codec, this.#link, () => {
+      let publisher = this.#publishers.get(name);
+      if (!publisher) this.#publishers.set(name, (publisher = new Publisher(this.#link, name)));
+      return publisher;
+    });
   }
 
   /**
@@ -156,7 +160,11 @@ export class QueueClient implements AsyncDisposable {
   async deleteTopic(name: string): Promise<void> {
     const { id } = await this.describeTopic(name);
     await this.#link.call("deleteTopic", { id });
-    this.#publishers.get(name)?.invalidateTopic();
+    const publisher = this.#publishers.get(name);
+    if (!publisher?.forgetTopic(id)) return;
+    this.#publishers.delete(name);
+    // The copy has only the numbers. The original refers to all earlier counts.
+    this.#removedCounts = { ...clientMetrics([this.#removedCounts, publisher.metrics()]) };
   }
 
   /** Returns a topic's settings and offsets. @throws {QueueError} `unknown-topic`. */
@@ -183,7 +191,8 @@ export class QueueClient implements AsyncDisposable {
 
   /** Returns the counts of this client's published messages. Sends no request. */
   metrics(): QueueClientMetrics {
-    return clientMetrics([...this.#publishers.values()].map((publisher) => publisher.metrics()));
+    const counts = [...this.#publishers.values()].map((publisher) => publisher.metrics());
+    return clientMetrics([this.#removedCounts, ...counts]);
   }
 
   /**

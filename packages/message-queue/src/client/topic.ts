@@ -51,9 +51,9 @@ export class Topic<T, Input = T> {
   readonly name: string;
   readonly #codec: Codec<T>;
   readonly #link: LeaderLink;
-  readonly #publisher: Publisher;
+  readonly #publisher: () => Publisher;
 
-  constructor(name: string, codec: Codec<T>, link: LeaderLink, publisher: Publisher) {
+  constructor(name: string, codec: Codec<T>, link: LeaderLink, publisher: () => Publisher) {
     this.name = name;
     this.#codec = codec;
     this.#link = link;
@@ -83,7 +83,7 @@ export class Topic<T, Input = T> {
   #publish(message: NewMessage<Input>, traceHeaders?: TraceHeaders): Promise<PublishOutcome> {
     const nowMs = Math.floor(this.#link.options.clock.wallTime());
     const record = recordOf<unknown>(message, this.#codec, nowMs);
-    return this.#publisher.publish(record, message, traceHeaders);
+    return this.#publisher().publish(record, message, traceHeaders);
   }
 
   /**
