@@ -539,6 +539,9 @@ importers:
       esbuild:
         specifier: ^0.27.7
         version: 0.27.7
+      etcd3:
+        specifier: ^1.1.2
+        version: 1.1.2
       hono:
         specifier: ^4.13.0
         version: 4.13.28
