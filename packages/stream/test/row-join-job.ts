@@ -13,6 +13,7 @@ export interface TableRow {
 export function joinJob(
   join: (left: TableRow, right: TableRow) => unknown,
   options: Partial<JobOptions> = {},
+  migrate?: (results: Map<Key, unknown>) => unknown,
 ): Job {
   const pipeline = createPipeline();
   const side = (name: string) =>
@@ -21,9 +22,11 @@ export function joinJob(
       .named(name)
       .keyBy(({ key }) => key);
   const rows = { idOf: ({ id }: TableRow) => id };
-  side("left")
-    .tableJoin(side("right"), join, { left: rows, right: rows })
-    .to(new MemorySink(), "out");
+  const joined = side("left").tableJoin(side("right"), join, { left: rows, right: rows });
+  (migrate ? joined.migrateState("results", { version: 2, migrate }) : joined).to(
+    new MemorySink(),
+    "out",
+  );
   const defaults = { codec: v8Codec, keyGroups: 8, nowMs: 0, sinkRecords: Infinity };
   return new Job(pipeline.graph, { ...defaults, ...options });
 }

@@ -89,3 +89,22 @@ it("a table join rejects a join key that could name one of its stored rows", () 
     "must not start",
   );
 });
+
+it.each([0, Infinity])("a migration converts all results, split at %d bytes", async (bytes) => {
+  const first = joinJob(() => "old", splitAt(bytes));
+  push(first, [{ id: 0, key: 0 }], "left");
+  push(
+    first,
+    [1, 2, 3].map((id) => ({ id, key: 0 })),
+    "right",
+  );
+  const second = joinJob(
+    () => "new",
+    { restored: [first.checkpoint(1)] },
+    (results) => new Map([...results.keys()].map((id) => [id, "migrated"])),
+  );
+  await second.restored();
+  expect(JSON.stringify(push(second, [{ id: 0, key: 0 }], "left")).match(/migrated/g)).toHaveLength(
+    3,
+  );
+});

@@ -115,13 +115,6 @@ export class FileChanges {
     return this.#listing.isSelective ? all.map((file) => archives.addTo(file)) : all;
   }
 
-  /** Returns a new file with an earlier position of its name, if that belongs to it. */
-  async resumed(file: FoundFile, position: FilePosition | undefined): Promise<FoundFile> {
-    if (!position || file.renamedFrom !== undefined) return file;
-    const fingerprint = await this.#ifMatches(file.name, position);
-    return fingerprint ? { ...file, position: afterChange(position, fingerprint) } : file;
-  }
-
   /**
    * Checks that no records are lost or repeated when a file has left the directory.
    *
@@ -199,6 +192,7 @@ export class FileChanges {
         if (!fingerprint.matchesStart(origin.position)) continue;
         if (!(await fingerprint.matches(file, origin.position))) continue;
         unclaimed.delete(origin);
+        this.#warnIfNewer(name, entry, origin);
         const position = afterChange(origin.position, fingerprint);
         const found = { name, entry, position, renamedFrom: origin.name };
         return origin.name === name ? found : rotated(found);
@@ -245,6 +239,17 @@ export class FileChanges {
       async (fingerprint, file) => !(await fingerprint.matches(file, log.position)),
     );
     return isTruncated ? undefined : found;
+  }
+
+  /** A rotation can create a file too, but names it after the log. */
+  #warnIfNewer(name: string, { createdAtMs = -Infinity }: Entry, origin: KnownFile): void {
+    const { at, createdAtMs: originMs = Infinity } = origin.position;
+    if (at === 0 || createdAtMs <= originMs || name.startsWith(logOf(origin.name))) return;
+    const path = this.#listing.path(name);
+    const message =
+      `${path} starts with all that was read from ${origin.name}, which is gone, so it counts as ` +
+      `renamed, and its first ${at} bytes are skipped. If it is a new file, deliver those records again`;
+    emitWarning("QUORATE_FILES_RENAMED", message, { path });
   }
 
   #warnOfCopy(name: string, log: string): void {

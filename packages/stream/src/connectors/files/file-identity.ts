@@ -38,6 +38,10 @@ export interface FilePosition {
   readonly isRotated?: boolean;
   /** Checksums of the log's old rotated files, which are not selected and must not be read. */
   readonly archives?: readonly number[];
+  /** The `Entry.id` of the directory in which the file was last seen. */
+  readonly directoryId?: string | undefined;
+  /** See `Entry.createdAtMs`. */
+  readonly createdAtMs?: number | undefined;
   /** The wall time at which the file vanished together with its directory. */
   readonly missingSinceMs?: number;
 }
@@ -52,8 +56,10 @@ interface Tail {
 
 type Compression = ReturnType<typeof compressionOf>;
 
-/** The position of an empty file. It also replaces the position of a name that was vacated. */
-export const EMPTY: FilePosition = { at: 0, head: "", isEnd: true };
+/** The position of a name whose file is gone. A new log of that name has the same archives. */
+export function vacated({ archives }: Pick<FilePosition, "archives">): FilePosition {
+  return { at: 0, head: "", isEnd: true, ...(archives && { archives }) };
+}
 
 const HEAD_BYTES = 64;
 export const SUM_BYTES = 4_096;

@@ -32,6 +32,7 @@ export class FileListing {
   readonly #directoryIds = new Map<string, string>();
   /** The directories in which the last listing selected a name. */
   #populated = new Set<string>();
+  #wanted = new Set<string>();
 
   constructor(disk: InputDisk, options: ListingOptions, context: SourceContext) {
     this.#disk = disk;
@@ -63,12 +64,14 @@ export class FileListing {
   }
 
   /**
-   * Whether a file that the last listing lacks was deleted. An empty directory shows that only if
-   * it is the one in which the file was seen, because it may be a mount point without its volume.
+   * Whether a file that the last listing lacks was deleted. Only the directory in which it was seen
+   * shows that, because another may be a mount point without its volume. If that is unknown, any
+   * directory with files does. A selected name without a file is a link whose target is missing.
    */
-  showsDeleted(name: string, directoryId?: string): boolean {
-    if (this.#populated.has(posix.dirname(name))) return true;
-    return directoryId !== undefined && directoryId === this.directoryIdOf(name);
+  showsDeleted(name: string, directoryId: string | undefined): boolean {
+    if (this.#wanted.has(name)) return false;
+    if (directoryId === undefined) return this.#populated.has(posix.dirname(name));
+    return directoryId === this.directoryIdOf(name);
   }
 
   /** Whether the options select this file. */
@@ -106,6 +109,7 @@ export class FileListing {
     const wanted = new Set<string>();
     for (const name of all) if (await this.isWanted(name)) wanted.add(name);
     this.selected = wanted.size;
+    this.#wanted = wanted;
     this.#populated = new Set([...wanted].map((name) => posix.dirname(name)));
     const logs = new Set([...known, ...wanted].map(logOf));
     const names = all.filter((name) => logs.has(logOf(name)) && this.isOurs(name));

@@ -188,7 +188,7 @@ export class FileReading<T> {
     const { at, line, anchor } = text.position;
     if (from.at === 0) this.#invalid.skipTitles(this.#name, text);
     if (this.#fingerprint.isShorterThan(at)) await this.#refreshFingerprint();
-    const { archives } = this.#position;
+    const { archives, directoryId, createdAtMs } = this.#position;
     const tail = await this.#tail(at, text.isPlain ? at : this.#offset);
     this.#position = {
       at,
@@ -197,6 +197,7 @@ export class FileReading<T> {
       isEnd,
       ...(tail && { tail }),
       ...(archives && { archives }),
+      ...(directoryId && { directoryId, createdAtMs }),
       ...(line !== undefined && { line }),
       ...(anchor && { anchor }),
       ...(!text.isPlain && { decodedBytes: this.#offset }),

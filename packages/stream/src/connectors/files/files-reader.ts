@@ -2,8 +2,8 @@ import { basename } from "node:path";
 import { type Clock, emitWarning, pause } from "@quorate/runtime";
 import type { Batch, SourceContext } from "../../connector.ts";
 import { foreignPosition } from "../failures.ts";
-import { FileChanges, type FoundFile } from "./file-changes.ts";
-import { EMPTY, type FilePosition, Fingerprint } from "./file-identity.ts";
+import { type Comparison, FileChanges, type FoundFile } from "./file-changes.ts";
+import { type FilePosition, Fingerprint, vacated } from "./file-identity.ts";
 import { FileListing, logOf } from "./file-listing.ts";
 import { CHECK_READ_BYTES, checkOrder, type FileOrder } from "./file-order.ts";
 import { FileReading } from "./file-reading.ts";
@@ -17,8 +17,6 @@ interface TrackedFile {
   position: FilePosition;
   /** The status at the previous scan. `undefined` forces the next scan to check the file. */
   entry: Entry | undefined;
-  /** The directory in which this reader last saw the file change. */
-  directoryId?: string | undefined;
   /** When a scan last saw the file change. */
   changedAtMs: number;
   /** See `Read.retryAtQuietMs`. */
@@ -94,7 +92,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#startedAtMs = clock.now();
     this.#listing = new FileListing(disk, settings, context);
     this.#changes = new FileChanges(disk, this.#listing, settings.follow);
-    this.#missing = new MissingFiles(this.#listing, clock);
+    this.#missing = new MissingFiles(clock);
     for (const [name, stored] of context.positions) {
       if (name === "" && stored === undefined) continue;
       const position = Object(stored) as FilePosition;
@@ -250,16 +248,14 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   /** Queues and announces new, grown and renamed files. @throws {StreamError} `position-lost` */
   async *#scan(): Batches<T> {
     if (this.#followsClock) this.#scannedAtMs = [this.#clock.wallTime(), this.#scannedAtMs[0]];
-    const comparison = await this.#changes.compare(this.#files);
+    const comparison = await this.#compareWithDirectory();
     const { moved } = comparison;
     // Read what a log had before its rotation first, which keeps its records in order.
     for (const file of moved) yield* this.#drain(file, false);
-    const found: FoundFile[] = [];
-    for (const file of await this.#changes.identify(comparison, this.#files))
-      found.push(await this.#changes.resumed(file, this.#missing.take(file.name, file.entry)));
+    const found = await this.#changes.identify(comparison, this.#files);
     const renamed = new Set(found.map(({ renamedFrom }) => renamedFrom));
     for (const file of moved) {
-      if (!renamed.has(file.name)) {
+      if (!renamed.has(file.name) && file.position.missingSinceMs === undefined) {
         yield* this.#drain(file, true);
         await this.#changes.checkRemoved(file, this.#files.values());
       }
@@ -276,18 +272,9 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     for (const file of queued.toSorted((a, b) => this.#compare(a, b))) this.#queue.add(file);
     for (const file of queued) yield await this.#announce(file);
     // Splits end only after the announcements, because ending one can advance the watermark.
-    for (const { name, position, directoryId } of moved) {
+    for (const { name, position } of moved) {
       if (this.#files.has(name)) continue;
-      const isNeedless = renamed.has(name) || position.head === "";
-      if (isNeedless || this.#listing.showsDeleted(name, directoryId))
-        yield this.#removal(name, position);
-      else
-        yield {
-          records: [],
-          split: name,
-          position: this.#missing.add(name, position),
-          isLast: true,
-        };
+      yield renamed.has(name) ? this.#removal(name) : this.#disappearance(name, position);
     }
     for (const name of this.#missing.takeDeleted()) yield this.#removal(name);
     if (this.#isHolding && !this.#quiet.isWaitingForOthers) {
@@ -300,11 +287,28 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#nextScanAtMs = follow ? this.#clock.now() + pollMs : Infinity;
   }
 
+  async #compareWithDirectory(): Promise<Comparison<TrackedFile>> {
+    for (;;) {
+      const comparison = await this.#changes.compare(this.#files);
+      const returned = this.#missing.takeReturned(comparison.unknown);
+      if (returned.size === 0) return comparison;
+      for (const [name, position] of returned) this.#track(name, position);
+    }
+  }
+
+  #disappearance(split: string, last: FilePosition): Batch<T> {
+    const isDeleted = last.head === "" || this.#listing.showsDeleted(split, last.directoryId);
+    // A log may be created again and rotated between two scans, which only its archives reveal.
+    const isLog = last.archives && split.endsWith(".log");
+    if (isDeleted && !isLog) return this.#removal(split, last);
+    const position = this.#missing.add(split, isDeleted ? vacated(last) : last);
+    return { records: [], split, position, isLast: true };
+  }
+
   /** A single log keeps its name, which tells the next run that its path is not a mistake. */
-  #removal(split: string, { archives }: FilePosition = EMPTY): Batch<T> {
+  #removal(split: string, last: Partial<FilePosition> = {}): Batch<T> {
     const isRemoved = !this.#listing.isSingleFile || split !== basename(this.#settings.directory);
-    const position = archives ? { ...EMPTY, archives } : EMPTY;
-    return { records: [], split, position, isLast: true, isRemoved };
+    return { records: [], split, position: vacated(last), isLast: true, isRemoved };
   }
 
   /** After the first scan, a file counts from its arrival, because a copy may keep an old time. */
@@ -336,9 +340,13 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
 
   #update({ name, position, entry }: FoundFile): TrackedFile {
     const file = this.#files.get(name) ?? this.#track(name, position);
-    file.position = position;
+    const { missingSinceMs: _, ...present } = position;
+    file.position = {
+      ...present,
+      directoryId: this.#listing.directoryIdOf(name),
+      createdAtMs: entry.createdAtMs,
+    };
     file.entry = entry;
-    file.directoryId = this.#listing.directoryIdOf(name);
     file.changedAtMs = this.#clock.now();
     file.isSettled = false;
     this.#hasSettled ||= this.#isIdle;

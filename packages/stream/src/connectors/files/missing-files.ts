@@ -1,22 +1,20 @@
 import type { Clock } from "@quorate/runtime";
-import type { FilePosition } from "./file-identity.ts";
-import type { FileListing } from "./file-listing.ts";
+import { type FilePosition, vacated } from "./file-identity.ts";
+import { logOf } from "./file-listing.ts";
 import type { Entry } from "./input-disk.ts";
 
-/** The files of a directory that stays missing or empty for this long count as deleted. */
+/** The files of a directory that stays missing or replaced for this long count as deleted. */
 const MAX_MISSING_MS = 7 * 24 * 3_600_000;
 
 /**
  * The positions of finished files that vanished together with their directory, as when a volume is
- * not mounted. They apply only to the same name, and never to a file that was created since.
+ * not mounted. They apply only to the same name or log, and not if that was created since.
  */
 export class MissingFiles {
   readonly #positions = new Map<string, FilePosition>();
-  readonly #listing: FileListing;
   readonly #clock: Clock;
 
-  constructor(listing: FileListing, clock: Clock) {
-    this.#listing = listing;
+  constructor(clock: Clock) {
     this.#clock = clock;
   }
 
@@ -27,20 +25,27 @@ export class MissingFiles {
     return marked;
   }
 
-  /** Forgets a name that exists again. Returns its position if the file may be the same. */
-  take(name: string, { createdAtMs = -Infinity }: Entry): FilePosition | undefined {
-    const marked = this.#positions.get(name);
-    if (!marked) return undefined;
-    this.#positions.delete(name);
-    const { missingSinceMs, ...position } = marked;
-    return createdAtMs > missingSinceMs! ? undefined : position;
+  /** Forgets and returns the positions of the logs or files that have one of these names. */
+  takeReturned(entries: ReadonlyMap<string, Entry>): ReadonlyMap<string, FilePosition> {
+    const returned = new Map<string, FilePosition>();
+    if (entries.size === 0 || this.#positions.size === 0) return returned;
+    const oldestMs = new Map<string, number>();
+    for (const [name, { createdAtMs = -Infinity }] of entries)
+      oldestMs.set(logOf(name), Math.min(createdAtMs, oldestMs.get(logOf(name)) ?? Infinity));
+    for (const [name, position] of this.#positions) {
+      const createdAtMs = oldestMs.get(logOf(name));
+      if (createdAtMs === undefined) continue;
+      this.#positions.delete(name);
+      returned.set(name, createdAtMs > position.missingSinceMs! ? vacated(position) : position);
+    }
+    return returned;
   }
 
-  /** Forgets and yields the names whose directory has other files, or has been missing too long. */
+  /** Forgets and yields the names that have been missing for too long. */
   *takeDeleted(): Generator<string> {
     const oldestMs = this.#clock.wallTime() - MAX_MISSING_MS;
     for (const [name, { missingSinceMs }] of this.#positions) {
-      if (missingSinceMs! > oldestMs && !this.#listing.showsDeleted(name)) continue;
+      if (missingSinceMs! > oldestMs) continue;
       this.#positions.delete(name);
       yield name;
     }

@@ -18,6 +18,7 @@ import { migrationOf, type StateDefinition, versionsOf } from "./migrations.ts";
 import { Row } from "./row.ts";
 import type { Filling, PagedLayer } from "./row-store.ts";
 import { type JoinedRow, joinedRow } from "./split-rows.ts";
+import { migratedTable } from "./table-state.ts";
 
 /** The schema of a layer's rows. */
 export interface RowForm {
@@ -155,7 +156,10 @@ export interface Form extends RowForm {
 
 export function formOf<K>({ names, versions = {} }: RowForm, rows: KeyedRows<K>): Form {
   const migrations = names.map((name) => {
-    return rows.names.includes(name) ? migrationOf(name, versions, rows.migrations) : undefined;
+    if (!rows.names.includes(name)) return undefined;
+    const migrate = migrationOf(name, versions, rows.migrations);
+    if (!migrate || !rows.tables.has(name)) return migrate;
+    return (stored: unknown) => migratedTable(stored as object, migrate);
   });
   return {
     names,

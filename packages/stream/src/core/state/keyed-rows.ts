@@ -44,6 +44,8 @@ export class KeyedRows<K> {
   isRestored = false;
   /** The undeclared states of which the restore has discarded a value. */
   readonly discardedStates: Set<string> = new Set();
+  /** The names of the states that are a `TableState`. */
+  readonly tables: Set<string> = new Set();
   #changed: Row<K>[] = [];
   /** The hash that each watched row had while it was unchanged. */
   readonly #watched = new Map<Row<K>, number>();

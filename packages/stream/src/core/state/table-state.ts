@@ -1,3 +1,4 @@
+import { isMap } from "node:util/types";
 import { StreamError } from "../../stream-error.ts";
 import { Fingerprint } from "./fingerprint.ts";
 import { inGroupOf, type Key } from "./key-groups.ts";
@@ -32,6 +33,7 @@ export class TableState<V> {
   constructor(rows: KeyedRows<Key>, slot: number) {
     this.#rows = rows;
     this.#slot = slot;
+    rows.tables.add(rows.names[slot]!);
   }
 
   get isEmpty(): boolean {
@@ -140,6 +142,16 @@ export class TableState<V> {
   #select(key: Key): Entry<V> | undefined {
     return this.#rows.select(key).slots[this.#slot] as Entry<V> | undefined;
   }
+}
+
+/** A migration expects a `Map`, so it receives each entry of a large table as a `Map` of its own. */
+export function migratedTable(stored: object, migrate: (table: unknown) => unknown): unknown {
+  if (!isLinked(stored)) return migrate(stored);
+  if (!("id" in stored)) return stored;
+  const { id, value } = stored as Entry<unknown>;
+  const table = migrate(new Map([[id, value]]));
+  if (isMap(table) && table.has(id)) return { ...stored, value: table.get(id) };
+  throw new StreamError("incompatible-state", "the migration of a join must keep every row ID");
 }
 
 function isLinked(table: object | undefined): table is Links {

@@ -1,9 +1,9 @@
 import { integerBetween, pick, seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { dirname, join } from "node:path";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { filesSource } from "../../../src/connectors/files/index.ts";
 import { createPipeline, memoryCheckpoints, MemorySink, type Source } from "../../../src/index.ts";
 import { runSubtasks } from "../../run/in-one-thread.ts";
@@ -95,6 +95,31 @@ describe.each([
     bringBack();
     writeFileSync(file, "tea\n", { flag: "a" });
     expect((await run()).records).toEqual(["milk", "tea"]);
+  });
+
+  it("a log that was rotated meanwhile is read once, also after other files", async () => {
+    const { run, bringBack, file } = await vanish(3_600_000);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(`${file}-other`, "other\n");
+    await run();
+    bringBack();
+    writeFileSync(file, "rice\n", { flag: "a" });
+    renameSync(file, `${file}.1`);
+    writeFileSync(file, "tea\n");
+    expect((await run()).records).toEqual(["milk", "other", "rice", "tea"]);
+  });
+
+  it("a newer file that takes the place of an equal one causes a warning", async () => {
+    const { run, bringBack, file } = await vanish(3_600_000);
+    bringBack();
+    utimesSync(file, 1, 1);
+    await run();
+    rmSync(file);
+    writeFileSync(join(dirname(file), "b"), "milk\n");
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    await run();
+    expect(String(warn.mock.calls[0])).toContain("its first 5 bytes are skipped");
   });
 
   it("a newer file with the same name and content is read", async () => {

@@ -32,7 +32,8 @@ export interface ReaderOptions {
   readonly clock: Clock;
 }
 
-const TOO_MANY_CONNECTIONS = "53300";
+/** Too many connections, which a takeover frees, and a lock, for which the start itself waits. */
+const INCONCLUSIVE_STATES: readonly unknown[] = ["53300", "55P03"];
 
 /** The settings that determine the text of a value. */
 const FORMAT_SETTINGS =
@@ -95,7 +96,7 @@ export class ChangesReader {
 
   /** Runs the checks of a start instead of reading. Another run may be reading the slot. */
   async check(): Promise<void> {
-    const { publication, tables: names, timeoutMs } = this.#options;
+    const { publication, tables: names, pollMs } = this.#options;
     const { signal } = this.#context;
     const replication = this.#replication;
     const onAbort = (): void => void this.#close();
@@ -106,7 +107,7 @@ export class ChangesReader {
       const version = await this.#connectSql();
       await this.#connectReplication();
       // A server process that waits for a lock would outlive its connection.
-      await replication.command(`SET lock_timeout = ${timeoutMs}`);
+      await replication.command(`SET lock_timeout = ${Math.ceil(pollMs)}`);
       if (this.#start) await checkStillPublished(replication, publication, this.#start);
       // The start itself emits the warnings.
       const tables = await checkTables(replication, names, () => {});
@@ -116,8 +117,8 @@ export class ChangesReader {
       await publish(replication, publication, tables, version);
       await replication.command("ROLLBACK");
     } catch (error) {
-      // The takeover frees the connections of the other run.
-      if (!signal.aborted && sqlStateOf(error) !== TOO_MANY_CONNECTIONS) throw this.#explain(error);
+      if (!signal.aborted && !INCONCLUSIVE_STATES.includes(sqlStateOf(error)))
+        throw this.#explain(error);
     } finally {
       signal.removeEventListener("abort", onAbort);
       await this.#close();

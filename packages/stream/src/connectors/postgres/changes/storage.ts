@@ -71,7 +71,7 @@ async function warnOfFilledColumns(
     WHERE c.oid = ANY('{${Object.keys(after.leaves).join()}}') AND attname IN (${added.join()})
       AND (atthasmissing OR attgenerated <> '' OR relfilenode <> ALL('{${files.join()}}'))`);
   for (const { column } of filled) {
-    const message = `the output for ${table} may be outdated, because PostgreSQL sent no changes when the column ${column} was added to the existing rows. Before the pipeline uses it, send them again with an UPDATE of every row`;
+    const message = `the output for ${table} may be outdated, because PostgreSQL sent no changes when the column ${column} was added to the existing rows. Once the pipeline keeps the column in its rows, and before it uses it, send them again with an UPDATE of every row`;
     emitWarning("QUORATE_STREAM_MISSED_CHANGES", message, { table, column });
   }
 }
