@@ -1,5 +1,5 @@
 /**
- * A sink for PostgreSQL. It needs the `pg` package.
+ * Live views, a source, a sink and checkpoints for PostgreSQL. They need the `pg` package.
  *
  * @packageDocumentation
  */
@@ -11,3 +11,10 @@ export {
   postgresChanges,
   type PostgresChangesOptions,
 } from "./changes/postgres-changes.ts";
+export { Decimal } from "./views/core/decimal.ts";
+export { type PostgresViews, postgresViews } from "./views/postgres-views.ts";
+export { testView, type ViewTest } from "./views/test-view.ts";
+export type { View } from "./views/view.ts";
+export type { KeepOptions, PostgresViewsOptions } from "./views/views-options.ts";
+export type { ViewsMetrics } from "./views/views-progress.ts";
+export type { ViewsRun } from "./views/views-run.ts";

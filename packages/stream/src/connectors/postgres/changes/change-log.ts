@@ -1,7 +1,13 @@
+import type { Batch } from "../../../connector.ts";
 import type { PostgresChange } from "./change.ts";
 import { EPOCH_MS, type Message, type Relation } from "./pgoutput.ts";
 import { type ChangesPosition, formatLsn, parseLsn, positionLost } from "./position.ts";
 import { Relations, type Types } from "./relations.ts";
+
+export interface ChangesBatch extends Batch<PostgresChange> {
+  /** The batch's last point between two transactions, and the number of its records before that. */
+  readonly committed?: { readonly lsn: bigint; readonly records: number } | undefined;
+}
 
 /**
  * Turns a slot's messages into the changes that follow a position.
@@ -28,6 +34,7 @@ export class ChangeLog {
   /** The last definition since the last change. */
   #defined: Relation | undefined;
   #changes: PostgresChange[] = [];
+  #committed: ChangesBatch["committed"];
 
   constructor(start: ChangesPosition, slotLsn: bigint, types: Types) {
     this.lsn = slotLsn;
@@ -44,8 +51,12 @@ export class ChangeLog {
   }
 
   /** Returns the changes since the last call, and the position after them. */
-  take(): { readonly records: readonly PostgresChange[]; readonly position: ChangesPosition } {
+  take(): ChangesBatch & { readonly position: ChangesPosition } {
     const records = this.#changes;
+    const committed = this.isInTransaction
+      ? this.#committed
+      : { lsn: this.lsn, records: records.length };
+    this.#committed = undefined;
     this.#changes = [];
     if (this.isReplaying) return { records, position: this.#start };
     const last = this.#begin && {
@@ -55,13 +66,14 @@ export class ChangeLog {
     };
     const { tables } = this.#relations;
     const position = { ...this.#start, tables, lsn: formatLsn(this.lsn), ...(last && { last }) };
-    return { records, position };
+    return { records, position, committed };
   }
 
   /** @throws {StreamError} `position-lost` or `invalid-record` */
   add(message: Message): void {
     switch (message.kind) {
       case "begin":
+        this.#committed = { lsn: this.lsn, records: this.#changes.length };
         this.#skipped = this.#deliveredOf(message.commitLsn, message.timeUs);
         this.#reach(message.commitLsn);
         this.#begin = message;

@@ -1,10 +1,9 @@
 import { type Clock, emitWarning, type Timer } from "@quorate/runtime";
 import type { Pool } from "pg";
-import type { Batch, SourceContext } from "../../../connector.ts";
+import type { SourceContext } from "../../../connector.ts";
 import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";
-import { ChangeLog } from "./change-log.ts";
-import type { PostgresChange } from "./change.ts";
+import { ChangeLog, type ChangesBatch } from "./change-log.ts";
 import {
   type ChangesPosition,
   parseLsn,
@@ -12,7 +11,7 @@ import {
   type TrackedTable,
 } from "./position.ts";
 import { checkStillPublished, describePublished, publish } from "./publication.ts";
-import type { ValueParser } from "./row-parser.ts";
+import type { DeclaredColumns, ValueParser } from "./row-parser.ts";
 import { INSUFFICIENT_PRIVILEGE, quoteName, quoteText, Session, sqlStateOf } from "./session.ts";
 import { checkReplaceable, markSlot, unmarkMissingSlot, unmarkSlot } from "./slot-marker.ts";
 import { SlotStream } from "./slot-stream.ts";
@@ -30,16 +29,24 @@ export interface ReaderOptions {
   readonly pollMs: number;
   readonly timeoutMs: number;
   readonly clock: Clock;
+  /** Reads only these columns, in `UTC_FORMATS`. The caller then watches the schema itself. */
+  readonly declared?: DeclaredColumns;
 }
+
+type ReaderContext = Pick<SourceContext, "id" | "signal" | "hasDurableCheckpoints">;
 
 const TOO_MANY_CONNECTIONS = "53300";
 
 /** The settings that determine the text of a value. */
 const FORMAT_SETTINGS =
   "'TimeZone', 'DateStyle', 'IntervalStyle', 'extra_float_digits', 'bytea_output', 'lc_monetary', 'search_path'";
-/** Limits for an application's queries, which a snapshot of a large table would exceed. */
-const TIMEOUT_SETTINGS =
-  "'statement_timeout', 'lock_timeout', 'transaction_timeout', 'idle_in_transaction_session_timeout', 'idle_session_timeout'";
+/** Makes the text of a value exact, and independent of the server's settings. */
+export const UTC_FORMATS =
+  "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET extra_float_digits = 1";
+/** Lifts the limits for an application's queries, which a snapshot of a large table would exceed. */
+export const NO_TIMEOUTS = `SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN (
+  'statement_timeout', 'lock_timeout', 'transaction_timeout', 'idle_in_transaction_session_timeout',
+  'idle_session_timeout')`;
 
 /**
  * One attempt to read the tables. The replication connection carries the snapshot and the changes,
@@ -48,7 +55,7 @@ const TIMEOUT_SETTINGS =
 export class ChangesReader {
   retainedBytes: number | undefined;
   readonly #options: ReaderOptions;
-  readonly #context: SourceContext;
+  readonly #context: ReaderContext;
   readonly #sql: Session;
   readonly #replication: Session;
   readonly #isDurable: boolean;
@@ -72,7 +79,7 @@ export class ChangesReader {
   constructor(
     pool: Pool,
     options: ReaderOptions,
-    context: SourceContext,
+    context: ReaderContext,
     start: ChangesPosition | undefined,
   ) {
     this.#options = options;
@@ -124,7 +131,7 @@ export class ChangesReader {
     }
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Batch<PostgresChange>> {
+  async *[Symbol.asyncIterator](): AsyncGenerator<ChangesBatch> {
     const { signal } = this.#context;
     const close = (): Promise<void> => (this.#closed ??= this.#close());
     const onAbort = (): void => void close();
@@ -142,8 +149,8 @@ export class ChangesReader {
     }
   }
 
-  async *#read(): AsyncGenerator<Batch<PostgresChange>> {
-    const { publication, tables, failover, timeoutMs, clock } = this.#options;
+  async *#read(): AsyncGenerator<ChangesBatch> {
+    const { publication, tables, failover, declared, timeoutMs, clock } = this.#options;
     const replication = this.#replication;
     const version = await this.#connectSql();
     const pid = await this.#connectReplication();
@@ -167,7 +174,7 @@ export class ChangesReader {
         `ALTER_REPLICATION_SLOT ${quoteName(this.#slot)} (FAILOVER ${failover})`,
       );
     this.#storage = start.storage ?? [];
-    const types = { oids: await readBaseTypes(replication), parserOf: this.#parserOf };
+    const types = { oids: await readBaseTypes(replication), parserOf: this.#parserOf, declared };
     yield { records: [], position: start, hasMore: true };
     this.#stream = new SlotStream(replication, new ChangeLog(start, slotLsn, types), clock);
     void this.#poll();
@@ -185,6 +192,7 @@ export class ChangesReader {
     const version = await checkServer(this.#sql, this.#options.failover);
     // Compiling a poll's queries would cost far more than running them.
     await this.#sql.command("SET jit = off");
+    if (this.#options.declared) await this.#sql.command(UTC_FORMATS);
     return version;
   }
 
@@ -202,19 +210,19 @@ export class ChangesReader {
     });
     await this.#replication.command(`
       SELECT set_config(key, value, false) FROM json_each_text(${quoteText(settings)});
-      SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN (${TIMEOUT_SETTINGS});
+      ${NO_TIMEOUTS};
       SET row_security = off;
       SET wal_sender_timeout = ${timeoutMs};
       SET tcp_keepalives_idle = ${Math.ceil(timeoutMs / 1_000)}`);
     return (await this.#replication.command<"pid">("SELECT pg_backend_pid() AS pid")).pid;
   }
 
-  async *#snapshot(version: number): AsyncGenerator<Batch<PostgresChange>, ChangesPosition> {
-    const { publication } = this.#options;
+  async *#snapshot(version: number): AsyncGenerator<ChangesBatch, ChangesPosition> {
+    const { publication, declared } = this.#options;
     const replication = this.#replication;
     const slot = this.#slot;
     const isTemporary = !this.#isDurable;
-    const tables = await checkTables(replication, this.#options.tables);
+    const tables = await checkTables(replication, this.#options.tables, declared && (() => {}));
     // Decoding uses the catalog as of each change, so the publication must precede the slot.
     await publish(replication, publication, tables, version);
     if (!isTemporary) await markSlot(replication, slot);
@@ -234,7 +242,13 @@ export class ChangesReader {
       const published = await describePublished(replication, publication, table, version);
       const { name, oid, membership, key, types } = published;
       tracked.push({ name, oid, membership, key, types });
-      for await (const records of readTable(replication, published, timeMs, this.#parserOf))
+      for await (const records of readTable(
+        replication,
+        published,
+        timeMs,
+        this.#parserOf,
+        declared?.get(name),
+      ))
         yield {
           records,
           position: undefined,
@@ -274,7 +288,7 @@ export class ChangesReader {
     try {
       await this.#measureRetention();
       if (this.#waitingPid) await this.#warnIfBlocked();
-      if (this.#stream && this.#start) {
+      if (this.#stream && this.#start && !this.#options.declared) {
         const atMs = this.#options.clock.wallTime();
         const { lsn } = await this.#sql.command<"lsn">("SELECT pg_current_wal_flush_lsn() AS lsn");
         await checkStillPublished(this.#sql, this.#options.publication, this.#start);

@@ -1,10 +1,10 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Pool } from "pg";
 import type { Source, SourceContext } from "../../../connector.ts";
 import { StreamError, validate } from "../../../stream-error.ts";
 import { foreignPosition } from "../../failures.ts";
-import { POOL } from "../option-rules.ts";
+import { POOL, SLOT_NAME, TIMEOUT } from "../option-rules.ts";
 import type { PostgresChange } from "./change.ts";
 import { ChangesReader, type ReaderOptions } from "./changes-reader.ts";
 import { type ChangesPosition, positionLost, START_OVER } from "./position.ts";
@@ -51,21 +51,15 @@ export interface PostgresChangesOptions<Table extends string = string> {
 }
 
 const DEFAULT_TIMEOUT_MS = 60_000;
-const TIMEOUT = is.integer({ min: 1, max: 2 ** 31 - 1 });
-
-const NAME: Rule = {
-  expected: "1 to 63 lowercase letters, digits and underscores",
-  accepts: (value) => typeof value === "string" && /^[a-z0-9_]{1,63}$/.test(value),
-};
 
 const RULES: OptionRules<PostgresChangesOptions> = {
-  slot: required(NAME),
+  slot: required(SLOT_NAME),
   tables: required({
     ...is.arrayOf(is.nonEmptyString),
     expected: "an array of at least one table name",
     accepts: (value) => Array.isArray(value) && value.length > 0,
   }),
-  publication: critical(NAME),
+  publication: critical(SLOT_NAME),
   failover: is.boolean,
   warnAtRetainedBytes: is.number({ min: 0, max: Infinity }),
   pollMs: is.positiveNumber,
@@ -151,7 +145,7 @@ export async function dropPostgresSlot(
   options?: Pick<PostgresChangesOptions, "timeoutMs">,
 ): Promise<boolean> {
   validate.argument("pool", pool, POOL);
-  validate.argument("slot", slot, NAME);
+  validate.argument("slot", slot, SLOT_NAME);
   const checked = validate.options("dropPostgresSlot", options, { timeoutMs: TIMEOUT });
   const session = new Session(pool);
   try {

@@ -3,12 +3,13 @@ import { emitWarning } from "@quorate/runtime";
 import type { PostgresChange } from "./change.ts";
 import type { Relation, RowMessage, Tuple } from "./pgoutput.ts";
 import { type ChangesPosition, positionLost, START_OVER, type TrackedTable } from "./position.ts";
-import { type RowParser, rowParser, type ValueParser } from "./row-parser.ts";
+import { type DeclaredColumns, type RowParser, rowParser, type ValueParser } from "./row-parser.ts";
 
 export interface Types {
   /** The OIDs of the types that a domain can be based on, by qualified name. */
   readonly oids: ReadonlyMap<string, number>;
   readonly parserOf: (oid: number) => ValueParser;
+  readonly declared?: DeclaredColumns | undefined;
 }
 
 interface Layout {
@@ -105,6 +106,8 @@ export class Relations {
     const table = this.tables.find((item) => item.oid === oid);
     if (!table) return undefined;
     const { columns } = this.#relations.get(oid) as Relation;
+    const declared = this.#types.declared?.get(table.name);
+    if (declared) return this.#createDeclaredLayout(table, columns, declared);
     for (const { name, type } of columns) {
       if (Object.hasOwn(table.types, name) && !this.#keepsValues(table.types[name] as number, type))
         throw positionLost(this.#slot, `the column ${name} of ${table.name} changed its type`);
@@ -127,6 +130,21 @@ export class Relations {
       parse: this.#types.parserOf(this.#baseTypes.get(type) ?? type),
     }));
     const layout = { table: table.name, parse: rowParser(table.name, parsers), keyIndexes };
+    this.#layouts.set(oid, layout);
+    return layout;
+  }
+
+  #createDeclaredLayout(
+    { oid, name: table, types }: TrackedTable,
+    columns: Relation["columns"],
+    declared: ReadonlyMap<string, ValueParser>,
+  ): Layout {
+    for (const column of declared.keys()) {
+      if (columns.some(({ name, type }) => name === column && type === types[column])) continue;
+      throw positionLost(this.#slot, `the column ${column} of ${table} was changed or dropped`);
+    }
+    const parsers = columns.map(({ name }) => ({ name, parse: declared.get(name) }));
+    const layout = { table, parse: rowParser(table, parsers), keyIndexes: [] };
     this.#layouts.set(oid, layout);
     return layout;
   }

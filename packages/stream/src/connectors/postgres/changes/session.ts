@@ -1,4 +1,4 @@
-import type { Client, Connection, FieldDef, Pool } from "pg";
+import type { Client, Connection, FieldDef, Pool, QueryConfig, QueryResult } from "pg";
 import { CONNECTION_ADVICE, withAdvice } from "../transactions.ts";
 import type { Tuple } from "./pgoutput.ts";
 import type { ValueParser } from "./row-parser.ts";
@@ -83,9 +83,14 @@ export class Session {
     return types.getTypeParser(oid, "text");
   }
 
+  /** Runs a statement, and returns its rows as text. */
+  query<Column extends string>(config: QueryConfig): Promise<QueryResult<Record<Column, string>>> {
+    return this.#client.query({ ...config, types: AS_TEXT });
+  }
+
   /** Runs a command, and returns its first row as text. */
   async command<Column extends string>(text: string): Promise<Record<Column, string>> {
-    const { rows } = await this.#client.query({ text, types: AS_TEXT });
+    const { rows } = await this.query<Column>({ text });
     return rows?.[0] as Record<Column, string>;
   }
 

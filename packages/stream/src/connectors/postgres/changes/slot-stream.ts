@@ -1,8 +1,6 @@
 import type { Clock } from "@quorate/runtime";
-import type { Batch } from "../../../connector.ts";
 import { StreamError } from "../../../stream-error.ts";
-import type { ChangeLog } from "./change-log.ts";
-import type { PostgresChange } from "./change.ts";
+import type { ChangeLog, ChangesBatch } from "./change-log.ts";
 import { parseMessage, statusMessage } from "./pgoutput.ts";
 import { type ChangesPosition, parseLsn } from "./position.ts";
 import { quoteName, type Session } from "./session.ts";
@@ -42,7 +40,7 @@ export class SlotStream {
   async *batches(
     { slot, isTemporary }: ChangesPosition,
     publication: string,
-  ): AsyncGenerator<Batch<PostgresChange>> {
+  ): AsyncGenerator<ChangesBatch> {
     const log = this.#log;
     const options = `proto_version '1', publication_names '${quoteName(publication)}'`;
     const start = `START_REPLICATION SLOT ${quoteName(slot)} LOGICAL 0/0 (${options})`;
@@ -87,7 +85,7 @@ export class SlotStream {
   }
 
   #take(): ReturnType<ChangeLog["take"]> {
-    const { records, position } = this.#log.take();
+    const { records, position, committed } = this.#log.take();
     if (
       !this.#reported ||
       records.length > 0 ||
@@ -97,7 +95,7 @@ export class SlotStream {
       this.#reported = position;
       this.#unreportedPolls = 0;
     }
-    return { records, position: this.#reported };
+    return { records, position: this.#reported, committed };
   }
 
   #receive(bytes: Buffer): void {

@@ -45,15 +45,22 @@ export async function* readTable(
   published: PublishedTable,
   timeMs: number,
   parserOf: (oid: number) => ValueParser,
+  declared?: ReadonlyMap<string, ValueParser>,
 ): AsyncGenerator<readonly PostgresChange[]> {
   const { name: table, types, filter } = published;
-  const columns = Object.keys(types).map(quoteName).join();
+  const columns = Object.keys(types)
+    .filter((name) => declared?.has(name) ?? true)
+    .map(quoteName)
+    .join();
   const query = `SELECT ${columns} FROM ${fromItem(published)} WHERE ${filter ?? "true"}`;
   const changes: PostgresChange[] = [];
   let parse: RowParser;
   const arrivals = replication.stream(query, {
     onFields(fields) {
-      const parsers = fields.map(({ name, dataTypeID }) => ({ name, parse: parserOf(dataTypeID) }));
+      const parsers = fields.map(({ name, dataTypeID }) => ({
+        name,
+        parse: declared?.get(name) ?? parserOf(dataTypeID),
+      }));
       parse = rowParser(table, parsers);
     },
     onRow(tuple) {

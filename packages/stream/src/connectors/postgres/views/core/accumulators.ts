@@ -1,0 +1,138 @@
+import { MinHeap } from "@quorate/runtime/min-heap";
+import { describeValue } from "@quorate/runtime/options";
+import { Decimal } from "./decimal.ts";
+import { keyOfValue, negativeCount, TIME, type Value, viewError } from "./rows.ts";
+import type { StateSize } from "./state-size.ts";
+
+type Present = NonNullable<Value>;
+
+/** The state of one aggregate in one group. It never receives NULL. */
+export interface Accumulator {
+  add(value: Present, weight: number): void;
+  result(): Value;
+}
+
+export class Count implements Accumulator {
+  #count = 0;
+
+  add(_: Present, weight: number): void {
+    this.#count += weight;
+  }
+
+  result(): Value {
+    return this.#count;
+  }
+}
+
+/** Exact, because a rounding error would remain after its row was removed. */
+export class Sum implements Accumulator {
+  protected count = 0;
+  readonly #column: string;
+  #integers = 0n;
+  #decimals: Decimal | undefined;
+
+  constructor(column: string) {
+    this.#column = column;
+  }
+
+  add(value: Present, weight: number): void {
+    this.count += weight;
+    if (value instanceof Decimal) {
+      this.#decimals = value.times(BigInt(weight)).plus(this.#decimals ?? 0n);
+    } else if (typeof value === "bigint" || Number.isSafeInteger(value)) {
+      this.#integers += BigInt(value) * BigInt(weight);
+    } else {
+      throw viewError(
+        `cannot add up ${this.#column}, which is ${describeValue(value)}. Only integers and ` +
+          "decimals have an exact sum, so convert it with Decimal.from in select",
+      );
+    }
+  }
+
+  result(): bigint | Decimal | null {
+    return this.count === 0 ? null : (this.#decimals?.plus(this.#integers) ?? this.#integers);
+  }
+}
+
+export class Average extends Sum {
+  override result(): Decimal | null {
+    const sum = super.result();
+    return sum === null ? null : Decimal.from(sum).dividedBy(this.count);
+  }
+}
+
+interface Counted {
+  readonly value: Present;
+  count: number;
+}
+
+export class DistinctCount implements Accumulator {
+  readonly #values = new Map<unknown, Counted>();
+  readonly #size: StateSize;
+
+  constructor(size: StateSize) {
+    this.#size = size;
+  }
+
+  /** Returns the value's entry if it is new. */
+  add(value: Present, weight: number): Counted | undefined {
+    const key = keyOfValue(value);
+    const known = this.#values.get(key);
+    const entry = known ?? { value, count: 0 };
+    entry.count += weight;
+    if (entry.count < 0) throw negativeCount();
+    if (entry.count === 0) {
+      this.#size.remove(key);
+      this.#values.delete(key);
+    }
+    if (known) return undefined;
+    this.#size.add(key);
+    this.#values.set(key, entry);
+    return entry;
+  }
+
+  result(): number {
+    return this.#values.size;
+  }
+}
+
+/** A removed value stays in the heap until it reaches the top, or most of the heap is removed. */
+export class Extreme implements Accumulator {
+  readonly #column: string;
+  readonly #values: DistinctCount;
+  readonly #heap: MinHeap<Counted>;
+
+  constructor(kind: "min" | "max", column: string, size: StateSize) {
+    this.#column = column;
+    this.#values = new DistinctCount(size);
+    this.#heap = new MinHeap(kind === "min" ? isLess : isGreater);
+  }
+
+  add(value: Present, weight: number): void {
+    if (typeof value === "string" && !TIME.test(value)) {
+      throw viewError(
+        `cannot find the minimum or maximum of ${this.#column}, because the order of text depends ` +
+          "on a collation. Use a number, or a time in the years 1 to 9999",
+      );
+    }
+    const added = this.#values.add(value, weight);
+    if (added) this.#heap.push(added);
+    if (this.#heap.size > 2 * this.#values.result()) this.#heap.retain(({ count }) => count > 0);
+  }
+
+  result(): Value {
+    while (this.#heap.peek()?.count === 0) this.#heap.pop();
+    return this.#heap.peek()?.value ?? null;
+  }
+}
+
+/** In PostgreSQL, NaN is greater than every number. */
+function isLess({ value: a }: Counted, { value: b }: Counted): boolean {
+  if (a instanceof Decimal || b instanceof Decimal)
+    return Decimal.from(a as Decimal).compare(b as Decimal) < 0;
+  return a < b || (Number.isNaN(b) && !Number.isNaN(a));
+}
+
+function isGreater(a: Counted, b: Counted): boolean {
+  return isLess(b, a);
+}

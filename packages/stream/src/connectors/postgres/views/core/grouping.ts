@@ -1,0 +1,105 @@
+import type { Accumulator } from "./accumulators.ts";
+import type { Operator } from "./dataflow.ts";
+import {
+  type Emit,
+  isSameRow,
+  keyOf,
+  negativeCount,
+  type Row,
+  type Value,
+  valueAt,
+} from "./rows.ts";
+import type { StateSize } from "./state-size.ts";
+
+export interface AggregateDefinition {
+  readonly name: string;
+  /** Unset for `count(*)`. */
+  readonly column: string | undefined;
+  readonly create: (size: StateSize) => Accumulator;
+}
+
+interface Group {
+  readonly key: unknown;
+  readonly accumulators: readonly Accumulator[];
+  /** The grouping columns, and the aggregates if `isEmitted`. */
+  row: Row;
+  isEmitted: boolean;
+  rows: number;
+}
+
+/** Emits each changed group once per flush. Without grouping columns, there is always one row. */
+export class Grouping implements Operator {
+  readonly inputs: readonly Emit[] = [(row, weight) => this.#add(row, weight)];
+  readonly #columns: readonly string[];
+  readonly #aggregates: readonly AggregateDefinition[];
+  readonly #emit: Emit;
+  readonly #size: StateSize;
+  readonly #groups = new Map<unknown, Group>();
+  readonly #changed = new Set<Group>();
+
+  constructor(
+    columns: readonly string[],
+    aggregates: readonly AggregateDefinition[],
+    emit: Emit,
+    size: StateSize,
+  ) {
+    this.#columns = columns;
+    this.#aggregates = aggregates;
+    this.#emit = emit;
+    this.#size = size;
+    if (columns.length === 0) this.#changed.add(this.#groupOf({}));
+  }
+
+  flush(): void {
+    for (const group of this.#changed) {
+      const row = group.rows > 0 || this.#columns.length === 0 ? this.#resultOf(group) : undefined;
+      if (row && group.isEmitted && isSameRow(row, group.row)) continue;
+      if (group.isEmitted) this.#emit(group.row, -1);
+      if (row) {
+        group.row = row;
+        group.isEmitted = true;
+        this.#emit(row, 1);
+      } else {
+        this.#size.remove(group.key, 2 + this.#aggregates.length);
+        this.#groups.delete(group.key);
+      }
+    }
+    this.#changed.clear();
+  }
+
+  #add(row: Row, weight: number): void {
+    const group = this.#groupOf(row);
+    group.rows += weight;
+    if (group.rows < 0) throw negativeCount();
+    this.#changed.add(group);
+    let at = 0;
+    for (const { column } of this.#aggregates) {
+      const value = column === undefined ? true : valueAt(row, column);
+      if (value !== null) group.accumulators[at]!.add(value, weight);
+      at++;
+    }
+  }
+
+  #groupOf(row: Row): Group {
+    const key = keyOf(row, this.#columns);
+    const known = this.#groups.get(key);
+    if (known) return known;
+    this.#size.add(key, 2 + this.#aggregates.length);
+    const group = {
+      key,
+      accumulators: this.#aggregates.map(({ create }) => create(this.#size)),
+      row: Object.fromEntries(this.#columns.map((column) => [column, row[column]!])),
+      isEmitted: false,
+      rows: 0,
+    };
+    this.#groups.set(key, group);
+    return group;
+  }
+
+  #resultOf({ row, accumulators }: Group): Row {
+    const result: Record<string, Value> = { ...row };
+    for (const [at, { name }] of this.#aggregates.entries())
+      result[name] = accumulators[at]!.result();
+    return result;
+  }
+}

@@ -1,0 +1,107 @@
+import { addToBag, type Bag } from "./bag.ts";
+import type { Operator } from "./dataflow.ts";
+import type { RowFunction } from "./row-functions.ts";
+import { type Emit, keyOf, negativeCount, type Row, TIME, type Value, viewError } from "./rows.ts";
+import type { StateSize } from "./state-size.ts";
+
+export interface JoinDefinition {
+  /** The column of the right side that must equal each column of the left side. */
+  readonly on: Readonly<Record<string, string>>;
+  readonly keepsUnmatched: boolean;
+  readonly build: RowFunction<Row>;
+}
+
+interface Side {
+  readonly columns: readonly string[];
+  readonly rows: Map<unknown, Bag>;
+  first?: Row;
+}
+
+/**
+ * Stores each change, and pairs it with the other side before the next one. The output is therefore
+ * right even if one change reaches both sides, as in a self-join.
+ */
+export class Join implements Operator {
+  readonly inputs: readonly Emit[] = [
+    (row, weight) => this.#addLeft(row, weight),
+    (row, weight) => this.#addRight(row, weight),
+  ];
+  readonly #definition: JoinDefinition;
+  readonly #emit: Emit;
+  readonly #size: StateSize;
+  readonly #left: Side;
+  readonly #right: Side;
+
+  constructor(definition: JoinDefinition, emit: Emit, size: StateSize) {
+    this.#definition = definition;
+    this.#emit = emit;
+    this.#size = size;
+    this.#left = { columns: Object.keys(definition.on), rows: new Map() };
+    this.#right = { columns: Object.values(definition.on), rows: new Map() };
+  }
+
+  #addLeft(row: Row, weight: number): void {
+    const { build, keepsUnmatched } = this.#definition;
+    const key = joinKeyOf(row, this.#left);
+    if (key !== undefined) this.#store(this.#left, key, row, weight);
+    const matches = this.#right.rows.get(key);
+    if (matches) {
+      for (const right of matches.values())
+        this.#emit(build(row, right.row), weight * right.weight);
+    } else if (keepsUnmatched) this.#emit(build(row), weight);
+  }
+
+  #addRight(row: Row, weight: number): void {
+    const { build, keepsUnmatched } = this.#definition;
+    const key = joinKeyOf(row, this.#right);
+    if (key === undefined) return;
+    const addedKeys = this.#store(this.#right, key, row, weight);
+    for (const left of this.#left.rows.get(key)?.values() ?? []) {
+      this.#emit(build(left.row, row), left.weight * weight);
+      if (keepsUnmatched && addedKeys !== 0) this.#emit(build(left.row), -addedKeys * left.weight);
+    }
+  }
+
+  /** Returns 1 for the key's first row, -1 after its last, and otherwise 0. */
+  #store(side: Side, key: unknown, row: Row, weight: number): number {
+    if (!side.first) this.#checkTypes(side, row);
+    const known = side.rows.get(key);
+    const bag: Bag = known ?? new Map();
+    if (addToBag(bag, row, weight, this.#size) < 0) throw negativeCount();
+    if (!known) {
+      this.#size.add(key);
+      side.rows.set(key, bag);
+      return 1;
+    }
+    if (bag.size > 0) return 0;
+    this.#size.remove(key);
+    side.rows.delete(key);
+    return -1;
+  }
+
+  #checkTypes(side: Side, first: Row): void {
+    side.first = first;
+    if (!this.#left.first || !this.#right.first) return;
+    for (const [left, right] of Object.entries(this.#definition.on)) {
+      if (areComparable(this.#left.first[left]!, this.#right.first[right]!)) continue;
+      throw viewError(
+        `cannot join ${left} with ${right}, which has another type. Convert one in select`,
+      );
+    }
+  }
+}
+
+/** Returns undefined if a column is NULL, which equals nothing. */
+function joinKeyOf(row: Row, { columns }: Side): unknown {
+  for (const column of columns) if (row[column] === null) return undefined;
+  return keyOf(row, columns);
+}
+
+function areComparable(left: Value, right: Value): boolean {
+  if (typeof left !== "string" || typeof right !== "string")
+    return ["string", "boolean"].every(
+      (type) => (typeof left === type) === (typeof right === type),
+    );
+  const [a, b] = [left, right].map((text) => (text.endsWith("infinity") ? null : TIME.exec(text)));
+  return !a || !b || (!a[1] === !b[1] && a[2] === b[2]);
+}

@@ -1,0 +1,55 @@
+// Calls the functions that define a view, and checks what they return.
+import { describeValue, messageOf } from "@quorate/runtime/options";
+import { isPromiseLike } from "../../../../async/is-promise-like.ts";
+import { Decimal } from "./decimal.ts";
+import { type Row, viewError } from "./rows.ts";
+
+export type RowFunction<Result = unknown> = (row: Row, other?: Row) => Result;
+
+export function guarded(operator: string, call: RowFunction): RowFunction {
+  return (row, other) => {
+    let result: unknown;
+    try {
+      result = call(row, other);
+    } catch (cause) {
+      throw viewError(`the function of ${operator} failed: ${messageOf(cause)}`, cause);
+    }
+    if (isPromiseLike(result)) throw viewError(`the function of ${operator} must not be async`);
+    return result;
+  };
+}
+
+/** The rows get the columns of the first one, in its order, and `null` for `undefined`. */
+export function rowBuilder(operator: string, build: RowFunction): RowFunction<Row> {
+  const call = guarded(operator, build);
+  const fail = (problem: string): never => {
+    throw viewError(`the function of ${operator} must return ${problem}`);
+  };
+  let columns: readonly string[] | undefined;
+  return (left, right) => {
+    const row = call(left, right) as Partial<Row>;
+    if (typeof row !== "object" || !row) fail(`an object, not ${describeValue(row)}`);
+    columns ??= Object.keys(row);
+    let count = 0;
+    let isRegular = true;
+    for (const column in row) {
+      const value = row[column];
+      if (!isValue(value))
+        fail(
+          `text, a number, a Decimal, a boolean or null as ${column}, not ${describeValue(value)}`,
+        );
+      if (column !== columns[count++] || value === undefined) isRegular = false;
+    }
+    if (isRegular && count === columns.length) return row as Row;
+    if (count !== columns.length || !columns.every((column) => column in row))
+      fail(
+        `the same columns for every row, not (${columns.join(", ")}) and (${Object.keys(row).join(", ")})`,
+      );
+    return Object.fromEntries(columns.map((column) => [column, row[column] ?? null]));
+  };
+}
+
+function isValue(value: unknown): boolean {
+  if (typeof value === "object") return value === null || value instanceof Decimal;
+  return typeof value !== "function" && typeof value !== "symbol";
+}

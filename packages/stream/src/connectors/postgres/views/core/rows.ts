@@ -1,0 +1,66 @@
+// The rows of a view, and when SQL takes two of their values to be equal.
+import { StreamError } from "../../../../stream-error.ts";
+import { Decimal } from "./decimal.ts";
+
+export type Value = string | number | bigint | boolean | Decimal | null;
+export type Row = Readonly<Record<string, Value>>;
+
+/** Adds `weight` copies of a row, or removes them if it is negative. */
+export type Emit = (row: Row, weight: number) => void;
+
+/** A date or timestamp as PostgreSQL prints it in UTC. The order of the text is that of the time. */
+export const TIME: RegExp = /^(?:\d{4}-\d\d-\d\d( [\d:.]+)?(\+00)?|-?infinity)$/;
+
+export function valueAt(row: Row, column: string): Value {
+  const value = row[column];
+  if (value !== undefined) return value;
+  throw viewError(`a view has no column ${column}, only ${Object.keys(row).join(", ")}`);
+}
+
+/** Returns a key for a `Map`. Equal numbers of different types have the same one. */
+export function keyOfValue(value: Value): unknown {
+  if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+  if (!(value instanceof Decimal)) return value;
+  const text = value.toString();
+  if (value.scale === 0) return keyOfValue(value.units);
+  return String(Number(text)) === text ? Number(text) : text;
+}
+
+export function keyOf(row: Row, columns: readonly string[]): unknown {
+  if (columns.length === 1) return keyOfValue(valueAt(row, columns[0]!));
+  let key = "";
+  for (const column of columns) key += encode(valueAt(row, column));
+  return key;
+}
+
+/** Identifies a row by its values. All rows of a view have their columns in the same order. */
+export function idOf(row: Row): string {
+  let id = "";
+  for (const column in row) id += encode(row[column]!);
+  return id;
+}
+
+export function isSameRow(left: Row, right: Row): boolean {
+  for (const column in left) {
+    const [a, b] = [left[column], right[column]];
+    if (a !== b && !(a instanceof Decimal && b instanceof Decimal && a.compare(b) === 0))
+      return false;
+  }
+  return true;
+}
+
+function encode(value: Value): string {
+  return typeof value === "string" ? `${value.length}:${value}` : `${String(value)},`;
+}
+
+/** An error in the definition of a view, which a rebuild would only repeat. */
+export function viewError(message: string, cause?: unknown): StreamError {
+  return new StreamError("record-failed", message, cause === undefined ? {} : { cause });
+}
+
+export function negativeCount(): StreamError {
+  const message =
+    "a row was removed from a view that did not have it. Its functions must depend only on their " +
+    "arguments, and must not modify them";
+  return new StreamError("position-lost", message);
+}

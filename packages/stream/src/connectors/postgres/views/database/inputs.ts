@@ -1,0 +1,79 @@
+import { describePublished, publish } from "../../changes/publication.ts";
+import type { DeclaredColumns, ValueParser } from "../../changes/row-parser.ts";
+import type { Session } from "../../changes/session.ts";
+import { setupError, type Table } from "../../changes/tables.ts";
+import { type Columns, KINDS, parserOf } from "../columns.ts";
+import type { ViewsSettings } from "../views-options.ts";
+
+interface ColumnFacts {
+  readonly name: string;
+  /** The type below any domains. */
+  readonly type: string;
+  readonly isNullable: boolean;
+  readonly isDeterministic: boolean | null;
+}
+
+/** Publishes the tables, checks that their changes are complete, and returns the columns' parsers. */
+export async function prepareInputs(
+  sql: Session,
+  settings: ViewsSettings,
+  tables: readonly Table[],
+  version: number,
+): Promise<DeclaredColumns> {
+  const { publication } = settings;
+  const declared = new Map<string, ReadonlyMap<string, ValueParser>>();
+  for (const table of tables) {
+    const children = await sql.select(`SELECT FROM pg_inherits WHERE inhparent = ${table.oid}`);
+    if (children.length > 0 && !table.isPartitioned)
+      throw setupError(
+        `cannot read ${table.name}, which other tables inherit from. Use partitions`,
+      );
+    declared.set(table.name, await parsersOf(sql, table, settings.tables.get(table.name)!));
+  }
+  await publish(sql, publication, tables, version);
+  for (const table of tables) {
+    const { filter, types } = await describePublished(sql, publication, table, version);
+    const omitted = [...declared.get(table.name)!.keys()].find(
+      (name) => !Object.hasOwn(types, name),
+    );
+    if (filter === null && omitted === undefined) continue;
+    throw setupError(
+      `would miss ${omitted ? `the column ${omitted}` : "rows"} of ${table.name} with the ` +
+        `publication ${publication}. Publish the whole table, and compute generated columns in select`,
+    );
+  }
+  return declared;
+}
+
+async function parsersOf(
+  sql: Session,
+  table: Table,
+  columns: Columns,
+): Promise<ReadonlyMap<string, ValueParser>> {
+  const found = await sql.select<ColumnFacts[]>(`
+    WITH RECURSIVE columns AS (
+      SELECT attname, attnotnull, attcollation, atttypid FROM pg_attribute
+        WHERE attrelid = ${table.oid} AND attnum > 0 AND NOT attisdropped
+      UNION ALL SELECT attname, attnotnull, attcollation, typbasetype
+        FROM columns JOIN pg_type ON oid = atttypid WHERE typtype = 'd')
+    SELECT attname AS name, CASE typtype WHEN 'e' THEN 'anyenum' ELSE typname END AS type,
+      NOT attnotnull AS "isNullable", collisdeterministic AS "isDeterministic"
+    FROM columns JOIN pg_type t ON t.oid = atttypid AND typtype <> 'd'
+      LEFT JOIN pg_collation c ON c.oid = attcollation`);
+  const parsers = Object.entries(columns).map(([name, kind]) => {
+    const reject = (reason: string): never => {
+      throw setupError(`cannot read ${table.name}.${name} as "${kind}", because ${reason}`);
+    };
+    const { type, isNullable, isDeterministic } =
+      found.find((column) => column.name === name) ??
+      reject(`the table has only the columns ${found.map((column) => column.name).join(", ")}`);
+    const fitting = Object.keys(KINDS).find((each) => parserOf(each, type));
+    if (!fitting) reject(`its type ${type} is not supported`);
+    if (isDeterministic === false) reject("its collation takes different text to be equal");
+    const remedy = `Declare it as "${fitting}${isNullable ? "?" : ""}"`;
+    const parse = parserOf(kind, type) ?? reject(`its type is ${type}. ${remedy}`);
+    if (isNullable && !kind.endsWith("?")) reject(`it can be NULL. ${remedy}, or make it NOT NULL`);
+    return [name, parse] as const;
+  });
+  return new Map(parsers);
+}

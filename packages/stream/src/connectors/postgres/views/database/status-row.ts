@@ -1,0 +1,101 @@
+import { StreamError } from "../../../../stream-error.ts";
+import { formatLsn, parseLsn } from "../../changes/position.ts";
+import { quoteText, type Session } from "../../changes/session.ts";
+import { setupError } from "../../changes/tables.ts";
+import type { ViewsSettings } from "../views-options.ts";
+import type { OutputTable } from "./output-checks.ts";
+
+/** A place in the WAL, which includes every commit up to the server's time `timeMs`. */
+export interface WalPoint {
+  readonly lsn: bigint;
+  readonly timeMs: number;
+}
+
+/**
+ * The row that every transaction on the outputs locks first. The run with the highest epoch may
+ * write. Epochs follow the server's clock, so they still rise after a failover has lost one.
+ */
+export class StatusRow {
+  readonly #table: string;
+  readonly #name: string;
+  /** Set by the first claim, and kept through rebuilds, so a replaced run never takes over again. */
+  #epoch: string | undefined;
+
+  constructor({ statusTable, name }: ViewsSettings) {
+    this.#table = statusTable;
+    this.#name = quoteText(name);
+  }
+
+  /** Needs no privilege if the table exists. */
+  async createTable(sql: Session): Promise<void> {
+    const table = quoteText(this.#table);
+    if ((await sql.select(`SELECT WHERE to_regclass(${table}) IS NULL`)).length === 0) return;
+    await sql.command(`SELECT pg_advisory_xact_lock(hashtext(${table}));
+      CREATE TABLE IF NOT EXISTS ${this.#table} (name text PRIMARY KEY, epoch bigint NOT NULL,
+        outputs regclass[] NOT NULL, lsn pg_lsn NOT NULL, as_of timestamptz)`);
+  }
+
+  /** Returns the end of the WAL. @throws {StreamError} `fenced` */
+  async poll(sql: Session): Promise<WalPoint> {
+    const { lsn, ms, epoch } = await sql.command<"lsn" | "ms" | "epoch">(`
+      SELECT pg_current_wal_flush_lsn() AS lsn, extract(epoch FROM statement_timestamp()) * 1000 AS ms,
+        coalesce((SELECT epoch FROM ${this.#table} WHERE name = ${this.#name}), 0) AS epoch`);
+    if (this.#epoch !== undefined && BigInt(epoch) > BigInt(this.#epoch))
+      throw new StreamError("fenced", "a newer run with the same name has taken over the views");
+    return { lsn: parseLsn(lsn), timeMs: Number(ms) };
+  }
+
+  async checkOwner(sql: Session, { table, oid, sqlName, overwrite }: OutputTable): Promise<void> {
+    const owners = await sql.select<{ name: string; isOurs: boolean }[]>(`
+      SELECT name, name = ${this.#name} AS "isOurs" FROM ${this.#table}
+      WHERE ${oid}::regclass = ANY(outputs)`);
+    const other = owners.find(({ isOurs }) => !isOurs);
+    if (other) {
+      throw setupError(`cannot write ${table} until the views "${other.name}" no longer do`, [
+        `UPDATE ${this.#table} SET outputs = array_remove(outputs, ${quoteText(sqlName)})`,
+      ]);
+    }
+    if (owners.length > 0 || overwrite) return;
+    if ((await sql.select(`SELECT FROM ${sqlName} LIMIT 1`)).length === 0) return;
+    throw setupError(
+      `did not write the rows in ${table}. To replace them, pass overwrite: true to keep`,
+    );
+  }
+
+  /**
+   * Takes over when the open transaction commits, and blocks other runs until then. Returns the LSN
+   * that this run must reach, so that the outputs do not go back.
+   */
+  async claim(sql: Session, outputs: readonly OutputTable[]): Promise<bigint> {
+    // After a restore from a dump, the stored LSN can lie beyond the end of the WAL.
+    const { lsn, next } = await sql.command<"lsn" | "next">(`
+      INSERT INTO ${this.#table} AS status VALUES (${this.#name}, 0, '{}', '0/0')
+      ON CONFLICT (name) DO UPDATE SET epoch = status.epoch
+      RETURNING least(lsn, pg_current_wal_flush_lsn()) AS lsn,
+        greatest(epoch + 1, extract(epoch FROM clock_timestamp()) * 1000000)::int8 AS next`);
+    await this.poll(sql);
+    for (const output of outputs) {
+      // Views with different names lock different rows.
+      await sql.command(
+        `SELECT pg_advisory_xact_lock(hashtextextended('quorate view ${output.oid}', 0))`,
+      );
+      await this.checkOwner(sql, output);
+    }
+    this.#epoch ??= next;
+    await sql.command(`UPDATE ${this.#table} SET epoch = ${this.#epoch},
+        outputs = ARRAY(SELECT oid::regclass FROM pg_class
+          WHERE oid = ANY(outputs) OR oid IN (${outputs.map(({ oid }) => oid).join()}))
+      WHERE name = ${this.#name}`);
+    return parseLsn(lsn);
+  }
+
+  /** @throws {StreamError} `fenced` */
+  async advance(sql: Session, { lsn, timeMs }: WalPoint): Promise<void> {
+    const text = `UPDATE ${this.#table} SET lsn = $1, as_of = to_timestamp($2)
+      WHERE name = ${this.#name} AND epoch = $3`;
+    const values = [formatLsn(lsn), timeMs / 1_000, this.#epoch];
+    if ((await sql.query({ text, values })).rowCount === 1) return;
+    await this.poll(sql);
+    throw new StreamError("position-lost", `their row in ${this.#table} was deleted or restored`);
+  }
+}

@@ -1,0 +1,84 @@
+import { type Clock, systemClock } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import type { Pool } from "pg";
+import { StreamError, validate } from "../../../stream-error.ts";
+import { POOL } from "../option-rules.ts";
+import { type Columns, KINDS, type RowOf } from "./columns.ts";
+import { Dataflow } from "./core/dataflow.ts";
+import { VIEW, View } from "./view.ts";
+import {
+  checkViewsOptions,
+  KEEP_RULES,
+  type KeepOptions,
+  type Output,
+  type PostgresViewsOptions,
+} from "./views-options.ts";
+import { ViewsRun } from "./views-run.ts";
+
+/** Views that are kept up to date together. Its methods throw `invalid-option` or `invalid-graph`. */
+export interface PostgresViews {
+  /** Declares a table, named as in SQL, and the columns to read. Declare each table once. */
+  table<const C extends Columns>(name: string, columns: C): View<RowOf<C>>;
+  /** Keeps the rows of an existing table, named as in SQL, equal to those of a view. */
+  keep<R>(table: string, view: View<R>, options: KeepOptions<keyof R & string>): void;
+  /** Reads the tables, takes over from any run with the same name, and follows the changes. */
+  run(): ViewsRun;
+}
+
+const KIND = is.oneOf(...Object.keys(KINDS).flatMap((kind) => [kind, `${kind}?`]));
+
+/**
+ * Keeps tables equal to queries on other tables of the same database. All outputs together always
+ * equal their queries at one commit. The state is in memory, and every start reads the tables again.
+ * A run opens three connections of its own, with the pool's settings.
+ *
+ * @throws {StreamError} `invalid-option`
+ */
+export function postgresViews(
+  pool: Pool,
+  options: PostgresViewsOptions,
+  { clock = systemClock }: { readonly clock?: Clock } = {},
+): PostgresViews {
+  validate.argument("pool", pool, POOL);
+  const settings = checkViewsOptions(options);
+  const declared = new Map<string, Columns>();
+  const outputs: Output[] = [];
+  let hasRun = false;
+  return {
+    table(name, columns) {
+      validate.argument("name", name, is.nonEmptyString);
+      validate.argument("columns", columns, is.object());
+      for (const [column, kind] of Object.entries(columns))
+        validate.argument(`the kind of ${name}.${column}`, kind, KIND);
+      if (declared.has(name)) invalid(`the table ${name} is declared twice. Reuse its first view`);
+      declared.set(name, { ...columns });
+      return new View({ table: name, columns: Object.keys(columns) });
+    },
+    keep(table, view, keepOptions) {
+      validate.argument("table", table, is.nonEmptyString);
+      validate.argument("view", view, VIEW);
+      const { key, overwrite = false } = validate.options<KeepOptions>(
+        "keep",
+        keepOptions,
+        KEEP_RULES,
+      );
+      if (hasRun) invalid("call keep before run");
+      outputs.push({ table, plan: view.plan, key, overwrite });
+    },
+    run() {
+      if (outputs.length === 0) invalid("call keep before run");
+      const used = new Dataflow(
+        outputs.map(({ plan }) => plan),
+        Infinity,
+      ).tables;
+      const tables = new Map([...declared].filter(([name]) => used.has(name)));
+      if (tables.size < used.size) invalid("a view reads a table of another postgresViews");
+      hasRun = true;
+      return new ViewsRun({ ...settings, pool, clock, tables, outputs });
+    },
+  };
+}
+
+function invalid(message: string): never {
+  throw new StreamError("invalid-graph", message);
+}

@@ -1,0 +1,193 @@
+import { pause } from "@quorate/runtime";
+import { StreamError } from "../../../stream-error.ts";
+import { reasonOf } from "../../failures.ts";
+import { ChangesReader, NO_TIMEOUTS, UTC_FORMATS } from "../changes/changes-reader.ts";
+import type { DeclaredColumns } from "../changes/row-parser.ts";
+import { Session } from "../changes/session.ts";
+import { checkServer, checkTables } from "../changes/tables.ts";
+import { DURABLE_COMMIT } from "../transactions.ts";
+import { Dataflow } from "./core/dataflow.ts";
+import { prepareInputs } from "./database/inputs.ts";
+import { checkOutputs, type OutputTable } from "./database/output-checks.ts";
+import { applyChanges, replaceRows } from "./database/output-writes.ts";
+import { readSchemaVersions } from "./database/schema-version.ts";
+import type { StatusRow, WalPoint } from "./database/status-row.ts";
+import { type Cut, LiveState } from "./live-state.ts";
+import type { ViewsSettings } from "./views-options.ts";
+import type { ViewsProgress } from "./views-progress.ts";
+
+/** While nothing changes, the schema, the epoch and the end of the WAL are read at this interval. */
+const POLL_MS = 1_000;
+const WARN_AT_RETAINED_BYTES = 2 ** 30;
+const BEGIN = `BEGIN ISOLATION LEVEL READ COMMITTED; SELECT ${DURABLE_COMMIT}`;
+
+/** The end of the WAL, and the calls of `caughtUp` that were made before it was read. */
+interface Probe extends WalPoint {
+  readonly requests: number;
+  /** The local monotonic time minus the server's time. */
+  readonly offsetMs: number;
+}
+
+/** Builds the views from a snapshot, and keeps the outputs up to date until anything fails. */
+export class ViewsAttempt {
+  readonly #settings: ViewsSettings;
+  readonly #status: StatusRow;
+  readonly #progress: ViewsProgress;
+  readonly #sql: Session;
+  readonly #state: LiveState;
+  readonly #ended = new AbortController();
+  #outputs: readonly OutputTable[] = [];
+  #versions: ReadonlyMap<string, string> = new Map();
+
+  constructor(settings: ViewsSettings, status: StatusRow, progress: ViewsProgress) {
+    this.#settings = settings;
+    this.#status = status;
+    this.#progress = progress;
+    this.#sql = new Session(settings.pool);
+    const dataflow = new Dataflow(
+      settings.outputs.map(({ plan }) => plan),
+      settings.maxStateBytes,
+    );
+    this.#state = new LiveState(dataflow);
+    progress.size = dataflow.size;
+  }
+
+  /** Resolves to the failure that has ended the attempt, once its connections are closed. */
+  async run(): Promise<unknown> {
+    try {
+      const declared = await this.#withTimeout(this.#prepare());
+      // Reading continues during a write, and detects a server that no longer responds.
+      this.#write().catch((error: unknown) => this.end(error));
+      await this.#read(declared);
+    } catch (error) {
+      this.end(error);
+    }
+    return this.#ended.signal.reason;
+  }
+
+  end(reason: unknown): void {
+    this.#ended.abort(this.#sql.failure ?? reason);
+    this.#sql.close();
+  }
+
+  async #prepare(): Promise<DeclaredColumns> {
+    const [sql, settings] = [this.#sql, this.#settings];
+    await sql.connect();
+    await sql.runHooks();
+    const version = await checkServer(sql);
+    // A paused run must not keep its successor waiting for the status row.
+    await sql.command(`${NO_TIMEOUTS}; ${UTC_FORMATS}; SET jit = off; SET row_security = off;
+      SET idle_in_transaction_session_timeout = ${settings.timeoutMs}`);
+    await this.#status.createTable(sql);
+    await this.#status.poll(sql);
+    for (;;) {
+      this.#versions = await readSchemaVersions(sql, settings);
+      const inputs = await checkTables(sql, [...settings.tables.keys()], () => {});
+      this.#outputs = await checkOutputs(sql, settings.outputs, inputs);
+      for (const output of this.#outputs) await this.#status.checkOwner(sql, output);
+      const declared = await prepareInputs(sql, settings, inputs, version);
+      // Creating the publication is a change too.
+      if ((await this.#changedTable()) === undefined) return declared;
+    }
+  }
+
+  async #read(declared: DeclaredColumns): Promise<void> {
+    const { pool, name, publication, timeoutMs, clock } = this.#settings;
+    const source = { slot: name, publication, tables: [...declared.keys()], declared };
+    const limits = { timeoutMs, pollMs: POLL_MS, warnAtRetainedBytes: WARN_AT_RETAINED_BYTES };
+    const context = { id: name, signal: this.#ended.signal, hasDurableCheckpoints: false };
+    for await (const batch of new ChangesReader(
+      pool,
+      { ...source, ...limits, clock },
+      context,
+      undefined,
+    )) {
+      this.#state.add(batch);
+      this.#progress.changes += batch.records.length;
+    }
+  }
+
+  async #write(): Promise<void> {
+    const { clock, commitIntervalMs, heartbeatMs } = this.#settings;
+    const { signal } = this.#ended;
+    let probe = await this.#takeOver();
+    let { timeMs } = probe;
+    let polledAtMs = -Infinity;
+    let committedAtMs = clock.now();
+    for (; !signal.aborted; await pause(clock, commitIntervalMs, [signal])) {
+      const isWanted = this.#state.hasChanged || this.#progress.isAwaited;
+      if (!isWanted && clock.now() - polledAtMs < POLL_MS) continue;
+      polledAtMs = clock.now();
+      const next = await this.#probe();
+      const cut = await this.#checkedCut(0n);
+      // Under a backlog, only a probe that is kept until it is reached proves anything.
+      const reached = [next, probe].find(({ lsn }) => lsn <= cut.lsn);
+      if (reached) probe = next;
+      timeMs = Math.max(timeMs, cut.timeMs, reached?.timeMs ?? 0);
+      if (cut.changes.some(({ size }) => size > 0) || clock.now() - committedAtMs >= heartbeatMs) {
+        await this.#sql.command(BEGIN);
+        await this.#commit({ ...cut, timeMs }, applyChanges);
+        committedAtMs = clock.now();
+      }
+      this.#progress.reached(timeMs + next.offsetMs, reached?.requests ?? 0);
+    }
+  }
+
+  /** The claim and the first write are one transaction, so a run that cannot write fences nobody. */
+  async #takeOver(): Promise<Probe> {
+    await this.#state.reach(0n);
+    const probe = await this.#probe();
+    await this.#state.reach(probe.lsn);
+    await this.#sql.command(BEGIN);
+    const cut = await this.#checkedCut(await this.#status.claim(this.#sql, this.#outputs));
+    await this.#commit({ ...cut, timeMs: Math.max(cut.timeMs, probe.timeMs) }, replaceRows);
+    this.#progress.reached(probe.timeMs + probe.offsetMs, probe.requests);
+    return probe;
+  }
+
+  async #probe(): Promise<Probe> {
+    const { requests } = this.#progress;
+    const point = await this.#withTimeout(this.#status.poll(this.#sql));
+    return { ...point, requests, offsetMs: this.#settings.clock.now() - point.timeMs };
+  }
+
+  /** The schema is read after the cut, so it shows every command that precedes the cut. */
+  async #checkedCut(lsn: bigint): Promise<Cut> {
+    const cut = await this.#state.cut(lsn);
+    const table = await this.#withTimeout(this.#changedTable());
+    if (table === undefined) return cut;
+    throw new StreamError(
+      "position-lost",
+      `the definition, storage or publication of ${table} has changed`,
+    );
+  }
+
+  async #changedTable(): Promise<string | undefined> {
+    const versions = await readSchemaVersions(this.#sql, this.#settings);
+    return [...versions.keys()].find((name) => versions.get(name) !== this.#versions.get(name));
+  }
+
+  async #commit(cut: Cut, write: typeof applyChanges): Promise<void> {
+    await this.#status.advance(this.#sql, cut);
+    for (const [at, output] of this.#outputs.entries()) {
+      await write(this.#sql, output, cut.changes[at]!).catch((cause: unknown) => {
+        if (cause instanceof StreamError) throw cause;
+        throw new StreamError("sink-failed", `cannot write ${output.table}: ${reasonOf(cause)}`, {
+          cause,
+        });
+      });
+    }
+    await this.#sql.command("COMMIT");
+    this.#progress.commits++;
+  }
+
+  /** For work whose duration does not depend on the data. */
+  #withTimeout<T>(work: Promise<T>): Promise<T> {
+    const { clock, timeoutMs } = this.#settings;
+    const message = `PostgreSQL did not respond within timeoutMs (${timeoutMs})`;
+    const timer = clock.setTimer(timeoutMs, () =>
+      this.end(new StreamError("unavailable", message)),
+    );
+    return work.finally(() => timer.cancel());
+  }
+}

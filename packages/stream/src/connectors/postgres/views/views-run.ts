@@ -1,0 +1,115 @@
+import { emitWarning, pause } from "@quorate/runtime";
+import { StreamError } from "../../../stream-error.ts";
+import { reasonOf } from "../../failures.ts";
+import { START_OVER } from "../changes/position.ts";
+import { sqlStateOf } from "../changes/session.ts";
+import { StatusRow } from "./database/status-row.ts";
+import { ViewsAttempt } from "./views-attempt.ts";
+import type { ViewsSettings } from "./views-options.ts";
+import { type ViewsMetrics, ViewsProgress } from "./views-progress.ts";
+
+/** An attempt that was live for this long resets the backoff. */
+const STABLE_MS = 10_000;
+/** SQLSTATE classes of a wrong value, constraint, login, database, schema, privilege or trigger. */
+const SETUP_STATE = /^(0A|2[238]|3[DF]|42|P0)...$|^55000$/;
+
+/** Running views. After a failure or a change of the schema, they are built again. */
+export class ViewsRun implements AsyncDisposable {
+  /**
+   * Resolves after `stop`. Before the first commit, a wrong setup rejects it; later, the run warns
+   * and tries again.
+   *
+   * @throws {StreamError} `fenced` if a newer run has taken over, `record-failed` for an error in a
+   * view, `state-failed` beyond `maxStateBytes`, or `restarts-exhausted`. At the start also
+   * `invalid-option`, `invalid-record`, `sink-failed` or `unavailable`.
+   */
+  readonly done: Promise<void>;
+  readonly #settings: ViewsSettings;
+  readonly #progress: ViewsProgress;
+  readonly #stopped = new AbortController();
+  #attempt: ViewsAttempt | undefined;
+
+  /** @internal */
+  constructor(settings: ViewsSettings) {
+    this.#settings = settings;
+    this.#progress = new ViewsProgress(settings.clock);
+    this.done = this.#run().then(
+      () => this.#progress.close(this.#stopped.signal.reason),
+      (error: unknown) => {
+        // A caller of `caughtUp` receives the error, so it is not unhandled.
+        if (this.#progress.isAwaited) this.done.catch(() => {});
+        this.#progress.close(error);
+        throw error;
+      },
+    );
+  }
+
+  /**
+   * Resolves once the outputs include every transaction that was durably committed before the call.
+   * It waits through outages and rebuilds.
+   *
+   * @throws {StreamError} The error of `done`, or `closed` after `stop`.
+   */
+  caughtUp(): Promise<void> {
+    return this.#progress.request();
+  }
+
+  metrics(): ViewsMetrics {
+    return this.#progress.metrics();
+  }
+
+  /** Closes the connections, which removes the slot. The outputs stay at their last commit. */
+  stop(): Promise<void> {
+    this.#stopped.abort(new StreamError("closed", "the views were stopped"));
+    this.#attempt?.end(this.#stopped.signal.reason);
+    return this.done;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop().catch(() => {});
+  }
+
+  async #run(): Promise<void> {
+    const { name, clock, restart } = this.#settings;
+    const { signal } = this.#stopped;
+    const progress = this.#progress;
+    const status = new StatusRow(this.#settings);
+    for (let failures = 1; !signal.aborted; failures++) {
+      this.#attempt = new ViewsAttempt(this.#settings, status, progress);
+      const error = reworded(await this.#attempt.run());
+      if (clock.now() - (progress.liveSinceMs ?? Infinity) >= STABLE_MS) failures = 1;
+      this.#attempt = progress.liveSinceMs = progress.size = undefined;
+      if (signal.aborted) return;
+      if (isPermanent(error, progress.commits > 0)) throw error;
+      const delayMs = restart.delayMs(failures);
+      if (delayMs === undefined)
+        throw new StreamError("restarts-exhausted", `the views have stopped: ${error.message}`, {
+          cause: error,
+        });
+      progress.rebuilds++;
+      const message = `the views "${name}" are not updated until they are rebuilt: ${error.message}`;
+      emitWarning("QUORATE_VIEWS_REBUILD", message, { views: name });
+      await pause(clock, delayMs, [signal]);
+    }
+  }
+}
+
+function isPermanent({ code, cause }: StreamError, hasCommitted: boolean): boolean {
+  if (["fenced", "record-failed", "state-failed"].includes(code)) return true;
+  return (
+    !hasCommitted && (code.startsWith("invalid-") || SETUP_STATE.test(String(sqlStateOf(cause))))
+  );
+}
+
+/**
+ * The checks that views share with `postgresChanges` address its users. The result also has a stack
+ * of its own, because an unformatted one keeps the failed attempt's state in memory.
+ */
+function reworded(error: unknown): StreamError {
+  if (!(error instanceof StreamError))
+    return new StreamError("unavailable", reasonOf(error), { cause: error });
+  const message = error.message
+    .replace(/^postgresChanges/, "postgresViews")
+    .replace(`. ${START_OVER}`, "");
+  return new StreamError(error.code, message, error.cause ? { cause: error.cause } : {});
+}
