@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { checkFunction } from "./check-function.ts";
 import { CoProcessOperator } from "./core/co-process.ts";
 import {
@@ -35,8 +36,9 @@ export function addRowJoin<Left, Right, Out>(
   skipUnchanged = false,
 ): DataStream<TableJoinChange<Out>> {
   checkFunction("the function of tableJoin", join);
-  const pairing = pairRows(checkingFirstResult("the function of tableJoin", join), skipUnchanged);
-  const ordering = orderResults(skipUnchanged);
+  const isUnchanged = skipUnchanged ? isDeepStrictEqual : undefined;
+  const pairing = pairRows(checkingFirstResult("the function of tableJoin", join), isUnchanged);
+  const ordering = orderResults(isUnchanged);
   const lefts = addRouting(pipeline, left);
   const rights = addRouting(pipeline, right);
   const keys = { left: joinKeyOf, right: joinKeyOf };

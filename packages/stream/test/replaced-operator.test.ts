@@ -38,7 +38,7 @@ async function deploy(...kinds: Kind[]): Promise<boolean[]> {
       kind === "sink" ? input().to(sink, "it") : OPERATORS[kind]().named("it").to(sink, "out");
     const end = await runPipeline(pipeline, { checkpoints }).done.catch(() => "failed");
     reports.push(
-      end === "failed" || warn.mock.calls.join().includes("it starts without its stored"),
+      end === "failed" || JSON.stringify(warn.mock.calls).includes("it starts without its stored"),
     );
   }
   return reports;

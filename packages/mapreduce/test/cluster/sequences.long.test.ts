@@ -127,7 +127,7 @@ it("a run does not depend on the earlier runs of its workers, even with the same
   await using ofWorker = network.transport("worker");
   await Promise.all([transport.start(), ofWorker.start()]);
   await using tasks = threadTasks();
-  await using _worker = await startWorker(
+  await using _ = await startWorker(
     { masters: ["master"], directory: join(directory, "worker"), slots: 1, heartbeatMs: 50 },
     { transport: ofWorker, runTask: tasks.runTask },
   );
@@ -164,7 +164,7 @@ it.each(["job", "chain"])("a %s keeps only the tasks that its own run committed"
   await using ofWorker = network.transport("worker");
   await Promise.all([transport.start(), ofWorker.start()]);
   await using tasks = threadTasks();
-  await using _worker = await startWorker(
+  await using _ = await startWorker(
     { masters: ["master"], directory: path("worker"), slots: 1, heartbeatMs: 50 },
     { transport: ofWorker, runTask: tasks.runTask },
   );
@@ -207,5 +207,5 @@ it.each(["job", "chain"])("a %s keeps only the tasks that its own run committed"
   expect(warn).not.toHaveBeenCalled();
   job = clusterJob(path("job.mjs"), { ...options, args: { ...args, day: "wednesday" } });
   await run("tuesday", job.output);
-  expect(String(warn.mock.calls[0])).toContain("other args or input");
+  expect(warn.mock.calls[0]?.[0]).toContain("other args or input");
 });

@@ -18,12 +18,12 @@ function selfJoin(changes) {
 function churnRows(write) {
   const live = new Set();
   return {
-    observe({ leftId, after }) {
+    observe: ({ leftId, after }) => {
       if (after === undefined) live.delete(leftId);
       else live.add(leftId);
       return leftId;
     },
-    async cycle(cycle) {
+    cycle: async (cycle) => {
       const ids = namesOf(cycle, ROWS_PER_CYCLE);
       await write(ids.map((id) => ({ id, isDeleted: false })));
       await until(() => live.size === ROWS_PER_CYCLE);

@@ -1,5 +1,4 @@
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
-import { isDeepStrictEqual } from "node:util";
 import { validate } from "../../stream-error.ts";
 import { shallowCopy } from "../aggregate.ts";
 import type { CoProcessFactory } from "../co-process.ts";
@@ -42,6 +41,9 @@ export interface RowJoinOptions<Left, Right> {
   readonly right: TableRows<Right>;
   readonly skipUnchanged?: boolean;
 }
+
+/** Whether a row or result equals the one that it replaces. */
+type Comparison = (one: unknown, other: unknown) => boolean;
 
 /** Puts a row under a join key. Without `row`, it removes the row from that key. */
 export interface RowUpdate<T> {
@@ -94,7 +96,7 @@ export function rowJoinOptions<Left, Right>(
  */
 export function pairRows<Left, Right, Out>(
   join: (left: Left, right: Right) => Out,
-  skipUnchanged: boolean,
+  isUnchanged: Comparison | undefined,
 ): CoProcessFactory<Key, RowUpdate<Left>, RowUpdate<Right>, PairUpdate<Out>> {
   return (context) => {
     const state = context.state as OperatorStates;
@@ -107,7 +109,7 @@ export function pairRows<Left, Right, Out>(
       resultOf: (own: Own, other: Other) => Out,
     ) => {
       return ({ key, id, row }: RowUpdate<Own>, timestampMs: number): void => {
-        if (skipUnchanged && row !== undefined && isDeepStrictEqual(row, own.get(id)?.row)) {
+        if (row !== undefined && isUnchanged?.(row, own.get(id)?.row)) {
           return own.set(id, { row, timestampMs });
         }
         let failure: { readonly error: unknown } | undefined;
@@ -140,7 +142,7 @@ export function pairRows<Left, Right, Out>(
  * emits the results of one join key at a time. Those of others wait until that key has none left.
  */
 export function orderResults<Out>(
-  skipUnchanged: boolean,
+  isUnchanged: Comparison | undefined,
 ): ProcessFactory<Key, PairUpdate<Out>, TableJoinChange<Out>> {
   return (context) => {
     const currentKey = context.state.value<Key>("join key");
@@ -149,7 +151,7 @@ export function orderResults<Out>(
     const publish = (rightId: Key, after: Out | undefined, timestampMs: number): void => {
       const before = results.get(rightId);
       if (before === undefined && after === undefined) return;
-      if (skipUnchanged && isDeepStrictEqual(before, after)) return;
+      if (isUnchanged?.(before, after)) return;
       if (after === undefined) results.delete(rightId);
       else results.set(rightId, after);
       context.emit(

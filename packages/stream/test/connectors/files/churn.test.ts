@@ -119,7 +119,7 @@ describe.each([
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
     await run();
-    expect(String(warn.mock.calls[0])).toContain("its first 5 bytes are skipped");
+    expect(warn.mock.calls[0]?.[0]).toContain("its first 5 bytes are skipped");
   });
 
   it("a newer file with the same name and content is read", async () => {

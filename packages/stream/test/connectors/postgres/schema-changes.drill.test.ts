@@ -223,7 +223,7 @@ describe.skipIf(missing !== "")(`postgresChanges under generated schema changes$
         await run(command.sql);
         await write();
         const outcome = await copy.compare();
-        const warnings = warn.mock.calls.join();
+        const warnings = JSON.stringify(warn.mock.calls);
         const hasWarned = /may be outdated|have the (generated )?column/.test(warnings);
         if (!isJustified(command, outcome, hasWarned))
           faults.push(`${outcome} after ${command.sql} ${warnings}`);
