@@ -19,10 +19,11 @@ export function valueAt(row: Row, column: string): Value {
 
 /** Returns a key for a `Map`. Equal numbers of different types have the same one. */
 export function keyOfValue(value: Value): unknown {
+  if (typeof value === "number") return isPlain(value) ? value : keyOfValue(Decimal.from(value));
   if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : value;
   if (!(value instanceof Decimal)) return value;
-  const text = value.toString();
   if (value.scale === 0) return keyOfValue(value.units);
+  const text = value.toString();
   return String(Number(text)) === text ? Number(text) : text;
 }
 
@@ -49,8 +50,15 @@ export function isSameRow(left: Row, right: Row): boolean {
   return true;
 }
 
+/** False for a number that is printed with an exponent, or is beyond the safe integers. */
+function isPlain(value: number): boolean {
+  const size = Math.abs(value);
+  return (size >= 1e-6 && size <= Number.MAX_SAFE_INTEGER) || size === 0 || !Number.isFinite(size);
+}
+
 function encode(value: Value): string {
-  return typeof value === "string" ? `${value.length}:${value}` : `${String(value)},`;
+  if (typeof value === "string") return `${value.length}:${value}`;
+  return `${String(typeof value === "number" ? keyOfValue(value) : value)},`;
 }
 
 /** An error in the definition of a view, which a rebuild would only repeat. */
