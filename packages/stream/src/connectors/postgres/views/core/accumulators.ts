@@ -112,7 +112,7 @@ export class Extreme implements Accumulator {
     if (typeof value === "string" && !TIME.test(value)) {
       throw viewError(
         `cannot find the minimum or maximum of ${this.#column}, because the order of text depends ` +
-          "on a collation. Use a number, or a time in the years 1 to 9999",
+          "on a collation. Use a number, a date or a timestamp",
       );
     }
     const added = this.#values.add(value, weight);
@@ -130,7 +130,14 @@ export class Extreme implements Accumulator {
 function isLess({ value: a }: Counted, { value: b }: Counted): boolean {
   if (a instanceof Decimal || b instanceof Decimal)
     return Decimal.from(a as Decimal).compare(b as Decimal) < 0;
+  const years = typeof a === "string" ? yearOf(a) - yearOf(b as string) : 0;
+  if (years) return years < 0;
   return a < b || (Number.isNaN(b) && !Number.isNaN(a));
+}
+
+/** NaN for the two infinities, whose text sorts before and after all digits. */
+function yearOf(time: string): number {
+  return Number.parseInt(time, 10) * (time.endsWith("BC") ? -1 : 1);
 }
 
 function isGreater(a: Counted, b: Counted): boolean {

@@ -8,8 +8,8 @@ export type Row = Readonly<Record<string, Value>>;
 /** Adds `weight` copies of a row, or removes them if it is negative. */
 export type Emit = (row: Row, weight: number) => void;
 
-/** A date or timestamp as PostgreSQL prints it in UTC. The order of the text is that of the time. */
-export const TIME: RegExp = /^(?:\d{4}-\d\d-\d\d( [\d:.]+)?(\+00)?|-?infinity)$/;
+/** A date or timestamp as PostgreSQL prints it in UTC. Within a year, the text sorts by time. */
+export const TIME: RegExp = /^(?:\d{4,}-\d\d-\d\d( [\d:.]+)?(\+00)?(?: BC)?|-?infinity)$/;
 
 export function valueAt(row: Row, column: string): Value {
   const value = row[column];
