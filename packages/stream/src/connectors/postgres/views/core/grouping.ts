@@ -54,11 +54,12 @@ export class Grouping implements Operator {
     for (const group of this.#changed) {
       const row = group.rows > 0 || this.#columns.length === 0 ? this.#resultOf(group) : undefined;
       if (row && group.isEmitted && isSameRow(row, group.row)) continue;
+      // Adding first spares a left join from emitting its rows as unmatched in between.
+      if (row) this.#emit(row, 1);
       if (group.isEmitted) this.#emit(group.row, -1);
       if (row) {
         group.row = row;
         group.isEmitted = true;
-        this.#emit(row, 1);
       } else {
         this.#size.remove(group.key, 2 + this.#aggregates.length);
         this.#groups.delete(group.key);
