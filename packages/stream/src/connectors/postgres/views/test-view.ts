@@ -15,7 +15,7 @@ export interface ViewTest<R> {
 /**
  * Computes a view without a database, from tables that are empty at first.
  *
- * @throws {StreamError} `invalid-option`
+ * @throws {StreamError} `invalid-option` or `invalid-graph`
  */
 export function testView<R>(view: View<R>): ViewTest<R> {
   validate.argument("view", view, VIEW);

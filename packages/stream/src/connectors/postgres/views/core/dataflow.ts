@@ -1,3 +1,4 @@
+import { StreamError } from "../../../../stream-error.ts";
 import { addToBag, type Bag } from "./bag.ts";
 import type { Emit, Row } from "./rows.ts";
 import { StateSize } from "./state-size.ts";
@@ -55,8 +56,13 @@ export class Dataflow {
     const emit = (row: Row, weight: number): void => {
       for (const consumer of consumers) consumer(row, weight);
     };
-    if ("table" in plan) this.tables.set(plan.table, emit);
-    else {
+    if ("table" in plan) {
+      if (this.tables.has(plan.table)) {
+        const message = `the table ${plan.table} is declared twice. Use the views of one postgresViews`;
+        throw new StreamError("invalid-graph", message);
+      }
+      this.tables.set(plan.table, emit);
+    } else {
       const operator = plan.create(emit, this.size);
       for (const [at, input] of plan.inputs.entries())
         this.#consumersOf(input).push(operator.inputs[at]!);
