@@ -11,6 +11,7 @@ export {
   postgresChanges,
   type PostgresChangesOptions,
 } from "./changes/postgres-changes.ts";
+export type { TimeText } from "./views/columns.ts";
 export { Decimal } from "./views/core/decimal.ts";
 export { type PostgresViews, postgresViews } from "./views/postgres-views.ts";
 export { testView, type ViewTest } from "./views/test-view.ts";

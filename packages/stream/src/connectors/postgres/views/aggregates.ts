@@ -1,6 +1,6 @@
 import { is, type Rule } from "@quorate/runtime/options";
 import { validate } from "../../../stream-error.ts";
-import type { Time } from "./columns.ts";
+import type { TimeText } from "./columns.ts";
 import { Average, Count, DistinctCount, Extreme, Sum } from "./core/accumulators.ts";
 import type { Decimal } from "./core/decimal.ts";
 import type { AggregateDefinition } from "./core/grouping.ts";
@@ -31,8 +31,8 @@ export interface Group<R, Empty = never> {
   /** Takes the same values as `sum`. */
   avg<C extends ColumnsOf<R, Numeric>>(column: C): Aggregate<Decimal | Extract<R[C], null> | Empty>;
   /** Takes numbers or times, but no text, whose order depends on a collation. */
-  min<C extends ColumnsOf<R, Numeric | Time>>(column: C): Aggregate<R[C] | Empty>;
-  max<C extends ColumnsOf<R, Numeric | Time>>(column: C): Aggregate<R[C] | Empty>;
+  min<C extends ColumnsOf<R, Numeric | TimeText>>(column: C): Aggregate<R[C] | Empty>;
+  max<C extends ColumnsOf<R, Numeric | TimeText>>(column: C): Aggregate<R[C] | Empty>;
 }
 
 type Unnamed = Omit<AggregateDefinition, "name">;

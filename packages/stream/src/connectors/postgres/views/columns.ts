@@ -2,7 +2,7 @@ import type { ValueParser } from "../changes/row-parser.ts";
 import { Decimal } from "./core/decimal.ts";
 
 /** A date or timestamp in UTC, such as `2030-01-31` or `2030-01-31 09:30:00.000001+00`. */
-export type Time = `${number}-${string}` | "infinity" | "-infinity";
+export type TimeText = `${number}-${string}` | "infinity" | "-infinity";
 
 interface Values {
   int: number;
@@ -11,8 +11,8 @@ interface Values {
   float: number;
   text: string;
   boolean: boolean;
-  date: Time;
-  timestamp: Time;
+  date: TimeText;
+  timestamp: TimeText;
 }
 
 type Kind = keyof Values;

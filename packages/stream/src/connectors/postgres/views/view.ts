@@ -13,8 +13,8 @@ import { Join } from "./core/join.ts";
 import { guarded, rowBuilder, type RowFunction } from "./core/row-functions.ts";
 import type { Value } from "./core/rows.ts";
 
-/** What a function may return as a row, and the row that results. */
-type Returned<S> = object & { [C in keyof S]: Value | undefined };
+/** What a function may return as a row, which has no optional columns, and the row that results. */
+type Returned<S> = object & Record<keyof S, Value | undefined>;
 type Stored<S> = { -readonly [C in keyof S]: NullIfUndefined<S[C]> } & {};
 type NullIfUndefined<V> = V extends undefined ? null : V;
 
@@ -32,7 +32,10 @@ export const VIEW: Rule = { expected: "a view", accepts: (value) => value instan
  * A query whose rows have the type `R`. Like a query in SQL, it can have duplicate rows.
  *
  * The functions are called again to remove a row, so they must depend only on their arguments, and
- * must not modify them. The methods throw a `StreamError` with the code `invalid-option`.
+ * must not modify them. They also receive rows and pairs that exist only between two commits, such
+ * as a new row with an earlier count of 0, and must not throw for those.
+ *
+ * The methods throw a `StreamError` with the code `invalid-option`.
  */
 export class View<R> {
   /** @internal */
@@ -78,7 +81,10 @@ export class View<R> {
     return new View(this.#join("join", other, on, select));
   }
 
-  /** Same as `join`, but a row without a match is paired with `undefined`. */
+  /**
+   * Same as `join`, but a row without a match is paired with `undefined`. Name the columns of the
+   * right side, as in `region: right?.region`, because `...right` would then add none.
+   */
   leftJoin<O, S extends Returned<S>>(
     other: View<O>,
     on: On<R, O>,

@@ -46,7 +46,12 @@ export class Decimal {
     return new Decimal(this.units * other.units, this.scale + other.scale);
   }
 
-  /** Rounds as PostgreSQL does: half away from zero, to at least 16 significant digits. */
+  /**
+   * Rounds half away from zero, to at least 16 significant digits. The result is PostgreSQL's for
+   * `trim_scale(a) / trim_scale(b)`.
+   *
+   * @throws {RangeError} If the operand is zero.
+   */
   dividedBy(operand: Operand): Decimal {
     const other = Decimal.from(operand);
     const [top, bottom] = [firstGroup(this), firstGroup(other)];
