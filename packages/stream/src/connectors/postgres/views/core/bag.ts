@@ -9,13 +9,13 @@ export function addToBag(bag: Bag, row: Row, weight: number, size: StateSize): n
   const id = idOf(row);
   const entry = bag.get(id);
   if (!entry) {
-    size.add(id);
+    size.addRow(id, row);
     bag.set(id, { row, weight });
     return weight;
   }
   entry.weight += weight;
   if (entry.weight === 0) {
-    size.remove(id);
+    size.removeRow(id, entry.row);
     bag.delete(id);
   }
   return entry.weight;

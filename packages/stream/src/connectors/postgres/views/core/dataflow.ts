@@ -43,7 +43,7 @@ export class Dataflow {
     for (const operator of this.#operators) operator.flush?.();
     const changes = this.#changes;
     this.#changes = changes.map(() => new Map());
-    for (const bag of changes) for (const id of bag.keys()) this.size.remove(id);
+    for (const bag of changes) for (const [id, { row }] of bag) this.size.removeRow(id, row);
     return changes;
   }
 

@@ -29,16 +29,15 @@ export function keyOfValue(value: Value): unknown {
 
 export function keyOf(row: Row, columns: readonly string[]): unknown {
   if (columns.length === 1) return keyOfValue(valueAt(row, columns[0]!));
-  let key = "";
-  for (const column of columns) key += encode(valueAt(row, column));
-  return key;
+  return columns.map((column) => encode(valueAt(row, column))).join();
 }
 
 /** Identifies a row by its values. All rows of a view have their columns in the same order. */
 export function idOf(row: Row): string {
-  let id = "";
-  for (const column in row) id += encode(row[column]!);
-  return id;
+  // A string that is built with `+=` keeps all of its parts in memory.
+  const parts: string[] = [];
+  for (const column in row) parts.push(encode(row[column]!));
+  return parts.join();
 }
 
 export function isSameRow(left: Row, right: Row): boolean {
@@ -58,7 +57,7 @@ function isPlain(value: number): boolean {
 
 function encode(value: Value): string {
   if (typeof value === "string") return `${value.length}:${value}`;
-  return `${String(typeof value === "number" ? keyOfValue(value) : value)},`;
+  return String(typeof value === "number" ? keyOfValue(value) : value);
 }
 
 /** An error in the definition of a view, which a rebuild would only repeat. */
