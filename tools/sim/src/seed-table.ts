@@ -69,6 +69,7 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   "paxos-slow-links": 16,
   "zab-slow-links": 16,
   "stream-tasks": 50,
+  "stream-views": 50,
   "raft-canary": 4,
   "paxos-canary": 4,
   "zab-canary": 4,
