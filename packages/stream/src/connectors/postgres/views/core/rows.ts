@@ -8,8 +8,8 @@ export type Row = Readonly<Record<string, Value>>;
 /** Adds `weight` copies of a row, or removes them if it is negative. */
 export type Emit = (row: Row, weight: number) => void;
 
-/** A date or timestamp as PostgreSQL prints it in UTC. The order of the text is that of the time. */
-export const TIME: RegExp = /^(?:\d{4}-\d\d-\d\d( [\d:.]+)?(\+00)?|-?infinity)$/;
+/** A date or timestamp as PostgreSQL prints it in UTC. Within a year, the text sorts by time. */
+export const TIME: RegExp = /^(?:\d{4,}-\d\d-\d\d( [\d:.]+)?(\+00)?(?: BC)?|-?infinity)$/;
 
 export function valueAt(row: Row, column: string): Value {
   const value = row[column];
@@ -19,25 +19,25 @@ export function valueAt(row: Row, column: string): Value {
 
 /** Returns a key for a `Map`. Equal numbers of different types have the same one. */
 export function keyOfValue(value: Value): unknown {
+  if (typeof value === "number") return isPlain(value) ? value : keyOfValue(Decimal.from(value));
   if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : value;
   if (!(value instanceof Decimal)) return value;
-  const text = value.toString();
   if (value.scale === 0) return keyOfValue(value.units);
+  const text = value.toString();
   return String(Number(text)) === text ? Number(text) : text;
 }
 
 export function keyOf(row: Row, columns: readonly string[]): unknown {
   if (columns.length === 1) return keyOfValue(valueAt(row, columns[0]!));
-  let key = "";
-  for (const column of columns) key += encode(valueAt(row, column));
-  return key;
+  return columns.map((column) => encode(valueAt(row, column))).join();
 }
 
 /** Identifies a row by its values. All rows of a view have their columns in the same order. */
 export function idOf(row: Row): string {
-  let id = "";
-  for (const column in row) id += encode(row[column]!);
-  return id;
+  // A string that is built with `+=` keeps all of its parts in memory.
+  const parts: string[] = [];
+  for (const column in row) parts.push(encode(row[column]!));
+  return parts.join();
 }
 
 export function isSameRow(left: Row, right: Row): boolean {
@@ -49,8 +49,15 @@ export function isSameRow(left: Row, right: Row): boolean {
   return true;
 }
 
+/** False for a number that is printed with an exponent, or is beyond the safe integers. */
+function isPlain(value: number): boolean {
+  const size = Math.abs(value);
+  return (size >= 1e-6 && size <= Number.MAX_SAFE_INTEGER) || size === 0 || !Number.isFinite(size);
+}
+
 function encode(value: Value): string {
-  return typeof value === "string" ? `${value.length}:${value}` : `${String(value)},`;
+  if (typeof value === "string") return `${value.length}:${value}`;
+  return String(typeof value === "number" ? keyOfValue(value) : value);
 }
 
 /** An error in the definition of a view, which a rebuild would only repeat. */
