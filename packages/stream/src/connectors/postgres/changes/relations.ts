@@ -29,6 +29,7 @@ export class Relations {
   /** Replaced when columns change, because earlier positions refer to the old array. */
   tables: readonly TrackedTable[];
   readonly #slot: string;
+  readonly #storage: ChangesPosition["storage"];
   readonly #types: Types;
   readonly #baseTypes = new Map<number, number>();
   readonly #relations = new Map<number, Relation>();
@@ -36,9 +37,10 @@ export class Relations {
   /** The partitions that lack the full identity, and the columns that their old rows omit. */
   readonly #keyOnly = new Map<number, { root: number; omitted: ReadonlySet<string> }>();
 
-  constructor({ slot, tables }: ChangesPosition, types: Types) {
+  constructor({ slot, tables, storage }: ChangesPosition, types: Types) {
     this.tables = tables;
     this.#slot = slot;
+    this.#storage = storage;
     this.#types = types;
   }
 
@@ -52,6 +54,12 @@ export class Relations {
   }
 
   definePartition(root: number, { oid, columns, hasFullIdentity }: Relation): void {
+    // The catalog shows nothing if the partition is gone again by the next check.
+    if (
+      this.#types.declared &&
+      this.#storage?.some((each) => each.oid === root && !each.leaves[oid])
+    )
+      throw positionLost(this.#slot, "a table has a new partition");
     const omitted = columns.filter(({ isIdentity }) => !isIdentity).map(({ name }) => name);
     if (hasFullIdentity || omitted.length === 0) this.#keyOnly.delete(oid);
     else this.#keyOnly.set(oid, { root, omitted: new Set(omitted) });
