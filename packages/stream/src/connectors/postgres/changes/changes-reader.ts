@@ -12,7 +12,14 @@ import {
 } from "./position.ts";
 import { checkStillPublished, describePublished, publish } from "./publication.ts";
 import type { DeclaredColumns, ValueParser } from "./row-parser.ts";
-import { INSUFFICIENT_PRIVILEGE, quoteName, quoteText, Session, sqlStateOf } from "./session.ts";
+import {
+  INSUFFICIENT_PRIVILEGE,
+  noResponse,
+  quoteName,
+  quoteText,
+  Session,
+  sqlStateOf,
+} from "./session.ts";
 import { checkReplaceable, markSlot, unmarkMissingSlot, unmarkSlot } from "./slot-marker.ts";
 import { SlotStream } from "./slot-stream.ts";
 import { checkSlot, dropSlot, identifyServer, lockSlot, readSlot } from "./slot.ts";
@@ -155,6 +162,7 @@ export class ChangesReader {
     const replication = this.#replication;
     const version = await this.#connectSql();
     const pid = await this.#connectReplication();
+    if (declared) await replication.watch(clock, timeoutMs);
     this.#waitingPid = pid;
     this.#busyTicks = undefined;
     // A slot's name has at most 63 characters.
@@ -270,13 +278,8 @@ export class ChangesReader {
     const tickMs = Math.min(pollMs, timeoutMs / 4);
     this.#timer = clock.setTimer(tickMs, () => {
       if (this.#busyTicks !== undefined) this.#busyTicks++;
-      if (
-        Math.max(this.#busyTicks ?? 0, this.#stream?.missedHeartbeats ?? 0) * tickMs >
-        timeoutMs
-      ) {
-        const message = `PostgreSQL did not respond within timeoutMs (${timeoutMs})`;
-        return this.#fail(new StreamError("unavailable", message));
-      }
+      if (Math.max(this.#busyTicks ?? 0, this.#stream?.missedHeartbeats ?? 0) * tickMs > timeoutMs)
+        return this.#fail(noResponse(timeoutMs));
       this.#scheduleTick();
       this.#stream?.heartbeat();
       void this.#poll();

@@ -1,4 +1,7 @@
+import type { Socket } from "node:net";
+import type { Clock, Timer } from "@quorate/runtime";
 import type { Client, Connection, FieldDef, Pool, QueryConfig, QueryResult } from "pg";
+import { StreamError } from "../../../stream-error.ts";
 import { CONNECTION_ADVICE, withAdvice } from "../transactions.ts";
 import type { Tuple } from "./pgoutput.ts";
 import type { ValueParser } from "./row-parser.ts";
@@ -27,6 +30,13 @@ export function quoteText(text: string): string {
 
 export const INSUFFICIENT_PRIVILEGE = "42501";
 
+export function noResponse(timeoutMs: number): StreamError {
+  return new StreamError(
+    "unavailable",
+    `PostgreSQL did not respond within timeoutMs (${timeoutMs})`,
+  );
+}
+
 export function sqlStateOf(error: unknown): unknown {
   return (Object(error) as { readonly code?: unknown }).code;
 }
@@ -41,6 +51,8 @@ export class Session {
   readonly #pool: Pool;
   readonly #client: Client;
   #pendingBytes = 0;
+  #timer: Timer | undefined;
+  #observer: Session | undefined;
   #isWoken = false;
   #onWake: (() => void) | undefined;
 
@@ -75,6 +87,34 @@ export class Session {
     const options = this.#pool.options as { onConnect?(client: Client): unknown };
     await options.onConnect?.(this.#client);
     await Promise.all(this.#pool.listeners("connect").map(async (hook) => hook(this.#client)));
+  }
+
+  /**
+   * Fails the session if a command is silent for `timeoutMs` although the server is not working on
+   * it. Another connection finds that out, so a slow command may take any time.
+   */
+  async watch(clock: Clock, timeoutMs: number): Promise<void> {
+    const { pid } = await this.command<"pid">("SELECT pg_backend_pid() AS pid");
+    const client = this.#client as Client & { readonly readyForQuery: boolean };
+    const socket = client.connection.stream as Socket;
+    const traffic = (): number => socket.bytesRead + socket.bytesWritten;
+    const check = async (before: number): Promise<void> => {
+      if (client.readyForQuery || this.isPaused || traffic() !== before) return;
+      const other = (this.#observer = new Session(this.#pool));
+      await other.connect();
+      const working = await other.select(`SELECT FROM pg_stat_activity
+        WHERE pid = ${pid} AND coalesce(wait_event, '') NOT IN ('ClientRead', 'ClientWrite')`);
+      other.close();
+      if (working.length === 0 && traffic() === before) this.fail(noResponse(timeoutMs));
+    };
+    const schedule = (before: number): void => {
+      this.#timer = clock.setTimer(timeoutMs, () => {
+        this.#observer?.close();
+        check(before).catch(() => {});
+        schedule(traffic());
+      });
+    };
+    if (!this.failure) schedule(traffic());
   }
 
   parserOf(oid: number): ValueParser {
@@ -159,6 +199,8 @@ export class Session {
   /** Closes the connection without waiting for the server. Pending calls reject. */
   fail(error: unknown): void {
     this.failure ??= error;
+    this.#timer?.cancel();
+    this.#observer?.close();
     this.#client.connection.stream.destroy();
     this.wake();
   }

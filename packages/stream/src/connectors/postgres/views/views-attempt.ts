@@ -3,7 +3,7 @@ import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";
 import { ChangesReader, NO_TIMEOUTS, UTC_FORMATS } from "../changes/changes-reader.ts";
 import type { DeclaredColumns } from "../changes/row-parser.ts";
-import { Session } from "../changes/session.ts";
+import { noResponse, Session } from "../changes/session.ts";
 import { checkServer, checkTables } from "../changes/tables.ts";
 import { DURABLE_COMMIT } from "../transactions.ts";
 import { Dataflow } from "./core/dataflow.ts";
@@ -78,6 +78,9 @@ export class ViewsAttempt {
     // A paused run must not keep its successor waiting for the status row.
     await sql.command(`${NO_TIMEOUTS}; ${UTC_FORMATS}; SET jit = off; SET row_security = off;
       SET idle_in_transaction_session_timeout = ${settings.timeoutMs}`);
+    // Nor must a stopped one that was waiting for a lock. A server on Windows rejects this setting.
+    await sql.command(`SET client_connection_check_interval = ${POLL_MS}`).catch(() => {});
+    await sql.watch(settings.clock, settings.timeoutMs);
     await this.#status.createTable(sql);
     await this.#status.poll(sql);
     for (;;) {
@@ -147,14 +150,14 @@ export class ViewsAttempt {
 
   async #probe(): Promise<Probe> {
     const { requests } = this.#progress;
-    const point = await this.#withTimeout(this.#status.poll(this.#sql));
+    const point = await this.#status.poll(this.#sql);
     return { ...point, requests, offsetMs: this.#settings.clock.now() - point.timeMs };
   }
 
   /** The schema is read after the cut, so it shows every command that precedes the cut. */
   async #checkedCut(lsn: bigint): Promise<Cut> {
     const cut = await this.#state.cut(lsn);
-    const table = await this.#withTimeout(this.#changedTable());
+    const table = await this.#changedTable();
     if (table === undefined) return cut;
     throw new StreamError(
       "position-lost",
@@ -184,10 +187,7 @@ export class ViewsAttempt {
   /** For work whose duration does not depend on the data. */
   #withTimeout<T>(work: Promise<T>): Promise<T> {
     const { clock, timeoutMs } = this.#settings;
-    const message = `PostgreSQL did not respond within timeoutMs (${timeoutMs})`;
-    const timer = clock.setTimer(timeoutMs, () =>
-      this.end(new StreamError("unavailable", message)),
-    );
+    const timer = clock.setTimer(timeoutMs, () => this.end(noResponse(timeoutMs)));
     return work.finally(() => timer.cancel());
   }
 }

@@ -1,14 +1,15 @@
-// Writes the rows of a view in the session's open transaction. Values travel as a JSON parameter,
-// and the server converts each to its column's type.
+// Writes the rows of a view in the session's open transaction. Values travel as a JSON literal,
+// and the server converts each to its column's type. A parameter would not do: the server has no
+// timeout for a client that stops while sending one, which would keep the status row locked.
 import { StreamError } from "../../../../stream-error.ts";
-import { quoteName, type Session } from "../../changes/session.ts";
+import { quoteName, quoteText, type Session } from "../../changes/session.ts";
 import { setupError } from "../../changes/tables.ts";
 import type { Bag } from "../core/bag.ts";
 import { keyOf, negativeCount, type Row, valueAt } from "../core/rows.ts";
 import { columnOf, type OutputTable } from "./output-checks.ts";
 
-/** A statement's parameter ends with the row that brings it to this many characters. */
-const MAX_PARAMETER_LENGTH = 2 ** 20;
+/** A statement's literal ends with the row that brings it to this many characters. */
+const MAX_LITERAL_LENGTH = 2 ** 20;
 const STAGED = "pg_temp.quorate_staged";
 
 interface Change {
@@ -22,10 +23,10 @@ export async function replaceRows(sql: Session, table: OutputTable, bag: Bag): P
   const [first] = bag.values();
   if (!first) return void (await sql.command(`DELETE FROM ${table.sqlName}`));
   for (const { weight } of bag.values()) if (weight < 0) throw negativeCount();
-  const { names, keys, definition, source, update, insert, differs } = clausesOf(table, first.row);
+  const { names, keys, definition, update, insert, differs } = clausesOf(table, first.row);
   await sql.command(`CREATE TABLE ${STAGED} (${definition})`);
-  for (const json of parametersOf(bag.values(), names))
-    await sql.query({ text: `INSERT INTO ${STAGED} SELECT * FROM ${source}`, values: [json] });
+  for (const source of sourcesOf(bag.values(), names, definition))
+    await sql.command(`INSERT INTO ${STAGED} SELECT * FROM ${source}`);
   await sql.command(`ANALYZE ${STAGED}`);
   const key = keys.map(({ from }) => from).join();
   const [duplicate] = await sql.select<{ key: string }[]>(`
@@ -57,16 +58,17 @@ export async function replaceRows(sql: Session, table: OutputTable, bag: Bag): P
 export async function applyChanges(sql: Session, table: OutputTable, bag: Bag): Promise<void> {
   for (const changes of byNullColumns(table, bag)) {
     const { row } = changes[0]!;
-    const { names, keys, source, update, insert } = clausesOf(table, row);
+    const { names, keys, definition, update, insert } = clausesOf(table, row);
     const matches = all(
       keys.map(({ name, to, from }) => `t.${to} ${row[name] === null ? "IS NULL" : `= ${from}`}`),
     );
-    const text = `MERGE INTO ${table.sqlName} t USING ${source} ON ${matches}
-      WHEN MATCHED AND s.weight = -1 THEN DELETE WHEN MATCHED AND s.weight = 0 THEN ${update}
-      WHEN NOT MATCHED AND s.weight = 1 THEN ${insert}`;
     let written = 0;
-    for (const json of parametersOf(changes, names))
-      written += (await sql.query({ text, values: [json] })).rowCount ?? 0;
+    for (const source of sourcesOf(changes, names, definition)) {
+      const text = `MERGE INTO ${table.sqlName} t USING ${source} ON ${matches}
+        WHEN MATCHED AND s.weight = -1 THEN DELETE WHEN MATCHED AND s.weight = 0 THEN ${update}
+        WHEN NOT MATCHED AND s.weight = 1 THEN ${insert}`;
+      written += (await sql.query({ text })).rowCount ?? 0;
+    }
     if (written !== changes.length) throw mismatch(table);
   }
 }
@@ -96,10 +98,7 @@ function mismatch({ table }: OutputTable): StreamError {
 }
 
 /** Parts of a statement with the output `t` and the view's rows `s`. */
-interface Clauses extends Record<
-  "definition" | "source" | "update" | "insert" | "differs",
-  string
-> {
+interface Clauses extends Record<"definition" | "update" | "insert" | "differs", string> {
   readonly names: readonly string[];
   readonly keys: readonly { name: string; to: string; from: string; isNullable: boolean }[];
 }
@@ -109,7 +108,7 @@ function clausesOf(table: OutputTable, row: Row): Clauses {
   const names = Object.keys(row);
   const columns = names.map((name, at) => {
     const { sqlType, isNullable } = columnOf(table, name);
-    // As a field of the parameter, the text for a JSON column would become a JSON string.
+    // As a field of the literal, the text for a JSON column would become a JSON string.
     const [type, cast] = /^jsonb?$/.test(sqlType) ? ["text", `::${sqlType}`] : [sqlType, ""];
     return { name, type, isNullable, to: quoteName(name), from: `s.c${at}${cast}` };
   });
@@ -120,7 +119,6 @@ function clausesOf(table: OutputTable, row: Row): Clauses {
     names,
     keys: table.key.map((name) => columns[names.indexOf(name)]!),
     definition,
-    source: `json_to_recordset($1) s (${definition})`,
     update: `UPDATE SET (${targets}) = ROW(${values})`,
     insert: `INSERT (${targets}) VALUES (${values})`,
     differs: `ROW(${columns.map(({ to }) => `t.${to}`).join()})::text <> ROW(${values})::text`,
@@ -131,16 +129,21 @@ function all(conditions: readonly string[]): string {
   return conditions.join(" AND ") || "true";
 }
 
-function* parametersOf(changes: Iterable<Change>, names: readonly string[]): Generator<string> {
+function* sourcesOf(
+  changes: Iterable<Change>,
+  names: readonly string[],
+  definition: string,
+): Generator<string> {
   let json = "";
+  const source = (): string => `json_to_recordset(${quoteText(`${json}]`)}) s (${definition})`;
   for (const { row, weight } of changes) {
     json += `${json ? "," : "["}{"weight":${weight}`;
     for (const [at, name] of names.entries())
       if (row[name] !== null) json += `,"c${at}":${JSON.stringify(String(row[name]))}`;
     json += "}";
-    if (json.length < MAX_PARAMETER_LENGTH) continue;
-    yield `${json}]`;
+    if (json.length < MAX_LITERAL_LENGTH) continue;
+    yield source();
     json = "";
   }
-  if (json) yield `${json}]`;
+  if (json) yield source();
 }
