@@ -2,7 +2,7 @@ import { emitWarning, pause } from "@quorate/runtime";
 import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";
 import { START_OVER } from "../changes/position.ts";
-import { sqlStateOf } from "../changes/session.ts";
+import { INSUFFICIENT_PRIVILEGE, sqlStateOf } from "../changes/session.ts";
 import { StatusRow } from "./database/status-row.ts";
 import { ViewsAttempt } from "./views-attempt.ts";
 import type { ViewsSettings } from "./views-options.ts";
@@ -101,15 +101,17 @@ function isPermanent({ code, cause }: StreamError, hasCommitted: boolean): boole
   );
 }
 
-/**
- * The checks that views share with `postgresChanges` address its users. The result also has a stack
- * of its own, because an unformatted one keeps the failed attempt's state in memory.
- */
+/** The checks that views share with `postgresChanges` address its users. */
 function reworded(error: unknown): StreamError {
-  if (!(error instanceof StreamError))
-    return new StreamError("unavailable", reasonOf(error), { cause: error });
-  const message = error.message
+  const { code, cause } =
+    error instanceof StreamError ? error : { code: "unavailable" as const, cause: error };
+  // Until a stack is formatted, it keeps the failed attempt's state in memory.
+  if (cause instanceof Error) void cause.stack;
+  let message = (error instanceof StreamError ? error.message : reasonOf(error))
     .replace(/^postgresChanges/, "postgresViews")
     .replace(`. ${START_OVER}`, "");
-  return new StreamError(error.code, message, error.cause ? { cause: error.cause } : {});
+  const state = String(sqlStateOf(cause));
+  if (state === INSUFFICIENT_PRIVILEGE) message += ". Grant the privilege to the pool's user";
+  if (code === "sink-failed" && /^2[23]/.test(state)) message += ". Change the table or its view";
+  return new StreamError(code, message, cause ? { cause } : {});
 }

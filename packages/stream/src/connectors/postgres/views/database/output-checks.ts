@@ -15,6 +15,7 @@ export interface OutputTable extends Output {
 interface OutputFacts extends Omit<OutputTable, keyof Output> {
   /** The table, its partitions, and the tables of which it is a partition. */
   readonly family: readonly number[];
+  readonly hasChildren: boolean;
   readonly hasUniqueKey: boolean;
   readonly fixes: readonly string[];
 }
@@ -35,6 +36,8 @@ export async function checkOutputs(
     if (inputs.some(({ oid }) => family.includes(oid)))
       throw setupError(`cannot write ${table}, which is also an input. Use another table`);
     if (tables.some(({ oid }) => family.includes(oid))) throw setupError(`keeps ${table} twice`);
+    if (facts.hasChildren)
+      throw setupError(`cannot write ${table}, which other tables inherit from. Use partitions`);
     for (const name of key) columnOf({ table, columns }, name);
     if (key.length > 0 && !facts.hasUniqueKey) {
       const index = `CREATE UNIQUE INDEX ON ${sqlName} (${key.map(quoteName).join(", ")}) NULLS NOT DISTINCT`;
@@ -67,6 +70,7 @@ async function describeOutput(
         FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) AS columns,
       ARRAY(SELECT c.oid::int8 UNION SELECT relid::oid::int8 FROM pg_partition_tree(c.oid)
         UNION SELECT relid::oid::int8 FROM pg_partition_ancestors(c.oid)) AS family,
+      relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid) AS "hasChildren",
       EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND indisvalid
         AND indpred IS NULL AND indnkeyatts = (SELECT count(*) FROM pg_attribute
           WHERE attrelid = c.oid AND attnum = ANY(indkey[0:indnkeyatts - 1])
@@ -76,6 +80,7 @@ async function describeOutput(
           WHERE NOT has_table_privilege(c.oid, privilege)
         UNION ALL SELECT format('GRANT TEMPORARY ON DATABASE %I TO %I', current_database(), current_user)
           WHERE NOT has_database_privilege(current_database(), 'TEMPORARY')
+        UNION ALL SELECT format('ALTER TABLE %s SET LOGGED', "sqlName") WHERE relpersistence = 'u'
         UNION ALL SELECT format('ALTER ROLE %I BYPASSRLS', current_user)
           WHERE row_security_active(c.oid)) AS fixes
     FROM pg_class c, concat(relnamespace::regnamespace, '.', quote_ident(relname)) "sqlName"

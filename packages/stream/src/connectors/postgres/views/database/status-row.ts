@@ -1,9 +1,17 @@
 import { StreamError } from "../../../../stream-error.ts";
 import { formatLsn, parseLsn } from "../../changes/position.ts";
-import { quoteText, type Session } from "../../changes/session.ts";
+import {
+  INSUFFICIENT_PRIVILEGE,
+  quoteText,
+  type Session,
+  sqlStateOf,
+} from "../../changes/session.ts";
 import { setupError } from "../../changes/tables.ts";
 import type { ViewsSettings } from "../views-options.ts";
 import type { OutputTable } from "./output-checks.ts";
+
+const COLUMNS =
+  "name text PRIMARY KEY, epoch bigint NOT NULL, outputs regclass[] NOT NULL, lsn pg_lsn NOT NULL, as_of timestamptz";
 
 /** A place in the WAL, which includes every commit up to the server's time `timeMs`. */
 export interface WalPoint {
@@ -29,10 +37,17 @@ export class StatusRow {
   /** Needs no privilege if the table exists. */
   async createTable(sql: Session): Promise<void> {
     const table = quoteText(this.#table);
-    if ((await sql.select(`SELECT WHERE to_regclass(${table}) IS NULL`)).length === 0) return;
-    await sql.command(`SELECT pg_advisory_xact_lock(hashtext(${table}));
-      CREATE TABLE IF NOT EXISTS ${this.#table} (name text PRIMARY KEY, epoch bigint NOT NULL,
-        outputs regclass[] NOT NULL, lsn pg_lsn NOT NULL, as_of timestamptz)`);
+    const [missing] = await sql.select<{ role: string }[]>(`
+      SELECT quote_ident(current_user) AS role WHERE to_regclass(${table}) IS NULL`);
+    if (!missing) return;
+    const create = `CREATE TABLE IF NOT EXISTS ${this.#table} (${COLUMNS})`;
+    try {
+      await sql.command(`SELECT pg_advisory_xact_lock(hashtext(${table})); ${create}`);
+    } catch (error) {
+      if (sqlStateOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
+      const grant = `GRANT SELECT, INSERT, UPDATE ON ${this.#table} TO ${missing.role}`;
+      throw setupError("cannot create its status table", [create, grant]);
+    }
   }
 
   /** Returns the end of the WAL. @throws {StreamError} `fenced` */
@@ -51,7 +66,8 @@ export class StatusRow {
       WHERE ${oid}::regclass = ANY(outputs)`);
     const other = owners.find(({ isOurs }) => !isOurs);
     if (other) {
-      throw setupError(`cannot write ${table} until the views "${other.name}" no longer do`, [
+      const problem = `cannot write ${table} until the views "${other.name}" no longer do, and then needs overwrite: true`;
+      throw setupError(problem, [
         `UPDATE ${this.#table} SET outputs = array_remove(outputs, ${quoteText(sqlName)})`,
       ]);
     }
