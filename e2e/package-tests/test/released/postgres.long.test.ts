@@ -228,3 +228,14 @@ describe.each(releases("postgres-position"))("a slot position from $release", (r
     expect(changedColumns).toEqual(hasColumnNumbers ? ["replaced"] : null);
   });
 });
+
+describe.each(releases("postgres-views"))("the status of views from $release", (recording) => {
+  it("keeps the output for its owner, which continues to write it", async () => {
+    const pool = await load(recording, "views");
+    const { keepTotal } = await import(`${recording.folder}/program.mjs`);
+    await expect(keepTotal(pool, "other")).rejects.toThrow('the views "totals"');
+    await pool.query("insert into t values (4)");
+    await keepTotal(pool, "totals");
+    expect((await pool.query("table total")).rows).toEqual([{ v: 7 }]);
+  });
+});
