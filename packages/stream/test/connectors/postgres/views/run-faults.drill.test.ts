@@ -132,6 +132,9 @@ describe.skipIf(missing !== "")(`postgresViews under pgbench${missing}`, () => {
       const standby = connect(
         await startStandbyOf(primary.port, { ...SETTINGS, cluster_name: "standby" }),
       );
+      const streaming =
+        "SELECT FROM pg_stat_replication WHERE application_name = 'standby' AND state = 'streaming'";
+      await expect.poll(() => primary.sql(streaming), WAIT).toHaveLength(1);
       if (isLossy) await standby.disconnect();
       else {
         await primary.sql("ALTER SYSTEM SET synchronous_standby_names = 'standby'");
