@@ -11,11 +11,22 @@ import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from "vitest";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const GUIDE = readFileSync(join(ROOT, "docs/reference/stream-postgres.md"), "utf8");
-const [PREPARE, PROGRAM, QUERY, START_OVER] = Array.from(
-  GUIDE.matchAll(/^```\w[^\n]*\n(.*?)^```/gms),
-  ([, code]) => code,
-);
+const codeOf = (page: string) =>
+  Array.from(
+    readFileSync(join(ROOT, "docs/reference", page), "utf8").matchAll(/^```\w[^\n]*\n(.*?)^```/gms),
+    ([, code]) => code,
+  );
+const [PREPARE, VIEWS, QUERY, VIEW_TEST, FRESHNESS, RETIRE] = codeOf("stream-postgres.md");
+const [PREPARE_HISTORY, HISTORY, START_OVER] = codeOf("stream-postgres-pipelines.md");
+const PROGRAMS = {
+  "revenue.mts": VIEWS,
+  "overwrite.mts": VIEWS.replace("{ key:", "{ overwrite: true, key:"),
+  "largest.mts": VIEWS.replace("group.sum", "group.max"),
+  "view-test.mts": VIEW_TEST,
+  "history.mts": HISTORY,
+  "pipeline.mts": readFileSync(join(import.meta.dirname, "programs/revenue-pipeline.ts"), "utf8"),
+};
+type Program = keyof typeof PROGRAMS;
 /** Like the test itself, the program uses the build only if vitest has a `--mode`. */
 const CONDITION = process.env.MODE === "test" ? "@quorate/source" : "node";
 /** The timeout catches hangs only. */
@@ -39,12 +50,12 @@ let directory: string;
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), "quorate-revenue-"));
   symlinkSync(join(import.meta.dirname, "../node_modules"), join(directory, "node_modules"));
-  writeFileSync(join(directory, "revenue.mts"), PROGRAM);
+  for (const [name, code] of Object.entries(PROGRAMS)) writeFileSync(join(directory, name), code);
 });
 afterAll(() => rmSync(directory, { recursive: true }));
 
 /** Prepares a server with the guide's commands. */
-async function openShop() {
+async function openShop(program: Program, setup = "") {
   const server = await startPostgres();
   onTestFinished(() => server.stop());
   const random = seededRandom("writes");
@@ -60,7 +71,7 @@ async function openShop() {
     await server.process.start();
   };
   execFileSync("psql", ["-X", "-v", "ON_ERROR_STOP=1", url("postgres")], {
-    input: PREPARE,
+    input: PREPARE + setup,
     stdio: "pipe",
   });
   await restart("clean");
@@ -74,14 +85,14 @@ async function openShop() {
     sql,
     restart,
     revenue,
-    start: () => startProgram(url("pipeline")),
+    start: (name = program) => startProgram(name, url("pipeline")),
     startStalling: async (bytes: number) =>
-      startProgram(url("pipeline", await stallingProxy(server.port, bytes))),
+      startProgram(program, url("pipeline", await stallingProxy(server.port, bytes))),
     until: (query: string) =>
       expect.poll(() => sql(query), { ...WAIT, message: query }).not.toEqual([]),
     progress: async () => expect.poll(revenue, WAIT).not.toEqual(await revenue()),
-    async expectQueryResult() {
-      const expected = await totals(QUERY);
+    async expectQueryResult(query = QUERY) {
+      const expected = await totals(query);
       expect(expected.length).toBeGreaterThan(3);
       await expect.poll(revenue, WAIT).toEqual(expected);
     },
@@ -121,15 +132,9 @@ function isRunning(pid: number): boolean {
   }
 }
 
-function startProgram(url: string) {
+function startProgram(name: Program, url: string) {
   const env = { ...process.env, DATABASE_URL: url };
-  const args = [
-    "-C",
-    CONDITION,
-    "--import",
-    "@oxc-node/core/register",
-    join(directory, "revenue.mts"),
-  ];
+  const args = ["-C", CONDITION, "--import", "@oxc-node/core/register", join(directory, name)];
   const child = spawn(process.execPath, args, { cwd: ROOT, env });
   let output = "";
   child.stderr.on("data", (more) => (output += more));
@@ -141,25 +146,86 @@ function startProgram(url: string) {
 }
 
 const FENCED = { code: 1, output: expect.stringContaining("another run has taken over") };
+const VIEWS_FENCED = { code: 1, output: expect.stringContaining("fenced") };
+const NO_DELETE = "REVOKE DELETE ON revenue FROM pipeline";
 const STAGING =
   "SELECT FROM pg_stat_activity WHERE query LIKE 'INSERT INTO quorate_stream_progress_rows%' AND xact_start IS NOT NULL";
 const IN_SNAPSHOT = `SELECT FROM pg_stat_activity WHERE backend_type = 'walsender' AND query LIKE 'SELECT % FROM ONLY public.orders%'`;
 
-it("the guide's program passes a strict type check", { timeout: WAIT.timeout }, () => {
+it("the programs pass a strict type check", { timeout: WAIT.timeout }, () => {
   const flags = `--noEmit --strict --exactOptionalPropertyTypes --noUncheckedIndexedAccess
     --skipLibCheck --module nodenext
-    --allowImportingTsExtensions --customConditions ${CONDITION} revenue.mts`;
+    --allowImportingTsExtensions --customConditions ${CONDITION} ${Object.keys(PROGRAMS).join(" ")}`;
   const args = [join(ROOT, "node_modules/typescript/bin/tsc"), ...flags.split(/\s+/)];
   const compiled = spawnSync(process.execPath, args, { cwd: directory, encoding: "utf8" });
   expect(compiled).toMatchObject({ status: 0, stdout: "" });
 });
 
-describe("the guide's table equals its query", { timeout: 600_000 }, () => {
+describe("the guides", { timeout: 600_000 }, () => {
+  it("test a view without a database", async () => {
+    expect(await startProgram("view-test.mts", "").exit).toMatchObject({ code: 0 });
+  });
+
+  it("keep a view through a kill, a crash and a changed query, and retire it", async ({ skip }) => {
+    if (noPostgres) skip(noPostgres);
+    const shop = await openShop("revenue.mts");
+    await shop.sql(`
+      INSERT INTO customers SELECT id, 'r' || id % 7 FROM generate_series(0, 99) id;
+      INSERT INTO orders SELECT id, id % 100, id FROM generate_series(1, 1000) id`);
+    let program = shop.start();
+    await shop.whileWriting(async () => {
+      await shop.progress();
+      await program.kill();
+      program = shop.start();
+      await shop.progress();
+      await shop.restart("crash");
+      await shop.progress();
+    });
+    await shop.expectQueryResult();
+    const changed = shop.start("largest.mts");
+    expect(await program.exit).toEqual(VIEWS_FENCED);
+    expect((await program.exit).output).toContain("QUORATE_VIEWS_REBUILD");
+    await shop.expectQueryResult(QUERY.replace("sum", "max"));
+    expect(await shop.sql(FRESHNESS)).toEqual([{ age: expect.anything() }]);
+    expect(await changed.kill("SIGTERM")).toMatchObject({ code: 0 });
+    await shop.until("SELECT WHERE NOT EXISTS (TABLE pg_replication_slots)");
+    await shop.sql(RETIRE);
+    expect(await shop.sql(FRESHNESS)).toEqual([]);
+  });
+
+  it("record each change once and in order, and start over", async ({ skip }) => {
+    if (noPostgres) skip(noPostgres);
+    const shop = await openShop("history.mts", PREPARE_HISTORY);
+    const history = () => shop.sql("SELECT op, data['cents'] AS cents FROM history ORDER BY id");
+    const expected: object[] = [];
+    const change = (statement: string, op: string, cents: number | null) => {
+      expected.push({ op, cents });
+      return shop.sql(statement);
+    };
+    await change("INSERT INTO orders VALUES (1, 1, 10)", "insert", 10);
+    const first = shop.start();
+    await expect.poll(history, WAIT).toEqual(expected);
+    await change("UPDATE orders SET cents = 20", "update", 20);
+    await first.kill();
+    await change("DELETE FROM orders", "delete", 20);
+    await change("TRUNCATE orders", "truncate", null);
+    const second = shop.start();
+    await expect.poll(history, WAIT).toEqual(expected);
+    expect(await second.kill("SIGTERM")).toMatchObject({ code: 0 });
+    await shop.until("SELECT WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE active)");
+    await shop.sql(START_OVER);
+    await change("INSERT INTO orders VALUES (2, 1, 30)", "insert", 30);
+    shop.start();
+    await expect.poll(history, WAIT).toEqual(expected);
+  });
+});
+
+describe("the revenue pipeline's table equals its query", { timeout: 600_000 }, () => {
   it("after kills, truncations, restarts of the server and overlapping instances", async ({
     skip,
   }) => {
     if (noPostgres) skip(noPostgres);
-    const shop = await openShop();
+    const shop = await openShop("pipeline.mts", NO_DELETE);
     await shop.sql("ALTER TABLE orders ADD euros int GENERATED ALWAYS AS (cents / 100) STORED");
     let program = shop.start();
     const replace = async () => {
@@ -205,8 +271,17 @@ describe("the guide's table equals its query", { timeout: 600_000 }, () => {
     await shop.expectQueryResult();
     expect(await program.kill("SIGTERM")).toMatchObject({ code: 0 });
     await shop.until("SELECT FROM pg_replication_slots WHERE NOT active");
-    await shop.sql(START_OVER);
-    shop.start();
+    await shop.sql(`${START_OVER.replaceAll("history", "revenue")} DELETE FROM revenue`);
+    program = shop.start();
+    await shop.expectQueryResult();
+
+    // Views replace the pipeline.
+    await program.kill("SIGTERM");
+    await shop.until("SELECT FROM pg_replication_slots WHERE NOT active");
+    await shop.sql("SELECT pg_drop_replication_slot('revenue')");
+    await shop.sql("GRANT DELETE ON revenue TO pipeline; UPDATE orders SET cents = cents + 1");
+    expect((await shop.start("revenue.mts").exit).output).toContain("overwrite: true");
+    shop.start("overwrite.mts");
     await shop.expectQueryResult();
   });
 
@@ -214,7 +289,7 @@ describe("the guide's table equals its query", { timeout: 600_000 }, () => {
     skip,
   }) => {
     if (noPostgres) skip(noPostgres);
-    const shop = await openShop();
+    const shop = await openShop("pipeline.mts", NO_DELETE);
     await shop.sql(`
       INSERT INTO customers SELECT id, 'r' || id % 7 FROM generate_series(0, 9999) id;
       INSERT INTO customers SELECT id, 'bulk' FROM generate_series(10000, 19999) id;
