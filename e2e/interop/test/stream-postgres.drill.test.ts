@@ -185,7 +185,7 @@ describe("the guides", { timeout: 600_000 }, () => {
     const changed = shop.start("largest.mts");
     expect(await program.exit).toEqual(VIEWS_FENCED);
     expect((await program.exit).output).toContain("QUORATE_VIEWS_REBUILD");
-    await shop.expectQueryResult(QUERY.replace("sum", "max"));
+    await shop.expectQueryResult(QUERY.replace("sum(cents)", "max(cents)::bigint"));
     expect(await shop.sql(FRESHNESS)).toEqual([{ age: expect.anything() }]);
     expect(await changed.kill("SIGTERM")).toMatchObject({ code: 0 });
     await shop.until("SELECT WHERE NOT EXISTS (TABLE pg_replication_slots)");
