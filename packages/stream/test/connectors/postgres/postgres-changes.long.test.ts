@@ -639,12 +639,12 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
     });
 
     it("leaves no server process and no publication after checking its setup", async () => {
-      const source = postgresChanges(pool, { slot: "s", tables: ["t"], timeoutMs: 1_000 });
+      const source = postgresChanges(pool, { slot: "s", tables: ["t"], pollMs: 100 });
       const { signal } = new AbortController();
       const context = { id: "", subtask: 0, subtasks: 1, positions: new Map(), signal };
       const client = await pool.connect();
       await client.query("BEGIN; LOCK t");
-      await expect(source.checkSetup!(context)).rejects.toMatchObject({ code: "unavailable" });
+      await expect(source.checkSetup!(context)).resolves.toBeUndefined();
       await eventually("SELECT count(*) = 0 FROM pg_stat_replication");
       client.release(true);
       await postgresChanges(pool, { slot: "s", tables: ["t"] }).checkSetup!(context);

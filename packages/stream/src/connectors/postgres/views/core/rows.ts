@@ -67,7 +67,7 @@ export function viewError(message: string, cause?: unknown): StreamError {
 
 export function negativeCount(): StreamError {
   const message =
-    "a row was removed from a view that did not have it. Its functions must depend only on their " +
-    "arguments, and must not modify them";
+    "a row was removed from a view that did not have it. Unless a table was rewritten, check that " +
+    "its functions depend only on their arguments, and do not modify them";
   return new StreamError("position-lost", message);
 }
