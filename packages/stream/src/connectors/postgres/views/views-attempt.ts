@@ -1,6 +1,8 @@
+import { setImmediate } from "node:timers/promises";
 import { pause } from "@quorate/runtime";
 import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";
+import type { ChangesBatch } from "../changes/change-log.ts";
 import { ChangesReader, NO_TIMEOUTS, UTC_FORMATS } from "../changes/changes-reader.ts";
 import type { DeclaredColumns } from "../changes/row-parser.ts";
 import { noResponse, Session } from "../changes/session.ts";
@@ -19,7 +21,9 @@ import type { ViewsProgress } from "./views-progress.ts";
 /** While nothing changes, the schema, the epoch and the end of the WAL are read at this interval. */
 const POLL_MS = 1_000;
 const WARN_AT_RETAINED_BYTES = 2 ** 30;
-const BEGIN = `BEGIN ISOLATION LEVEL READ COMMITTED; SELECT ${DURABLE_COMMIT}`;
+const SLICE_RECORDS = 8;
+const YIELD_MS = 50;
+const BEGIN = `BEGIN ISOLATION LEVEL READ COMMITTED; SET CONSTRAINTS ALL DEFERRED; SELECT ${DURABLE_COMMIT}`;
 
 /** The end of the WAL, and the calls of `caughtUp` that were made before it was read. */
 interface Probe extends WalPoint {
@@ -105,8 +109,26 @@ export class ViewsAttempt {
       context,
       undefined,
     )) {
-      this.#state.add(batch);
+      await this.#apply(batch);
       this.#progress.changes += batch.records.length;
+    }
+  }
+
+  /** One change can affect many joined rows, and heartbeats must be sent meanwhile. */
+  async #apply({ records, committed }: ChangesBatch): Promise<void> {
+    const { clock } = this.#settings;
+    let yieldedAtMs = clock.now();
+    for (let at = 0; at <= records.length && !this.#ended.signal.aborted; at += SLICE_RECORDS) {
+      const count = (committed?.records ?? -1) - at;
+      this.#state.add({
+        records: records.slice(at, at + SLICE_RECORDS),
+        position: undefined,
+        committed:
+          count >= 0 && count < SLICE_RECORDS ? { ...committed!, records: count } : undefined,
+      });
+      if (clock.now() - yieldedAtMs < YIELD_MS) continue;
+      await setImmediate();
+      yieldedAtMs = clock.now();
     }
   }
 

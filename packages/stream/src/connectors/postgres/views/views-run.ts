@@ -8,8 +8,6 @@ import { ViewsAttempt } from "./views-attempt.ts";
 import type { ViewsSettings } from "./views-options.ts";
 import { type ViewsMetrics, ViewsProgress } from "./views-progress.ts";
 
-/** An attempt that was live for this long resets the backoff. */
-const STABLE_MS = 10_000;
 /** SQLSTATE classes of a wrong value, constraint, login, database, schema, privilege or trigger. */
 const SETUP_STATE = /^(0A|2[238]|3[DF]|42|P0)...$|^55000$/;
 
@@ -75,9 +73,12 @@ export class ViewsRun implements AsyncDisposable {
     const progress = this.#progress;
     const status = new StatusRow(this.#settings);
     for (let failures = 1; !signal.aborted; failures++) {
+      const startedAtMs = clock.now();
       this.#attempt = new ViewsAttempt(this.#settings, status, progress);
       const error = reworded(await this.#attempt.run());
-      if (clock.now() - (progress.liveSinceMs ?? Infinity) >= STABLE_MS) failures = 1;
+      // Being live for as long as the rebuild took resets the backoff.
+      const { liveSinceMs = Infinity } = progress;
+      if (clock.now() - liveSinceMs >= liveSinceMs - startedAtMs) failures = 1;
       this.#attempt = progress.liveSinceMs = progress.size = undefined;
       if (signal.aborted) return;
       if (isPermanent(error, progress.commits > 0)) throw error;
@@ -88,7 +89,7 @@ export class ViewsRun implements AsyncDisposable {
         });
       progress.rebuilds++;
       const message = `the views "${name}" are not updated until they are rebuilt: ${error.message}`;
-      emitWarning("QUORATE_VIEWS_REBUILD", message, { views: name });
+      emitWarning("QUORATE_VIEWS_REBUILD", message, { views: name, delayMs });
       await pause(clock, delayMs, [signal]);
     }
   }

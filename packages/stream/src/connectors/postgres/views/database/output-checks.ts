@@ -9,6 +9,7 @@ export interface OutputTable extends Output {
     readonly name: string;
     readonly sqlType: string;
     readonly isNullable: boolean;
+    readonly isJson: boolean;
   }[];
 }
 
@@ -46,7 +47,14 @@ export async function checkOutputs(
     if (fixes.length > 0) throw setupError(`cannot write ${table}`, fixes);
     tables.push({ ...output, ...facts });
   }
-  return tables;
+  // Outputs follow the inputs with a delay, and are written one after another.
+  const foreignKeys = await sql.select<{ fix: string }[]>(`
+    SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) AS fix
+    FROM pg_constraint WHERE conrelid IN (${tables.map(({ oid }) => oid).join()})
+      AND confrelid IN (${[...inputs, ...tables].map(({ oid }) => oid).join()})`);
+  if (foreignKeys.length === 0) return tables;
+  const fixes = foreignKeys.map(({ fix }) => fix);
+  throw setupError("cannot keep a foreign key from an output to an input or output", fixes);
 }
 
 export function columnOf(
@@ -66,7 +74,8 @@ async function describeOutput(
   const [facts] = await sql.select<OutputFacts[]>(`
     SELECT c.oid::int8, "sqlName",
       ARRAY(SELECT json_build_object('name', attname, 'sqlType', format_type(atttypid, atttypmod),
-          'isNullable', NOT attnotnull)
+          'isNullable', NOT attnotnull,
+          'isJson', (SELECT typoutput::text IN ('json_out', 'jsonb_out') FROM pg_type WHERE oid = atttypid))
         FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) AS columns,
       ARRAY(SELECT c.oid::int8 UNION SELECT relid::oid::int8 FROM pg_partition_tree(c.oid)
         UNION SELECT relid::oid::int8 FROM pg_partition_ancestors(c.oid)) AS family,

@@ -5,7 +5,7 @@ import { StreamError } from "../../../../stream-error.ts";
 import { quoteName, quoteText, type Session } from "../../changes/session.ts";
 import { setupError } from "../../changes/tables.ts";
 import type { Bag } from "../core/bag.ts";
-import { keyOf, negativeCount, type Row, valueAt } from "../core/rows.ts";
+import { keyOf, negativeCount, type Row, type Value, valueAt } from "../core/rows.ts";
 import { columnOf, type OutputTable } from "./output-checks.ts";
 
 /** A statement's literal ends with the row that brings it to this many characters. */
@@ -93,7 +93,7 @@ function byNullColumns(table: OutputTable, bag: Bag): Iterable<readonly Change[]
 }
 
 function mismatch({ table }: OutputTable): StreamError {
-  const message = `the keys of ${table} differ from those of its view. The view has a key twice, or another program has written the table`;
+  const message = `the keys of ${table} differ from those of its view. The view has a key twice, or another program or a trigger has interfered`;
   return new StreamError("sink-failed", message);
 }
 
@@ -107,9 +107,9 @@ function clausesOf(table: OutputTable, row: Row): Clauses {
   for (const name of table.key) valueAt(row, name);
   const names = Object.keys(row);
   const columns = names.map((name, at) => {
-    const { sqlType, isNullable } = columnOf(table, name);
+    const { sqlType, isNullable, isJson } = columnOf(table, name);
     // As a field of the literal, the text for a JSON column would become a JSON string.
-    const [type, cast] = /^jsonb?$/.test(sqlType) ? ["text", `::${sqlType}`] : [sqlType, ""];
+    const [type, cast] = isJson ? ["text", `::${sqlType}`] : [sqlType, ""];
     return { name, type, isNullable, to: quoteName(name), from: `s.c${at}${cast}` };
   });
   const definition = `weight int8, ${columns.map(({ type }, at) => `c${at} ${type}`).join()}`;
@@ -123,6 +123,11 @@ function clausesOf(table: OutputTable, row: Row): Clauses {
     insert: `INSERT (${targets}) VALUES (${values})`,
     differs: `ROW(${columns.map(({ to }) => `t.${to}`).join()})::text <> ROW(${values})::text`,
   };
+}
+
+/** `slice` can leave half of a surrogate pair, which becomes U+FFFD, as in a query's parameter. */
+function jsonOf(value: Value): string {
+  return JSON.stringify(String(value).replace(/\p{Surrogate}/gu, "\uFFFD"));
 }
 
 function all(conditions: readonly string[]): string {
@@ -139,7 +144,7 @@ function* sourcesOf(
   for (const { row, weight } of changes) {
     json += `${json ? "," : "["}{"weight":${weight}`;
     for (const [at, name] of names.entries())
-      if (row[name] !== null) json += `,"c${at}":${JSON.stringify(String(row[name]))}`;
+      if (row[name] !== null) json += `,"c${at}":${jsonOf(row[name]!)}`;
     json += "}";
     if (json.length < MAX_LITERAL_LENGTH) continue;
     yield source();
