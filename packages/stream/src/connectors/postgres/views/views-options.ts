@@ -27,7 +27,7 @@ export interface PostgresViewsOptions {
   /**
    * Limit for the estimated memory of the views. Beyond it, the run fails with `state-failed`.
    *
-   * @default half of the heap limit
+   * @default about half of the heap limit
    */
   readonly maxStateBytes?: number;
   /**
@@ -60,6 +60,9 @@ export interface ViewsSettings extends Required<PostgresViewsOptions> {
   readonly outputs: readonly Output[];
 }
 
+/** The most that V8's heap limit includes for short-lived objects, by default. */
+const YOUNG_GENERATION_BYTES = 192 * 2 ** 20;
+
 const RULES: OptionRules<PostgresViewsOptions> = {
   name: required(SLOT_NAME),
   publication: critical(SLOT_NAME),
@@ -78,12 +81,13 @@ export const KEEP_RULES: OptionRules<KeepOptions> = {
 
 export function checkViewsOptions(options: PostgresViewsOptions): Required<PostgresViewsOptions> {
   const checked = validate.options("postgresViews", options, RULES);
+  const heapBytes = getHeapStatistics().heap_size_limit;
   return {
     publication: checked.name,
     statusTable: "quorate_stream_views",
     commitIntervalMs: 100,
     heartbeatMs: 10_000,
-    maxStateBytes: Math.floor(getHeapStatistics().heap_size_limit / 2),
+    maxStateBytes: Math.floor(Math.max(heapBytes - YOUNG_GENERATION_BYTES, heapBytes / 4) / 2),
     timeoutMs: 60_000,
     restart: exponentialDelay(),
     ...checked,

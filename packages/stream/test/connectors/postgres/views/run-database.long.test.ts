@@ -107,6 +107,12 @@ const SETUP_ERRORS: [string, string, Define, string, Partial<PostgresViewsOption
   ["a violated constraint", "ALTER TABLE copy ALTER k SET NOT NULL", copy(), "Change the table"],
   ["a missing index", "", copy({ key: ["v"] }), "Run: CREATE UNIQUE INDEX"],
   ["a duplicate key", "", copy({ key: [] }), "Extend the key"],
+  [
+    "a foreign key",
+    "ALTER TABLE copy ADD FOREIGN KEY (id) REFERENCES t",
+    copy(),
+    "DROP CONSTRAINT",
+  ],
   ["an unlogged output", "ALTER TABLE copy SET UNLOGGED", copy(), "SET LOGGED"],
   ["an input as output", "", copy({ to: "t", overwrite: true }), "also an input"],
   ["its partition as output", "", copy({ to: "low", overwrite: true }), "also an input"],
@@ -285,6 +291,15 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
     await live(copy({ overwrite: true }));
     await live(copy());
     expect(await rowsOf("TABLE copy")).toEqual(await rowsOf("TABLE t"));
+  });
+
+  it("writes half of a surrogate pair, and JSON into a domain", async () => {
+    await asApp("CREATE DOMAIN doc AS jsonb; ALTER TABLE copy ADD doc doc");
+    await live((views) => {
+      const view = views.table("u", COLUMNS).select(({ id }) => ({ id, k: "😀"[0], doc: "[1]" }));
+      views.keep("copy", view, { key: ["id"] });
+    });
+    expect(await sql("SELECT k, doc FROM copy")).toEqual([{ k: "\uFFFD", doc: [1] }]);
   });
 
   it("keeps odd names and values exactly", async () => {

@@ -2,7 +2,10 @@
 import { describeValue, messageOf } from "@quorate/runtime/options";
 import { isPromiseLike } from "../../../../async/is-promise-like.ts";
 import { Decimal } from "./decimal.ts";
-import { type Row, viewError } from "./rows.ts";
+import { type Row, type Value, viewError } from "./rows.ts";
+
+/** V8 copies a shorter substring. */
+const MIN_SLICE_LENGTH = 13;
 
 export type RowFunction<Result = unknown> = (row: Row, other?: Row) => Result;
 
@@ -39,14 +42,25 @@ export function rowBuilder(operator: string, build: RowFunction): RowFunction<Ro
           `text, a number, a Decimal, a boolean or null as ${column}, not ${describeValue(value)}`,
         );
       if (column !== columns[count++] || value === undefined) isRegular = false;
+      if (mayBeSlice(value) && value !== left[column] && value !== right?.[column])
+        isRegular = false;
     }
     if (isRegular && count === columns.length) return row as Row;
     if (count !== columns.length || !columns.every((column) => column in row))
       fail(
         `the same columns for every row, not (${columns.join(", ")}) and (${Object.keys(row).join(", ")})`,
       );
-    return Object.fromEntries(columns.map((column) => [column, row[column] ?? null]));
+    return Object.fromEntries(columns.map((column) => [column, detached(row[column] ?? null)]));
   };
+}
+
+function mayBeSlice(value: unknown): value is string {
+  return typeof value === "string" && value.length >= MIN_SLICE_LENGTH;
+}
+
+/** Copies a part of a string, which would keep the whole string in memory. */
+function detached(value: Value): Value {
+  return mayBeSlice(value) ? ` ${value}`.slice(1) : value;
 }
 
 function isValue(value: unknown): boolean {
