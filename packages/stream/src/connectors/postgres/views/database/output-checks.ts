@@ -75,7 +75,8 @@ async function describeOutput(
     SELECT c.oid::int8, "sqlName",
       ARRAY(SELECT json_build_object('name', attname, 'sqlType', format_type(atttypid, atttypmod),
           'isNullable', NOT attnotnull,
-          'isJson', (SELECT typoutput::text IN ('json_out', 'jsonb_out') FROM pg_type WHERE oid = atttypid))
+          'isJson', (SELECT typoutput IN ('json_out'::regproc, 'jsonb_out'::regproc)
+            FROM pg_type WHERE oid = atttypid))
         FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) AS columns,
       ARRAY(SELECT c.oid::int8 UNION SELECT relid::oid::int8 FROM pg_partition_tree(c.oid)
         UNION SELECT relid::oid::int8 FROM pg_partition_ancestors(c.oid)) AS family,
