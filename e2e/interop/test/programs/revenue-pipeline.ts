@@ -38,4 +38,8 @@ changes
 const checkpoints = postgresCheckpoints(pool, { name: "revenue" });
 const run = runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 1_000 });
 process.once("SIGTERM", () => void run.stop());
-await run.done.finally(() => pool.end());
+try {
+  await run.done;
+} finally {
+  await pool.end();
+}

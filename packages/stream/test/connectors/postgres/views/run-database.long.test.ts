@@ -45,10 +45,16 @@ const sums = (views: PostgresViews, overwrite = false): void => {
 function copy({
   from = "t",
   to = "copy",
-  columns = COLUMNS as Columns,
+  columns = COLUMNS,
   key = ["id"],
   overwrite = false,
-} = {}): Define {
+}: Partial<{
+  from: string;
+  to: string;
+  columns: Columns;
+  key: string[];
+  overwrite: boolean;
+}> = {}): Define {
   return (views) => views.keep(to, views.table(from, columns), { key, overwrite });
 }
 
