@@ -9,7 +9,7 @@ import type { NodeStart } from "../nodes/node-processes.ts";
 import type { Part, PartStart } from "../nodes/parts.ts";
 import type { AppGateway } from "./gateway-context.ts";
 import { ClusterPlan, invalid } from "./cluster-plan.ts";
-import type { AnyDeclaration, StartOptions } from "./declaration.ts";
+import type { AnyDeclaration, StartOptions, WithQueue } from "./declaration.ts";
 import type { Development } from "./development-child.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 import { runBeforeExit, setBeforeExit } from "../supervisor/before-exit.ts";
@@ -25,9 +25,10 @@ export async function defineCluster<
   const Store extends string,
   Settings extends object = object,
   Gateway extends AppGateway = AppGateway,
+  Queue extends boolean = false,
 >(
-  declaration: AnyDeclaration<Store, Settings, Gateway>,
-): Promise<ClusterApp<Store, Settings, Gateway>> {
+  declaration: AnyDeclaration<Store, Settings, Gateway, Queue>,
+): Promise<ClusterApp<Store, Settings, Gateway, Queue>> {
   const app = new ClusterApp(declaration);
   const args = process.argv.slice(2);
   if (applicationOf(args) === app.name) await app.runChild(args);
@@ -51,6 +52,7 @@ export class ClusterApp<
   Store extends string = string,
   Settings extends object = object,
   Gateway extends AppGateway = AppGateway,
+  Queue extends boolean = false,
 > {
   readonly name: string;
   /** The tables and settings of the cluster's `cluster.toml`. */
@@ -60,7 +62,7 @@ export class ClusterApp<
   readonly #plan: ClusterPlan;
 
   /** @throws {ClusterError} `invalid-option` if the declaration is invalid. */
-  constructor(declaration: AnyDeclaration<Store, Settings, Gateway>) {
+  constructor(declaration: AnyDeclaration<Store, Settings, Gateway, Queue>) {
     // The plan only passes stores and settings back to the declaration, so it needs no types.
     this.#plan = new ClusterPlan(declaration as unknown as AnyDeclaration);
     this.name = declaration.name;
@@ -86,14 +88,14 @@ export class ClusterApp<
    *
    * @throws {ClusterError} Any code; `bad-input` concerns a restore. No process is left running.
    */
-  async start(options: StartOptions): Promise<LocalCluster<Settings, Gateway>> {
+  async start(options: StartOptions): Promise<LocalCluster<Settings, Gateway> & WithQueue<Queue>> {
     // Without this check, each child would start another cluster.
     if (applicationOf(process.argv.slice(2)) === this.name) {
       throw invalid(`a child process of ${this.name} called start; await defineCluster first`);
     }
     const { startLocalCluster } = await import("./local-cluster.ts");
     const cluster = await startLocalCluster(this.#plan, options);
-    return cluster as unknown as LocalCluster<Settings, Gateway>;
+    return cluster as unknown as LocalCluster<Settings, Gateway> & WithQueue<Queue>;
   }
 
   /**

@@ -1,5 +1,6 @@
 /** Validates a declaration and applies its defaults. The rest of this directory reads the result. */
-import { isAbsolute } from "node:path";
+import { existsSync } from "node:fs";
+import { isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import {
   critical,
@@ -16,6 +17,7 @@ import type { Restore } from "../nodes/backup/index.ts";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";
 import type { FileFormat, ReachedBy, Setting } from "../nodes/machines/cluster-file.ts";
+import { ADDED_QUEUE, mergeParts, QUEUE } from "../nodes/part-list.ts";
 import type {
   AnyDeclaration,
   InstanceOptions,
@@ -36,9 +38,13 @@ export type ProcessKind = Instances &
     | { readonly process: ProcessDeclaration | RunDeclaration; readonly service?: undefined }
   );
 
-/** The setting that holds the stores that a cluster was created with, if they were a fixed list. */
+/** The settings that hold the parts whose initial voters are the cluster's founders. */
 interface StoredNames {
+  /** The stores, if they were declared as a list. */
   readonly storeNames?: readonly string[];
+  /** The stores, if a function returned them. */
+  readonly $stores?: readonly string[];
+  readonly $queue?: true;
 }
 
 /**
@@ -75,7 +81,7 @@ const FILE_KEYS = "cluster data certificates keys listen tokens log alerts nodes
 const NODE_PARTS = "coordination config raft queue files";
 /** `cluster.json` stores the settings next to these fields. */
 const MANIFEST_FIELDS =
-  "version clusterId nodeIds founders formerIds change hasStarted isRestoring storeNames $quotaBytes";
+  "version clusterId nodeIds founders formerIds change hasStarted isRestoring storeNames $stores $queue $quotaBytes";
 const ROUTE = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) \/\S*$/;
 /** The first path segments of the admin routes, unless they are under `ADMIN_PATH`. */
 const ADMIN_SEGMENTS =
@@ -91,6 +97,7 @@ const DECLARATION: OptionRules<AnyDeclaration> = {
       (typeof value === "string" && (value.startsWith("file:") || isAbsolute(value))),
   }),
   stores: required(is.either(is.arrayOf(NAME), is.function)),
+  queue: is.boolean,
   quotaBytes: is.integer({ min: MIN_QUOTA_BYTES }),
   services: critical(is.object()),
   processes: critical(is.object()),
@@ -199,7 +206,7 @@ export class ClusterPlan {
     throw invalid(`unknown service or process ${describeValue(name)}; declared: ${known}`);
   }
 
-  /** Returns the settings for a new cluster. They include a fixed list of its initial stores. */
+  /** Returns the settings for a new cluster. They include its initial stores and queue. */
   createSettings(
     requested: Readonly<Record<string, unknown>>,
     backup?: Restore,
@@ -210,7 +217,22 @@ export class ClusterPlan {
     validate.argument("the result of settings.create", created, is.object());
     for (const key of Object.keys(created)) requireUnreserved("a setting", key, MANIFEST_FIELDS);
     const all = quotaBytes === undefined ? created : { ...created, $quotaBytes: quotaBytes };
-    return typeof stores === "function" ? all : { ...all, storeNames: stores };
+    const { shards, queue } = this.stores(all);
+    const names = typeof stores === "function" ? { $stores: shards } : { storeNames: shards };
+    return { ...all, ...names, ...(queue && { $queue: true }) };
+  }
+
+  /** Returns the settings that a local cluster lacks for the declared parts that it already has. */
+  unrecordedParts({ path, nodeIds, settings, addedStores = {} }: ClusterDirectory): object {
+    const { $stores, $queue } = settings as StoredNames;
+    const { shards, queue } = this.stores(settings);
+    const isInitial = (name: string): boolean => !Object.hasOwn(addedStores, name);
+    const lacksStores = !$stores && typeof this.declaration.stores === "function";
+    const lacksQueue = !$queue && queue && isInitial(ADDED_QUEUE);
+    return {
+      ...(lacksStores && { $stores: shards.filter(isInitial) }),
+      ...(lacksQueue && nodeIds.some((id) => hasQueue(join(path, id))) && { $queue: true }),
+    };
   }
 
   /** Returns a warning if the requested quota is not the one that the cluster was created with. */
@@ -257,7 +279,7 @@ export class ClusterPlan {
       );
     }
     if (settings || storeNames) return;
-    const [foreign] = Object.keys(stored);
+    const [foreign] = Object.keys(withoutParts(stored));
     if (foreign === undefined) return;
     throw new ClusterError(
       "wrong-folder",
@@ -266,21 +288,31 @@ export class ClusterPlan {
     );
   }
 
-  /** Returns the declared stores, which services and processes use. */
+  /** Returns the declared parts, which services and processes use. */
   stores(settings: object): StoreOptions {
+    const parts = this.#storesOption(settings);
+    return this.declaration.queue ? { ...parts, queue: true } : parts;
+  }
+
+  #storesOption(settings: object): StoreOptions {
     const { stores } = this.declaration;
-    return typeof stores === "function" ? stores(settings) : { shards: stores };
+    return typeof stores === "function" ? stores(withoutParts(settings)) : { shards: stores };
   }
 
   /**
-   * Returns the stores as nodes and gateways see them: those that the cluster was created with,
+   * Returns the parts as nodes and gateways see them: those that the cluster was created with,
    * even if they are no longer declared, and the declared ones that must be added.
    */
   clusterStores(settings: object): StoreOptions & Required<Pick<StoreOptions, "laterShards">> {
     const declared = this.stores(settings);
-    if (typeof this.declaration.stores === "function") return { ...declared, laterShards: [] };
-    const shards = (settings as StoredNames).storeNames ?? declared.shards;
-    return { shards, laterShards: declared.shards.filter((name) => !shards.includes(name)) };
+    const { storeNames, $stores, $queue } = settings as StoredNames;
+    const isList = typeof this.declaration.stores !== "function";
+    // Without a record, the cluster was created with whatever `stores` returns.
+    const shards = $stores ?? (isList ? storeNames : undefined) ?? declared.shards;
+    const queue = $queue ?? ($stores ? undefined : this.#storesOption(settings).queue);
+    const laterShards = declared.shards.filter((name) => !shards.includes(name));
+    if (declared.queue && !queue) laterShards.push(ADDED_QUEUE);
+    return { ...declared, shards, queue, laterShards };
   }
 
   /** Returns a warning if the cluster has stores that the program does not declare. */
@@ -302,16 +334,26 @@ export class ClusterPlan {
         const { timeoutMs: _, backup: __, laterShards, ...stores } = this.clusterStores(settings);
         const { $quotaBytes: quotaBytes } = settings as StoredQuota;
         const quota = quotaBytes !== undefined && { quotaBytes };
-        if (!wiring) return { ...start, ...stores, ...quota };
-        const options = { ...wiring.configure(start, settings), ...quota };
-        if (typeof this.declaration.stores === "function") return options;
-        // A later store must start with its own voters, and only once the cluster has recorded it.
-        const own = options.shards.filter((name) => !laterShards.includes(name));
-        const shards = [...new Set([...own, ...stores.shards])];
-        return { ...options, shards, addedStores: start.addedStores };
+        const options = wiring ? wiring.configure(start, settings) : { ...start, ...stores };
+        // A later part must start with its own voters, and only once the cluster has recorded it.
+        // A queue that was declared in another way before keeps running in the meantime.
+        const shards = options.shards.filter((name) => !laterShards.includes(name));
+        const queue = laterShards.includes(ADDED_QUEUE)
+          ? hasQueue(options.directory)
+          : options.queue;
+        const parts = mergeParts({ ...options, shards, queue }, stores);
+        return { ...options, ...parts, ...quota, addedStores: start.addedStores };
       },
     };
   }
+}
+
+function withoutParts({ $stores: _, $queue: __, ...settings }: StoredNames): object {
+  return settings;
+}
+
+function hasQueue(nodeDirectory: string): boolean {
+  return existsSync(join(nodeDirectory, QUEUE));
 }
 
 /** `start` takes precedence, because an object with `start` may have a helper named `run`. */

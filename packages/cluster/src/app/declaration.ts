@@ -1,6 +1,7 @@
 import type { Locks, LocksOptions } from "@quorate/distributed-lock";
 import type { ExtendedKvClient } from "@quorate/kv";
 import type { ProxyHandlerOptions } from "@quorate/load-balancer/http";
+import type { QueueClient } from "@quorate/message-queue";
 import type { RateLimitOptions } from "../gateway/administration/rate-limit.ts";
 import type { ApiResponse } from "../gateway/http/answers.ts";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
@@ -28,6 +29,7 @@ export interface ClusterDeclaration<
   Settings extends object = object,
   Gateway extends AppGateway = AppGateway,
   Process = ProcessDeclaration<Store, Settings>,
+  Queue extends boolean = false,
 > {
   /** Name of the program in its help and messages: lowercase letters, digits and hyphens. */
   readonly name: string;
@@ -36,9 +38,16 @@ export interface ClusterDeclaration<
   /**
    * Names of the replicated key-value stores. Each is its own consensus group on all nodes. A
    * name that is added later creates a store, and removing a name keeps its data. A function derives
-   * a fixed set of stores from the settings, and can add a queue, files and leaderless stores.
+   * the stores from the settings, and can add files and leaderless stores.
    */
   readonly stores: readonly Store[] | ((settings: Settings) => StoreOptions);
+  /**
+   * Whether the nodes run a message queue, which services and background processes get as
+   * `context.queue`. It can be added later, and removing the option keeps its data.
+   *
+   * @default false
+   */
+  readonly queue?: Queue;
   /**
    * Maximum size of each store, including its history. At least 1 MiB. It is fixed when the cluster
    * is created, and `quota_bytes` in `cluster.toml` overrides it.
@@ -47,7 +56,7 @@ export interface ClusterDeclaration<
    */
   readonly quotaBytes?: number;
   /** Stateless HTTP services by name. The gateway balances requests over their instances. */
-  readonly services?: Readonly<Record<string, ServiceDeclaration<Store, Settings>>>;
+  readonly services?: Readonly<Record<string, ServiceDeclaration<Store, Settings, Queue>>>;
   /** Background processes by name. They receive no HTTP requests. */
   readonly processes?: Readonly<Record<string, Process>>;
   /**
@@ -137,9 +146,10 @@ export interface InstanceOptions {
 export interface ServiceDeclaration<
   Store extends string = string,
   Settings extends object = object,
+  Queue extends boolean = false,
 > extends InstanceOptions {
   /** Handles every request under `path`. A Hono app's `fetch` gets the context as `c.env`. */
-  readonly fetch?: FetchHandler<Store, Settings>;
+  readonly fetch?: FetchHandler<Store, Settings, Queue>;
   /**
    * With `fetch`: the prefix of the service's paths, which is not removed from requests. If a
    * service has the path `/`, the dashboard and the admin routes are under `/_cluster/`.
@@ -170,13 +180,13 @@ export interface ServiceDeclaration<
    * Instead of `fetch`: JSON routes by method and path, such as `PUT /rooms/:room`. If there is a
    * `GET /health/ready`, the gateway uses it as the health check.
    */
-  readonly routes?: Readonly<Record<string, Route<Store, Settings>>>;
+  readonly routes?: Readonly<Record<string, Route<Store, Settings, Queue>>>;
   /**
    * Called in each instance before it accepts requests, and again after a restore. The routes that
    * it returns are served too, but only a custom gateway can forward them.
    */
   readonly start?: (
-    context: ProcessContext<Store, Settings>,
+    context: ProcessContext<Store, Settings> & WithQueue<Queue>,
   ) => Promise<StartedService | void> | StartedService | void;
   /** The service's name in the registry. @default the name */
   readonly registeredAs?: string;
@@ -190,9 +200,13 @@ export interface ServiceDeclaration<
 }
 
 /** A web-standard handler. `request.signal` aborts when the client leaves or the time is up. */
-export type FetchHandler<Store extends string = string, Settings extends object = object> = (
+export type FetchHandler<
+  Store extends string = string,
+  Settings extends object = object,
+  Queue extends boolean = false,
+> = (
   request: Request,
-  context: ProcessContext<Store, Settings>,
+  context: ProcessContext<Store, Settings> & WithQueue<Queue>,
 ) => Promise<Response> | Response;
 
 /** The result of a service's `start`. */
@@ -203,8 +217,12 @@ export interface StartedService {
 }
 
 /** A handler, or a handler with JSON schemas for the parts of the request. */
-export type Route<Store extends string = string, Settings extends object = object> =
-  | RouteHandler<Store, Settings>
+export type Route<
+  Store extends string = string,
+  Settings extends object = object,
+  Queue extends boolean = false,
+> =
+  | RouteHandler<Store, Settings, Queue>
   | {
       /**
        * JSON Schemas (draft 7 or 2020-12) for `params`, `query`, `headers` and `body`. A violation
@@ -212,7 +230,7 @@ export type Route<Store extends string = string, Settings extends object = objec
        * as a string. Valid defaults are applied, except to the body of a PATCH.
        */
       readonly schemas?: ApiRoute["schemas"];
-      readonly handle: RouteHandler<Store, Settings>;
+      readonly handle: RouteHandler<Store, Settings, Queue>;
       /**
        * Whether a duplicate of the write is harmless even if it is applied after later writes, as
        * with a create-only write. The gateway then retries it if an instance fails.
@@ -231,15 +249,20 @@ export interface RouteRequest extends Omit<Parameters<ApiRoute["handle"]>[0], "p
  * Handles a validated request. Build the response with `respond`, `problem` or `uncommitted`. A
  * thrown error, such as that of `committed`, is converted as by `errorResponse`.
  */
-export type RouteHandler<Store extends string = string, Settings extends object = object> = (
+export type RouteHandler<
+  Store extends string = string,
+  Settings extends object = object,
+  Queue extends boolean = false,
+> = (
   request: RouteRequest,
-  context: ProcessContext<Store, Settings>,
+  context: ProcessContext<Store, Settings> & WithQueue<Queue>,
 ) => Promise<ApiResponse> | ApiResponse;
 
 /** A process that works in the background. It is restarted if it exits. */
 export interface ProcessDeclaration<
   Store extends string = string,
   Settings extends object = object,
+  Queue extends boolean = false,
 > extends InstanceOptions {
   /**
    * Whether other processes of the cluster can connect to `context.nodes.transport`. Its entries in
@@ -253,7 +276,7 @@ export interface ProcessDeclaration<
    * the work when `context.signal` aborts, or return an object with `stop`.
    */
   readonly start: (
-    context: ProcessContext<Store, Settings>,
+    context: ProcessContext<Store, Settings> & WithQueue<Queue>,
   ) => Promise<StartedProcess | void> | StartedProcess | void;
 }
 
@@ -261,6 +284,7 @@ export interface ProcessDeclaration<
 export interface RunDeclaration<
   Store extends string = string,
   Settings extends object = object,
+  Queue extends boolean = false,
 > extends InstanceOptions {
   /** Same as in `ProcessDeclaration`. @default false */
   readonly listens?: boolean;
@@ -269,7 +293,7 @@ export interface RunDeclaration<
    * throws or returns earlier, the process exits and is restarted. It is called again after a
    * restore. A declaration that also has `start` is a `ProcessDeclaration`.
    */
-  readonly run: (context: ProcessContext<Store, Settings>) => Promise<unknown>;
+  readonly run: (context: ProcessContext<Store, Settings> & WithQueue<Queue>) => Promise<unknown>;
 }
 
 /** A declaration whose background processes can have either form. */
@@ -277,11 +301,13 @@ export type AnyDeclaration<
   Store extends string = string,
   Settings extends object = object,
   Gateway extends AppGateway = AppGateway,
+  Queue extends boolean = false,
 > = ClusterDeclaration<
   Store,
   Settings,
   Gateway,
-  ProcessDeclaration<Store, Settings> | RunDeclaration<Store, Settings>
+  ProcessDeclaration<Store, Settings, Queue> | RunDeclaration<Store, Settings, Queue>,
+  Queue
 >;
 
 /** The result of a background process's `start`. */
@@ -305,6 +331,14 @@ export interface ProcessContext<
   /** Aborts when the process stops, or pauses for a restore. */
   readonly signal: AbortSignal;
 }
+
+/** What `queue: true` adds to a context, as in `ProcessContext<Store> & WithQueue`. */
+export type WithQueue<Queue extends boolean = true> = Queue extends true
+  ? {
+      /** A client of the cluster's queue. Calls time out after 5 s. The cluster closes it. */
+      readonly queue: QueueClient;
+    }
+  : unknown;
 
 /** Creates and checks the settings that a cluster stores when it is created. */
 export interface SettingsDeclaration<Settings extends object> {

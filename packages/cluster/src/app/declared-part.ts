@@ -15,6 +15,7 @@ import {
 import { MAX_BLOCKED_MS, startWatchdog, type WatchdogOptions } from "../supervisor/watchdog.ts";
 import { type ClusterPlan, hasRun, invalid } from "./cluster-plan.ts";
 import type { ProcessContext, Route, RouteRequest } from "./declaration.ts";
+import { openQueue } from "./open-queue.ts";
 import { restartOnRequest, stopForRestart } from "./restart-requests.ts";
 import { startRun } from "./start-run.ts";
 
@@ -45,6 +46,8 @@ export function declaredPart(
     };
     try {
       const context = await openContext(plan, cluster, stopping.signal, cleanup);
+      // It closes first, so that running jobs finish while the stores and locks are open.
+      if (plan.declaration.queue) Object.assign(context, await openQueue(cluster.nodes, cleanup));
       // The watchdog spares `start`, which may load much data, but it outlasts `stop`.
       let stopWatchdog: (() => unknown) | undefined;
       cleanup.add(() => stopWatchdog?.());

@@ -56,6 +56,7 @@ export type {
   SettingsDeclaration,
   StartedProcess,
   StartedService,
+  WithQueue,
 } from "./declaration.ts";
 export type { StartOptions } from "./declaration.ts";
 export type { LocalCluster } from "./local-cluster.ts";

@@ -20,6 +20,7 @@ import {
   openClusterDirectory,
   requireOptions,
 } from "../nodes/index.ts";
+import { keepFolder } from "../nodes/cluster-directory.ts";
 import { requireNoRestore } from "../nodes/parts.ts";
 import { lockDirectory } from "../supervisor/directory-lock.ts";
 import { rereadEnvFiles } from "../supervisor/env-files.ts";
@@ -38,6 +39,7 @@ import {
 import type { StartOptions } from "./declaration.ts";
 import type { Development } from "./development-child.ts";
 import type { AppGateway } from "./gateway-context.ts";
+import { openQueue } from "./open-queue.ts";
 
 /** A cluster that runs on this machine. */
 export interface LocalCluster<
@@ -155,7 +157,11 @@ export async function openDataDirectory(
   const resolved = { ...options, directory: path, dataDirectory: path };
   const stored = plan.declaration.settings?.check?.(directory, resolved) ?? {};
   requireOptions(directory, stored, { ...(requested as Record<string, string | number>), nodes });
-  return directory;
+  const unrecorded = plan.unrecordedParts(directory);
+  if (Object.keys(unrecorded).length === 0) return directory;
+  const recorded = { ...directory, settings: { ...directory.settings, ...unrecorded } };
+  await keepFolder(recorded);
+  return recorded;
 }
 
 async function openBackup({ restore, at, keys }: StartOptions): Promise<Restore | undefined> {
@@ -271,8 +277,9 @@ async function startProcesses(
   cleanup.add(() => Promise.all(all.map((each) => each.stop())));
   cleanup.add(() => gateway.stop());
   // No request is accepted, and no other process starts, before a restore has finished or the
-  // nodes have created the new stores.
-  const areNodesFirst = backup !== undefined || nodes.processes.hasNewStores;
+  // nodes have created the new stores. With a queue, `start` may create topics, which must not time out.
+  const { queue } = plan.declaration;
+  const areNodesFirst = backup !== undefined || nodes.processes.hasNewStores || queue;
   if (areNodesFirst) await waitForStart(nodes.start(), nodes.processes.processes, signal);
   if (backup) await restoreInto(nodes, backup);
   const url = await listenLocally(gateway.server, port);
@@ -301,7 +308,11 @@ async function startProcesses(
     throw invalid(`unknown process ${id}; the cluster has ${names}`);
   };
   const cluster = { url, dataDirectory, settings, nodes, gateway, instances, process, stop };
-  return { ...cluster, [Symbol.asyncDispose]: stop };
+  return {
+    ...cluster,
+    ...(queue ? await openQueue(nodes.known, cleanup) : {}),
+    [Symbol.asyncDispose]: stop,
+  };
 }
 
 /** A start has no deadline, because replaying a large log takes long. A slow one is reported. */

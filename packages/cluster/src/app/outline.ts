@@ -9,6 +9,7 @@ export function outlineOf({ declaration, kinds }: ClusterPlan): Outline {
     declaration;
   const parts: Record<string, unknown> = {
     stores,
+    queue: declaration.queue,
     quotaBytes,
     requestTimeoutMs,
     maxNodeBlockedMs,

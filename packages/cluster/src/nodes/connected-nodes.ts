@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import { createFileSystem, type DistributedFileSystem } from "@quorate/file-system";
 import { createKvClient, type ExtendedKvClient, type KvClient } from "@quorate/kv";
+import { ClusterError } from "../cluster-error.ts";
 import type { BackupCluster } from "./backup/backup-cluster.ts";
 import { type BackupOptions, ConnectedCluster } from "./backup/connected-cluster.ts";
 import { type NamedSection, sectionsOf } from "./backup/sections.ts";
@@ -11,9 +13,10 @@ import { environmentOf } from "./environment.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import { type ChangedMembers, type MemberDependencies, MemberChanges } from "./member-changes.ts";
 import { type RotatedKeys, rotateKeys } from "./node-keys.ts";
-import type { Numbers } from "./node-report.ts";
-import type { NodeProcess } from "./node-status.ts";
-import { type OptionalParts, QUEUE } from "./optional-parts.ts";
+import { fetchNodeReport, type Numbers } from "./node-report.ts";
+import { type NodeProcess, REPORT_TIMEOUT_MS } from "./node-status.ts";
+import type { OptionalParts } from "./optional-parts.ts";
+import { addedParts, mergeParts, type PartList, QUEUE } from "./part-list.ts";
 import type { WantedChange } from "./plan-change.ts";
 import { ConfigClient } from "./shared-config.ts";
 
@@ -40,7 +43,7 @@ export interface ConnectedProcesses extends Omit<MemberDependencies["nodes"], "p
 export interface StoreOptions extends Pick<OptionalParts, "queue" | "files" | "leaderless"> {
   /** The names of the key-value stores that the cluster was created with. */
   readonly shards: readonly string[];
-  /** Further stores, which are added to the cluster if it lacks them. @internal */
+  /** Further stores or `ADDED_QUEUE`, which are added if the cluster lacks them. @internal */
   readonly laterShards?: readonly string[];
   /**
    * Timeout for each operation of `stores`, including retries, in ms.
@@ -82,10 +85,14 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   readonly #shards: Map<string, ExtendedKvClient>;
   /** Has a key for each log that membership changes and repairs cover. */
   readonly #logs: Map<string, unknown>;
+  /** What backups and membership changes cover: the declared, added and reported parts. */
+  #parts: PartList = { shards: [] };
+  #sections: Promise<readonly NamedSection[]> | undefined;
+  #hasReport = false;
   #disconnected: Promise<unknown> | undefined;
 
   constructor(processes: P, known: KnownNodes, options: StoreOptions) {
-    const { shards, laterShards = [], queue, files, timeoutMs = 5_000 } = options;
+    const { shards, laterShards = [], files, timeoutMs = 5_000 } = options;
     this.processes = processes;
     this.known = known;
     const { transport, ids: nodes } = known;
@@ -104,27 +111,32 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     this.stores = clients;
     this.coordination = coordination;
     this.config = new ConfigClient(transport, nodes);
-    let loaded: Promise<readonly NamedSection[]> | undefined;
     const sections = () =>
-      (loaded ??= sectionsOf({ known, coordination, config: this.config }, options));
-    const knowsLeaderless = options.leaderless !== undefined;
-    const refresh = async () => processes.refresh?.();
+      (this.#sections ??= sectionsOf({ known, coordination, config: this.config }, this.#parts));
+    const knowsLeaderless = () => this.#parts.leaderless !== undefined;
+    const refresh = async (): Promise<void> => {
+      await processes.refresh?.();
+      if (await this.#findParts()) return;
+      throw new ClusterError("not-ready", "no node has reported which parts it runs: try again");
+    };
     const data = { shards: this.#shards, coordination, sections, knowsLeaderless, refresh };
     this.backup = new ConnectedCluster(data, options.backup);
     const stores = new Map<string, unknown>(this.clients());
-    if (queue) stores.set(QUEUE, undefined);
     this.#logs = stores;
-    for (const name of laterShards) this.#connect(name);
+    this.#include(options);
+    for (const name of addedParts(laterShards).shards) this.#connect(name);
     this.connectAddedStores();
     const copies = nodes().length === 1 ? 1 : 3;
-    this.files = files
-      ? createFileSystem({ copies }, { kv: this.coordination, transport })
-      : undefined;
+    const connectFiles = () => createFileSystem({ copies }, { kv: coordination, transport });
+    this.files = files ? connectFiles() : undefined;
     this.members = new MemberChanges({
       nodes: processes,
       transport,
       stores,
-      files: this.files,
+      files: this.files ?? {
+        drain: async (...args) => (this.#parts.files ? connectFiles().drain(...args) : undefined),
+      },
+      findParts: () => this.#findParts(),
       clock,
     });
   }
@@ -169,7 +181,25 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
 
   /** Includes the stores that the cluster has gained, whether or not this program declares them. */
   protected connectAddedStores(): void {
-    for (const name of Object.keys(this.processes.folder?.addedStores ?? {})) {
+    this.#include(addedParts(Object.keys(this.processes.folder?.addedStores ?? {})));
+  }
+
+  /** Includes the parts that only the nodes' options name. False if no node has ever responded. */
+  async #findParts(): Promise<boolean> {
+    const { transport, ids } = this.known;
+    const requests = ids().map((id) => fetchNodeReport(transport, id, REPORT_TIMEOUT_MS));
+    const report = await Promise.any(requests).catch(() => undefined);
+    if (report?.parts) this.#include(report.parts);
+    return (this.#hasReport ||= report !== undefined);
+  }
+
+  #include(parts: PartList): void {
+    const merged = mergeParts(this.#parts, parts);
+    if (isDeepStrictEqual(merged, this.#parts)) return;
+    this.#parts = merged;
+    this.#sections = undefined;
+    if (merged.queue) this.#logs.set(QUEUE, undefined);
+    for (const name of merged.shards) {
       const client = this.#connect(name);
       this.#shards.set(name, client);
       this.#logs.set(name, client);

@@ -89,5 +89,6 @@ export {
 } from "./machines/remote-nodes.ts";
 export { CONFIG, ConfigNode, type ConfigRules } from "./shared-config.ts";
 export * from "./client.ts";
-export { type OptionalParts, QUEUE } from "./optional-parts.ts";
+export type { OptionalParts } from "./optional-parts.ts";
+export { QUEUE } from "./part-list.ts";
 export type { BegunChange, ClusterFolder } from "../deprecated.ts";

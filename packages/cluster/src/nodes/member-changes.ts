@@ -61,6 +61,8 @@ export interface MemberDependencies {
   readonly stores: ReadonlyMap<string, unknown>;
   /** The file system, if any. A node's blocks are moved to other nodes before it leaves. */
   readonly files?: Pick<DistributedFileSystem, "drain"> | undefined;
+  /** Adds the logs that the nodes run to `stores`. Resolves with false if they are unknown. */
+  readonly findParts?: () => Promise<boolean>;
   readonly clock?: Clock;
 }
 
@@ -85,17 +87,26 @@ export class MemberChanges {
   readonly #transport: Transport;
   readonly #stores: MemberDependencies["stores"];
   readonly #files: MemberDependencies["files"];
+  readonly #findParts: MemberDependencies["findParts"];
   readonly #clock: Clock;
   #run: Run | undefined;
   #steps: readonly string[] = [];
   #failure: string | undefined;
   #isStopped = false;
 
-  constructor({ nodes, transport, stores, files, clock = systemClock }: MemberDependencies) {
+  constructor({
+    nodes,
+    transport,
+    stores,
+    files,
+    findParts,
+    clock = systemClock,
+  }: MemberDependencies) {
     this.#nodes = nodes;
     this.#transport = transport;
     this.#stores = stores;
     this.#files = files;
+    this.#findParts = findParts;
     this.#clock = clock;
   }
 
@@ -227,7 +238,14 @@ export class MemberChanges {
   ): Promise<T> {
     const abort = new AbortController();
     const steps: string[] = [];
-    const execute = (): Promise<T> => work(steps, abort.signal);
+    const execute = async (): Promise<T> => {
+      // While no node responds, a recorded change waits. A new one is rejected by `work`.
+      while (this.#findParts && !(await this.#findParts()) && this.#nodes.folder.change) {
+        await pause(this.#clock, RETRY_MS, [abort.signal]);
+        abort.signal.throwIfAborted();
+      }
+      return work(steps, abort.signal);
+    };
     const result = before ? before.then(execute, execute) : execute();
     const run = { wanted, abort, result };
     this.#run = run;

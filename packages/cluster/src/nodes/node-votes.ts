@@ -18,6 +18,7 @@ export type ShardNode = RaftNode<KvStateMachine> | PaxosLogNode<KvStateMachine>;
 
 /** The methods of a log that membership changes and repairs use. */
 export type VotingLog = Pick<ShardNode, "status" | "reconfigure">;
+export type WatchedLog = VotingLog & Pick<ShardNode, "onLeader">;
 
 /** A node's voting state in one of its parts. */
 export interface Standing {

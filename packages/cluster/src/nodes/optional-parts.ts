@@ -8,7 +8,8 @@ import { joiningOptions } from "./joined-parts.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import type { NodePart } from "./node-parts.ts";
 import type { NodeStart } from "./node-processes.ts";
-import type { VotingLog } from "./node-votes.ts";
+import type { WatchedLog } from "./node-votes.ts";
+import { ADDED_QUEUE, QUEUE } from "./part-list.ts";
 
 /**
  * Optional stores in addition to the shards. They must be the same on all nodes.
@@ -39,9 +40,6 @@ export interface OptionalParts {
   readonly files?: boolean | undefined;
 }
 
-/** @internal */
-export const QUEUE = "queue";
-
 /**
  * Creates the optional parts, keyed by name. Each name is also the part's subdirectory.
  *
@@ -50,9 +48,9 @@ export const QUEUE = "queue";
 export function optionalParts(
   options: OptionalParts & NodeStart & Pick<ShardOptions, "fileSystem" | "joinedParts">,
   { transport, ids: nodes }: KnownNodes,
-  logs: Map<string, VotingLog>,
+  logs: Map<string, WatchedLog>,
 ): ReadonlyMap<string, NodePart> {
-  const { voters, bootstrap, fileSystem, joinedParts } = options;
+  const { bootstrap, fileSystem, joinedParts } = options;
   const parts = new Map<string, NodePart>();
   const add = (name: string, start: Start): void =>
     void parts.set(name, partOf(start, join(options.directory, name)));
@@ -64,11 +62,14 @@ export function optionalParts(
   if (options.queue) {
     add(QUEUE, async (directory, onFailure) => {
       const { createMessageQueue } = await import("@quorate/message-queue");
-      // As with shards, only a node that joins bootstraps. Initial voters check with each other.
+      // As with shards, the founders do not bootstrap: they check with each other.
       const { nodeId } = transport;
-      const isJoining = joinedParts.includes(QUEUE) || (bootstrap && !voters.includes(nodeId));
+      const { voters, isNew } = options.addedStores?.[ADDED_QUEUE] ?? { voters: options.voters };
+      const isJoining =
+        joinedParts.includes(QUEUE) || ((bootstrap || isNew) && !voters.includes(nodeId));
+      const start = isJoining ? joiningOptions(nodeId, voters) : isNew && { bootstrap: true };
       const queue = await createMessageQueue(
-        { directory, voters, ...(isJoining && joiningOptions(nodeId, voters)) },
+        { directory, voters, ...start },
         { transport, fileSystem },
       );
       queue.onFailure(onFailure);

@@ -29,12 +29,13 @@ import {
 import { environmentOf } from "./environment.ts";
 import { readJoinedParts } from "./joined-parts.ts";
 import { type CreateTransport, KnownNodes } from "./known-nodes.ts";
-import { type OptionalParts, optionalParts, QUEUE } from "./optional-parts.ts";
+import { type OptionalParts, optionalParts } from "./optional-parts.ts";
+import { ADDED_QUEUE, addedParts, mergeParts, type PartList, QUEUE } from "./part-list.ts";
 import { describeDamages, GONE, type NodeDamage, type NodePart, NodeParts } from "./node-parts.ts";
 import { openNodeFiles } from "./node-keys.ts";
 import type { NodeStart } from "./node-processes.ts";
 import { type Numbers, serveNodeReports } from "./node-report.ts";
-import { serveVotes, type ShardNode, type VotingLog } from "./node-votes.ts";
+import { serveVotes, type ShardNode, type WatchedLog } from "./node-votes.ts";
 import { CONFIG, ConfigNode, type ConfigRules, freeSettings } from "./shared-config.ts";
 import { watchDeletion } from "./watch-deletion.ts";
 
@@ -222,8 +223,8 @@ async function openNode<C>(
   if (missing.length > 0) return haltedNode(missing, nodes, cleanup);
   const host = await openHost(options, transport, fileSystem);
   if (host instanceof RaftHost) cleanup.add(() => host.stop());
-  const stored = { ...options, shards: shardsOfNode(options), fileSystem, joinedParts };
-  const { parts, shards, addShard } = createParts(stored, nodes, host);
+  const stored = { ...options, ...partsOfNode(options), fileSystem, joinedParts };
+  const { parts, shards, logs, addShard, addQueue } = createParts(stored, nodes, host);
   cleanup.add(() => parts.stop());
   const elections = new Listeners<[shard: string]>();
   const watch = (name: string, log: ShardNode): void =>
@@ -239,12 +240,13 @@ async function openNode<C>(
   return {
     damages,
     nodes,
-    addStore: (name, added) => {
+    addStore: async (name, added) => {
+      if (name === ADDED_QUEUE) return stored.queue ? [] : parts.add(QUEUE, addQueue(added));
       const log = addShard(name, added);
       watch(name, log);
       return parts.add(name, log);
     },
-    untilLeaderKnown: (shard) => untilLeaderKnown(shards.get(shard)!),
+    untilLeaderKnown: (shard) => untilLeaderKnown(logs.get(shard === ADDED_QUEUE ? QUEUE : shard)!),
     onLeads: (listener) => {
       for (const [name, log] of shards) if (log.status().role === "leader") listener(name);
       elections.add(listener);
@@ -264,7 +266,7 @@ function requireLayout<C>(options: NodeOptions<C>, present: readonly string[]): 
   const isShared = replication === "multi-raft";
   const other = folderOf(COORDINATION, isShared ? "raft" : "multi-raft");
   if (present.includes(folderOf(COORDINATION, replication)) || !present.includes(other)) return;
-  if (shardsOfNode(options).includes(other)) return;
+  if (partsOfNode(options).shards.includes(other)) return;
   const created = isShared ? '"raft" or "paxos"' : '"multi-raft"';
   throw new ClusterError(
     "invalid-option",
@@ -284,7 +286,7 @@ function haltedNode(
   return { damages, nodes, ...idle, untilLeaderKnown: never, stop, [Symbol.asyncDispose]: stop };
 }
 
-function untilLeaderKnown(log: ShardNode): Promise<void> {
+function untilLeaderKnown(log: WatchedLog): Promise<void> {
   if (log.status().leader !== undefined) return Promise.resolve();
   return new Promise((resolve) => {
     const unsubscribe = log.onLeader((leader) => {
@@ -297,19 +299,17 @@ function untilLeaderKnown(log: ShardNode): Promise<void> {
 
 /** Returns the damages of a node that has lost every part in which it votes. */
 export function lossOf<C>(options: NodeOptions<C>): readonly NodeDamage[] {
-  const { directory, queue, replication = "multi-raft" } = options;
-  return [...shardsOfNode(options), COORDINATION, CONFIG, ...(queue ? [QUEUE] : [])].map((part) => {
+  const { directory, replication = "multi-raft" } = options;
+  const { shards, queue } = partsOfNode(options);
+  return [...shards, COORDINATION, CONFIG, ...(queue ? [QUEUE] : [])].map((part) => {
     const folder = folderOf(part, replication);
     return { part, folder, file: join(directory, folder), reason: GONE };
   });
 }
 
-/** Returns the names of a node's initial and added shards. */
-function shardsOfNode({
-  shards,
-  addedStores = {},
-}: Pick<NodeOptions, "shards" | "addedStores">): readonly string[] {
-  return [...new Set([...shards, ...Object.keys(addedStores)])];
+/** Returns a node's initial and added parts. */
+function partsOfNode<C>(options: NodeOptions<C>): PartList {
+  return mergeParts(options, addedParts(Object.keys(options.addedStores ?? {})));
 }
 
 /** Opens the shared log for `multi-raft`. Returns the error if that log is corrupt. */
@@ -332,8 +332,10 @@ async function openHost(
 interface CreatedParts {
   readonly parts: NodeParts;
   readonly shards: ReadonlyMap<string, ShardNode>;
+  readonly logs: ReadonlyMap<string, WatchedLog>;
   /** Creates another shard, and includes it in reports and votes. The caller starts it. */
   readonly addShard: (name: string, added: AddedStore) => ShardNode;
+  readonly addQueue: (added: AddedStore) => NodePart;
 }
 
 /** Creates the node's parts. If the shared log is corrupt, each shard reports that on start. */
@@ -344,8 +346,14 @@ function createParts<C>(
 ): CreatedParts {
   const { transport } = nodes;
   const { directory, count = () => ({}), replication = "multi-raft" } = options;
-  const logs = new Map<string, VotingLog>();
-  const optional = optionalParts(options, nodes, logs);
+  const logs = new Map<string, WatchedLog>();
+  const optional = new Map(optionalParts(options, nodes, logs));
+  const addQueue = (added: AddedStore): NodePart => {
+    const withQueue = { ...options, queue: true, addedStores: { [ADDED_QUEUE]: added } };
+    const queue = optionalParts(withQueue, nodes, logs).get(QUEUE)!;
+    optional.set(QUEUE, queue);
+    return queue;
+  };
   const folder = (part: string): string =>
     optional.has(part) ? part : folderOf(part, replication);
   const config = createConfigNode(options, transport);
@@ -357,7 +365,8 @@ function createParts<C>(
     const addShard = (): never => {
       throw host;
     };
-    return { parts: new NodeParts(directory, all, folder), shards: new Map(), addShard };
+    const parts = new NodeParts(directory, all, folder);
+    return { parts, shards: new Map(), logs, addShard, addQueue };
   }
   const all: ShardOptions = { ...options, replication };
   const order = restoreOrder(options);
@@ -377,7 +386,8 @@ function createParts<C>(
     ...[...logs].filter(([, log]) => !log.status().isVoter).map(([name]) => name),
     ...(config.votes ? [] : [CONFIG]),
   ];
-  serveNodeReports({ shards, coordination, config, transport, count, partsWithoutVote });
+  const parts = mergeParts(options, { shards: [], leaderless: [] });
+  serveNodeReports({ parts, shards, coordination, config, transport, count, partsWithoutVote });
   const own = new Map<string, NodePart>([...stores, [CONFIG, config], ...optional]);
   const addShard = (name: string, added: AddedStore): ShardNode => {
     const log = createShard(name, { ...all, added }, transport, host);
@@ -385,7 +395,7 @@ function createParts<C>(
     logs.set(name, log);
     return log;
   };
-  return { parts: new NodeParts(directory, own, folder), shards, addShard };
+  return { parts: new NodeParts(directory, own, folder), shards, logs, addShard, addQueue };
 }
 
 /**

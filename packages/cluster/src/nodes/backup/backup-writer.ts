@@ -126,8 +126,10 @@ export class BackupWriter implements AsyncDisposable {
       this.#key = key;
     }
     const isStale = this.#clock.wallTime() - this.#loadedAtMs > RELOAD_AFTER_MS;
-    const layout = this.#layout && !isStale ? this.#layout : await this.#load();
+    let layout = this.#layout && !isStale ? this.#layout : await this.#load();
     const cut = await this.#cluster.cut();
+    // The cluster has gained a section, such as a queue.
+    if (Object.keys(cut.sections).length > layout.sections.length) layout = await this.#load();
     const timeMs = this.#nextTime();
     if (cut.identity !== this.#identity) this.#chains.clear();
     this.#identity = cut.identity;

@@ -50,10 +50,10 @@ export interface ClusterData {
   readonly shards: ReadonlyMap<string, ExtendedKvClient>;
   readonly coordination: ExtendedKvClient;
   readonly sections: () => Promise<readonly NamedSection[]>;
-  /** Adds the stores to `shards` that the cluster has just gained. */
+  /** Brings `shards` and `sections` up to date with what the nodes run. */
   readonly refresh?: () => Promise<unknown>;
   /** False if the nodes may have leaderless stores that this process was not told about. */
-  readonly knowsLeaderless?: boolean;
+  readonly knowsLeaderless?: () => boolean;
 }
 
 const RULES: OptionRules<BackupOptions> = {
@@ -90,7 +90,7 @@ export class ConnectedCluster implements BackupCluster {
       placement: this.#options.placement,
       notIncluded: [
         ...NOT_INCLUDED,
-        ...(this.#data.knowsLeaderless === false ? [UNLISTED_STORES] : []),
+        ...(this.#data.knowsLeaderless?.() === false ? [UNLISTED_STORES] : []),
         ...sections.flatMap(({ section }) => section.notIncluded ?? []),
         ...(this.#options.notIncluded ?? []),
       ],

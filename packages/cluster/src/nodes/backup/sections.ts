@@ -4,7 +4,8 @@ import { createLeaderlessClient, leaderlessBackup } from "@quorate/leaderless-st
 import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
 import { createHash } from "node:crypto";
 import type { KnownNodes } from "../known-nodes.ts";
-import { type OptionalParts, QUEUE } from "../optional-parts.ts";
+import type { OptionalParts } from "../optional-parts.ts";
+import { QUEUE } from "../part-list.ts";
 import type { ConfigClient } from "../shared-config.ts";
 import type { Counts, SectionLayout, SectionPart, SectionParts } from "./backup-cluster.ts";
 

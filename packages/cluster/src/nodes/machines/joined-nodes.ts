@@ -50,7 +50,7 @@ export async function joinThrough(
   });
   const coordination = connectCoordination(nodes.ids, transport);
   const founders = Object.keys(founding.births);
-  const members = new MemberList(coordination, founders, file.places.nodes, { clock });
+  const members = new MemberList(coordination, founders, file.places.nodes, { clock, transport });
   members.onChange(() => nodes.update(members.addresses));
   members.start(laterShards?.(founding.settings as never));
   return {

@@ -9,6 +9,7 @@ import { type CreateTransport, KnownNodes } from "../known-nodes.ts";
 import { MemberList } from "./member-list.ts";
 import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import type { NodeStart } from "../node-processes.ts";
+import { ADDED_QUEUE } from "../part-list.ts";
 import { type ServedProcess, serveProcess } from "./remote-nodes.ts";
 import { prepareToJoin, prepareToRejoin } from "../joined-parts.ts";
 import { lossOf, type NodeOptions, type StartedNode, startNode } from "../start-node.ts";
@@ -130,7 +131,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     };
     const coordination = connectCoordination(queried, transport);
     const founders = Object.keys(founding.births);
-    const members = new MemberList(coordination, founders, file.places.nodes, { clock });
+    const members = new MemberList(coordination, founders, file.places.nodes, { clock, transport });
     this.#entered = { entry, members };
     members.onChange(({ formerIds }) => {
       nodes.update(members.addresses);
@@ -219,12 +220,17 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     for (;;) {
       await members.until(() => next() !== undefined);
       const [name, added] = next()!;
+      if (name === ADDED_QUEUE) {
+        // After a crash, a queue's directory without this record would count as the founders'.
+        running[name] = { ...added, isNew: true };
+        await entry.keepStores({ ...running });
+      }
       const damages = await node.addStore(name, { ...added, isNew: true });
       running[name] = { ...added, isNew: damages.length === 0 };
       await entry.keepStores({ ...running });
       if (damages.length > 0) return this.#halt(damages);
       recordData(name).catch(this.#options.fail);
-      this.#own.log.info(`the store ${name} was added`);
+      this.#own.log.info(`the ${name === ADDED_QUEUE ? "queue" : `store ${name}`} was added`);
     }
   }
 

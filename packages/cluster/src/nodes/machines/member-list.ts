@@ -1,10 +1,14 @@
 import { type KeyValue, type KvClient, KvError, modRevision, put, utf8 } from "@quorate/kv";
 import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
+import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../../cluster-error.ts";
 import type { AddedStores, MemberChange } from "../cluster-directory.ts";
 import type { NodeAddresses } from "../known-nodes.ts";
 import { NAMES, parseMessage, type Shape } from "../json-message.ts";
+import { fetchNodeReport } from "../node-report.ts";
+import { REPORT_TIMEOUT_MS } from "../node-status.ts";
+import { ADDED_QUEUE } from "../part-list.ts";
 
 /**
  * The membership of a multi-machine cluster.
@@ -43,6 +47,8 @@ const POLL_INTERVAL_MS = 1_000;
 export class MemberList implements AsyncDisposable {
   readonly #kv: Pick<KvClient, "get" | "transaction">;
   readonly #clock: Clock;
+  readonly #transport: Transport | undefined;
+  readonly #founders: readonly string[];
   readonly #listeners = new Listeners<[members: Members]>();
   readonly #stopping = new AbortController();
   readonly #fileAddresses: NodeAddresses;
@@ -62,12 +68,17 @@ export class MemberList implements AsyncDisposable {
     kv: Pick<KvClient, "get" | "transaction">,
     founders: readonly string[],
     addresses: NodeAddresses,
-    { clock = systemClock }: { readonly clock?: Clock } = {},
+    {
+      clock = systemClock,
+      transport,
+    }: { readonly clock?: Clock; readonly transport?: Transport } = {},
   ) {
     this.#kv = kv;
     this.#fileAddresses = addresses;
     this.#known = { nodeIds: founders, formerIds: [], addresses };
     this.#clock = clock;
+    this.#transport = transport;
+    this.#founders = founders;
   }
 
   /** The membership as last read. */
@@ -162,7 +173,8 @@ export class MemberList implements AsyncDisposable {
       try {
         this.#applyStored(await this.#kv.get(KEY, { signal: this.#stopping.signal }));
         this.#onRead();
-        await this.#addStores(stores);
+        await this.#addStores(stores.filter((name) => name !== ADDED_QUEUE));
+        if (stores.includes(ADDED_QUEUE)) await this.#addQueue();
       } catch (error) {
         const isTransient =
           error instanceof KvError || (error instanceof ClusterError && error.code === "not-ready");
@@ -179,6 +191,21 @@ export class MemberList implements AsyncDisposable {
     if (change || missing.length === 0) return;
     const added = Object.fromEntries(missing.map((name) => [name, { voters }]));
     await this.keep({ addedStores: { ...addedStores, ...added } });
+  }
+
+  /**
+   * Waits until every member reports its parts. An older release cannot add a queue, and one that
+   * the nodes' own options have started keeps the founders as its initial voters.
+   */
+  async #addQueue(): Promise<void> {
+    const known = this.#known;
+    const { nodeIds, change, addedStores } = known;
+    if (change || addedStores?.[ADDED_QUEUE]) return;
+    const requests = nodeIds.map((id) => fetchNodeReport(this.#transport!, id, REPORT_TIMEOUT_MS));
+    const reports = await Promise.all(requests).catch(() => undefined);
+    if (!reports?.every(({ parts }) => parts) || this.#known !== known) return;
+    const voters = reports.some(({ parts }) => parts?.queue) ? this.#founders : nodeIds;
+    await this.keep({ addedStores: { ...addedStores, [ADDED_QUEUE]: { voters } } });
   }
 
   #applyStored(stored: KeyValue | undefined): void {
