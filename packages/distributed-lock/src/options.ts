@@ -58,6 +58,12 @@ export interface LocksOptions {
    */
   readonly maxWaiting?: number;
   /**
+   * The `metadata` of every call that passes none, such as the name of this process.
+   *
+   * @default ""
+   */
+  readonly metadata?: string;
+  /**
    * Called with the error and the lock's name each time a store request fails and will be retried,
    * during a wait or a release. A permanent failure rejects the wait instead.
    *
@@ -99,6 +105,7 @@ const LOCKS_RULES: OptionRules<LocksOptions> = {
   requestTimeoutMs: is.positiveNumber,
   drainTimeoutMs: is.number({ min: 0 }),
   maxWaiting: is.integer({ min: 1 }),
+  metadata: is.string,
   onRetry: is.function,
 };
 
@@ -111,6 +118,7 @@ export function resolveOptions(options: LocksOptions | undefined): Required<Lock
     requestTimeoutMs: 5_000,
     drainTimeoutMs: 5_000,
     maxWaiting: 10_000,
+    metadata: "",
     onRetry: undefined,
     ...validate.options("createLocks", options, LOCKS_RULES),
   };

@@ -137,6 +137,17 @@ describe("a mutex", () => {
     expect(flaky.calls).toHaveLength(2_001);
   });
 
+  it("uses the metadata of createLocks unless a call passes its own", async () => {
+    const { locks } = new LockWorld().process({ metadata: "ada" });
+    const all = [locks.mutex("a"), locks.semaphore("b", 2), locks.mutex("c"), locks.mutex("d")];
+    await all[0]!.acquire();
+    await all[1]!.acquire();
+    await locks.mutexes(["c"]).acquire();
+    await all[3]!.acquire({ metadata: "" });
+    const listed = await Promise.all(all.map((lock) => lock.list()));
+    expect(listed.flat().map(({ metadata }) => metadata)).toEqual(["ada", "ada", "ada", ""]);
+  });
+
   it("rejects a caller when maxWaiting callers are already waiting", async () => {
     const world = new LockWorld();
     const { locks } = world.process({ maxWaiting: 1 });

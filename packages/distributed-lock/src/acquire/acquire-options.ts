@@ -15,7 +15,7 @@ export interface AcquireOptions {
    * A string that `list` and an election's observers can read. At most 4,096 bytes of UTF-8,
    * of which a request for several permits reserves up to 21.
    *
-   * @default ""
+   * @default `LocksOptions.metadata`
    */
   readonly metadata?: string;
   /** A session from `openSession` to use instead of a shared one. Its own TTL and delay apply. */

@@ -27,6 +27,7 @@ const LEAVE_TIMEOUT_MS = 500;
 export class Acquirer {
   readonly env: LockEnv;
   readonly runs: ActiveRuns;
+  readonly defaultMetadata: string;
   readonly #options: Required<LocksOptions>;
   readonly #stopping = new Canceller();
   readonly #sessions: SessionPool;
@@ -38,6 +39,7 @@ export class Acquirer {
   constructor(env: LockEnv, options: Required<LocksOptions>) {
     this.env = env;
     this.runs = new ActiveRuns(env.clock);
+    this.defaultMetadata = options.metadata;
     this.#options = options;
     this.#sessions = new SessionPool(env, this.#stopping);
     this.#watchers = new PermitWatchers(env);

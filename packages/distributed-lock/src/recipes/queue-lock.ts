@@ -32,6 +32,7 @@ export class QueueLock implements Lock {
   /** The handle that the latest `acquire` or `run` received. */
   latest: HeldLock | undefined;
   protected readonly kind: LockKind;
+  protected readonly defaultMetadata: string;
   protected readonly tryRules: OptionRules<AcquireOptions> = ACQUIRE_RULES;
   protected readonly waitRules: OptionRules<WaitOptions> = WAIT_RULES;
   readonly #acquirer: Acquirer;
@@ -42,6 +43,7 @@ export class QueueLock implements Lock {
   constructor(acquirer: Acquirer, name: string, kind: LockKind, advice?: LongWaitAdvice) {
     this.name = name;
     this.#acquirer = acquirer;
+    this.defaultMetadata = acquirer.defaultMetadata;
     this.kind = kind;
     this.#role = kind === "read" || kind === "barrier" ? "shared" : "exclusive";
     this.#advice = advice;
@@ -96,7 +98,10 @@ export class QueueLock implements Lock {
     return revoked.map((holder) => this.describe(holder, true));
   }
 
-  protected toRequest({ metadata = "" }: AcquireOptions, waitMs: number): LockRequest {
+  protected toRequest(
+    { metadata = this.defaultMetadata }: AcquireOptions,
+    waitMs: number,
+  ): LockRequest {
     if (metadata !== "") checkMetadata(metadata, 0);
     return {
       kind: this.kind,

@@ -62,7 +62,7 @@ export class QueueMutexes implements Mutexes {
   }
 
   #acquire(options: WaitOptions): Promise<readonly Hold[] | undefined> {
-    const { metadata = "", waitMs = Infinity } = options;
+    const { metadata = this.#acquirer.defaultMetadata, waitMs = Infinity } = options;
     checkMetadata(metadata, 0);
     const each = { kind: "mutexes", role: "exclusive", totalPermits: 1, metadata, waitMs } as const;
     const wanted = this.names.map((queue) => ({ queue, ...each }));

@@ -23,7 +23,7 @@ export class QueueSemaphore extends QueueLock implements Semaphore {
   }
 
   protected override toRequest(
-    { permits = 1, metadata = "" }: AcquireOptions & PermitOptions,
+    { permits = 1, metadata = this.defaultMetadata }: AcquireOptions & PermitOptions,
     waitMs: number,
   ): LockRequest {
     const prefix = permitsPrefix(permits, metadata);
