@@ -1,6 +1,13 @@
 import type { ExtendedKvClient } from "@quorate/kv";
+import type { QueueClient } from "@quorate/message-queue";
 import { expectTypeOf } from "vitest";
-import { type ClusterDeclaration, defineCluster, type FetchHandler } from "../src/app/index.ts";
+import {
+  type ClusterDeclaration,
+  defineCluster,
+  type FetchHandler,
+  type ProcessContext,
+  type WithQueue,
+} from "../src/app/index.ts";
 
 const hotel = { name: "hotel", program: import.meta.url };
 declare const needsRooms: FetchHandler<"rooms">;
@@ -25,6 +32,23 @@ await defineCluster({
 });
 
 await defineCluster({ ...hotel, stores: ["rooms"], services: { a: { fetch: needsRooms } } });
+
+declare const needsQueue: (context: ProcessContext<"rooms"> & WithQueue) => Promise<void>;
+const withQueue = await defineCluster({
+  ...hotel,
+  stores: ["rooms"],
+  queue: true,
+  services: {
+    a: {
+      fetch: needsRooms,
+      start: ({ queue }) => void expectTypeOf(queue).toEqualTypeOf<QueueClient>(),
+    },
+  },
+  processes: { b: { run: needsQueue } },
+});
+expectTypeOf((await withQueue.start({})).queue).toEqualTypeOf<QueueClient>();
+// @ts-expect-error: only a declared queue exists.
+await defineCluster({ ...hotel, stores: ["rooms"], processes: { b: { run: needsQueue } } });
 // @ts-expect-error: a handler returns a Response.
 await defineCluster({ ...hotel, stores: [], services: { a: { fetch: () => "booked" } } });
 // @ts-expect-error: a cluster needs the program that its processes run.

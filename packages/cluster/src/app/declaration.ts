@@ -56,7 +56,9 @@ export interface ClusterDeclaration<
    */
   readonly quotaBytes?: number;
   /** Stateless HTTP services by name. The gateway balances requests over their instances. */
-  readonly services?: Readonly<Record<string, ServiceDeclaration<Store, Settings, Queue>>>;
+  readonly services?: Readonly<
+    Record<string, ServiceDeclaration<Store, Settings, WithQueue<Queue>>>
+  >;
   /** Background processes by name. They receive no HTTP requests. */
   readonly processes?: Readonly<Record<string, Process>>;
   /**
@@ -146,10 +148,10 @@ export interface InstanceOptions {
 export interface ServiceDeclaration<
   Store extends string = string,
   Settings extends object = object,
-  Queue extends boolean = false,
+  Extra = unknown,
 > extends InstanceOptions {
   /** Handles every request under `path`. A Hono app's `fetch` gets the context as `c.env`. */
-  readonly fetch?: FetchHandler<Store, Settings, Queue>;
+  readonly fetch?: FetchHandler<Store, Settings, Extra>;
   /**
    * With `fetch`: the prefix of the service's paths, which is not removed from requests. If a
    * service has the path `/`, the dashboard and the admin routes are under `/_cluster/`.
@@ -180,13 +182,13 @@ export interface ServiceDeclaration<
    * Instead of `fetch`: JSON routes by method and path, such as `PUT /rooms/:room`. If there is a
    * `GET /health/ready`, the gateway uses it as the health check.
    */
-  readonly routes?: Readonly<Record<string, Route<Store, Settings, Queue>>>;
+  readonly routes?: Readonly<Record<string, Route<Store, Settings, Extra>>>;
   /**
    * Called in each instance before it accepts requests, and again after a restore. The routes that
    * it returns are served too, but only a custom gateway can forward them.
    */
   readonly start?: (
-    context: ProcessContext<Store, Settings> & WithQueue<Queue>,
+    context: ProcessContext<Store, Settings> & Extra,
   ) => Promise<StartedService | void> | StartedService | void;
   /** The service's name in the registry. @default the name */
   readonly registeredAs?: string;
@@ -203,10 +205,10 @@ export interface ServiceDeclaration<
 export type FetchHandler<
   Store extends string = string,
   Settings extends object = object,
-  Queue extends boolean = false,
+  Extra = unknown,
 > = (
   request: Request,
-  context: ProcessContext<Store, Settings> & WithQueue<Queue>,
+  context: ProcessContext<Store, Settings> & Extra,
 ) => Promise<Response> | Response;
 
 /** The result of a service's `start`. */
@@ -220,9 +222,9 @@ export interface StartedService {
 export type Route<
   Store extends string = string,
   Settings extends object = object,
-  Queue extends boolean = false,
+  Extra = unknown,
 > =
-  | RouteHandler<Store, Settings, Queue>
+  | RouteHandler<Store, Settings, Extra>
   | {
       /**
        * JSON Schemas (draft 7 or 2020-12) for `params`, `query`, `headers` and `body`. A violation
@@ -230,7 +232,7 @@ export type Route<
        * as a string. Valid defaults are applied, except to the body of a PATCH.
        */
       readonly schemas?: ApiRoute["schemas"];
-      readonly handle: RouteHandler<Store, Settings, Queue>;
+      readonly handle: RouteHandler<Store, Settings, Extra>;
       /**
        * Whether a duplicate of the write is harmless even if it is applied after later writes, as
        * with a create-only write. The gateway then retries it if an instance fails.
@@ -252,17 +254,17 @@ export interface RouteRequest extends Omit<Parameters<ApiRoute["handle"]>[0], "p
 export type RouteHandler<
   Store extends string = string,
   Settings extends object = object,
-  Queue extends boolean = false,
+  Extra = unknown,
 > = (
   request: RouteRequest,
-  context: ProcessContext<Store, Settings> & WithQueue<Queue>,
+  context: ProcessContext<Store, Settings> & Extra,
 ) => Promise<ApiResponse> | ApiResponse;
 
 /** A process that works in the background. It is restarted if it exits. */
 export interface ProcessDeclaration<
   Store extends string = string,
   Settings extends object = object,
-  Queue extends boolean = false,
+  Extra = unknown,
 > extends InstanceOptions {
   /**
    * Whether other processes of the cluster can connect to `context.nodes.transport`. Its entries in
@@ -276,7 +278,7 @@ export interface ProcessDeclaration<
    * the work when `context.signal` aborts, or return an object with `stop`.
    */
   readonly start: (
-    context: ProcessContext<Store, Settings> & WithQueue<Queue>,
+    context: ProcessContext<Store, Settings> & Extra,
   ) => Promise<StartedProcess | void> | StartedProcess | void;
 }
 
@@ -284,7 +286,7 @@ export interface ProcessDeclaration<
 export interface RunDeclaration<
   Store extends string = string,
   Settings extends object = object,
-  Queue extends boolean = false,
+  Extra = unknown,
 > extends InstanceOptions {
   /** Same as in `ProcessDeclaration`. @default false */
   readonly listens?: boolean;
@@ -293,7 +295,7 @@ export interface RunDeclaration<
    * throws or returns earlier, the process exits and is restarted. It is called again after a
    * restore. A declaration that also has `start` is a `ProcessDeclaration`.
    */
-  readonly run: (context: ProcessContext<Store, Settings> & WithQueue<Queue>) => Promise<unknown>;
+  readonly run: (context: ProcessContext<Store, Settings> & Extra) => Promise<unknown>;
 }
 
 /** A declaration whose background processes can have either form. */
@@ -306,7 +308,8 @@ export type AnyDeclaration<
   Store,
   Settings,
   Gateway,
-  ProcessDeclaration<Store, Settings, Queue> | RunDeclaration<Store, Settings, Queue>,
+  | ProcessDeclaration<Store, Settings, WithQueue<Queue>>
+  | RunDeclaration<Store, Settings, WithQueue<Queue>>,
   Queue
 >;
 
@@ -326,7 +329,7 @@ export interface ProcessContext<
   readonly folder: string;
   /** A client for each declared store. Operations time out after 5 s. */
   readonly stores: Readonly<Record<Store, ExtendedKvClient>>;
-  /** Locks shared by the whole cluster. They are stored in the coordination store. */
+  /** Locks shared by the whole cluster. Their `metadata` defaults to this instance's ID. */
   readonly locks: Locks;
   /** Aborts when the process stops, or pauses for a restore. */
   readonly signal: AbortSignal;

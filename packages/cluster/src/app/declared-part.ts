@@ -125,7 +125,10 @@ async function openContext(
   }
   const { createLocks } = await import("@quorate/distributed-lock");
   const { createQuorateStore } = await import("@quorate/distributed-lock/quorate");
-  const locks = createLocks(createQuorateStore(cluster.coordination), lockOptions);
+  const locks = createLocks(createQuorateStore(cluster.coordination), {
+    metadata: cluster.id,
+    ...lockOptions,
+  });
   cleanup.add(() => locks.stop());
   return { ...cluster, directory: cluster.folder, stores, signal, locks };
 }
