@@ -13,12 +13,13 @@ import { environmentOf } from "./environment.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import { type ChangedMembers, type MemberDependencies, MemberChanges } from "./member-changes.ts";
 import { type RotatedKeys, rotateKeys } from "./node-keys.ts";
-import { fetchNodeReport, type Numbers } from "./node-report.ts";
+import type { Numbers } from "./node-report.ts";
+import { fetchStanding } from "./node-votes.ts";
 import { type NodeProcess, REPORT_TIMEOUT_MS } from "./node-status.ts";
 import type { OptionalParts } from "./optional-parts.ts";
 import { addedParts, mergeParts, type PartList, QUEUE } from "./part-list.ts";
 import type { WantedChange } from "./plan-change.ts";
-import { ConfigClient } from "./shared-config.ts";
+import { CONFIG, ConfigClient } from "./shared-config.ts";
 
 /**
  * The node processes, whether this process supervises them or they run on other machines.
@@ -187,7 +188,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   /** Includes the parts that only the nodes' options name. False if no node has ever responded. */
   async #findParts(): Promise<boolean> {
     const { transport, ids } = this.known;
-    const requests = ids().map((id) => fetchNodeReport(transport, id, REPORT_TIMEOUT_MS));
+    const requests = ids().map((id) => fetchStanding(transport, id, CONFIG, REPORT_TIMEOUT_MS));
     const report = await Promise.any(requests).catch(() => undefined);
     if (report?.parts) this.#include(report.parts);
     return (this.#hasReport ||= report !== undefined);

@@ -226,9 +226,18 @@ export class MemberChanges {
       clock: this.#clock,
       stores: this.#stores,
     };
-    return this.#startRun({ joins: false, repairs: nodeId }, (steps, signal) =>
-      new Repair(nodeId, { ...parts, steps, signal }).run(),
-    );
+    return this.#startRun({ joins: false, repairs: nodeId }, async (steps, signal) => {
+      await this.#untilPartsKnown(signal);
+      return new Repair(nodeId, { ...parts, steps, signal }).run();
+    });
+  }
+
+  /** While no node responds, a recorded change waits. A new one is rejected by its own checks. */
+  async #untilPartsKnown(signal: AbortSignal): Promise<void> {
+    while ((await this.#findParts?.()) === false && this.#nodes.folder.change) {
+      await pause(this.#clock, RETRY_MS, [signal]);
+      signal.throwIfAborted();
+    }
   }
 
   #startRun<T extends ChangedMembers | NodeRepair>(
@@ -238,14 +247,7 @@ export class MemberChanges {
   ): Promise<T> {
     const abort = new AbortController();
     const steps: string[] = [];
-    const execute = async (): Promise<T> => {
-      // While no node responds, a recorded change waits. A new one is rejected by `work`.
-      while (this.#findParts && !(await this.#findParts()) && this.#nodes.folder.change) {
-        await pause(this.#clock, RETRY_MS, [abort.signal]);
-        abort.signal.throwIfAborted();
-      }
-      return work(steps, abort.signal);
-    };
+    const execute = (): Promise<T> => work(steps, abort.signal);
     const result = before ? before.then(execute, execute) : execute();
     const run = { wanted, abort, result };
     this.#run = run;
@@ -291,6 +293,7 @@ export class MemberChanges {
         await this.#start(change, isNew, own);
         steps.push(`${joins} runs, with its data in ${nodes.directoryOf(joins)}`);
       }
+      await this.#untilPartsKnown(own);
       for (const part of this.#parts) {
         await this.#setVoters(part, nodeIds, change, steps, own);
         steps.push(`${nodeIds.join(", ")} vote in ${part}`);
@@ -318,6 +321,7 @@ export class MemberChanges {
 
   async #record(wanted: WantedChange): Promise<MemberChange> {
     const nodes = this.#nodes;
+    await this.#findParts?.();
     const voting = await this.#activeVoters();
     const { change: pending } = nodes.folder;
     // Another gateway may have recorded a change in the meantime.

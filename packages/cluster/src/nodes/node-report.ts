@@ -6,7 +6,6 @@ import type { TcpTransport, TcpTransportMetrics } from "@quorate/transport/tcp";
 import { is } from "@quorate/runtime/options";
 import { COORDINATION } from "./coordination.ts";
 import { NAMES, parseMessage, type Shape } from "./json-message.ts";
-import type { PartList } from "./part-list.ts";
 
 /**
  * Application metrics of a shard.
@@ -18,8 +17,6 @@ export type Numbers = Readonly<Record<string, number>>;
 /** A node's status report, sent as JSON over the transport. */
 export interface NodeReport<N extends Numbers = Numbers> {
   readonly pid: number;
-  /** The parts that the node started with. Absent on older nodes. @internal */
-  readonly parts?: PartList | undefined;
   /** The node's replica of each shard, in the order of `NodeOptions.shards`. */
   readonly shards: readonly ShardReport<N>[];
   /** The revision of the shared configuration that this node last read, if any. */
@@ -67,7 +64,6 @@ export interface StateReport {
 
 /** The sources of a node's report. */
 export interface ReportSources {
-  readonly parts?: PartList;
   readonly shards: ReadonlyMap<string, ConsensusNode<KvStateMachine>>;
   readonly coordination: ConsensusNode<KvStateMachine>;
   readonly config: { readonly seen: unknown };
@@ -119,7 +115,6 @@ async function reportOf(sources: ReportSources): Promise<NodeReport> {
   const partsWithoutVote = sources.partsWithoutVote?.() ?? [];
   return {
     pid: process.pid,
-    parts: sources.parts,
     shards: await Promise.all([...shards].map(([name, log]) => shardReportOf(name, log, count))),
     ...(revision !== undefined && { configRevision: revision }),
     explain: [...reasons, ...transport.explain()],

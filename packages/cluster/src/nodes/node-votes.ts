@@ -8,6 +8,7 @@ import { ClusterError } from "../cluster-error.ts";
 import type { Admission } from "./admission.ts";
 import { CONFIG, type ConfigNode } from "./shared-config.ts";
 import { NAMES, parseMessage } from "./json-message.ts";
+import type { PartList } from "./part-list.ts";
 
 /**
  * A node's replica of a shard: a Raft or Paxos log with a key-value state machine.
@@ -27,6 +28,8 @@ export interface Standing {
   /** Absent during an election, and for the register, which has no leader. */
   readonly leader?: string;
   readonly term: number;
+  /** Only for the register: the parts that the node started with. Older nodes omit it. */
+  readonly parts?: PartList | undefined;
 }
 
 /**
@@ -65,6 +68,7 @@ export function serveVotes(
   logs: ReadonlyMap<string, VotingLog>,
   config: Pick<ConfigNode, "votes" | "admitAll" | "changeMembers">,
   transport: Transport,
+  parts?: PartList,
 ): Unsubscribe {
   const respond = async (
     request: VoteRequest,
@@ -92,7 +96,7 @@ export function serveVotes(
           { timeoutMs: REMOVE_TIMEOUT_MS, signal },
         );
       case "look":
-        return log ? standingOf(log) : { votes: config.votes, term: 0 };
+        return log ? standingOf(log) : { votes: config.votes, term: 0, parts };
       case "forget":
         // An older gateway ignores the response, and only a failure keeps it from continuing.
         throw new ClusterError("not-ready", "upgrade the gateway to repair a node of this cluster");

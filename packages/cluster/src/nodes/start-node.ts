@@ -381,13 +381,12 @@ function createParts<C>(
   const coordination = createShard(COORDINATION, all, transport, host);
   const stores = new Map([...shards, [COORDINATION, coordination] as const]);
   for (const [name, log] of stores) logs.set(name, log);
-  serveVotes(logs, config, transport);
+  serveVotes(logs, config, transport, mergeParts(options, { shards: [], leaderless: [] }));
   const partsWithoutVote = (): string[] => [
     ...[...logs].filter(([, log]) => !log.status().isVoter).map(([name]) => name),
     ...(config.votes ? [] : [CONFIG]),
   ];
-  const parts = mergeParts(options, { shards: [], leaderless: [] });
-  serveNodeReports({ parts, shards, coordination, config, transport, count, partsWithoutVote });
+  serveNodeReports({ shards, coordination, config, transport, count, partsWithoutVote });
   const own = new Map<string, NodePart>([...stores, [CONFIG, config], ...optional]);
   const addShard = (name: string, added: AddedStore): ShardNode => {
     const log = createShard(name, { ...all, added }, transport, host);

@@ -6,8 +6,8 @@ import { ClusterError } from "../../cluster-error.ts";
 import type { AddedStores, MemberChange } from "../cluster-directory.ts";
 import type { NodeAddresses } from "../known-nodes.ts";
 import { NAMES, parseMessage, type Shape } from "../json-message.ts";
-import { fetchNodeReport } from "../node-report.ts";
-import { REPORT_TIMEOUT_MS } from "../node-status.ts";
+import { fetchStanding } from "../node-votes.ts";
+import { CONFIG } from "../shared-config.ts";
 import { ADDED_QUEUE } from "../part-list.ts";
 
 /**
@@ -201,7 +201,7 @@ export class MemberList implements AsyncDisposable {
     const known = this.#known;
     const { nodeIds, change, addedStores } = known;
     if (change || addedStores?.[ADDED_QUEUE]) return;
-    const requests = nodeIds.map((id) => fetchNodeReport(this.#transport!, id, REPORT_TIMEOUT_MS));
+    const requests = nodeIds.map((id) => fetchStanding(this.#transport!, id, CONFIG));
     const reports = await Promise.all(requests).catch(() => undefined);
     if (!reports?.every(({ parts }) => parts) || this.#known !== known) return;
     const voters = reports.some(({ parts }) => parts?.queue) ? this.#founders : nodeIds;
