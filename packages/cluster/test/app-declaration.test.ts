@@ -95,6 +95,25 @@ describe("a declaration", () => {
   });
 });
 
+it("restarts without the settings that its `stores` function needs", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-app-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const app = new ClusterApp({
+    ...HOTEL,
+    settings: { create: ({ names }) => ({ names: names as string }) },
+    stores: ({ names }) => ({ shards: names.split(",") }),
+  });
+  const created = await app.openDataDirectory({ directory, settings: { names: "a,b" } });
+  expect((await app.openDataDirectory({ directory })).settings).toEqual(created.settings);
+});
+
+it("adds no record that an older release misreads to a cluster whose function is unchanged", () => {
+  const plan = new ClusterPlan({ ...HOTEL, stores: () => ({ shards: ["a"], queue: true }) });
+  for (const settings of [{}, plan.createSettings({})]) {
+    expect(plan.clusterStores(settings)).toEqual({ shards: ["a"], queue: true, laterShards: [] });
+  }
+});
+
 it.each([
   [{ nodes: 2 }, "nodes must be"],
   [{ instances: { booking: 1 } }, "declared: bookings, cleaner"],

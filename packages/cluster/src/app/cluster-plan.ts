@@ -217,9 +217,15 @@ export class ClusterPlan {
     validate.argument("the result of settings.create", created, is.object());
     for (const key of Object.keys(created)) requireUnreserved("a setting", key, MANIFEST_FIELDS);
     const all = quotaBytes === undefined ? created : { ...created, $quotaBytes: quotaBytes };
-    const { shards, queue } = this.stores(all);
-    const names = typeof stores === "function" ? { $stores: shards } : { storeNames: shards };
-    return { ...all, ...names, ...(queue && { $queue: true }) };
+    try {
+      const { shards, queue } = this.stores(all);
+      const names = typeof stores === "function" ? { $stores: shards } : { storeNames: shards };
+      return { ...all, ...names, ...(queue && { $queue: true }) };
+    } catch {
+      // An existing cluster ignores these settings, so they may be incomplete. A new one calls
+      // `stores` again when it starts, and reports the error then.
+      return all;
+    }
   }
 
   /** Returns the settings that a local cluster lacks for the declared parts that it already has. */
@@ -348,7 +354,8 @@ export class ClusterPlan {
   }
 }
 
-function withoutParts({ $stores: _, $queue: __, ...settings }: StoredNames): object {
+function withoutParts(stored: StoredNames): object {
+  const { $stores: _, $queue: __, ...settings } = stored;
   return settings;
 }
 
