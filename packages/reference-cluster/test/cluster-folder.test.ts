@@ -33,6 +33,7 @@ describe("cluster.json", () => {
     expect(rest).toEqual({
       version: 2,
       $application: "quorate",
+      $stores: shardNames(opened.ring),
       nodeIds,
       consensus: "multi-raft",
       hasStarted: false,

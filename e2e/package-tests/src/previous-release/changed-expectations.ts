@@ -21,4 +21,11 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
     ],
     reason: "They construct the private Inbox and AcceptPriority without a platform.",
   },
+  {
+    file: "packages/reference-cluster/test/cluster-folder.test.ts",
+    tests: [
+      "cluster.json > is read in its earlier formats, and marks a shared log so that earlier versions reject it",
+    ],
+    reason: "It lists every field of cluster.json, which did not record the initial stores.",
+  },
 ];
