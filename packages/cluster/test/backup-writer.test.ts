@@ -86,6 +86,16 @@ describe("a backup writer", () => {
     expect(restorePoints.slice(1).map(({ isBroken }) => isBroken)).toEqual([false, false]);
   });
 
+  it("includes a section that the cluster gains while it follows", async () => {
+    const layout = await cluster.backup.layout();
+    const cut = await cluster.backup.cut();
+    vi.spyOn(cluster.backup, "layout").mockResolvedValueOnce({ ...layout, sections: [] });
+    vi.spyOn(cluster.backup, "cut").mockResolvedValueOnce({ ...cut, sections: {} });
+    await using writer = writerOf({ isFollowing: true });
+    expect((await writer.add()).point.sections).toEqual({});
+    expect((await writer.add()).point.sections).toHaveProperty("list");
+  });
+
   it("starts a new full part when the chain costs more than the last one", async () => {
     const kinds: string[] = [];
     for (let round = 0; round < 6; round++) {

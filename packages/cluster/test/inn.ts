@@ -9,7 +9,6 @@ import { expect, onTestFinished } from "vitest";
 import type { ClusterStatus } from "../src/nodes/cluster-status.ts";
 import { freePorts } from "../src/supervisor/free-ports.ts";
 
-const PROGRAM = fileURLToPath(new URL("inn-program.ts", import.meta.url));
 const COMMANDS: Readonly<Record<string, string>> = { n: "node", d: "desk", g: "gateway" };
 export const SOON = { timeout: 120_000, interval: 200 };
 
@@ -23,6 +22,9 @@ interface Child {
 export class Inn {
   /** The stores that processes declare from now on. */
   stores = "rooms";
+  program = "inn-program.ts";
+  /** How `parts-program.ts` declares its other parts from now on. */
+  form = "";
   readonly directory: string;
   readonly #ports: readonly number[];
   readonly #running = new Map<string, Child>();
@@ -145,10 +147,15 @@ export class Inn {
   #spawn(...args: readonly string[]): Child {
     const child = spawn(
       process.execPath,
-      ["--import", "@oxc-node/core/register", PROGRAM, ...args],
+      [
+        "--import",
+        "@oxc-node/core/register",
+        fileURLToPath(new URL(this.program, import.meta.url)),
+        ...args,
+      ],
       {
         stdio: ["ignore", "pipe", "pipe"],
-        env: { ...process.env, STORES: this.stores },
+        env: { ...process.env, STORES: this.stores, FORM: this.form },
       },
     );
     let output = "";
