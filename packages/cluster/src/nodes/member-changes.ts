@@ -61,6 +61,8 @@ export interface MemberDependencies {
   readonly stores: ReadonlyMap<string, unknown>;
   /** The file system, if any. A node's blocks are moved to other nodes before it leaves. */
   readonly files?: Pick<DistributedFileSystem, "drain"> | undefined;
+  /** Adds the logs that the nodes run to `stores`. Resolves with false if they are unknown. */
+  readonly findParts?: () => Promise<boolean>;
   readonly clock?: Clock;
 }
 
@@ -85,17 +87,26 @@ export class MemberChanges {
   readonly #transport: Transport;
   readonly #stores: MemberDependencies["stores"];
   readonly #files: MemberDependencies["files"];
+  readonly #findParts: MemberDependencies["findParts"];
   readonly #clock: Clock;
   #run: Run | undefined;
   #steps: readonly string[] = [];
   #failure: string | undefined;
   #isStopped = false;
 
-  constructor({ nodes, transport, stores, files, clock = systemClock }: MemberDependencies) {
+  constructor({
+    nodes,
+    transport,
+    stores,
+    files,
+    findParts,
+    clock = systemClock,
+  }: MemberDependencies) {
     this.#nodes = nodes;
     this.#transport = transport;
     this.#stores = stores;
     this.#files = files;
+    this.#findParts = findParts;
     this.#clock = clock;
   }
 
@@ -215,9 +226,18 @@ export class MemberChanges {
       clock: this.#clock,
       stores: this.#stores,
     };
-    return this.#startRun({ joins: false, repairs: nodeId }, (steps, signal) =>
-      new Repair(nodeId, { ...parts, steps, signal }).run(),
-    );
+    return this.#startRun({ joins: false, repairs: nodeId }, async (steps, signal) => {
+      await this.#untilPartsKnown(signal);
+      return new Repair(nodeId, { ...parts, steps, signal }).run();
+    });
+  }
+
+  /** While no node responds, a recorded change waits. A new one is rejected by its own checks. */
+  async #untilPartsKnown(signal: AbortSignal): Promise<void> {
+    while ((await this.#findParts?.()) === false && this.#nodes.folder.change) {
+      await pause(this.#clock, RETRY_MS, [signal]);
+      signal.throwIfAborted();
+    }
   }
 
   #startRun<T extends ChangedMembers | NodeRepair>(
@@ -273,6 +293,7 @@ export class MemberChanges {
         await this.#start(change, isNew, own);
         steps.push(`${joins} runs, with its data in ${nodes.directoryOf(joins)}`);
       }
+      await this.#untilPartsKnown(own);
       for (const part of this.#parts) {
         await this.#setVoters(part, nodeIds, change, steps, own);
         steps.push(`${nodeIds.join(", ")} vote in ${part}`);
@@ -300,6 +321,7 @@ export class MemberChanges {
 
   async #record(wanted: WantedChange): Promise<MemberChange> {
     const nodes = this.#nodes;
+    await this.#findParts?.();
     const voting = await this.#activeVoters();
     const { change: pending } = nodes.folder;
     // Another gateway may have recorded a change in the meantime.
