@@ -92,6 +92,18 @@ describe("the recipe's outbox", () => {
     expect(calls).toEqual(["range", "transaction"]);
   });
 
+  it.each(["{oops", "", "null"])("sets the value '%s' aside, and sends the rest", async (value) => {
+    const { kv, book, drain } = await inMemory();
+    const logged = vi.spyOn(console, "error").mockReturnValue();
+    onTestFinished(() => logged.mockRestore());
+    await kv.put("outbox/0/a", value);
+    await book(kv, ada(1));
+    expect(await drain()).toMatchObject([ada(1)]);
+    expect((await kv.getStrings("outbox/")).size).toBe(0);
+    expect(await kv.getString("undelivered/a")).toBe(value);
+    expect(logged.mock.calls.join()).toContain("undelivered/a");
+  });
+
   it("sends the other mails while one always fails, and retains that one", async () => {
     const { kv, book, drain } = await inMemory();
     const now = vi.spyOn(Date, "now");

@@ -18,15 +18,17 @@ export async function drainOutbox(kv: KvClient, send: Send, signal: AbortSignal)
   for await (const { key, value } of scan(kv, due, { signal })) {
     signal.throwIfAborted();
     const name = utf8(key).replace(/^outbox\/\d+\//, "");
-    const { failures = 0, ...event } = JSON.parse(utf8(value));
     const requeue = [];
+    let retry; // Stays undefined for an invalid value, which no retry can help.
     try {
+      const { failures = 0, ...event } = JSON.parse(utf8(value));
+      retry = { ...event, failures: failures + 1 };
       await send(event, name, AbortSignal.timeout(SEND_TIMEOUT_MS));
     } catch (error) {
-      const delayMs = RETRY_DELAYS_MS[failures];
+      const delayMs = retry && RETRY_DELAYS_MS[retry.failures - 1];
       const next = delayMs ? `outbox/${Date.now() + delayMs}/${name}` : `undelivered/${name}`;
       console.error(`a mail failed, and moves to ${next}:`, String(error));
-      requeue.push(put(next, JSON.stringify({ ...event, failures: failures + 1 })));
+      requeue.push(put(next, retry ? JSON.stringify(retry) : value));
     }
 
     // Only this write is retried, so that an outage of the store does not repeat the mail.
