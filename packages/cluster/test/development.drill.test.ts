@@ -172,8 +172,9 @@ it(
     const resume = await pause();
     // The registration outlasts `maxBlockedMs` and `requestTimeoutMs`.
     await serves('"draining"', "_cluster/status");
-    expect(await resume()).toBe("v1");
-    await serves("v1");
+    const during = get();
+    await get("_cluster/status");
+    expect([await resume(), await get(), await during]).toEqual(["v1", "v1", "v1"]);
 
     save(".env", "CHANGED=new");
     await serves('["new",null,"real"]', "env");

@@ -90,7 +90,7 @@ export async function createAppGateway(
     ...environment,
     balance,
     createGateway: (extensions = {}) =>
-      standardGateway(plan, context, { forward, createSpare, watched }, extensions),
+      standardGateway(plan, context, { forward, createSpare, watched, inspected }, extensions),
   };
   const { gateway } = plan.declaration;
   const created = await (gateway ? gateway(context) : context.createGateway());
@@ -113,7 +113,8 @@ function standardGateway(
     forward,
     createSpare,
     watched,
-  }: Pick<Environment, "createSpare" | "watched"> & { readonly forward: Forward },
+    inspected,
+  }: Pick<Environment, "createSpare" | "watched" | "inspected"> & { readonly forward: Forward },
   { createBalancer, page, ...extensions }: GatewayExtensions,
 ): AppGateway {
   const { nodes, tls } = context;
@@ -132,7 +133,9 @@ function standardGateway(
     page: { title: plan.declaration.name, ...page },
     isPrefixed: format.adminPath !== undefined,
   });
-  if (watched) holdRequests(server, watched, combined(balancers), requestTimeoutMs);
+  if (watched || inspected) {
+    holdRequests(server, watched ?? [], combined(balancers), requestTimeoutMs, inspected);
+  }
   let hasStarted = false;
   const stopRestarts = restartRoute(server, nodes.coordination, (name) => {
     // An instance that stops during its first start would make the cluster's start fail.
