@@ -19,12 +19,6 @@ const SERVICE_STOP_MS = 1_000;
 /** Further lines are printed each time that they occur. */
 const MAX_REMEMBERED_LINES = 1_000;
 
-interface ChildMessage {
-  readonly "watch:import"?: readonly unknown[];
-  readonly "watch:require"?: readonly unknown[];
-  readonly outline?: Outline;
-}
-
 type Processes = Readonly<Record<"nodes" | "services" | "others", readonly SupervisedProcess[]>>;
 
 /** Create it before the processes start, because they report each module as they load it. */
@@ -51,7 +45,7 @@ export class Reloader {
     this.#processes = processes;
     for (const file of this.#reloadable) this.#files.add(file);
     for (const node of processes.nodes) {
-      node.observe({ onMessage: (message) => this.#watch(modulesIn(message)) });
+      node.observe({ onModule: (name) => this.#watch([name]) });
     }
     for (const each of [...processes.services, ...processes.others]) this.#observe(each);
   }
@@ -73,8 +67,10 @@ export class Reloader {
     const loadingMs = this.#processes.others.includes(instance) ? HEALTHY_AFTER_MS : 0;
     let loadedAtMs = 0;
     instance.observe({
-      onMessage: (message: ChildMessage) => {
-        for (const path of this.#watch(modulesIn(message))) this.#reloadable.add(path);
+      onModule: (name) => {
+        for (const path of this.#watch([name])) this.#reloadable.add(path);
+      },
+      onMessage: (message: { readonly outline?: Outline }) => {
         const changed = changedOptions(this.#outline, message.outline ?? this.#outline);
         if (changed.length > 0) this.#printOnce(needsRestart(changed.join(", ")));
       },
@@ -103,7 +99,7 @@ export class Reloader {
   /** Watches the application's own files among `modules`, and returns their paths. */
   #watch(modules: readonly string[]): string[] {
     const paths = modules
-      .filter((name) => !/^(node|data|https?):|[\\/]node_modules[\\/]/.test(name))
+      .filter((name) => !/[\\/]node_modules[\\/]/.test(name))
       .map((name) => (name.startsWith("file:") ? fileURLToPath(name) : name))
       .filter((path) => !path.startsWith(this.#dataDirectory + sep));
     for (const path of paths) this.#files.add(path);
@@ -150,11 +146,6 @@ export class Reloader {
   #printOnce(line: string): void {
     if (this.#isNew(line)) print(line);
   }
-}
-
-function modulesIn(message: ChildMessage): readonly string[] {
-  const names = message["watch:import"] ?? message["watch:require"] ?? [];
-  return names.filter((name) => typeof name === "string");
 }
 
 /** Returns the URLs of the modules that this process, the gateway, has loaded. */

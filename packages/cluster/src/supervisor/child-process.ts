@@ -1,8 +1,10 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
+import type { Readable } from "node:stream";
 import { pause, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { inheritedEnvironment } from "./env-files.ts";
+import { MODULES_FD, withModuleReports } from "./module-reports.ts";
 import { readLines } from "./process-output.ts";
 import { EXIT_REASON_PREFIX, SUPERVISED_VARIABLE } from "./supervised-program.ts";
 
@@ -23,6 +25,7 @@ interface ChildOptions {
   readonly nodeFlags: readonly string[];
   readonly env: Readonly<Record<string, string>> | undefined;
   readonly onOutput: (line: string, stream: "stdout" | "stderr") => void;
+  readonly onModule?: ((name: string) => void) | undefined;
 }
 
 /** One run of a supervised program. */
@@ -35,13 +38,14 @@ export interface Child {
 }
 
 /** Forks a program with an IPC channel, and reads its output line by line. */
-export function forkChild({ program, args, nodeFlags, env, onOutput }: ChildOptions): Child {
+export function forkChild(options: ChildOptions): Child {
+  const { program, args, nodeFlags, env, onOutput, onModule } = options;
   // `node --watch` sets this variable to make a process report its imports over IPC.
   const { WATCH_REPORT_DEPENDENCIES: _, ...inherited } = inheritedEnvironment(nodeFlags);
   const child = fork(program, args, {
-    execArgv: [...nodeFlags],
+    execArgv: onModule ? withModuleReports(nodeFlags) : [...nodeFlags],
     env: { ...inherited, ...env, [SUPERVISED_VARIABLE]: "1" },
-    stdio: ["ignore", "pipe", "pipe", "ipc"],
+    stdio: ["ignore", "pipe", "pipe", "ipc", onModule ? "pipe" : "ignore"],
   });
   let lastErrorLine: string | undefined;
   let isReason = false;
@@ -55,6 +59,7 @@ export function forkChild({ program, args, nodeFlags, env, onOutput }: ChildOpti
   };
   if (child.stdout) readLines(child.stdout, (line) => onOutput(line, "stdout"));
   if (child.stderr) readLines(child.stderr, onErrorLine);
+  if (onModule && child.pid) readLines(child.stdio[MODULES_FD] as Readable, onModule);
   const exited = describeExit(child).then((how) => {
     // After a signal or a clean exit, the last line is an unrelated log line.
     if (child.signalCode !== null || child.exitCode === 0 || !lastErrorLine) return how;

@@ -11,13 +11,6 @@ import {
 } from "./supervised-program.ts";
 
 const REQUEST_TIMEOUT_MS = 600_000;
-/**
- * Node.js reports modules without a callback, so a report to a closed channel is an "error" event
- * of the process. The listener must precede the program's first import.
- */
-const IGNORE_LOST_REPORTS = `--import=data:text/javascript,${encodeURIComponent(
-  'process.on("error",e=>{if(e.syscall!=="write"&&e.code!=="ERR_IPC_CHANNEL_CLOSED")throw e})',
-)}`;
 
 /** The program to supervise, and how to start it. */
 export interface ProcessOptions {
@@ -70,8 +63,10 @@ export type ProcessEvent =
   | { readonly kind: "ended" | "halted" | "silent"; readonly reason: string };
 
 interface Observer {
-  /** Called with each IPC message, including those in which Node.js reports a loaded module. */
-  readonly onMessage: (message: object) => void;
+  /** Called with the path or URL of each module outside node_modules, even if it fails to load. */
+  readonly onModule?: (name: string) => void;
+  /** Called with each IPC message. */
+  readonly onMessage?: (message: object) => void;
   /** Decides whether a line on stderr is printed. */
   readonly showsError?: (line: string) => boolean;
 }
@@ -180,7 +175,7 @@ export class SupervisedProcess implements AsyncDisposable {
     if (!(await this.#launch())) throw this.#startFailure();
   }
 
-  /** Makes the process report its modules as under `node --watch`, from its next start. @internal */
+  /** Makes the process report its modules, from its next start. @internal */
   observe(observer: Observer): void {
     this.#observer = observer;
   }
@@ -331,8 +326,9 @@ export class SupervisedProcess implements AsyncDisposable {
     const child = forkChild({
       program,
       args: typeof args === "function" ? args({ wasHalted: this.#wasHalted }) : args,
-      nodeFlags: this.#observer ? [IGNORE_LOST_REPORTS, ...nodeFlags] : nodeFlags,
-      env: this.#observer ? { ...env, WATCH_REPORT_DEPENDENCIES: "1" } : env,
+      nodeFlags,
+      env,
+      onModule: this.#observer?.onModule,
       onOutput: (line, stream) => {
         if (stream === "stdout" || this.#observer?.showsError?.(line) !== false)
           onOutput(line, stream);
@@ -363,7 +359,7 @@ export class SupervisedProcess implements AsyncDisposable {
       this.#listeners.emit({ kind: "up", pid });
     }
     if (!isObject(message)) return;
-    this.#observer?.onMessage(message);
+    this.#observer?.onMessage?.(message);
     if ("report" in message) {
       this.#lastReport = { atMs, report: message.report };
       this.#listeners.emit({ kind: "reported", report: message.report });
