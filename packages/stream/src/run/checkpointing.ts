@@ -64,7 +64,8 @@ const RETRY_MS = 10_000;
  * stores the parts that they return, and then has them commit.
  *
  * Changes that could not be stored are included in the next checkpoint. A checkpoint that changes
- * nothing is not written, but counts as completed.
+ * nothing is not written, but counts as completed. The periodic ones after it are published as
+ * operations only once they store something or fail, so an idle pipeline creates no traces.
  */
 export class Checkpointing {
   /** Number of checkpoints completed in this attempt. */
@@ -86,6 +87,8 @@ export class Checkpointing {
   #pending: Pending | undefined;
   /** The operation of the pending checkpoint, until it has ended. */
   #operation: Operation<OperationDetails["stream:checkpoint"]> | undefined;
+  /** Whether the last checkpoint changed nothing. */
+  #isIdle = false;
   #timer: Timer | undefined;
   /** Settles when the store operation in progress has succeeded or failed. */
   #storing: Promise<unknown> = Promise.resolve();
@@ -179,7 +182,7 @@ export class Checkpointing {
     if (this.#isPostponed) return;
     const id = this.#ledger.nextId++;
     const request = this.#requests.shift();
-    this.#operation = CHECKPOINT.start({ id }, {});
+    if (request || !this.#isIdle) this.#startOperation(id);
     this.#pending = { id, startedAtMs: this.#options.clock.now(), request, parts: [] };
     this.#restartTimeout(this.#pending);
     for (const subtask of this.#subtasks) subtask.barrier(id, request?.isFinal ?? false);
@@ -238,8 +241,10 @@ export class Checkpointing {
     if (transactions.size === 0 && this.#lastLayer && layers.every(repeats(this.#lastLayer))) {
       this.#unstored = [];
       this.#ledger.dropped = dropped;
+      this.#isIdle = true;
       return 0;
     }
+    this.#startOperation(id);
     try {
       const checkpoint = { id, base: this.#base, layers, transactions };
       const { bytes } = await inScopeOf(this.#operation, () => checkpoints.save(checkpoint));
@@ -281,6 +286,11 @@ export class Checkpointing {
     this.#ledger.onCompleted();
   }
 
+  #startOperation(id: number): void {
+    this.#isIdle = false;
+    this.#operation ??= CHECKPOINT.start({ id }, {});
+  }
+
   #takeOperation(): Operation<OperationDetails["stream:checkpoint"]> | undefined {
     const operation = this.#operation;
     this.#operation = undefined;
@@ -288,6 +298,8 @@ export class Checkpointing {
   }
 
   #fail(error: unknown): void {
+    if (this.#isIdle && this.#pending && !this.#pending.request && !this.#isClosed)
+      this.#startOperation(this.#pending.id);
     CHECKPOINT.fail(this.#takeOperation(), error);
     if (!this.#isClosed) this.#onFailed(error);
   }

@@ -75,6 +75,31 @@ test("each checkpoint is an operation in no trace, and tolerated failures are lo
   ]);
 });
 
+test("an idle pipeline publishes no checkpoints, until it has something to store", async () => {
+  const ended = endedCheckpoints();
+  let resume;
+  const source = {
+    async *open({ signal }) {
+      yield { records: [1], position: 1 };
+      await new Promise((resolve) => (resume = resolve));
+      yield { records: [2], position: 2 };
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+    },
+  };
+  const checkpoints = failingStore(0);
+  const save = vi.spyOn(checkpoints, "save");
+  const run = runPipeline(copy(source), { checkpoints, checkpointIntervalMs: 1, minPauseMs: 0 });
+  const completed = async () => (await run.metrics()).checkpoints.completed;
+  await expect.poll(completed, { timeout: 30_000 }).toBeGreaterThan(20);
+  const savedBefore = save.mock.calls.length;
+  resume();
+  await expect.poll(() => save.mock.calls.length, { timeout: 30_000 }).toBeGreaterThan(savedBefore);
+  await run.stop();
+  const saved = save.mock.calls.map(([{ id }]) => id);
+  expect(ended.map(({ details }) => details.id)).toEqual(expect.arrayContaining(saved));
+  expect(ended.length).toBeLessThanOrEqual(2 * saved.length + 1);
+});
+
 test("a checkpoint that fails the run ends once, with the error", async () => {
   const ended = endedCheckpoints();
   const run = runPipeline(copy(), { checkpoints: failingStore(1), restart: noRestart });
