@@ -99,6 +99,21 @@ describe("Administration", () => {
     }
   });
 
+  it.each(["", "/_cluster"])("counts no monitoring under '%s' as traffic", async (prefix) => {
+    const { traffic } = administer({ isPrefixed: prefix !== "" });
+    gateway.get("/health/ready", () => "ready");
+    gateway.get("/dashboards", (_, reply) => reply.code(500).send());
+    for (status of [LED, { term: 0, shards: [], nodes: [] }]) {
+      for (const path of ["/", "/healthz", "/status", "/metrics", "/alerts", "/dashboard"])
+        await gateway.inject(prefix + path);
+    }
+    await gateway.inject({ method: "HEAD", url: `${prefix}/healthz` });
+    await gateway.inject("/health/ready");
+    await gateway.inject("/dashboards");
+    expect(traffic.totals).toEqual({ answered: 1, failed: 1 });
+    expect((await gateway.inject(`${prefix}/metrics`)).body).toContain(`route="${prefix}/healthz"`);
+  });
+
   it("fails its health check as soon as the gateway drains", async () => {
     administer();
     expect((await gateway.inject("/healthz")).statusCode).toBe(200);

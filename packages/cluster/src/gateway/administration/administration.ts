@@ -14,12 +14,12 @@ import { type ConnectedNodes, WatchedConfig } from "../../nodes/index.ts";
 import { OutageLog } from "../outage-log.ts";
 import type { BalancedServices, ServiceProcess } from "../services.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
-import { ADMIN_PATH, withoutAdminPath } from "../http/service-protocol.ts";
-import { excludeFromTraces } from "../http/request-tracing.ts";
+import { ADMIN_PATH } from "../http/service-protocol.ts";
+import { excludeFromTraces, isApplicationRequest } from "../http/request-tracing.ts";
 import { backupRoutes } from "./backup-routes.ts";
 import { guard, rejectCrossSite } from "./guard.ts";
 import type { HealthSummary } from "./health-summary.ts";
-import { drillRoutes, PAGE, type PageOptions, pageRoutes } from "./page-routes.ts";
+import { drillRoutes, type PageOptions, pageRoutes } from "./page-routes.ts";
 import { PageStates } from "./page-state.ts";
 import type { AdministeredStatus } from "./status.ts";
 import { limitRate, RATE_LIMIT_RULES, type RateLimitOptions } from "./rate-limit.ts";
@@ -309,7 +309,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       // Label by route pattern, because paths would create an unbounded number of series.
       const { url: route = "unknown" } = routeOptions;
       durations.record(method, route, status, ms);
-      if (withoutAdminPath(route).startsWith(PAGE)) return;
+      if (!isApplicationRequest(request)) return;
       this.traffic.record(ms, status);
       const location = status === 201 ? reply.getHeader("location") : undefined;
       if (typeof location === "string") this.#audit?.acknowledged(location);

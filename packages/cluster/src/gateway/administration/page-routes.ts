@@ -12,7 +12,7 @@ export interface PageOptions extends Partial<DashboardOptions> {
 }
 
 /** Path of the dashboard's state, and prefix of its files. */
-export const PAGE = "/dashboard";
+const PAGE = "/dashboard";
 
 const CURSOR = {
   type: "object",

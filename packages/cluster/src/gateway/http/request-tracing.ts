@@ -6,7 +6,7 @@ import {
   type OperationDetails,
   type TraceHeaders,
 } from "@quorate/runtime/tracing";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { ApiResponse } from "./answers.ts";
 import { ADMIN_PATH } from "./service-protocol.ts";
 
@@ -67,20 +67,24 @@ export function traceRequest(
   void HTTP_REQUEST.trace(details, work, headersOf(incoming));
 }
 
+/** Returns false for probes and for the routes of the cluster itself. */
+export function isApplicationRequest({ url, routeOptions }: FastifyRequest): boolean {
+  const isOwn = url.startsWith(`${ADMIN_PATH}/`) || "isUntraced" in Object(routeOptions.config);
+  return !isOwn && !PROBES.has(routeOptions.url ?? "");
+}
+
 /** Traces the requests of a server, except probes and the routes of the cluster itself. */
 export function traceRequests(server: FastifyInstance): void {
   server.addHook("onRequest", (request, reply, done) => {
-    if (!HTTP_REQUEST.hasSubscribers) return done();
+    if (!HTTP_REQUEST.hasSubscribers || !isApplicationRequest(request)) return done();
     const { url: route, config } = request.routeOptions;
-    const isOwn = request.url.startsWith(`${ADMIN_PATH}/`) || "isUntraced" in Object(config);
-    if (isOwn || PROBES.has(route ?? "")) return done();
     const { tracedService: service } = Object(config) as { tracedService?: string };
     const labels = { ...RECEIVERS.get(server), ...(service && { service }) };
     traceRequest(request.raw, reply.raw, route, () => done(), labels);
   });
 }
 
-/** Excludes the routes that are added to `scope` from now on. */
+/** Excludes the routes that are added to `scope` from now on, also from the gateway's traffic. */
 export function excludeFromTraces(scope: FastifyInstance): void {
   scope.addHook("onRoute", (route) => {
     route.config = Object.assign({ isUntraced: true }, route.config);
