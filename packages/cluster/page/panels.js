@@ -24,7 +24,8 @@ const BUTTONS = { name: "", className: "buttons" };
  */
 export function clusterPanels(state, events, actions, own, labels) {
   const narrow = { className: "narrow" };
-  const { services, others } = state;
+  const { services, others, nodeParts = [] } = state;
+  const queue = nodeParts.find(({ name }) => name === "queue");
   return html`
     ${panel("Nodes", nodeTable(state, actions), { className: "wide" })}
     ${panel("Alerts and events", alertsAndEvents(state, events), { className: "narrow tall", note: "UTC" })}
@@ -33,7 +34,9 @@ export function clusterPanels(state, events, actions, own, labels) {
         ? panel("Services", serviceTable(state, actions), { className: "wide" })
         : nothing
     }
-    ${own} ${panel("Locks", lockTable(state), narrow)}
+    ${own} ${queue ? panel("Jobs", jobTable(queue), { className: "wide" }) : nothing}
+    ${nodeParts.length > 0 ? panel("Other parts", partTable(state), narrow) : nothing}
+    ${panel("Locks", lockTable(state), narrow)}
     ${others.length > 0 ? panel("Other processes", otherTable(state, actions), narrow) : nothing}
     ${panel("Settings", settings(state, actions, labels), narrow)}
   `;
@@ -125,6 +128,27 @@ function serviceTable({ services, isDemo }, actions) {
 function alertsAndEvents({ alerts }, events) {
   const firing = alerts.map(({ text, since }) => ({ time: since, text, level: "error" }));
   return html`${firing.length > 0 ? eventList(firing, "alerts") : nothing} ${eventList(events)}`;
+}
+
+/** @param {State} state */
+function partTable({ nodeParts = [] }) {
+  const rows = nodeParts.map(({ name, leader = "–", isLeaderMissing, nodes }) => [
+    name,
+    isLeaderMissing ? "none" : leader,
+    nodes.join(", "),
+  ]);
+  return table(["Part", "Leader", "Reported by"], rows);
+}
+
+/** @param {import("../src/gateway/part-status.ts").PartStatus} queue */
+function jobTable({ backlog }) {
+  const numbers = ["Waiting", "Running", "Delayed", "Retrying", "Dead letters"];
+  const columns = ["Topic", "Group", ...numbers.map((name) => ({ name, isNumber: true }))];
+  const rows = (backlog ?? []).map((jobs) => {
+    const counts = [jobs.waiting, jobs.running, jobs.delayed, jobs.retrying, jobs.deadLetters];
+    return [jobs.topic, jobs.group, ...counts.map(whole)];
+  });
+  return table(columns, rows, backlog ? "No worker has run yet." : "The jobs are not counted yet.");
 }
 
 /** @param {State} state */

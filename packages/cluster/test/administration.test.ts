@@ -114,6 +114,22 @@ describe("Administration", () => {
     expect((await gateway.inject(`${prefix}/metrics`)).body).toContain(`route="${prefix}/healthz"`);
   });
 
+  it("alerts when the queue has no leader, but passes its health check", async () => {
+    const otherParts = [{ name: "queue", log: { nodeId: "n1", role: "candidate", term: 2 } }];
+    status = { ...LED, nodes: [{ id: "n1", state: "up", report: { shards: [], otherParts } }] };
+    const clock = new VirtualClock();
+    await using administration = new Administration(gateway, { nodes }, clock);
+    await administration.start();
+    await clock.advance(10_000);
+    const get = async (url: string) => (await gateway.inject(url)).json();
+    expect(await get("/alerts")).toMatchObject({
+      alerts: [{ rule: "no-leader", subject: "queue" }],
+    });
+    expect((await get("/dashboard")).health.headline).toBe("queue is electing a new leader");
+    expect(await get("/status")).toMatchObject({ ...status, parts: [{ isLeaderMissing: true }] });
+    expect(await get("/healthz")).toEqual({ status: "ok", leader: "n1" });
+  });
+
   it("fails its health check as soon as the gateway drains", async () => {
     administer();
     expect((await gateway.inject("/healthz")).statusCode).toBe(200);

@@ -6,6 +6,8 @@
 import { Exposition } from "@quorate/runtime/metrics";
 import { ClusterError } from "../cluster-error.ts";
 import type { NodeStatus, ShardReport } from "../nodes/index.ts";
+import type { PartReport } from "../nodes/node-report.ts";
+import { JOB_STATES } from "../nodes/queue-backlog.ts";
 import type { BackgroundStatus } from "./core/availability.ts";
 import type { ServiceStatus } from "./services.ts";
 import type { PipelineProcess } from "../supervisor/pipeline-status.ts";
@@ -56,6 +58,7 @@ export class MetricsSnapshot {
     this.counters("quorate", labels, { restarts });
     if (!report) return;
     for (const shard of report.shards) this.#shard(id, shard);
+    for (const part of report.otherParts ?? []) this.#part(id, part);
     const { transport, process } = report.metrics;
     this.counters("quorate_transport", labels, { ...transport });
     const { residentBytes, cpuSeconds } = process;
@@ -76,6 +79,19 @@ export class MetricsSnapshot {
     this.gauges("quorate_kv", labels, { keys, revision });
     if (size) this.gauges("quorate_kv", labels, { ...size, isFull: Number(size.isFull) });
     this.gauges("quorate", labels, own);
+  }
+
+  #part(node: string, { name: part, log, backlog = [] }: PartReport): void {
+    if (!log) return;
+    const isLeader = Number(log.role === "leader");
+    this.gauges("quorate_part", { node, part }, { isLeader, term: log.term });
+    for (const row of backlog) {
+      const { topic, group, deadLetters, oldestWaitingSeconds } = row;
+      for (const state of JOB_STATES)
+        this.gauges("quorate_queue", { topic, group, state }, { jobs: row[state] });
+      this.gauges("quorate_queue", { topic, group }, { oldestWaitingSeconds });
+      this.gauges("quorate_queue", { topic }, { deadLetters });
+    }
   }
 
   /** Adds the metrics of one service instance. */

@@ -6,6 +6,7 @@ import type { TcpTransport, TcpTransportMetrics } from "@quorate/transport/tcp";
 import { is } from "@quorate/runtime/options";
 import { COORDINATION } from "./coordination.ts";
 import { NAMES, parseMessage, type Shape } from "./json-message.ts";
+import type { Backlog } from "./queue-backlog.ts";
 
 /**
  * Application metrics of a shard.
@@ -19,6 +20,8 @@ export interface NodeReport<N extends Numbers = Numbers> {
   readonly pid: number;
   /** The node's replica of each shard, in the order of `NodeOptions.shards`. */
   readonly shards: readonly ShardReport<N>[];
+  /** The coordination store, and any queue, files and leaderless stores. Older nodes omit it. */
+  readonly otherParts?: readonly PartReport[];
   /** The revision of the shared configuration that this node last read, if any. */
   readonly configRevision?: number;
   /** Human-readable reasons why the node is not making progress. */
@@ -45,6 +48,20 @@ export interface ShardReport<N extends Numbers = Numbers> {
   readonly size?: StoreSize;
 }
 
+/** A node's report of a part that is not a shard. */
+export interface PartReport {
+  readonly name: string;
+  /** Absent if the part needs no leader. */
+  readonly log?: ReplicationStatus;
+  /** Only the queue's leader reports it. */
+  readonly backlog?: readonly Backlog[] | undefined;
+}
+
+/** An optional part, which may add details to the node's report. */
+export interface ReportedPart {
+  report?(): (Omit<PartReport, "name"> & { readonly explain: readonly string[] }) | undefined;
+}
+
 /** How much of its quota a store uses. */
 export interface StoreSize {
   /** The size of the keys and values, including their history. */
@@ -66,6 +83,7 @@ export interface StateReport {
 export interface ReportSources {
   readonly shards: ReadonlyMap<string, ConsensusNode<KvStateMachine>>;
   readonly coordination: ConsensusNode<KvStateMachine>;
+  readonly optional: ReadonlyMap<string, ReportedPart>;
   readonly config: { readonly seen: unknown };
   readonly partsWithoutVote?: () => readonly string[];
   readonly transport: TcpTransport;
@@ -111,11 +129,18 @@ async function reportOf(sources: ReportSources): Promise<NodeReport> {
   const reasons = [...shards, [COORDINATION, coordination] as const].flatMap(([name, log]) =>
     [...log.explain(), ...log.machine.explain()].map((reason) => `${name}: ${reason}`),
   );
+  const otherParts: PartReport[] = [{ name: COORDINATION, log: coordination.status() }];
+  for (const [name, part] of sources.optional) {
+    const { explain = [], ...details } = part.report?.() ?? {};
+    otherParts.push({ name, ...details });
+    reasons.push(...explain.map((reason) => `${name}: ${reason}`));
+  }
   const { revision } = (config.seen ?? {}) as { readonly revision?: number };
   const partsWithoutVote = sources.partsWithoutVote?.() ?? [];
   return {
     pid: process.pid,
     shards: await Promise.all([...shards].map(([name, log]) => shardReportOf(name, log, count))),
+    otherParts,
     ...(revision !== undefined && { configRevision: revision }),
     explain: [...reasons, ...transport.explain()],
     ...(partsWithoutVote.length > 0 && { partsWithoutVote }),

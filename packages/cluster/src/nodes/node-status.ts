@@ -118,6 +118,15 @@ async function reportOrPrevious(
   return "report" in previous ? { report: previous.report, isSlow: true } : previous;
 }
 
+/** Returns the leader in the highest reported term, if it is one of these replicas. */
+export function leaderOf(logs: readonly ShardReport["log"][]): string | undefined {
+  const term = Math.max(0, ...logs.map((log) => log.term));
+  // The leader's own report may be older than its election, which its followers then confirm.
+  const named = new Set(logs.filter((log) => log.term === term).map((log) => log.leader));
+  return logs.find((log) => (log.term === term ? log.role === "leader" : named.has(log.nodeId)))
+    ?.nodeId;
+}
+
 /**
  * Combines the nodes' reports into the status of each named shard.
  *
@@ -132,11 +141,7 @@ export function shardsOf<N extends Numbers = Numbers>(
     const replicas = all.filter((shard) => shard.name === name);
     const logs = replicas.map(({ log }) => log);
     const term = Math.max(0, ...logs.map((log) => log.term));
-    // The leader's own report may be older than its election, which its followers then confirm.
-    const named = new Set(logs.filter((log) => log.term === term).map((log) => log.leader));
-    const leader = logs.find((log) =>
-      log.term === term ? log.role === "leader" : named.has(log.nodeId),
-    )?.nodeId;
+    const leader = leaderOf(logs);
     const { state, size } =
       replicas.toSorted((a, b) => b.state.appliedIndex - a.state.appliedIndex)[0] ?? {};
     const commitIndex = Math.max(0, ...logs.map((log) => log.commitIndex));

@@ -8,7 +8,9 @@ import { joiningOptions } from "./joined-parts.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import type { NodePart } from "./node-parts.ts";
 import type { NodeStart } from "./node-processes.ts";
+import type { ReportedPart } from "./node-report.ts";
 import type { VotingLog } from "./node-votes.ts";
+import { backlogOf } from "./queue-backlog.ts";
 
 /**
  * Optional stores in addition to the shards. They must be the same on all nodes.
@@ -51,7 +53,7 @@ export function optionalParts(
   options: OptionalParts & NodeStart & Pick<ShardOptions, "fileSystem" | "joinedParts">,
   { transport, ids: nodes }: KnownNodes,
   logs: Map<string, VotingLog>,
-): ReadonlyMap<string, NodePart> {
+): ReadonlyMap<string, NodePart & ReportedPart> {
   const { voters, bootstrap, fileSystem, joinedParts } = options;
   const parts = new Map<string, NodePart>();
   const add = (name: string, start: Start): void =>
@@ -73,7 +75,14 @@ export function optionalParts(
       );
       queue.onFailure(onFailure);
       logs.set(QUEUE, queue.raft);
-      return { stop: () => queue.close() };
+      return {
+        stop: () => queue.close(),
+        report: () => ({
+          log: queue.raft.status(),
+          explain: queue.raft.explain(),
+          backlog: backlogOf(queue.metrics()),
+        }),
+      };
     });
   }
   if (options.files) {
@@ -97,15 +106,17 @@ export function optionalParts(
 type Start = (
   directory: string,
   onFailure: (error: Error) => void,
-) => Promise<{ stop(): Promise<void> }>;
+) => Promise<ReportedPart & { stop(): Promise<void> }>;
 
-function partOf(start: Start, directory: string): NodePart {
+function partOf(start: Start, directory: string): NodePart & ReportedPart {
   const listeners = new Listeners<[error: Error]>();
   let started: ReturnType<Start> | undefined;
+  let running: ReportedPart | undefined;
   return {
+    report: () => running?.report?.(),
     start: async () => {
       started ??= start(directory, (error) => listeners.emit(error));
-      await started;
+      running = await started;
     },
     // A start failure has already been reported by `start`.
     stop: async () => (await started?.catch(() => undefined))?.stop(),

@@ -377,7 +377,7 @@ function createParts<C>(
     ...[...logs].filter(([, log]) => !log.status().isVoter).map(([name]) => name),
     ...(config.votes ? [] : [CONFIG]),
   ];
-  serveNodeReports({ shards, coordination, config, transport, count, partsWithoutVote });
+  serveNodeReports({ shards, coordination, optional, config, transport, count, partsWithoutVote });
   const own = new Map<string, NodePart>([...stores, [CONFIG, config], ...optional]);
   const addShard = (name: string, added: AddedStore): ShardNode => {
     const log = createShard(name, { ...all, added }, transport, host);

@@ -12,6 +12,7 @@ import type { Log } from "../../supervisor/log.ts";
 import { MetricsSnapshot } from "../metrics.ts";
 import { type ConnectedNodes, WatchedConfig } from "../../nodes/index.ts";
 import { OutageLog } from "../outage-log.ts";
+import { partsWithoutLeader } from "../part-status.ts";
 import type { BalancedServices, ServiceProcess } from "../services.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { ADMIN_PATH } from "../http/service-protocol.ts";
@@ -285,7 +286,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       ...services.map((service) => ({ ...service, isUp: service.state !== "unregistered" })),
     ];
     return {
-      groups: shards,
+      groups: [...shards, ...partsWithoutLeader(status.nodes)],
       replicas,
       processes,
       disks,

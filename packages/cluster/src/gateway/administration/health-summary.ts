@@ -1,5 +1,6 @@
 import { unavailableServices } from "../core/availability.ts";
 import { listed, type Outage, seconds } from "../core/outages.ts";
+import { partsWithoutLeader } from "../part-status.ts";
 import type { AdministeredStatus } from "./status.ts";
 
 /** A human-readable summary of the cluster's health. */
@@ -75,10 +76,12 @@ function withoutMajority(
 }
 
 function withoutLeader(
-  { shards }: Snapshot,
+  { nodes, shards }: Snapshot,
   { outages, writes }: HealthContext,
 ): HealthSummary | undefined {
-  const without = shards.filter(({ leader }) => leader === undefined).map(({ name }) => name);
+  const without = [...shards, ...partsWithoutLeader(nodes)]
+    .filter(({ leader }) => leader === undefined)
+    .map(({ name }) => name);
   if (without.length === 0) return undefined;
   const cause = outages.findLast(({ led }) => led.some(({ group }) => without.includes(group)));
   const why = cause ? `The previous leader ${cause.id} ${cause.cause}. ` : "";

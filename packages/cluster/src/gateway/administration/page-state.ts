@@ -3,6 +3,7 @@ import type { Outage } from "../core/outages.ts";
 import type { Drills } from "../drills.ts";
 import type { ClusterEvent } from "../event-log.ts";
 import type { NodeStatus } from "../../nodes/index.ts";
+import { partsOf, type PartStatus } from "../part-status.ts";
 import type { ServiceProcess, ServiceStatus } from "../services.ts";
 import { type HealthSummary, summarizeHealth } from "./health-summary.ts";
 import type { LockStatus } from "./routes.ts";
@@ -22,6 +23,8 @@ export interface PageState {
   readonly story: readonly ClusterEvent[];
   readonly nodes: readonly NodeView[];
   readonly shards: readonly { readonly name: string; readonly term: number }[];
+  /** The parts that are not shards. */
+  readonly nodeParts?: readonly PartStatus[];
   readonly services: readonly ServiceView[];
   /** Absent while the coordination store is unavailable. */
   readonly locks?: readonly LockStatus[];
@@ -127,6 +130,7 @@ export class PageStates {
       story,
       nodes: nodes.map((node) => ({ ...nodeView(node, shards), ...drillOf(node.id) })),
       shards: shards.map(({ name, term }) => ({ name, term })),
+      nodeParts: partsOf(nodes),
       services: services.map((service) => ({ ...service, ...drillOf(service.id) })),
       others: others.map(({ id, isUp = true, lastWords = "starting" }) => {
         return { id, state: isUp ? "up" : lastWords, ...drillOf(id) };

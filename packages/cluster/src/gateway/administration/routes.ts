@@ -15,6 +15,7 @@ import type {
   WantedChange,
   WatchedConfig,
 } from "../../nodes/index.ts";
+import { partsOf } from "../part-status.ts";
 import type { AdministeredStatus } from "./status.ts";
 
 /** The operations on nodes that the admin routes call. */
@@ -140,9 +141,11 @@ export function statusRoutes(
 ): void {
   gateway.get("/status", async () => {
     const current = await status();
+    const parts = partsOf(current.nodes);
     return {
       backgroundProcesses: backgroundProcesses(),
       unavailableServices: unavailableOf(current),
+      ...(parts.length > 0 && { parts }),
       ...current,
     };
   });

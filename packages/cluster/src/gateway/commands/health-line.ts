@@ -2,6 +2,7 @@ import pc from "picocolors";
 import type { Alert } from "../core/alert-rules.ts";
 import { unavailableServices } from "../core/availability.ts";
 import { listed } from "../core/outages.ts";
+import { partsWithoutLeader } from "../part-status.ts";
 import type { ShownStatus } from "./status-tables.ts";
 
 /** By the name of a standard alert rule. */
@@ -36,7 +37,9 @@ export function healthLine(status: ShownStatus, alerts: readonly Alert[]): strin
 /** Finds a problem that makes requests fail. */
 function findOutage({ nodes, shards, services = [] }: ShownStatus): string | undefined {
   const down = nodes.filter(({ state }) => state === "down");
-  const leaderless = shards.filter(({ leader }) => leader === undefined).map(({ name }) => name);
+  const leaderless = [...shards, ...partsWithoutLeader(nodes)]
+    .filter(({ leader }) => leader === undefined)
+    .map(({ name }) => name);
   if (2 * down.length >= nodes.length && down.length > 0) {
     return `${subject(down)} down, so no majority can write. Fix the causes below, and start the nodes with their data.`;
   }

@@ -2,8 +2,10 @@ import pc from "picocolors";
 import type { ClusterStatus } from "../../nodes/cluster-status.ts";
 import type { NodeStatus, ShardStatus } from "../../nodes/node-status.ts";
 import type { StoreSize } from "../../nodes/node-report.ts";
+import { JOB_STATES } from "../../nodes/queue-backlog.ts";
 import { inBytes } from "../../supervisor/progress.ts";
 import { type BackgroundStatus, unavailableServices } from "../core/availability.ts";
+import { partsOf, type PartStatus } from "../part-status.ts";
 import type { ServiceStatus } from "../services.ts";
 import { grouped, tableOf } from "./terminal.ts";
 
@@ -28,11 +30,12 @@ type ShownShard = ShownStatus["shards"][number];
 /** Maximum number of shards listed in a node's row. The shard table shows every leader. */
 const MAX_LISTED_SHARDS = 6;
 const MAX_SIZE_ROWS = 16;
+const MAX_BACKLOG_ROWS = 16;
 const COUNTS = ["picks", "failures", "retries", "ejections"] as const;
 
 /**
- * Formats the output of `status` for 80 columns: the shards and their balance, the nodes, the
- * services, the background processes, and any membership change in progress.
+ * Formats the output of `status` for 80 columns: the shards and their balance, the nodes, their
+ * other parts, the services, the background processes, and any membership change in progress.
  *
  * @param counted Name of the number to show for each shard, such as "orders".
  * @param more Additional tables of the program.
@@ -52,6 +55,8 @@ export function statusTables(
     : [];
   const tables = [shardTable(shards, counted), nodeTable(nodes)];
   if (shards.some(({ size }) => size)) tables.push(sizeTable(shards));
+  const parts = partsOf(nodes);
+  if (parts.length > 0) tables.push(partTable(parts), ...parts.flatMap(backlogTable));
   if (services.length > 0) tables.push(serviceTable(services));
   for (const name of unavailableServices(services)) {
     tables.push(pc.red(`${name} has no healthy instance`));
@@ -100,6 +105,27 @@ function shardTable(shards: readonly ShownShard[], counted: string | undefined):
   const legends = ["committed: log entries, including the empty ones that the algorithm adds"];
   if (hasTotals) legends.push("×: ratio of the fullest shard to the mean");
   return [tableOf(head, hasTotals ? [...rows, all] : rows), ...legends.map(pc.dim)].join("\n");
+}
+
+function partTable(parts: readonly PartStatus[]): string {
+  const rows = parts.map(({ name, leader = "-", isLeaderMissing, nodes }) => [
+    name,
+    isLeaderMissing ? pc.red("none") : leader,
+    nodes.join(", "),
+  ]);
+  const legend = "coordination: the store of locks, registrations and file metadata";
+  return `${tableOf(["part", "leader", "reported by"], rows)}\n${pc.dim(legend)}`;
+}
+
+function backlogTable({ backlog = [] }: PartStatus): string[] {
+  if (backlog.length === 0) return [];
+  const rows = backlog.slice(0, MAX_BACKLOG_ROWS).map((jobs) => {
+    const counts = JOB_STATES.map((state) => grouped(jobs[state]));
+    return [jobs.topic, jobs.group, ...counts, grouped(jobs.deadLetters)];
+  });
+  const table = tableOf(["topic", "group", ...JOB_STATES, "dead"], rows);
+  const more = backlog.length - rows.length;
+  return more > 0 ? [table, pc.dim(`--json also lists ${more} more groups`)] : [table];
 }
 
 /** Lists the fullest shards, because a cluster can have many. */
