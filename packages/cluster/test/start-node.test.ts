@@ -81,6 +81,10 @@ describe("three nodes with two stores", () => {
       NODES.map((id) => ({ ...process, id, isUp: id !== "n1" })),
     );
     expect(nodes.map(({ state }) => state)).toEqual(["down", "up", "up"]);
+    expect(nodes[1]!.report!.otherParts).toMatchObject([
+      { name: "coordination", log: { nodeId: "n2" } },
+      { name: "carts" },
+    ]);
     expect(["n2", "n3"]).toContain(shardsOf(nodes, ["soups"])[0]!.leader);
 
     started.set("n1", await startNode({ ...options("n1"), bootstrap: false }));
