@@ -126,7 +126,8 @@ export class TableState<V> {
     const keys = Array.from(table.keys(), (id) => entryKey(owner, id));
     this.#rows.put(this.#slot, { previous: keys.at(-1), next: keys[0] });
     for (const [at, [id, value]] of [...table].entries()) {
-      const [previous, next] = [keys[at - 1] ?? owner, keys[at + 1] ?? owner];
+      const previous = keys[at - 1] ?? owner;
+      const next = keys[at + 1] ?? owner;
       this.#rows.select(keys[at]!);
       this.#rows.put(this.#slot, { id, value, previous, next });
     }

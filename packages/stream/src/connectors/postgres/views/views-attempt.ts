@@ -75,7 +75,8 @@ export class ViewsAttempt {
   }
 
   async #prepare(): Promise<DeclaredColumns> {
-    const [sql, settings] = [this.#sql, this.#settings];
+    const sql = this.#sql;
+    const settings = this.#settings;
     await sql.connect();
     await sql.runHooks();
     const version = await checkServer(sql);

@@ -54,7 +54,8 @@ export class Decimal {
    */
   dividedBy(operand: Operand): Decimal {
     const other = Decimal.from(operand);
-    const [top, bottom] = [firstGroup(this), firstGroup(other)];
+    const top = firstGroup(this);
+    const bottom = firstGroup(other);
     const weight = top.weight - bottom.weight - Number(top.value <= bottom.value);
     const scale = Math.max(QUOTIENT_DIGITS - GROUP_DIGITS * weight, this.scale, other.scale);
     const twice = shift(2n * this.units, scale - this.scale + other.scale) / other.units;

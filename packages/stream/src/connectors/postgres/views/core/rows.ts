@@ -42,7 +42,8 @@ export function idOf(row: Row): string {
 
 export function isSameRow(left: Row, right: Row): boolean {
   for (const column in left) {
-    const [a, b] = [left[column], right[column]];
+    const a = left[column];
+    const b = right[column];
     if (a !== b && !(a instanceof Decimal && b instanceof Decimal && a.compare(b) === 0))
       return false;
   }
