@@ -13,7 +13,7 @@ import { RECEIVERS, traceAsService } from "../gateway/http/request-tracing.ts";
 import type { ServiceBalancer } from "../gateway/service-balancer.ts";
 import { BalancedServices, forwardRoutes, type ServiceProcess } from "../gateway/services.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { type ClusterPlan, invalid, MAX_REQUEST_TIMEOUT_MS } from "./cluster-plan.ts";
+import { type ClusterPlan, invalid, MAX_REQUEST_TIMEOUT_MS, withoutParts } from "./cluster-plan.ts";
 import type { Route, RouteHandler, ServiceDeclaration } from "./declaration.ts";
 import type {
   AppGateway,
@@ -88,6 +88,7 @@ export async function createAppGateway(
   };
   const context: GatewayContext = {
     ...environment,
+    settings: withoutParts(environment.settings),
     balance,
     createGateway: (extensions = {}) =>
       standardGateway(plan, context, { forward, createSpare, watched, inspected }, extensions),

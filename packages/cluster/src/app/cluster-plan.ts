@@ -340,7 +340,9 @@ export class ClusterPlan {
         const { timeoutMs: _, backup: __, laterShards, ...stores } = this.clusterStores(settings);
         const { $quotaBytes: quotaBytes } = settings as StoredQuota;
         const quota = quotaBytes !== undefined && { quotaBytes };
-        const options = wiring ? wiring.configure(start, settings) : { ...start, ...stores };
+        const options = wiring
+          ? wiring.configure(start, withoutParts(settings))
+          : { ...start, ...stores };
         // A later part must start with its own voters, and only once the cluster has recorded it.
         // A queue that was declared in another way before keeps running in the meantime.
         const shards = options.shards.filter((name) => !laterShards.includes(name));
@@ -354,8 +356,9 @@ export class ClusterPlan {
   }
 }
 
-function withoutParts(stored: StoredNames): object {
-  const { $stores: _, $queue: __, ...settings } = stored;
+/** Returns the settings as the application sees them. */
+export function withoutParts(stored: object): object {
+  const { $stores: _, $queue: __, ...settings } = stored as StoredNames;
   return settings;
 }
 

@@ -43,7 +43,8 @@ export interface ClusterDeclaration<
   readonly stores: readonly Store[] | ((settings: Settings) => StoreOptions);
   /**
    * Whether the nodes run a message queue, which services and background processes get as
-   * `context.queue`. It can be added later, and removing the option keeps its data.
+   * `context.queue`. It can be added later, and removing the option keeps its data. Let
+   * `defineCluster` infer its type arguments, because the last one must then be `true`.
    *
    * @default false
    */

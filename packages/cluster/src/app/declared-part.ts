@@ -13,7 +13,7 @@ import {
   type SupervisedProgram,
 } from "../supervisor/supervised-program.ts";
 import { MAX_BLOCKED_MS, startWatchdog, type WatchdogOptions } from "../supervisor/watchdog.ts";
-import { type ClusterPlan, hasRun, invalid } from "./cluster-plan.ts";
+import { type ClusterPlan, hasRun, invalid, withoutParts } from "./cluster-plan.ts";
 import type { ProcessContext, Route, RouteRequest } from "./declaration.ts";
 import { openQueue } from "./open-queue.ts";
 import { restartOnRequest, stopForRestart } from "./restart-requests.ts";
@@ -111,10 +111,12 @@ async function openContext(
     shards.map((store) => [store, createKvClient({ nodes, store, timeoutMs }, { transport })]),
   );
   cleanup.add(() => Promise.all(Object.values(stores).map((store) => store.stop())));
+  const settings = withoutParts(cluster.settings);
   const { locks: lockOptions = {} } = plan.declaration;
   if (lockOptions === false) {
     return {
       ...cluster,
+      settings,
       directory: cluster.folder,
       stores,
       signal,
@@ -130,7 +132,7 @@ async function openContext(
     ...lockOptions,
   });
   cleanup.add(() => locks.stop());
-  return { ...cluster, directory: cluster.folder, stores, signal, locks };
+  return { ...cluster, settings, directory: cluster.folder, stores, signal, locks };
 }
 
 async function startService(

@@ -30,7 +30,9 @@ export function holdRequests(
     return isNew && services.status().some((each) => each.id === id && each.state !== "healthy");
   };
   const isPaused = ({ service, state, reason }: ServiceStatus): boolean =>
-    service === inspected && reason === undefined && state !== "healthy" && state !== "ejected";
+    service === inspected &&
+    reason === undefined &&
+    !["healthy", "unhealthy", "ejected"].includes(state);
   let held = 0;
   gateway.addHook("onRequest", async (request, reply) => {
     if (!forwardingOf(request) || held >= MAX_HELD_REQUESTS) return;

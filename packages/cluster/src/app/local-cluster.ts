@@ -20,7 +20,6 @@ import {
   openClusterDirectory,
   requireOptions,
 } from "../nodes/index.ts";
-import { keepFolder } from "../nodes/cluster-directory.ts";
 import { requireNoRestore } from "../nodes/parts.ts";
 import { lockDirectory } from "../supervisor/directory-lock.ts";
 import { rereadEnvFiles } from "../supervisor/env-files.ts";
@@ -35,6 +34,7 @@ import {
   NAME,
   requireUnique,
   validate,
+  withoutParts,
 } from "./cluster-plan.ts";
 import type { StartOptions } from "./declaration.ts";
 import type { Development } from "./development-child.ts";
@@ -121,8 +121,18 @@ export async function startLocalCluster(
     const backup = await openBackup(options);
     const { stores } = plan.declaration;
     if (typeof stores !== "function") backup?.requireStores(stores);
-    const directory = await openDataDirectory(plan, { ...options, directory: path }, backup);
-    return await startProcesses(plan, options, { directory, ids, backup, inspected }, cleanup);
+    const stored = await openDataDirectory(plan, { ...options, directory: path }, backup);
+    const unrecorded = plan.unrecordedParts(stored);
+    const directory = { ...stored, settings: { ...stored.settings, ...unrecorded } };
+    const cluster = await startProcesses(
+      plan,
+      options,
+      { directory, ids, backup, inspected },
+      cleanup,
+    );
+    // Only a start that succeeds shows that the cluster has these parts.
+    if (Object.keys(unrecorded).length > 0) await cluster.nodes.processes.keep({});
+    return cluster;
   } catch (error) {
     await cleanup.run();
     throw error;
@@ -155,13 +165,10 @@ export async function openDataDirectory(
   }
   plan.requireOwn(directory);
   const resolved = { ...options, directory: path, dataDirectory: path };
-  const stored = plan.declaration.settings?.check?.(directory, resolved) ?? {};
+  const own = { ...directory, settings: withoutParts(directory.settings) };
+  const stored = plan.declaration.settings?.check?.(own, resolved) ?? {};
   requireOptions(directory, stored, { ...(requested as Record<string, string | number>), nodes });
-  const unrecorded = plan.unrecordedParts(directory);
-  if (Object.keys(unrecorded).length === 0) return directory;
-  const recorded = { ...directory, settings: { ...directory.settings, ...unrecorded } };
-  await keepFolder(recorded);
-  return recorded;
+  return directory;
 }
 
 async function openBackup({ restore, at, keys }: StartOptions): Promise<Restore | undefined> {
@@ -307,9 +314,10 @@ async function startProcesses(
     const names = known.map((each) => each.id).join(", ");
     throw invalid(`unknown process ${id}; the cluster has ${names}`);
   };
-  const cluster = { url, dataDirectory, settings, nodes, gateway, instances, process, stop };
+  const cluster = { url, dataDirectory, nodes, gateway, instances, process, stop };
   return {
     ...cluster,
+    settings: withoutParts(settings),
     ...(queue ? await openQueue(nodes.known, cleanup) : {}),
     [Symbol.asyncDispose]: stop,
   };
