@@ -1,7 +1,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { run } from "../src/command.ts";
 import { compileRecipe, RECIPE } from "./recipe-project.ts";
 
@@ -49,6 +49,12 @@ async function start({ load }, options) {
 }
 
 it("the README's reminder follows its booking through crashes and a restore", async () => {
+  using write = vi.spyOn(process.stderr, "write");
+  using print = vi.spyOn(process.stdout, "write");
+  const sent = (room) =>
+    [...write.mock.calls, ...print.mock.calls].filter(([text]) =>
+      String(text).includes(`sent reminder/${room}/`),
+    );
   const recipe = compileRecipe({ from: followReadme() });
   const path = (name) => join(recipe.project, name);
   const original = await start(compileRecipe(), { directory: path("data") });
@@ -64,7 +70,9 @@ it("the README's reminder follows its booking through crashes and a restore", as
   )) {
     await call(method, url, body);
   }
-  await becomes("ritz/102", "finished");
+  await expect.poll(() => sent("ritz/102"), WAIT).toHaveLength(1);
+  await move("ritz/102", "2020-01-02T00:00:00Z");
+  await expect.poll(() => sent("ritz/102"), WAIT).toHaveLength(2);
   for (const room of ["ritz/moved", "plaza/cancelled"]) {
     await book(room);
     await becomes(room, "delayed");
@@ -105,7 +113,7 @@ it("the README's reminder follows its booking through crashes and a restore", as
   });
   await restored.becomes("plaza/new", "delayed");
   await restored.move("ritz/moved", PAST);
-  await restored.becomes("ritz/moved", "finished");
+  await expect.poll(() => sent("ritz/moved"), WAIT).toHaveLength(1);
   const jobs = restored.cluster.queue.topic("reminders").jobs({ group: "mail" });
   await expect.poll(() => jobs.counts(), WAIT).toMatchObject({ waiting: 0, delayed: 1 });
 }, 300_000);

@@ -13,7 +13,7 @@ export async function prepareForDevelopment(
   plan: ClusterPlan,
   { isWatched, inspectPort }: Development,
 ): Promise<void> {
-  if (isWatched) process.send?.({ outline: outlineOf(plan) }, () => {});
+  if (isWatched) process.send?.({ outline: outlineOf(plan) }, undefined, undefined, () => {});
   if (inspectPort === undefined) return;
   disableWatchdog();
   plan.fetchTimeoutMs = MAX_REQUEST_TIMEOUT_MS;

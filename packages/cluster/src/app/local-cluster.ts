@@ -121,18 +121,8 @@ export async function startLocalCluster(
     const backup = await openBackup(options);
     const { stores } = plan.declaration;
     if (typeof stores !== "function") backup?.requireStores(stores);
-    const stored = await openDataDirectory(plan, { ...options, directory: path }, backup);
-    const unrecorded = plan.unrecordedParts(stored);
-    const directory = { ...stored, settings: { ...stored.settings, ...unrecorded } };
-    const cluster = await startProcesses(
-      plan,
-      options,
-      { directory, ids, backup, inspected },
-      cleanup,
-    );
-    // Only a start that succeeds shows that the cluster has these parts.
-    if (Object.keys(unrecorded).length > 0) await cluster.nodes.processes.keep({});
-    return cluster;
+    const directory = await openDataDirectory(plan, { ...options, directory: path }, backup);
+    return await startProcesses(plan, options, { directory, ids, backup, inspected }, cleanup);
   } catch (error) {
     await cleanup.run();
     throw error;
@@ -243,7 +233,9 @@ async function startProcesses(
   { directory, ids, backup, inspected }: Prepared,
   cleanup: CleanupStack,
 ): Promise<LocalCluster> {
-  const { path: dataDirectory, settings } = directory;
+  const dataDirectory = directory.path;
+  const unrecorded = plan.unrecordedParts(directory);
+  const settings = { ...directory.settings, ...unrecorded };
   const application = plan.declaration.name;
   const nodes = await ClusterNodes.open(directory, {
     ...plan.clusterStores(settings),
@@ -302,6 +294,9 @@ async function startProcesses(
   await waitForStart(canServe, [...nodes.processes.processes, ...services], signal);
   await requireNoRestore(nodes.coordination);
   await gateway.start();
+  // Only a start that succeeds shows that the cluster has these parts.
+  if (Object.keys(unrecorded).length > 0)
+    await nodes.processes.keep({ settings: { ...nodes.processes.folder.settings, ...unrecorded } });
   if (requireProcesses) await waitForStart(othersStarted, others, signal);
   else await waitBriefly(othersStarted, others, signal);
   if (reloader) cleanup.add(reloader.start());
