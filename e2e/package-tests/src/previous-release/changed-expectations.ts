@@ -28,4 +28,14 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
     ],
     reason: "It lists every field of cluster.json, which did not record the initial stores.",
   },
+  {
+    file: "e2e/interop/test/records-parquet.long.test.ts",
+    tests: ["readParquet > names the cause when it cannot read a file"],
+    reason: "It expects an error for LZ4, which is supported.",
+  },
+  {
+    file: "packages/mapreduce/test/parquet/older-hyparquet.long.test.ts",
+    tests: ["reads with the version of hyparquet that hyparquet-writer installs"],
+    reason: "Its resolve hook replaces hyparquet, of which records has its own exact version.",
+  },
 ];
