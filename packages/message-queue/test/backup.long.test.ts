@@ -436,11 +436,15 @@ describe("a backup", () => {
     const [old, transport] = ["old", "app"].map((name) => network.transport(name));
     await Promise.all([old.start(), transport.start()]);
     onTestFinished(() => Promise.all([old.stop(), transport.stop()]));
-    let requests = 0;
-    old.onRequest("quorate/queue/1/queue", async () => new Uint8Array(++requests));
+    // An overdue call makes the client ask for the leader with an empty request, which is no call.
+    let callBytes = 0;
+    old.onRequest("quorate/queue/1/queue", (_from, request) => {
+      callBytes += request.length;
+      return new Uint8Array(1);
+    });
     const client = connectMessageQueue({ nodes: ["old"], timeoutMs: 20 }, { transport });
     await expect(capture(client)).rejects.toMatchObject({ code: "unavailable" });
-    expect(requests).toBe(0);
+    expect(callBytes).toBe(0);
   });
 
   it("keeps an unknown call out of the log", async () => {
