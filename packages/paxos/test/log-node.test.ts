@@ -45,6 +45,19 @@ describe("a Multi-Paxos node", () => {
     await cluster.stop();
   });
 
+  it("reports no trouble when a new leader has nothing to propose", async () => {
+    const cluster = await started(3);
+    const first = await cluster.leader();
+    await propose(cluster, first, "a");
+    await cluster.pass(1_000);
+    await cluster.settled(first.stop());
+    await cluster.boot(first.name, first.disk);
+    const { log } = await cluster.leader();
+    await cluster.pass(3_000);
+    expect(log.explain()).toEqual([]);
+    await cluster.stop();
+  });
+
   it("reports a failed fsync and stops serving", async () => {
     const cluster = await started(3);
     const failing = await cluster.leader();

@@ -130,7 +130,9 @@ function followerTrouble(core: LogCore, status: PaxosLogStatus, stalls: Stalls):
   const { followers, commitIndex, voters, nodeId } = status;
   if (!followers) return [];
   const trouble = Object.entries(followers).flatMap(([id, { active, state }]) => {
-    const isStalled = stalls.followers.includes(id);
+    // Until a new leader proposes, followers acknowledge nothing and only report their decided slots.
+    const isUpToDate = core.leadership?.peers.get(id)?.isUpTo(status.lastIndex);
+    const isStalled = stalls.followers.includes(id) && !isUpToDate;
     if (isStalled && !active) return [`${id} has not responded recently`];
     if (state === "snapshot")
       return [`${id} is being sent a snapshot, because the slots it is missing were compacted`];
