@@ -18,6 +18,7 @@ const FORMS: Record<string, object> = {
   list: {},
   option: { queue: true, node: hook({}) },
   function: { stores },
+  "stores only": { stores: () => ({ shards }) },
   hook: { node: hook(OTHERS) },
   "function beside a hook": { stores, node: hook({}) },
   "function and hook": { stores, node: hook(OTHERS) },

@@ -1,4 +1,4 @@
-import { rm } from "node:fs/promises";
+import { readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { Inn, SOON } from "./inn.ts";
@@ -88,5 +88,53 @@ describe("every part keeps its data", { timeout: 600_000 }, () => {
     inn.form = "list";
     await inn.start("n3", "n4", "d1", "g1");
     await expect.poll(() => inn.get("queue"), SOON).toBe(form === "hook" ? 2 : 1);
+  });
+});
+
+describe("a cluster without a record of its initial stores", { timeout: 600_000 }, () => {
+  async function removeRecord(file: string): Promise<void> {
+    const omit = (key: string, value: unknown) => (key === "$stores" ? undefined : value);
+    await writeFile(file, JSON.stringify(JSON.parse(await readFile(file, "utf8"), omit)));
+  }
+
+  it("gains a store under `up`, also in a copy that lacks empty directories", async () => {
+    const inn = Object.assign(await create("stores only"), { stores: "rooms,keys" });
+    await inn.up("data", "--nodes", "1");
+    await write(inn, ["rooms", "keys"]);
+    expect(await inn.run("nodes", "replace", "n1", "--port", inn.port)).toContain("n2 vote");
+    await inn.stop("up");
+    await removeRecord(join(inn.directory, "data/cluster.json"));
+    await rmdir(join(inn.directory, "data/n2/raft/snapshots/keys"));
+
+    inn.stores = "rooms,keys,guests";
+    await inn.up("data");
+    expect(inn.output("up")).toContain("guests");
+    await write(inn, ["guests"]);
+    expect(await inn.run("nodes", "replace", "n2", "--port", inn.port)).toContain("n3 vote");
+    await inn.stop("up");
+    await inn.up("data");
+    await expectWritten(inn, ["rooms", "keys", "guests"]);
+  });
+
+  it("refuses a store on several machines if it could never elect a leader", async () => {
+    const inn = await create("stores only");
+    await inn.listNodes(1);
+    await inn.start("n1", "d1", "g1");
+    await write(inn, ["rooms"]);
+    await inn.listNodes(1, 2);
+    await inn.start("n2");
+    await expect.poll(() => inn.nodes("replace", "n1", "n2"), SOON).toContain("the members are n2");
+    await inn.stopAll();
+    await inn.listNodes(2);
+    await removeRecord(join(inn.directory, "data/n2/node.json"));
+
+    inn.stores = "rooms,guests";
+    const config = join(inn.directory, "cluster.toml");
+    expect(await inn.run("node", "--id", "n2", "--config", config)).toContain(
+      "the store guests cannot be added",
+    );
+    inn.stores = "rooms";
+    await inn.start("n2", "d1", "g1");
+    await expectWritten(inn, ["rooms"]);
   });
 });

@@ -229,14 +229,15 @@ export class ClusterPlan {
   }
 
   /** Returns the settings that a local cluster lacks for the declared parts that it already has. */
-  unrecordedParts({ path, nodeIds, settings, addedStores = {} }: ClusterDirectory): object {
+  unrecordedParts(directory: ClusterDirectory, warn: (message: string) => void): object {
+    const { path, nodeIds, settings, addedStores = {} } = directory;
     const { $stores, $queue } = settings as StoredNames;
     const { shards, queue } = this.stores(settings);
     const isInitial = (name: string): boolean => !Object.hasOwn(addedStores, name);
     const lacksStores = !$stores && typeof this.declaration.stores === "function";
     const lacksQueue = !$queue && queue && isInitial(ADDED_QUEUE);
     return {
-      ...(lacksStores && { $stores: shards.filter(isInitial) }),
+      ...(lacksStores && { $stores: existingStores(directory, shards.filter(isInitial), warn) }),
       ...(lacksQueue && nodeIds.some((id) => hasQueue(join(path, id))) && { $queue: true }),
     };
   }
@@ -360,6 +361,25 @@ export class ClusterPlan {
 export function withoutParts(stored: object): object {
   const { $stores: _, $queue: __, ...settings } = stored as StoredNames;
   return settings;
+}
+
+/**
+ * Returns the stores that have a directory on some node. The others get today's nodes as their
+ * voters. A store that only lacks its empty snapshot directory keeps its log, which names its voters.
+ */
+function existingStores(
+  { path, nodeIds, founders }: ClusterDirectory,
+  names: readonly string[],
+  warn: (message: string) => void,
+): readonly string[] {
+  if (nodeIds.join() === founders.join()) return names;
+  const parents = nodeIds.flatMap((id) => [join(path, id), join(path, id, "raft/snapshots")]);
+  const found = names.filter((name) => parents.some((parent) => existsSync(join(parent, name))));
+  if (found.length === 0) return names;
+  for (const name of names.filter((each) => !found.includes(each))) {
+    warn(`no node has a directory of the store ${name}, so it is assumed to be new`);
+  }
+  return found;
 }
 
 function hasQueue(nodeDirectory: string): boolean {

@@ -234,7 +234,8 @@ async function startProcesses(
   cleanup: CleanupStack,
 ): Promise<LocalCluster> {
   const dataDirectory = directory.path;
-  const unrecorded = plan.unrecordedParts(directory);
+  const warn = (message: string): void => stderrPrinter().print("supervisor", message);
+  const unrecorded = plan.unrecordedParts(directory, warn);
   const settings = { ...directory.settings, ...unrecorded };
   const application = plan.declaration.name;
   const nodes = await ClusterNodes.open(directory, {
@@ -247,7 +248,7 @@ async function startProcesses(
   cleanup.add(() => nodes.stop());
   const undeclared = plan.describeUndeclared(settings, nodes.stores.keys());
   for (const warning of [undeclared, plan.describeQuotaChange(settings)]) {
-    if (warning) stderrPrinter().print("supervisor", warning);
+    if (warning) warn(warning);
   }
   const instances = createInstances(plan, nodes, ids, (id) => {
     const inspectPort = id === inspected?.id ? inspected.port : undefined;

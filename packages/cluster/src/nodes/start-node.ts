@@ -223,6 +223,9 @@ async function openNode<C>(
   if (missing.length > 0) return haltedNode(missing, nodes, cleanup);
   const host = await openHost(options, transport, fileSystem);
   if (host instanceof RaftHost) cleanup.add(() => host.stop());
+  if (joinedParts.includes(COORDINATION) && !(host instanceof Error)) {
+    requireInitialVoters(options, [...joinedParts, ...present, ...(host?.groups ?? [])]);
+  }
   const stored = { ...options, ...partsOfNode(options), fileSystem, joinedParts };
   const { parts, shards, logs, addShard, addQueue } = createParts(stored, nodes, host);
   cleanup.add(() => parts.stop());
@@ -271,6 +274,21 @@ function requireLayout<C>(options: NodeOptions<C>, present: readonly string[]): 
   throw new ClusterError(
     "invalid-option",
     `${directory} was created with replication ${created}, not "${replication}". Its data is unchanged. Restore that option`,
+  );
+}
+
+/**
+ * A shard that is new since this node joined, and was not added through the cluster, has the initial
+ * voters. Without a majority of them, it would never elect a leader.
+ */
+function requireInitialVoters<C>(options: NodeOptions<C>, known: readonly string[]): void {
+  const { shards, voters, nodes, addedStores = {} } = options;
+  const fresh = shards.find((name) => !known.includes(name) && !Object.hasOwn(addedStores, name));
+  const gone = voters.filter((voter) => !Object.hasOwn(nodes, voter));
+  if (fresh === undefined || 2 * gone.length < voters.length) return;
+  throw new ClusterError(
+    "invalid-option",
+    `the store ${fresh} cannot be added, because it would need the votes of former nodes (${gone.join(", ")}). The data is unchanged. Remove the store, or restore a backup into a new cluster and add it there`,
   );
 }
 
