@@ -238,12 +238,18 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/distributed-lock':
+        specifier: workspace:^
+        version: link:../../packages/distributed-lock
       '@quorate/encryption':
         specifier: workspace:^
         version: link:../../packages/encryption
       '@quorate/file-system':
         specifier: workspace:^
         version: link:../../packages/file-system
+      '@quorate/food-ordering':
+        specifier: workspace:^
+        version: link:../../packages/food-ordering
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -256,6 +262,9 @@ importers:
       '@quorate/raft':
         specifier: workspace:^
         version: link:../../packages/raft
+      '@quorate/reference-cluster':
+        specifier: workspace:^
+        version: link:../../packages/reference-cluster
       '@quorate/replication':
         specifier: workspace:^
         version: link:../../packages/replication

@@ -27,6 +27,7 @@
  *
  * @packageDocumentation
  */
+export type { StartWork } from "./against/cases.ts";
 export { alternating, closedLoop, type Work } from "./alternating.ts";
 export { barCharts } from "./bar-charts.ts";
 export { defineBench, type Bench, type BenchOptions } from "./define-bench.ts";

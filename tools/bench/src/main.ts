@@ -1,6 +1,7 @@
 import { Console } from "node:console";
 import { runMain, UsageError } from "@quorate/command-line";
 import colors from "picocolors";
+import { compareBuilds } from "./against/command.ts";
 import { type MeasureCommand, parseCommand, type SmokeCommand, USAGE } from "./arguments.ts";
 import { benchFiles, packagesWithBenches } from "./bench-files.ts";
 import { describeMachine } from "./machine.ts";
@@ -57,5 +58,6 @@ function printLine(line: string): void {
 
 await runMain(async () => {
   const command = parseCommand(process.argv.slice(2));
+  if (command.kind === "compare") return compareBuilds(command, printLine);
   await (command.kind === "smoke" ? check(command) : measure(command));
 }, USAGE);

@@ -28,6 +28,10 @@ describe("parseCommand", () => {
     [["wal", "raft"]],
     [["wal", "--runs", "0"]],
     [["wal", "--jsn"]],
+    [["raft", "--against", "HEAD", "--runs", "1"]],
+    [["raft", "--against", "HEAD", "--quick"]],
+    [["raft", "--against", "HEAD", "--planted-loss", "5%"]],
+    [["raft", "--planted-loss", "5"]],
     [["--smoke", "--case", "append"]],
   ])("rejects %j with a usage error", (args) => {
     expect(() => parseCommand(args)).toThrow(UsageError);

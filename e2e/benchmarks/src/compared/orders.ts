@@ -1,0 +1,32 @@
+import { mkdtemp } from "node:fs/promises";
+import { join } from "node:path";
+import { closedLoop, type Work } from "@quorate/bench";
+import { generateOrders, HttpCaller } from "@quorate/food-ordering/load";
+import { type Cluster, startCluster } from "@quorate/reference-cluster";
+import { systemClock } from "@quorate/runtime";
+
+/** The number of nodes that lead the three shards. Elections give this one most often. */
+const LEADING_NODES = 2;
+
+/** Places orders over HTTP in the demo with one service. The callers share the gateway's process. */
+export default async function start(directory: string, callers: number): Promise<Work> {
+  // The cluster's processes import only files of the build.
+  process.execArgv = [];
+  const caller = new HttpCaller((await startPlaced(directory)).url, callers, systemClock);
+  const orders = generateOrders("bench");
+  return closedLoop(callers, async () => {
+    const { outcome } = await caller.place(orders.next().value);
+    if (outcome.kind !== "acknowledged") throw new Error(`${outcome.kind}: ${outcome.reason}`);
+  });
+}
+
+/** Shards that have the same leader share messages and syncs, so both builds need one placement. */
+async function startPlaced(parent: string): Promise<Cluster> {
+  for (;;) {
+    const directory = await mkdtemp(join(parent, "orders-"));
+    const cluster = await startCluster({ directory, services: 1, port: 0 });
+    const { shards } = await cluster.status();
+    if (new Set(shards.map(({ leader }) => leader)).size === LEADING_NODES) return cluster;
+    await cluster.stop();
+  }
+}
