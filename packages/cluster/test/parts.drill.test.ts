@@ -97,7 +97,7 @@ describe("a cluster without a record of its initial stores", { timeout: 600_000 
     await writeFile(file, JSON.stringify(JSON.parse(await readFile(file, "utf8"), omit)));
   }
 
-  it("gains a store under `up`, also in a copy that lacks empty directories", async () => {
+  it("gains a store under `up`, also if an old store lacks its empty directory", async () => {
     const inn = Object.assign(await create("stores only"), { stores: "rooms,keys" });
     await inn.up("data", "--nodes", "1");
     await write(inn, ["rooms", "keys"]);
@@ -108,7 +108,7 @@ describe("a cluster without a record of its initial stores", { timeout: 600_000 
 
     inn.stores = "rooms,keys,guests";
     await inn.up("data");
-    expect(inn.output("up")).toContain("guests");
+    expect(inn.output("up")).toContain("existed before the nodes changed: rooms;");
     await write(inn, ["guests"]);
     expect(await inn.run("nodes", "replace", "n2", "--port", inn.port)).toContain("n3 vote");
     await inn.stop("up");

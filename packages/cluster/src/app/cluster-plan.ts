@@ -234,10 +234,12 @@ export class ClusterPlan {
     const { $stores, $queue } = settings as StoredNames;
     const { shards, queue } = this.stores(settings);
     const isInitial = (name: string): boolean => !Object.hasOwn(addedStores, name);
-    const lacksStores = !$stores && typeof this.declaration.stores === "function";
+    const unknown = shards.filter((name) => isInitial(name) && !$stores?.includes(name));
+    const isList = typeof this.declaration.stores !== "function";
+    const more = isList ? [] : storesOfFounders(directory, unknown, warn);
     const lacksQueue = !$queue && queue && isInitial(ADDED_QUEUE);
     return {
-      ...(lacksStores && { $stores: existingStores(directory, shards.filter(isInitial), warn) }),
+      ...(more.length > 0 && { $stores: [...($stores ?? []), ...more] }),
       ...(lacksQueue && nodeIds.some((id) => hasQueue(join(path, id))) && { $queue: true }),
     };
   }
@@ -364,22 +366,25 @@ export function withoutParts(stored: object): object {
 }
 
 /**
- * Returns the stores that have a directory on some node. The others get today's nodes as their
- * voters. A store that only lacks its empty snapshot directory keeps its log, which names its voters.
+ * Returns the stores among `names` that have run with the founders as their initial voters. The others
+ * get today's nodes. One that only lacks its empty snapshot directory keeps the voters of its log.
  */
-function existingStores(
-  { path, nodeIds, founders }: ClusterDirectory,
+function storesOfFounders(
+  { path, nodeIds, founders, settings }: ClusterDirectory,
   names: readonly string[],
   warn: (message: string) => void,
 ): readonly string[] {
-  if (nodeIds.join() === founders.join()) return names;
+  const hasRecord = (settings as StoredNames).$stores !== undefined;
+  if (nodeIds.join() === founders.join()) return hasRecord ? [] : names;
   const parents = nodeIds.flatMap((id) => [join(path, id), join(path, id, "raft/snapshots")]);
   const found = names.filter((name) => parents.some((parent) => existsSync(join(parent, name))));
-  if (found.length === 0) return names;
-  for (const name of names.filter((each) => !found.includes(each))) {
-    warn(`no node has a directory of the store ${name}, so it is assumed to be new`);
-  }
-  return found;
+  const assumed = found.length > 0 || hasRecord ? found : names;
+  if (assumed.length === 0) return [];
+  warn(
+    `assuming that these stores existed before the nodes changed: ${assumed.join(", ")}; if one ` +
+      "did not, it may never get a leader: start once without it, and add it under another name",
+  );
+  return assumed;
 }
 
 function hasQueue(nodeDirectory: string): boolean {
