@@ -152,6 +152,7 @@ export default defineConfig({
         text: "Releases",
         items: [
           { text: "Upgrading", link: "/upgrading" },
+          { text: "Comparing two builds", link: "/comparing-builds" },
           { text: "CI and releases", link: "/ci-and-releases" },
         ],
       },

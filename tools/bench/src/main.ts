@@ -4,6 +4,7 @@ import colors from "picocolors";
 import { compareBuilds } from "./against/command.ts";
 import { type MeasureCommand, parseCommand, type SmokeCommand, USAGE } from "./arguments.ts";
 import { benchFiles, packagesWithBenches } from "./bench-files.ts";
+import { interruptionSignal } from "./interruption.ts";
 import { describeMachine } from "./machine.ts";
 import type { Row } from "./measured.ts";
 import { quickReport, table } from "./report.ts";
@@ -35,12 +36,7 @@ async function measure(command: MeasureCommand): Promise<void> {
 async function check(command: SmokeCommand): Promise<void> {
   const names = command.package === undefined ? packagesWithBenches(ROOT) : [command.package];
   if (names.length === 0) throw new UsageError(`no benchmarks found under ${ROOT}`);
-  // Each file has its own process group, which a signal to this process does not reach.
-  const interruption = new AbortController();
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
-    process.on(signal, () => interruption.abort());
-  }
-  const options = { root: ROOT, deadlineMs: SMOKE_DEADLINE_MS, signal: interruption.signal };
+  const options = { root: ROOT, deadlineMs: SMOKE_DEADLINE_MS, signal: interruptionSignal() };
   const passed = await smoke(names.flatMap(filesOf), options, printLine);
   if (!passed) process.exitCode = 1;
 }

@@ -1,5 +1,6 @@
 import { UsageError } from "@quorate/command-line";
 import type { CompareCommand } from "../arguments.ts";
+import { interruptionSignal } from "../interruption.ts";
 import { buildOf } from "./build-of.ts";
 import { CASES } from "./cases.ts";
 import { compare } from "./compare.ts";
@@ -24,10 +25,12 @@ export async function compareBuilds(
     throw new UsageError(`--against has only these cases: ${all}`);
   }
   const builds = { ours: process.cwd(), theirs: buildOf(against) };
+  const signal = interruptionSignal();
   if (!command.json) print(`this build / ${against}, ${runs} runs, 95 % confidence intervals`);
   for (const each of cases) {
     const { name, operations } = each;
-    const start = (side: keyof typeof builds): ProcessSet => new ProcessSet(builds[side], each);
+    const start = (side: keyof typeof builds): ProcessSet =>
+      new ProcessSet(builds[side], each, signal);
     const result = await compare({ start, random: Math.random, runs, operations, plantedLoss });
     print(
       command.json

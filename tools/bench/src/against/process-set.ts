@@ -14,10 +14,12 @@ const DEADLINE_MS = 300_000;
 export class ProcessSet implements Contender {
   readonly #directory = mkdtempSync(resolve(".data-"));
   readonly #child: ChildProcess;
-  readonly #exited = new AbortController();
+  readonly #failure = new AbortController();
+  readonly #signal: AbortSignal;
   readonly ready: Promise<void>;
 
-  constructor(build: string, { program, callers }: ComparedCase) {
+  constructor(build: string, { program, callers }: ComparedCase, interruption: AbortSignal) {
+    this.#signal = AbortSignal.any([interruption, this.#failure.signal]);
     const url = pathToFileURL(`e2e/benchmarks/src/compared/${program}.ts`).href;
     const args = [url, this.#directory, String(callers)];
     this.#child = fork(join(import.meta.dirname, "case-process.ts"), args, {
@@ -26,7 +28,7 @@ export class ProcessSet implements Contender {
       env: { ...process.env, QUORATE_BUILD: build, TMPDIR: this.#directory },
       stdio: ["ignore", 2, 2, "ipc"],
     });
-    this.#child.once("exit", () => this.#exited.abort(new Error(`${program} failed on ${build}`)));
+    this.#child.once("exit", () => this.#failure.abort(new Error(`${program} failed on ${build}`)));
     this.ready = this.#reply();
   }
 
@@ -61,9 +63,9 @@ export class ProcessSet implements Contender {
   }
 
   async #reply(): Promise<void> {
-    const hung = (): void => this.#exited.abort(new Error(`no reply in ${DEADLINE_MS} ms`));
+    const hung = (): void => this.#failure.abort(new Error(`no reply in ${DEADLINE_MS} ms`));
     const timer = setTimeout(hung, DEADLINE_MS);
-    const { signal } = this.#exited;
+    const signal = this.#signal;
     try {
       await once(this.#child, "message", { signal });
     } catch (error) {
