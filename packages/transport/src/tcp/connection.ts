@@ -184,7 +184,10 @@ export class Connection {
     }
     this.#bytesReceived += chunk.length;
     try {
-      const rest = this.#decoder.push(chunk, () => this.#context.clock.now() >= untilMs);
+      // A response only resolves a promise, so reading the clock after it would be wasted.
+      const mustYield = (): boolean =>
+        this.#lastKind !== FRAME.RESPONSE && this.#context.clock.now() >= untilMs;
+      const rest = this.#decoder.push(chunk, mustYield);
       this.#bytesReceived -= rest?.length ?? 0;
       if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
       this.#checkQueue();
