@@ -15,7 +15,7 @@ export interface ComparedCase {
 }
 
 export const CASES: readonly ComparedCase[] = [
-  { package: "transport", name: "requests", program: "requests", callers: 64, operations: 4_000 },
+  { package: "transport", name: "requests", program: "requests", callers: 64, operations: 12_000 },
   { package: "raft", name: "commits", program: "commits", callers: 64, operations: 1_280 },
   { package: "raft", name: "replicate() calls", program: "calls", callers: 64, operations: 1_280 },
   { package: "reference-cluster", name: "orders", program: "orders", callers: 64, operations: 192 },
