@@ -1,4 +1,4 @@
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -199,6 +199,22 @@ describe(".ci/run", () => {
     const listed = (await othersPassedAt(first)).map(([check]) => check.split(":")[0]);
     const defined = linesOf(".ci/run").flatMap((line) => /^part_(\S+)\(/.exec(line)?.[1] ?? []);
     expect(new Set([...listed, "install", "changed-mutants"])).toEqual(new Set(defined));
+  });
+
+  it("prints its help without any tool, and names each tool that is missing", () => {
+    const bin = join(root, "cache/bin");
+    mkdirSync(bin);
+    const runWith = (tools: string[], ...args: string[]) => {
+      const link = 'for tool; do ln -s "$(command -v "$tool")" .; done';
+      execFileSync("sh", ["-c", link, "sh", ...tools], { cwd: bin });
+      const env = { PATH: bin, QUORATE_CACHE: join(root, "cache/empty") };
+      return spawnSync("bash", [".ci/run", ...args], { cwd: root, env, encoding: "utf8" });
+    };
+    const help = runWith(["bash", "dirname", "sed", "mktemp", "touch", "rm"], "--help");
+    expect(help).toMatchObject({ status: 0, stdout: expect.stringContaining("--due MINUTES") });
+    expect(runWith([]).stderr).toContain("needs git");
+    expect(runWith(["git"]).stderr).toContain("needs flock");
+    expect(runWith(["flock"]).stderr).toContain("needs micromamba");
   });
 
   it.each(["--due", "--due soon", "--full test", "test long:packages/k"])(
