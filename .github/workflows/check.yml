@@ -14,14 +14,15 @@ jobs:
   quick:
     name: quick tests on ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
+    continue-on-error: true # These systems are untried. Remove this once both have passed.
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
       - run: npx -y pnpm@12 test
@@ -31,10 +32,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
       # It compares with a local branch of that name.

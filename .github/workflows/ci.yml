@@ -18,7 +18,7 @@ jobs:
       # Tests mount loop devices and create network namespaces.
       options: --privileged --init --volume /dev:/dev
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # For the commits in .ci/passed.tsv, and to build earlier releases.
       - run: git config --global --add safe.directory '*'

@@ -15,8 +15,8 @@ jobs:
       contents: read
       pages: read # the site's path prefix
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
       - id: site

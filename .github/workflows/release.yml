@@ -6,16 +6,22 @@ concurrency: release
 permissions:
   contents: read
 jobs:
-  # With pending changesets, the release job only updates its pull request. Without, it publishes.
+  # A push publishes only if the owner has enabled that, no changeset is pending, and npm lacks a
+  # package's version. Otherwise the release job only updates its pull request.
   plan:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     outputs:
-      publishes: ${{ steps.changesets.outputs.none }}
+      publishes: ${{ steps.unpublished.outputs.found }}
     steps:
-      - uses: actions/checkout@v4
-      - id: changesets
-        run: find .changeset -name '*.md' ! -name README.md | grep . || echo none=true >>"$GITHUB_OUTPUT"
+      - uses: actions/checkout@v6
+      - id: unpublished
+        if: vars.PUBLISH_TO_NPM == 'true'
+        run: |
+          if find .changeset -name '*.md' ! -name README.md | grep .; then exit; fi
+          for package in $(jq -r 'select(.private | not) | .name + "@" + .version' packages/*/package.json); do
+            npm view "$package" version | grep . || echo found=true >>"$GITHUB_OUTPUT"
+          done
   full:
     needs: plan
     if: needs.plan.outputs.publishes
@@ -30,11 +36,11 @@ jobs:
       pull-requests: write # the request that collects the changesets
       id-token: write # npm's trusted publishing and provenance
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
       # Without registry-url, which would configure a placeholder as the registry's token.
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
       # changesets calls pnpm by its name. pnpm exchanges the job's ID token for one of npm, which
@@ -44,7 +50,7 @@ jobs:
       - uses: changesets/action@v1
         with:
           version: pnpm version-packages
-          publish: pnpm release
+          publish: ${{ needs.plan.outputs.publishes && 'pnpm release' || '' }}
           title: Release
           commit: Release
         env:
