@@ -10,7 +10,7 @@ import { responsiveTables, TABLE_STYLES } from "./tables.ts";
 
 const [HEADLINE = [], SUPPORTING = []] = readContents().map(({ packages }) => packages);
 
-const UNSEARCHED = /^design\/|DESIGN\.md$|upgrading\.md$/;
+const UNSEARCHED = /^design\/|DESIGN\.md$|upgrading[\w-]*\.md$/;
 
 /** API pages are static files, so links to them must bypass the VitePress router. */
 const STATIC_PAGE = { target: "_self" };
@@ -152,6 +152,7 @@ export default defineConfig({
         text: "Releases",
         items: [
           { text: "Upgrading", link: "/upgrading" },
+          { text: "Upgrading from an early build", link: "/upgrading-early-builds" },
           { text: "Comparing two builds", link: "/comparing-builds" },
           { text: "CI and releases", link: "/ci-and-releases" },
         ],

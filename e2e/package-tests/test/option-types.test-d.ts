@@ -73,7 +73,7 @@ void ({ nodes: "a:7000" } satisfies ConnectKvOptions<string>);
 // @ts-expect-error: a port alone is not an address.
 void ({ nodes: 7_000 } satisfies ConnectKvOptions<string>);
 
-// The remedies in docs/upgrading.md compile.
+// The remedies in docs/upgrading*.md compile.
 declare const metrics: ReplicatedMetrics;
 declare const key: keyof ReplicatedMetrics;
 void ((metrics[key] ?? 0) satisfies number);
