@@ -11,7 +11,7 @@ const SOURCES = "source";
 const SECTIONS: readonly (readonly [title: string, paths: RegExp])[] = [
   ["Packages", /README\.md$/],
   ["How it works", /^docs\/how-it-works\//],
-  ["Guides", /^docs\/(?!options\/|upgrading\.md)/],
+  ["Guides", /^docs\/(?!options\/|upgrading)/],
   ["All options", /^docs\/options\//],
   // The format reserves this title for pages that a reader may skip.
   ["Optional", /./],
