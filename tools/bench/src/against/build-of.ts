@@ -23,7 +23,7 @@ export function buildOf(name: string): string {
   mkdirSync(directory, { recursive: true });
   const input = execFileSync("git", ["archive", commit], { maxBuffer: Infinity });
   execFileSync("tar", ["xf", "-"], { cwd: directory, input });
-  execFileSync("pnpm", ["build"], { cwd: directory, stdio: ["ignore", 2, 2] });
+  execFileSync("pnpm", ["run", "build"], { cwd: directory, stdio: ["ignore", 2, 2] });
   writeFileSync(marker, "");
   return directory;
 }
