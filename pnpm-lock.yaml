@@ -190,6 +190,54 @@ importers:
         specifier: ^3.5.45
         version: 3.5.45(typescript@6.0.3)
 
+  docs/generators:
+    dependencies:
+      '@quorate/consistent-hashing':
+        specifier: workspace:^
+        version: link:../../packages/consistent-hashing
+      '@quorate/distributed-lock':
+        specifier: workspace:^
+        version: link:../../packages/distributed-lock
+      '@quorate/leaderless-store':
+        specifier: workspace:^
+        version: link:../../packages/leaderless-store
+      '@quorate/load-balancer':
+        specifier: workspace:^
+        version: link:../../packages/load-balancer
+      '@quorate/mapreduce':
+        specifier: workspace:^
+        version: link:../../packages/mapreduce
+      '@quorate/packaging':
+        specifier: workspace:^
+        version: link:../../tools/packaging
+      '@quorate/paxos':
+        specifier: workspace:^
+        version: link:../../packages/paxos
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../../packages/raft
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../../packages/replication
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../../packages/runtime
+      '@quorate/stream':
+        specifier: workspace:^
+        version: link:../../packages/stream
+      '@quorate/transactions':
+        specifier: workspace:^
+        version: link:../../packages/transactions
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
+      '@quorate/zab':
+        specifier: workspace:^
+        version: link:../../packages/zab
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
+
   docs/playground:
     dependencies:
       '@quorate/consistent-hashing':
@@ -460,7 +508,7 @@ importers:
         version: link:../../packages/distributed-lock
       '@quorate/documents':
         specifier: workspace:^
-        version: link:../../tools/documents
+        version: link:../../docs/generators
       '@quorate/encryption':
         specifier: workspace:^
         version: link:../../packages/encryption
@@ -1961,54 +2009,6 @@ importers:
         version: 1.1.1
 
   tools/command-line: {}
-
-  tools/documents:
-    dependencies:
-      '@quorate/consistent-hashing':
-        specifier: workspace:^
-        version: link:../../packages/consistent-hashing
-      '@quorate/distributed-lock':
-        specifier: workspace:^
-        version: link:../../packages/distributed-lock
-      '@quorate/leaderless-store':
-        specifier: workspace:^
-        version: link:../../packages/leaderless-store
-      '@quorate/load-balancer':
-        specifier: workspace:^
-        version: link:../../packages/load-balancer
-      '@quorate/mapreduce':
-        specifier: workspace:^
-        version: link:../../packages/mapreduce
-      '@quorate/packaging':
-        specifier: workspace:^
-        version: link:../packaging
-      '@quorate/paxos':
-        specifier: workspace:^
-        version: link:../../packages/paxos
-      '@quorate/raft':
-        specifier: workspace:^
-        version: link:../../packages/raft
-      '@quorate/replication':
-        specifier: workspace:^
-        version: link:../../packages/replication
-      '@quorate/runtime':
-        specifier: workspace:^
-        version: link:../../packages/runtime
-      '@quorate/stream':
-        specifier: workspace:^
-        version: link:../../packages/stream
-      '@quorate/transactions':
-        specifier: workspace:^
-        version: link:../../packages/transactions
-      '@quorate/transport':
-        specifier: workspace:^
-        version: link:../../packages/transport
-      '@quorate/zab':
-        specifier: workspace:^
-        version: link:../../packages/zab
-      typescript:
-        specifier: 'catalog:'
-        version: 7.0.2
 
   tools/linters:
     devDependencies:

@@ -4,6 +4,7 @@ packages:
   - tools/*
   - e2e/*
   - docs
+  - docs/generators
   - docs/playground
 # Each script installs the part of the workspace that it needs.
 verifyDepsBeforeRun: false

@@ -23,7 +23,7 @@ function dependencyGraph(root: string): Map<string, string[]> {
   const packages = PACKAGE_PARENTS.flatMap((parent) =>
     readdirSync(join(root, parent)).map((name) => `${parent}/${name}`),
   )
-    .concat("docs", "docs/playground")
+    .concat("docs", "docs/generators", "docs/playground")
     .filter((directory) => existsSync(join(root, directory, "package.json")))
     .map((directory) => {
       const manifest = JSON.parse(readFileSync(join(root, directory, "package.json"), "utf8"));
