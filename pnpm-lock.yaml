@@ -1055,7 +1055,7 @@ importers:
         specifier: workspace:^
         version: link:../replication
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^
@@ -1290,7 +1290,7 @@ importers:
         specifier: workspace:^
         version: link:../records
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^

@@ -107,7 +107,7 @@ function unpinnedInternals(root: string): string[] {
     );
     return Object.entries({ ...dependencies, ...peerDependencies })
       .filter(([name, range]) => range !== "workspace:*" || peerDependencies?.[name])
-      .filter(([name]) => sources.some((source) => source.includes(`"${name}/internal"`)))
+      .filter(([name]) => sources.some((source) => source.match(`"${name}/([\\w-]+/)?internal"`)))
       .map(([name]) => `${directory} -> ${name}`);
   });
 }

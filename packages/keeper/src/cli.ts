@@ -15,6 +15,7 @@ import {
 } from "@quorate/replication/member";
 import { CleanupStack, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
+import { addVersionOption } from "@quorate/runtime/version/internal";
 import { formatAddress, isLoopback, parseAddress, type TlsOptions } from "@quorate/transport/tcp";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { mkdirSync, readFileSync } from "node:fs";
@@ -59,6 +60,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
   const program = new Command("quorate-keeper")
     .description("A coordination service for ZooKeeper's clients.")
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_FAILED));
+  addVersionOption(program, argv[1]);
   const serveCommand = program
     .command("serve")
     .description("Run a node until Ctrl-C.")

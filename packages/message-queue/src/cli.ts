@@ -7,6 +7,7 @@
 import { addMemberFlags } from "@quorate/replication/member";
 import { CleanupStack } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
+import { addVersionOption } from "@quorate/runtime/version/internal";
 import { Command, Option } from "commander";
 import { sharedController } from "./client/leader-link.ts";
 import { addDeadLetterCommands } from "./commands/dead-letters.ts";
@@ -52,6 +53,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
       await cleanup.run();
     }
   };
+  addVersionOption(program, argv[1]);
   addServeCommand(program);
   addTopicCommands(program, withQueue);
   addMessageCommands(program, withQueue);

@@ -6,6 +6,7 @@
  * @internal
  */
 import { describeValue, messageOf } from "@quorate/runtime/options";
+import { addVersionOption } from "@quorate/runtime/version/internal";
 import { Argument, Command, CommanderError } from "commander";
 import { print, printJson, writeLines } from "./command-line/output.ts";
 import {
@@ -56,6 +57,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
     })
     .showHelpAfterError("(add --help for usage)")
     .addHelpText("after", HELP);
+  addVersionOption(program, argv[1]);
   addTransactionCommands(program);
   addSagaCommands(program);
   addSchemaCommand(program);

@@ -1,5 +1,6 @@
 import { printable } from "@quorate/runtime/command-line";
 import { messageOf } from "@quorate/runtime/options";
+import { addVersionOption } from "@quorate/runtime/version/internal";
 import { Command } from "commander";
 import pc from "picocolors";
 import type { Job } from "../job/job.ts";
@@ -17,6 +18,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
   const program = new Command("quorate-mapreduce")
     .description("Run MapReduce jobs on this machine or on Hadoop Streaming.")
     .exitOverride((end) => process.exit(end.exitCode === 0 ? 0 : EXIT_USAGE));
+  addVersionOption(program, argv[1]);
   for (const command of [runCommand(), hadoopCommand(), streamingCommand()]) {
     program.addCommand(command.copyInheritedSettings(program));
   }

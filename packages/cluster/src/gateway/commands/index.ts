@@ -15,13 +15,13 @@
  * @internal
  */
 import { is, messageOf, required } from "@quorate/runtime/options";
+import { addVersionOption } from "@quorate/runtime/version/internal";
 import type { Command } from "commander";
 import pc from "picocolors";
 import { ClusterError, validate } from "../../cluster-error.ts";
 import { addGatewayCommands, type ClusterCommands } from "./gateway-commands.ts";
 import { addKeyCommands } from "./key-commands.ts";
 import { addMachineCommands } from "./machine-commands.ts";
-import { addVersionOption } from "./program-version.ts";
 import type { ShownStatus } from "./status-tables.ts";
 
 export {
@@ -80,7 +80,7 @@ export function addClusterCommands<Status extends ShownStatus = ShownStatus>(
  * If the reader of its output leaves, as `| head` does, the command finishes without that output.
  *
  * Adds `--version`, unless the program or a subcommand has that option. It prints the version in
- * the `package.json` nearest to the script `argv[1]`.
+ * the `package.json` nearest to the script `argv[1]`, and its `gitHead`, if any, on standard error.
  *
  * @param argv The command line, in the form of `process.argv`.
  */

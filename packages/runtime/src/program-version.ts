@@ -1,0 +1,40 @@
+/** The `--version` option of the commands. It is apart from `/internal`, which browsers can load. */
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
+
+/** The part of commander's `Command` that the option needs. */
+interface Program {
+  version(version: string, flags: string, description: string): unknown;
+  on(event: string, listener: () => void): unknown;
+}
+
+/**
+ * Adds `--version`, which prints the version of the package that contains `script`. The package's
+ * commit follows on standard error, so that a script reads only the version.
+ */
+export function addVersionOption(program: Program, script: string | undefined): void {
+  const { version, gitHead } = (script && nearestManifest(script)) || {};
+  if (typeof gitHead === "string") {
+    // Commander exits as soon as it has printed the version.
+    program.on("option:version", () => {
+      process.once("exit", () => process.stderr.write(`commit ${gitHead}\n`));
+    });
+  }
+  const text = typeof version === "string" ? version : "unknown";
+  program.version(text, "--version", "print the version");
+}
+
+/** Follows symbolic links, because npm installs commands as links. */
+function nearestManifest(script: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    let directory = dirname(realpathSync(script));
+    while (!existsSync(join(directory, "package.json"))) {
+      if (dirname(directory) === directory) return undefined;
+      directory = dirname(directory);
+    }
+    return JSON.parse(readFileSync(join(directory, "package.json"), "utf8"));
+  } catch {
+    // A missing script or an unreadable manifest must not prevent other commands from running.
+    return undefined;
+  }
+}
