@@ -36,7 +36,7 @@ beforeAll(async () => {
   app = await InstalledApp.create(join(root, "seats"), { type: "module" });
   const isOld = process.versions.node.localeCompare("22.12", "en", { numeric: true }) < 0;
   const hono = isOld ? ["hono@4", "@hono/node-server@1"] : ["hono", "@hono/node-server"];
-  await app.npmInstall(await packAllInOne(root), ...hono, "tsx");
+  await app.npmInstall(packAllInOne(root), ...hono, "tsx");
 }, TIMEOUT_MS);
 afterAll(() => rm(root, { recursive: true, force: true }));
 

@@ -76,7 +76,7 @@ beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), "quorate-tutorial-"));
   app = await InstalledApp.create(join(root, "hotels"), { type: "module" });
   const hono = NEEDS_HONO_4 ? ["hono@4"] : [];
-  await app.npmInstall(await packAllInOne(root), ...EXAMPLE_LIBRARIES, "tsx", ...hono);
+  await app.npmInstall(packAllInOne(root), ...EXAMPLE_LIBRARIES, "tsx", ...hono);
 }, TIMEOUT_MS);
 afterAll(() => rm(root, { recursive: true, force: true }));
 

@@ -1,9 +1,11 @@
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { packAllInOne } from "../src/all-in-one.ts";
+import { brokenLinksOfPackage } from "../src/broken-links.ts";
 import { examplesIn, withAllInOneNames } from "../src/code-blocks.ts";
 import { checkDocumentedSize } from "../src/install-size.ts";
 import { InstalledApp } from "../src/installed-app.ts";
@@ -37,6 +39,12 @@ describe("all packages as one, installed by npm from a git URL", () => {
     expect(ran.exitCode, ran.report).toBe(0);
   });
 
+  it("has its manual without broken links, and states its commit", async () => {
+    expect(brokenLinksOfPackage(join(app.folder, "node_modules/quorate"))).toEqual([]);
+    const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: ROOT, encoding: "utf8" });
+    expect((await app.bin("quorate", "--version")).report).toContain(`commit ${commit}`);
+  });
+
   it("is found by `require`, too", async () => {
     const ran = await app.node(["-e", "console.log(typeof require('quorate/wal').openWal)"]);
     expect(ran.stdout, ran.report).toBe("function\n");
@@ -59,13 +67,14 @@ describe("the tarball of `pnpm pack:all`", () => {
   let tarball;
 
   beforeAll(async () => {
-    tarball = await packAllInOne(directory);
+    tarball = packAllInOne(directory);
   }, TIMEOUT_MS);
 
-  it("has the documented size when npm installs it", { timeout: TIMEOUT_MS }, async () => {
+  it("has the documented size, and no broken links", { timeout: TIMEOUT_MS }, async () => {
     const app = await InstalledApp.create(join(directory, "npm"));
     await app.npmInstall(tarball);
     expect(() => checkDocumentedSize("All-in-one", app.folder)).not.toThrow();
+    expect(brokenLinksOfPackage(join(app.folder, "node_modules/quorate"))).toEqual([]);
   });
 
   it.each([

@@ -34,6 +34,10 @@ describe("the package that holds all of them", () => {
     expect(new Set(Object.values(declared("peerDependencies")))).toEqual(new Set(["*"]));
   });
 
+  it("has their version", () => {
+    expect(new Set(packages.map(({ version }) => version))).toEqual(new Set([one.version]));
+  });
+
   it("has their commands", () => {
     const commands = packages.flatMap(({ bin }) => Object.keys(bin ?? {}));
     expect(Object.keys(one.bin).toSorted()).toEqual(commands.toSorted());

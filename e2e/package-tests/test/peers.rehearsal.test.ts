@@ -55,7 +55,7 @@ let tarball;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "quorate-peers-"));
-  tarball = await packAllInOne(directory);
+  tarball = packAllInOne(directory);
 }, TIMEOUT_MS);
 afterAll(() => rmSync(directory, { recursive: true, force: true }), TIMEOUT_MS);
 

@@ -1,10 +1,12 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { appendFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { publicPackages, ROOT, withDependencies } from "@quorate/packaging/workspace";
+import { pack } from "@quorate/packaging/pack";
+import { manifestOf, publicPackages, ROOT, withDependencies } from "@quorate/packaging/workspace";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { COMMAND, packAllInOne } from "../src/all-in-one.ts";
+import { brokenLinks, brokenLinksOfPackage } from "../src/broken-links.ts";
 import { run } from "../src/command.ts";
 import { InstalledApp } from "../src/installed-app.ts";
 import { Terminal } from "../src/terminal.ts";
@@ -38,11 +40,18 @@ async function install(project) {
   expect(await succeed(project, "npm", "install", ...flags)).not.toMatch(QUORATE_REQUEST);
   for (const name of [".gitignore", ".env"]) expect(existsSync(join(project, name))).toBe(true);
   await succeed(project, "npm", "run", "typecheck");
+  expect(brokenLinks(join(project, "README.md"), project)).toEqual([]);
+  if (!manifestOf(project).dependencies.quorate) return;
+  const quorate = join(project, "node_modules/quorate");
+  expect(brokenLinksOfPackage(quorate)).toEqual([]);
+  expect(manifestOf(quorate).gitHead).toMatch(/^[0-9a-f]{40}/);
+  const named = readFileSync(join(project, "README.md"), "utf8").match(/docs\/[\w/-]+\.md/g);
+  expect(named.filter((page) => !existsSync(join(quorate, page)))).toEqual([]);
 }
 
 describe("the project of quorate init", { timeout: TIMEOUT_MS }, () => {
   it("from the all-in-one tarball passes its test, and deploys its README's route", async () => {
-    const project = await initFrom("all", [await packAllInOne(root)]);
+    const project = await initFrom("all", [packAllInOne(root)]);
     await install(project);
     await succeed(project, "npm", "test");
 
@@ -63,10 +72,10 @@ describe("the project of quorate init", { timeout: TIMEOUT_MS }, () => {
 
   it("from the tarballs of single packages passes its test", async () => {
     const wanted = publicPackages().filter(({ name }) => name === "reference-cluster");
-    const filters = withDependencies(wanted).map(({ manifest }) => `--filter=${manifest.name}`);
-    const packed = join(root, "tarballs");
-    await succeed(ROOT, "pnpm", ...filters, "pack", "--pack-destination", packed);
-    const tarballs = readdirSync(packed).map((name) => join(packed, name));
+    const tarballs = withDependencies(wanted).map(({ name, folder }) => {
+      pack(folder, join(root, `${name}.tgz`));
+      return join(root, `${name}.tgz`);
+    });
     const project = await initFrom("single", tarballs);
     await install(project);
     await succeed(project, "npm", "test");

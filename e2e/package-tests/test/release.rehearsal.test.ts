@@ -2,8 +2,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { publicPackages, ROOT, withDependencies } from "@quorate/packaging/workspace";
+import { manifestOf, publicPackages, ROOT, withDependencies } from "@quorate/packaging/workspace";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { brokenLinksOfPackage } from "../src/broken-links.ts";
 import { examplesIn } from "../src/code-blocks.ts";
 import { run } from "../src/command.ts";
 import { checkDocumentedSize } from "../src/install-size.ts";
@@ -32,6 +33,14 @@ function installedIn(app) {
   const { packages } = JSON.parse(readFileSync(join(app.folder, "package-lock.json"), "utf8"));
   const paths = Object.keys(packages).filter((path) => path !== "");
   return paths.map((path) => path.replace(/.*node_modules\//, "")).toSorted();
+}
+
+async function expectToBeComplete(app, name) {
+  const installed = join(app.folder, "node_modules/@quorate", name);
+  expect(brokenLinksOfPackage(installed)).toEqual([]);
+  expect(readdirSync(installed)).toContain("docs");
+  const commit = await workspace.run("git", ["rev-parse", "HEAD"]);
+  expect(manifestOf(installed).gitHead).toBe(commit.trim());
 }
 
 async function expectExampleToRun(app, { code, language }) {
@@ -77,12 +86,27 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
 
     const ours = [name, ...siblings].map((each) => `@quorate/${each}`);
     expect(installedIn(app)).toEqual([...ours, ...thirdParty].toSorted());
+    await expectToBeComplete(app, name);
     const label = `\`${name}\``;
     if (INSTALLING.includes(`\n| ${label} `)) checkDocumentedSize(label, app.folder);
     const readme = readFileSync(
       join(app.folder, "node_modules/@quorate", name, "README.md"),
       "utf8",
     );
+    await expectExampleToRun(app, examplesIn(readme)[0]);
+  });
+
+  it("pnpm installs Raft as docs/installing.md describes, and runs its example", async () => {
+    const [, command, yaml] = /^### With pnpm\n.*?`(pnpm add .+?)`.*?```yaml\n(.*?)```/ms.exec(
+      INSTALLING,
+    );
+    const app = await InstalledApp.create(join(directory, "pnpm"));
+    await app.write("pnpm-workspace.yaml", yaml);
+    await workspace.run("pnpm", ["pack:one", "raft", "--out", join(app.folder, "vendor")]);
+    await app.install("bash", "-c", command);
+
+    await expectToBeComplete(app, "raft");
+    const readme = readFileSync(join(app.folder, "node_modules/@quorate/raft/README.md"), "utf8");
     await expectExampleToRun(app, examplesIn(readme)[0]);
   });
 
@@ -122,20 +146,23 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
 describe("a release to a registry on loopback", { timeout: TIMEOUT_MS }, () => {
   let registry;
   let npmrc;
+  let release;
 
   beforeAll(async () => {
     registry = await startRegistry(join(directory, "registry"));
     const address = `//127.0.0.1:${registry.port}/`;
     npmrc = `@quorate:registry=http:${address}\n${address}:_authToken=rehearsal\n`;
     await writeFile(join(workspace.directory, ".npmrc"), npmrc);
-    await workspace.run("pnpm", ["release", "--no-git-tag"], {
-      GITHUB_SERVER_URL: "https://example.com",
-      GITHUB_REPOSITORY: "example/quorate",
-      // The default registry too, so that no request of the rehearsal can leave this machine.
-      npm_config_registry: `http:${address}`,
-      npm_config_userconfig: join(workspace.directory, ".npmrc"),
-      pnpm_config_registry: `http:${address}`,
-    });
+    release = () =>
+      workspace.run("pnpm", ["release", "--no-git-tag"], {
+        GITHUB_SERVER_URL: "https://example.com",
+        GITHUB_REPOSITORY: "example/quorate",
+        // The default registry too, so that no request of the rehearsal can leave this machine.
+        npm_config_registry: `http:${address}`,
+        npm_config_userconfig: join(workspace.directory, ".npmrc"),
+        pnpm_config_registry: `http:${address}`,
+      });
+    await release();
   }, TIMEOUT_MS);
 
   afterAll(() => registry?.stop());
@@ -144,13 +171,27 @@ describe("a release to a registry on loopback", { timeout: TIMEOUT_MS }, () => {
     return (await fetch(`http://127.0.0.1:${registry.port}/${name}`)).json();
   }
 
-  it("gives every package the same version, which is 0.1.0 the first time", async () => {
+  it("gives every package the version of the all-in-one package", async () => {
     const versions = new Set();
     for (const { manifest } of publicPackages()) {
       versions.add((await published(manifest.name))["dist-tags"].latest);
     }
-    const isFirst = publicPackages()[0].manifest.version === "0.0.0";
-    expect([...versions]).toEqual([isFirst ? "0.1.0" : expect.any(String)]);
+    expect([...versions]).toEqual([manifestOf(workspace.directory).version]);
+  });
+
+  it("can be run again, as after a failure, without changing a package", async () => {
+    const before = await workspace.run("git", ["diff", "--stat"]);
+    await release();
+    expect(await workspace.run("git", ["diff", "--stat"])).toBe(before);
+  });
+
+  it("is installed by pnpm without overrides", async () => {
+    const app = await InstalledApp.create(join(directory, "published-pnpm"));
+    await app.write(".npmrc", npmrc);
+    await app.install("pnpm", "add", "@quorate/raft");
+    await expectToBeComplete(app, "raft");
+    const readme = readFileSync(join(app.folder, "node_modules/@quorate/raft/README.md"), "utf8");
+    await expectExampleToRun(app, examplesIn(readme)[0]);
   });
 
   it.concurrent.each(publicPackages().map(({ name, manifest }) => [name, manifest]))(
@@ -163,6 +204,7 @@ describe("a release to a registry on loopback", { timeout: TIMEOUT_MS }, () => {
       await app.write(".npmrc", npmrc);
       await app.npmInstall(...names, "@types/node@20");
 
+      await expectToBeComplete(app, name);
       await expectEntryPointsToLoad(app, manifest);
       for (const command of Object.keys(manifest.bin ?? {})) {
         const help = await app.bin(command, "--help");

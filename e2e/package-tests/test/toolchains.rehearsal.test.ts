@@ -49,7 +49,7 @@ let app;
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-toolchains-"));
   app = await InstalledApp.create(join(directory, "app"));
-  await app.npmInstall(await packAllInOne(directory), ...TOOLS);
+  await app.npmInstall(packAllInOne(directory), ...TOOLS);
   for (const file of ["tour.ts", "tour.json", "ring.spec.ts"]) await app.copy(join(PROGRAMS, file));
   await app.write("main.ts", PRINT_TOUR);
 }, TIMEOUT_MS);

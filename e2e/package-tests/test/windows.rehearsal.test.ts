@@ -49,7 +49,7 @@ describe.runIf(hasWine)("Node.js for Windows, under Wine", { timeout: TIMEOUT_MS
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), "quorate-windows-"));
     app = await InstalledApp.create(join(directory, "my app (1)"));
-    await app.npmInstall(await packAllInOne(directory));
+    await app.npmInstall(packAllInOne(directory));
     await app.write("no-keep-alive.cjs", NO_KEEP_ALIVE);
     await inPrefix("wine", "winecfg", "-v", "win10");
   }, TIMEOUT_MS);

@@ -2,7 +2,7 @@
  * Packs the running copy of Quorate into tarballs. A project that depends on them by path never
  * requests Quorate from a registry, where its names may belong to someone else.
  */
-import { exec } from "node:child_process";
+import { exec, execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { copyFile, cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -34,6 +34,8 @@ type Packages = ReadonlyMap<string, Installed>;
 const SCOPE = "@quorate/";
 /** From `dist/packages/NAME` to the root of the all-in-one package. */
 const ALL_IN_ONE_ROOT = "../../..";
+/** Exists only in a clone. It adds the manual and the commit, which an installed package has. */
+const COMPLETE_COPY = "tools/packaging/src/complete-copy.ts";
 /** Fields that only a clone needs. npm runs a `prepare` script even with `--ignore-scripts`. */
 const DEVELOPMENT_FIELDS = new Set(["scripts", "devDependencies", "devEngines"]);
 
@@ -49,10 +51,15 @@ export async function vendorQuorate(
   output: string,
 ): Promise<ReadonlyMap<string, string>> {
   const isAllInOne = !existsSync(join(ownDirectory, "package.json"));
-  const packages = withDependencies(join(ownDirectory, isAllInOne ? ALL_IN_ONE_ROOT : "."));
+  const root = join(ownDirectory, isAllInOne ? ALL_IN_ONE_ROOT : ".");
+  const packages = withDependencies(root);
   const staging = await mkdtemp(join(tmpdir(), "quorate-init-"));
   try {
     for (const [name, each] of packages) await stage(each, join(staging, stemOf(name)));
+    if (existsSync(join(root, COMPLETE_COPY))) {
+      const args = ["--import=@oxc-node/core/register", COMPLETE_COPY, join(staging, "quorate")];
+      await promisify(execFile)(process.execPath, args, { cwd: root });
+    }
     await npmPack([...packages.keys()].map(stemOf), staging);
     await mkdir(output, { recursive: true });
     const tarballs = new Map<string, string>();

@@ -4,9 +4,11 @@
  * steps directly: tsup in every package, then the assembly.
  */
 import { execFile } from "node:child_process";
+import { realpathSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
+import { completePackage } from "./complete-package.ts";
 import { publicPackages, ROOT } from "./workspace.ts";
 
 const TSUP = join(ROOT, "node_modules/tsup/dist/cli-default.js");
@@ -24,11 +26,12 @@ async function buildPackages(): Promise<void> {
 
 // pnpm also runs `prepare`, after every install. There, turbo builds what a command needs.
 const isPnpm = basename(process.env["npm_execpath"] ?? "").includes("pnpm");
-// npm runs `prepare` twice for a git URL: when it installs the clone's dependencies, which it marks
-// with this variable, and again when it packs the clone.
-const isFirstOfTwo = "_PACOTE_NO_PREPARE_" in process.env && process.env["INIT_CWD"] === ROOT;
+// npm sets this variable while it installs the dependencies of its temporary clone of a git URL.
+const { _PACOTE_NO_PREPARE_: gitUrl, INIT_CWD: installed } = process.env;
+const isTemporary = Boolean(gitUrl && installed && realpathSync(installed) === ROOT);
 
-if (!isPnpm && !isFirstOfTwo) {
+if (!isPnpm) {
   await buildPackages();
   await import("./assemble.ts");
+  if (isTemporary) completePackage(ROOT);
 }

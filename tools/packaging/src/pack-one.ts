@@ -1,8 +1,9 @@
 /** `pnpm pack:one`: packs the named packages and their dependencies, ready for `npm install`. */
-import { spawnSync } from "node:child_process";
 import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parsed, runMain, UsageError } from "@quorate/command-line";
+import { pack } from "./pack.ts";
+import { pnpm } from "./pnpm.ts";
 import { publicPackages, ROOT, withDependencies, type WorkspacePackage } from "./workspace.ts";
 
 const USAGE = "usage: pnpm pack:one <package>... [--out DIRECTORY]";
@@ -25,10 +26,10 @@ async function main(): Promise<void> {
 
   const packages = withDependencies(wanted);
   const filters = packages.map(({ manifest }) => `--filter=${manifest.name}`);
-  pnpm("exec", "turbo", "run", "build", "--output-logs=errors-only", ...filters);
-  const tarballs = packages.map(({ name, manifest }) => {
+  pnpm(ROOT, "exec", "turbo", "run", "build", "--output-logs=errors-only", ...filters);
+  const tarballs = packages.map(({ name, folder }) => {
     const tarball = join(directory, `quorate-${name}.tgz`);
-    pnpm(`--filter=${manifest.name}`, "pack", "--out", tarball);
+    pack(folder, tarball);
     return tarball;
   });
   process.stderr.write(
@@ -46,17 +47,6 @@ function packagesNamed(names: readonly string[]): readonly WorkspacePackage[] {
     if (!found) throw new UsageError(`unknown package ${JSON.stringify(given)}; ${choices}`);
     return found;
   });
-}
-
-/** Runs the pnpm that started this script. Its output is shown only if it fails. */
-function pnpm(...args: readonly string[]): void {
-  const program = process.env["npm_execpath"] ?? "pnpm";
-  const { error, status, stdout, stderr } = spawnSync(program, args, {
-    cwd: ROOT,
-    encoding: "utf8",
-  });
-  if (error) throw error;
-  if (status !== 0) throw new Error(`pnpm ${args.join(" ")} failed:\n${stdout}${stderr}`);
 }
 
 function shellWord(path: string): string {

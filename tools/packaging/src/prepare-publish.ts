@@ -1,9 +1,12 @@
 /**
- * Runs before publishing. Adds the repository fields to each manifest, and rewrites each README for
- * the registry. These changes are published but not committed.
+ * Runs before publishing. Adds the manual and the repository fields to each package, and rewrites
+ * its README for the registry. These changes are published but not committed.
  */
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { completePackage } from "./complete-package.ts";
 import { registryFields, registryPage } from "./registry-page.ts";
+import { publicPackages } from "./workspace.ts";
 
 const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: path } = process.env;
 if (!server || !path) {
@@ -11,13 +14,13 @@ if (!server || !path) {
     "GITHUB_SERVER_URL and GITHUB_REPOSITORY must name the repository, as in a workflow",
   );
 }
-const repository = { url: `${server}/${path}`, branch: "main" };
-const names = readdirSync("packages");
-for (const name of names) {
-  const manifest = `packages/${name}/package.json`;
-  const fields = JSON.parse(readFileSync(manifest, "utf8")) as object;
-  const complete = { ...fields, ...registryFields(name, repository) };
-  writeFileSync(manifest, `${JSON.stringify(complete, null, 2)}\n`);
-  const readme = `packages/${name}/README.md`;
-  writeFileSync(readme, registryPage(readFileSync(readme, "utf8"), name, names, repository));
+const packages = publicPackages();
+const names = packages.map(({ name }) => name);
+for (const { name, folder, manifest } of packages) {
+  if ("repository" in manifest) continue; // A release that failed to publish has prepared it.
+  const repository = { url: `${server}/${path}`, tag: `${manifest.name}@${manifest.version}` };
+  const readme = join(folder, "README.md");
+  const page = registryPage(readFileSync(readme, "utf8"), name, names, repository);
+  completePackage(folder, registryFields(name, repository));
+  writeFileSync(readme, page);
 }

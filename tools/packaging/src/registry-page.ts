@@ -1,10 +1,11 @@
-import { posix } from "node:path";
+import { linkTo, replaceLinks } from "./markdown-links.ts";
 
 /** The public repository of the sources. */
 export interface Repository {
   /** `https://host/owner/name`, without a trailing slash. */
   readonly url: string;
-  readonly branch: string;
+  /** The tag of the release, so that links lead to the pages of this version. */
+  readonly tag: string;
 }
 
 /** The manifest fields that the registry shows next to the README. */
@@ -15,11 +16,11 @@ export interface RegistryFields {
 }
 
 /** npm accepts provenance only if `repository` names the repository whose workflow publishes. */
-export function registryFields(name: string, { url, branch }: Repository): RegistryFields {
+export function registryFields(name: string, { url, tag }: Repository): RegistryFields {
   const directory = `packages/${name}`;
   return {
     repository: { type: "git", url: `git+${url}.git`, directory },
-    homepage: `${url}/tree/${branch}/${directory}#readme`,
+    homepage: `${url}/tree/${tag}/${directory}#readme`,
     bugs: `${url}/issues`,
   };
 }
@@ -35,13 +36,13 @@ export function registryPage(
   readme: string,
   name: string,
   names: readonly string[],
-  repository: Repository,
+  { url, tag }: Repository,
 ): string {
   const scoped = new RegExp(`(["'\`])quorate/(?=(?:${names.join("|")})\\b)`, "g");
   const renamed = readme.replaceAll(scoped, "$1@quorate/");
-  // Code blocks are matched too, so that brackets inside them are not taken for links.
-  const page = renamed.replaceAll(/```[^]*?```|\]\(([^)\s]+)\)/g, (match, href?: string) =>
-    href === undefined ? match : `](${absolute(href, name, repository)})`,
+  const page = replaceLinks(`packages/${name}/README.md`, renamed, (link) =>
+    // A `blob` URL is an HTML page, which cannot be the source of an image.
+    linkTo(`${url}/${link.isImage ? "raw" : "blob"}/${tag}/${link.target}`, link),
   );
   const install = /^## Install\n[^]*?(?=^## )/m;
   const [section] = install.exec(page) ?? [];
@@ -56,11 +57,4 @@ export function registryPage(
 function importedBy(page: string, name: string): ReadonlySet<string> {
   const imported = [...page.matchAll(/from "(@quorate\/[a-z-]+)/g)].map(([, found]) => found!);
   return new Set([`@quorate/${name}`, ...imported.toSorted()]);
-}
-
-function absolute(href: string, name: string, { url, branch }: Repository): string {
-  if (/^([a-z]+:|#)/.test(href)) return href;
-  // A `blob` URL is an HTML page, which cannot be the source of an image.
-  const view = /\.(png|svg)$/.test(href) ? "raw" : "blob";
-  return `${url}/${view}/${branch}/${posix.join("packages", name, href)}`;
 }

@@ -54,6 +54,7 @@ export function withDependencies(wanted: readonly WorkspacePackage[]): readonly 
   return all.filter(({ manifest }) => needed.has(manifest.name));
 }
 
-function manifestOf(directory: string): Manifest {
+/** Reads the package.json in `directory`. */
+export function manifestOf(directory: string): Manifest {
   return JSON.parse(readFileSync(join(directory, "package.json"), "utf8")) as Manifest;
 }

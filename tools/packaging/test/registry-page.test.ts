@@ -5,7 +5,7 @@ import { registryFields, registryPage } from "../src/registry-page.ts";
 
 const PACKAGES = join(import.meta.dirname, "../../../packages");
 const NAMES = readdirSync(PACKAGES);
-const REPOSITORY = { url: "https://example.com/someone/quorate", branch: "main" };
+const REPOSITORY = { url: "https://example.com/someone/quorate", tag: "@quorate/raft@1.2.3" };
 
 describe("a package's page on the registry", () => {
   it("installs and imports the package, and what its example needs, as they are published", () => {
@@ -18,7 +18,7 @@ describe("a package's page on the registry", () => {
       [
         "# @quorate/raft\n\n## Install\n\n```sh\nnpm install @quorate/raft @quorate/transport\nnpm install zod\n```\n",
         '## Example\n\n```js\nimport { a } from "@quorate/raft";\nimport { b } from "@quorate/transport/tcp";',
-        'const protocol = "quorate/counter";\n```\n\nSee [kv](https://example.com/someone/quorate/blob/main/packages/kv/README.md#limits), [more](#example).\n',
+        'const protocol = "quorate/counter";\n```\n\nSee [kv](https://example.com/someone/quorate/blob/@quorate/raft@1.2.3/packages/kv/README.md#limits), [more](#example).\n',
       ].join("\n"),
     );
   });
