@@ -40,4 +40,4 @@ jobs:
           node-version: 24
       # It compares with a local branch of that name.
       - run: git branch --force main origin/main
-      - run: npx -y pnpm@12 changeset status
+      - run: npx -y pnpm@12 changeset status --since=main
