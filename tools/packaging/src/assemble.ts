@@ -2,7 +2,8 @@
  * Assembles the all-in-one package `quorate` in `dist/` from the built packages. It compiles
  * nothing: the code is copied, and its imports of `@quorate/NAME` become `quorate/NAME`.
  *
- * - `dist/packages/NAME/` has the layout of the published package, without sources and source maps.
+ * - `dist/packages/NAME/` has the layout of the published package, without sources, source maps
+ *   and the declarations of private modules.
  * - `dist/entries/` has files for each entry point, so that one pattern in `exports` covers them.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -14,18 +15,38 @@ const OUTPUT = join(ROOT, "dist");
 /** Published so that people can read them; `quorate` leaves them out to stay small. */
 const SOURCE_DIRECTORIES = new Set(["src", "assembly"]);
 const CODE_FILE = /\.c?[jt]s$/;
+const DECLARATIONS = /\.d\.c?ts$/;
 
-function copyPackage({ name, folder, manifest }: WorkspacePackage): void {
+function copyPackage(built: WorkspacePackage): void {
+  const { name, folder, manifest } = built;
+  const declared = declaredModules(built);
   for (const directory of manifest.files.filter((each) => !SOURCE_DIRECTORIES.has(each))) {
     const files = readdirSync(join(folder, directory), { recursive: true, encoding: "utf8" });
     for (const file of files) {
       const path = join(folder, directory, file);
       const stats = statSync(path);
       if (stats.isDirectory() || file.endsWith(".map")) continue;
+      if (DECLARATIONS.test(file) && !declared.has(path.replace(DECLARATIONS, ""))) continue;
       const content = CODE_FILE.test(file) ? unscopedCode(path) : readFileSync(path);
       write(join("packages", name, directory, file), content, stats.mode);
     }
   }
+}
+
+/** The modules that the types of the entry points refer to, as paths without an extension. */
+function declaredModules({ folder, manifest }: WorkspacePackage): ReadonlySet<string> {
+  const entries = Object.values(manifest.exports).filter((target) => typeof target !== "string");
+  const modules = new Set(entries.map((one) => join(folder, one.default.replace(CODE_FILE, ""))));
+  // Iterating over a Set also visits the values that are added during the loop.
+  for (const module of modules) {
+    const path = `${module}.d.ts`;
+    renameImports({ path, code: readFileSync(path, "utf8") }, (specifier) => {
+      if (specifier.startsWith("."))
+        modules.add(join(path, "..", specifier.replace(CODE_FILE, "")));
+      return specifier;
+    });
+  }
+  return modules;
 }
 
 function unscopedCode(path: string): string {
