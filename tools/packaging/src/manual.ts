@@ -19,7 +19,13 @@ interface Layout {
 
 /** Has a line for each package, which lists its guides. */
 const INDEX = "docs/reference/index.md";
-const IN_EVERY_PACKAGE = ["installing", "troubleshooting", "upgrading", "upgrading-early-builds"];
+const IN_EVERY_PACKAGE = [
+  "installing",
+  "runtimes",
+  "troubleshooting",
+  "upgrading",
+  "upgrading-early-builds",
+];
 /** The site's home page, and the pages about working on the repository. */
 const NEVER_SHIPPED = /^docs\/(index|chaos|ci-and-releases|comparing-builds|simulator)\.md$/;
 const PICTURE_OR_EXAMPLE = /\.(png|svg)$|^packages\/[^/]+\/examples\//;
@@ -79,7 +85,10 @@ function manualOf(layout: Layout): Manual {
 /** Names a target that is not shipped. The name of an export or a package needs no path. */
 function mention({ text, target }: Link): string {
   const isName = /^`[^`]+`$/.test(text) && /^packages\/[^/]+\/(src\/|README)/.test(target);
-  return isName ? text : `${text} (\`${target}\` in Quorate's repository)`;
+  if (isName) return text;
+  const [, name, page] = /^packages\/([^/]+)\/(.+\.md)$/.exec(target) ?? [];
+  if (page) return `${text} (\`${page}\` in \`@quorate/${name}\`)`;
+  return `${text} (\`${target}\` in Quorate's repository)`;
 }
 
 /** The examples stay unchanged, because they must match the page's installation steps. */
