@@ -116,7 +116,7 @@ describe("a cluster without a record of its initial stores", { timeout: 600_000 
     await expectWritten(inn, ["rooms", "keys", "guests"]);
   });
 
-  it("refuses a store on several machines if it could never elect a leader", async () => {
+  it("names a store that can never elect a leader, and serves the others", async () => {
     const inn = await create("stores only");
     await inn.listNodes(1);
     await inn.start("n1", "d1", "g1");
@@ -129,12 +129,8 @@ describe("a cluster without a record of its initial stores", { timeout: 600_000 
     await removeRecord(join(inn.directory, "data/n2/node.json"));
 
     inn.stores = "rooms,guests";
-    const config = join(inn.directory, "cluster.toml");
-    expect(await inn.run("node", "--id", "n2", "--config", config)).toContain(
-      "the store guests cannot be added",
-    );
-    inn.stores = "rooms";
     await inn.start("n2", "d1", "g1");
+    expect(inn.output("n2")).toContain("the store guests cannot be added");
     await expectWritten(inn, ["rooms"]);
   });
 });

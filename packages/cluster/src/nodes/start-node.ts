@@ -6,6 +6,7 @@ import { ReplicationError } from "@quorate/replication";
 import {
   makeDurableDirectory,
   CleanupStack,
+  emitWarning,
   type FileSystem,
   Listeners,
   systemFileSystem,
@@ -224,7 +225,7 @@ async function openNode<C>(
   const host = await openHost(options, transport, fileSystem);
   if (host instanceof RaftHost) cleanup.add(() => host.stop());
   if (joinedParts.includes(COORDINATION) && !(host instanceof Error)) {
-    requireInitialVoters(options, [...joinedParts, ...present, ...(host?.groups ?? [])]);
+    warnOfFormerVoters(options, [...joinedParts, ...present, ...(host?.groups ?? [])]);
   }
   const stored = { ...options, ...partsOfNode(options), fileSystem, joinedParts };
   const { parts, shards, logs, addShard, addQueue } = createParts(stored, nodes, host);
@@ -279,16 +280,16 @@ function requireLayout<C>(options: NodeOptions<C>, present: readonly string[]): 
 
 /**
  * A shard that is new since this node joined, and was not added through the cluster, has the initial
- * voters. Without a majority of them, it would never elect a leader.
+ * voters. Without a majority of them, it never elects a leader. The other shards still work.
  */
-function requireInitialVoters<C>(options: NodeOptions<C>, known: readonly string[]): void {
+function warnOfFormerVoters<C>(options: NodeOptions<C>, known: readonly string[]): void {
   const { shards, voters, nodes, addedStores = {} } = options;
   const fresh = shards.find((name) => !known.includes(name) && !Object.hasOwn(addedStores, name));
   const gone = voters.filter((voter) => !Object.hasOwn(nodes, voter));
   if (fresh === undefined || 2 * gone.length < voters.length) return;
-  throw new ClusterError(
-    "invalid-option",
-    `the store ${fresh} cannot be added, because it would need the votes of former nodes (${gone.join(", ")}). The data is unchanged. Remove the store, or restore a backup into a new cluster and add it there`,
+  emitWarning(
+    "QUORATE_STORE_NOT_ADDED",
+    `the store ${fresh} cannot be added, because it would need the votes of former nodes (${gone.join(", ")}). Remove the store, or restore a backup into a new cluster and add it there`,
   );
 }
 
