@@ -17,7 +17,7 @@ import type { Numbers } from "./node-report.ts";
 import { fetchStanding } from "./node-votes.ts";
 import { type NodeProcess, REPORT_TIMEOUT_MS } from "./node-status.ts";
 import type { OptionalParts } from "./optional-parts.ts";
-import { addedParts, mergeParts, type PartList, QUEUE } from "./part-list.ts";
+import { ADDED_QUEUE, addedParts, mergeParts, type PartList, QUEUE } from "./part-list.ts";
 import type { WantedChange } from "./plan-change.ts";
 import { CONFIG, ConfigClient } from "./shared-config.ts";
 
@@ -90,6 +90,9 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   #parts: PartList = { shards: [] };
   #sections: Promise<readonly NamedSection[]> | undefined;
   #hasReport = false;
+  readonly #isQueueDeclared: boolean;
+  /** Whether an undeclared queue can never elect a leader. It must not block the other parts. */
+  #isQueueLost = false;
   #disconnected: Promise<unknown> | undefined;
 
   constructor(processes: P, known: KnownNodes, options: StoreOptions) {
@@ -107,6 +110,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
       return client;
     };
     this.#initialShards = shards;
+    this.#isQueueDeclared = Boolean(options.queue) || laterShards.includes(ADDED_QUEUE);
     this.#shards = new Map(shards.map((name) => [name, this.#connect(name)]));
     const coordination = connectCoordination(nodes, transport);
     this.stores = clients;
@@ -115,12 +119,20 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     const sections = () =>
       (this.#sections ??= sectionsOf({ known, coordination, config: this.config }, this.#parts));
     const knowsLeaderless = () => this.#parts.leaderless !== undefined;
+    const isQueueLost = () => this.#isQueueLost;
     const refresh = async (): Promise<void> => {
       await processes.refresh?.();
       if (await this.#findParts()) return;
       throw new ClusterError("not-ready", "no node has reported which parts it runs: try again");
     };
-    const data = { shards: this.#shards, coordination, sections, knowsLeaderless, refresh };
+    const data = {
+      shards: this.#shards,
+      coordination,
+      sections,
+      knowsLeaderless,
+      isQueueLost,
+      refresh,
+    };
     this.backup = new ConnectedCluster(data, options.backup);
     const stores = new Map<string, unknown>(this.clients());
     this.#logs = stores;
@@ -190,16 +202,35 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     const { transport, ids } = this.known;
     const requests = ids().map((id) => fetchStanding(transport, id, CONFIG, REPORT_TIMEOUT_MS));
     const report = await Promise.any(requests).catch(() => undefined);
+    if (report?.parts?.queue && !this.#isQueueDeclared)
+      this.#isQueueLost = await this.#haveQueueVotersLeft();
     if (report?.parts) this.#include(report.parts);
     return (this.#hasReport ||= report !== undefined);
   }
 
+  /** A majority must report it, because an empty or lagging replica knows only earlier voters. */
+  async #haveQueueVotersLeft(): Promise<boolean> {
+    const { nodeIds, formerIds } = this.processes.folder;
+    if (formerIds.length === 0) return false;
+    const reportsLoss = async (id: string): Promise<boolean> => {
+      const { voters = [] } = await fetchStanding(this.known.transport, id, QUEUE);
+      const gone = voters.filter((voter) => formerIds.includes(voter));
+      return gone.length > 0 && 2 * gone.length >= voters.length;
+    };
+    const reports = await Promise.all(nodeIds.map((id) => reportsLoss(id).catch(() => false)));
+    return 2 * reports.filter(Boolean).length > nodeIds.length;
+  }
+
   #include(parts: PartList): void {
-    const merged = mergeParts(this.#parts, parts);
+    const merged = {
+      ...mergeParts(this.#parts, parts),
+      ...(this.#isQueueLost && { queue: false }),
+    };
     if (isDeepStrictEqual(merged, this.#parts)) return;
     this.#parts = merged;
     this.#sections = undefined;
     if (merged.queue) this.#logs.set(QUEUE, undefined);
+    else this.#logs.delete(QUEUE);
     for (const name of merged.shards) {
       const client = this.#connect(name);
       this.#shards.set(name, client);

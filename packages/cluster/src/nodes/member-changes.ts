@@ -6,7 +6,8 @@ import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import { abortUnless } from "./abort-unless.ts";
 import type { MemberChange } from "./cluster-directory.ts";
 import type { NodeProcesses } from "./node-processes.ts";
-import { askMembers, fetchStanding, requestRemoval } from "./node-votes.ts";
+import { askMembers, fetchStanding, requestRemoval, type Standing } from "./node-votes.ts";
+import { QUEUE } from "./part-list.ts";
 import {
   cancels,
   describeChange,
@@ -397,17 +398,25 @@ export class MemberChanges {
     return processes.some(({ id, isUp }) => !isUp && folder.nodeIds.includes(id));
   }
 
-  /** Returns the nodes that are up and vote in every part. */
+  /**
+   * Returns the nodes that are up and vote in every part. A node may have joined through a gateway
+   * that did not know of the queue. If the queue has a leader, the next change gives it that vote.
+   */
   async #activeVoters(): Promise<string[]> {
     const nodes = this.#nodes.processes.filter(({ isUp }) => isUp);
-    const voting = await Promise.all(
+    const parts = this.#parts;
+    const queueAt = parts.indexOf(QUEUE);
+    const reports = await Promise.all(
       nodes.map(async ({ id }) => {
-        const standings = this.#parts.map((part) => fetchStanding(this.#transport, id, part));
-        const all = await Promise.all(standings).catch(() => []);
-        return all.length > 0 && all.every(({ votes }) => votes) ? [id] : [];
+        const standings = parts.map((part) => fetchStanding(this.#transport, id, part));
+        return { id, all: await Promise.all(standings).catch(() => []) };
       }),
     );
-    return voting.flat();
+    const isQueueLed = reports.some(({ id, all }) => all[queueAt]?.leader === id);
+    // A node that does not run the queue reports no voters.
+    const counts = ({ votes, voters }: Standing, at: number): boolean =>
+      votes || (at === queueAt && isQueueLed && voters !== undefined);
+    return reports.filter(({ all }) => all.length > 0 && all.every(counts)).map(({ id }) => id);
   }
 }
 

@@ -28,6 +28,8 @@ export interface Standing {
   /** Absent during an election, and for the register, which has no leader. */
   readonly leader?: string;
   readonly term: number;
+  /** The log's voters, as far as the node knows. Older nodes omit it. */
+  readonly voters?: readonly string[];
   /** Only for the register: the parts that the node started with. Older nodes omit it. */
   readonly parts?: PartList | undefined;
 }
@@ -179,8 +181,8 @@ async function requestVoterChange(
 }
 
 function standingOf(log: VotingLog): Standing {
-  const { leader, term, isVoter: votes } = log.status();
-  return { term, ...(leader !== undefined && { leader }), votes };
+  const { leader, term, voters, isVoter: votes } = log.status();
+  return { term, ...(leader !== undefined && { leader }), voters, votes };
 }
 
 async function reconfigure(

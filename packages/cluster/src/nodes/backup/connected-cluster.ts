@@ -54,6 +54,8 @@ export interface ClusterData {
   readonly refresh?: () => Promise<unknown>;
   /** False if the nodes may have leaderless stores that this process was not told about. */
   readonly knowsLeaderless?: () => boolean;
+  /** True if the nodes run a queue that `sections` omits, because it can never elect a leader. */
+  readonly isQueueLost?: () => boolean;
 }
 
 const RULES: OptionRules<BackupOptions> = {
@@ -68,6 +70,7 @@ const NOT_INCLUDED = [
   "encryption keys, access tokens, certificates and cluster.toml",
 ];
 const UNLISTED_STORES = "leaderless stores, unless the gateway's `leaderless` option lists them";
+const LOST_QUEUE = "the queue, which lost its majority when nodes left the cluster";
 /** Long enough for an election, or for nodes that are busy. */
 const CALL = { timeoutMs: 30_000 };
 
@@ -91,6 +94,7 @@ export class ConnectedCluster implements BackupCluster {
       notIncluded: [
         ...NOT_INCLUDED,
         ...(this.#data.knowsLeaderless?.() === false ? [UNLISTED_STORES] : []),
+        ...(this.#data.isQueueLost?.() ? [LOST_QUEUE] : []),
         ...sections.flatMap(({ section }) => section.notIncluded ?? []),
         ...(this.#options.notIncluded ?? []),
       ],

@@ -1,0 +1,79 @@
+import { createMemoryNetwork } from "@quorate/transport";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { ConnectedNodes } from "../src/nodes/connected-nodes.ts";
+import { serveVotes } from "../src/nodes/node-votes.ts";
+
+const MEMBERS = ["n3", "n4", "n5"];
+const FOUNDERS = ["n1", "n2", "n3"];
+const admitted = async () => ({ votes: true }) as const;
+
+interface Queue {
+  /** The voters that each member reports. */
+  readonly views: readonly (readonly string[])[];
+  readonly leader?: string;
+  readonly isDeclared?: boolean;
+}
+
+/** Connects to a cluster that n1 and n2 have left, and whose nodes report a queue. */
+async function connect({ views, leader, isDeclared = false }: Queue): Promise<ConnectedNodes> {
+  const network = createMemoryNetwork();
+  for (const [at, id] of MEMBERS.entries()) {
+    const logOf = (voters: readonly string[]) => ({
+      status: () => ({ leader, term: 1, voters, isVoter: voters.includes(id) }),
+      reconfigure: async () => ({ kind: "committed" }),
+    });
+    const logs = new Map([
+      ["coordination", logOf(MEMBERS)],
+      ["queue", logOf(views[at]!)],
+    ]);
+    const config = { votes: true, admitAll: admitted, changeMembers: admitted };
+    const transport = network.transport(id);
+    serveVotes(logs as never, config, transport, { shards: [], queue: true });
+    await transport.start();
+  }
+  const transport = network.transport("gateway");
+  await transport.start();
+  const folder = { nodeIds: MEMBERS, founders: FOUNDERS, formerIds: ["n1", "n2"] };
+  const processes = {
+    folder,
+    processes: MEMBERS.map((id) => ({ id, isUp: true })),
+    keep: async (changed: object) => Object.assign(folder, changed),
+    end: async () => {},
+    directoryOf: String,
+  };
+  const known = { transport, ids: () => MEMBERS };
+  const options = { shards: [], queue: isDeclared };
+  const nodes = new ConnectedNodes(processes as never, known as never, options);
+  onTestFinished(() => nodes.disconnect());
+  return nodes;
+}
+
+/** Whether a backup has the queue. If not, it must say so. */
+async function isBackedUp({ backup }: ConnectedNodes): Promise<boolean> {
+  const { sections, notIncluded } = await backup.layout();
+  const hasQueue = sections.some(({ name }) => name === "queue");
+  expect(notIncluded.join().includes("lost its majority")).toBe(!hasQueue);
+  return hasQueue;
+}
+
+describe("a queue whose voters are not the cluster's members", () => {
+  it.each([
+    ["gets them with the next change", { views: [["n3"], ["n3"], ["n3"]], leader: "n3" }, true],
+    ["is covered although one replica lags", { views: [MEMBERS, MEMBERS, FOUNDERS] }, true],
+    ["blocks nothing once its voters have left", { views: [FOUNDERS, FOUNDERS, FOUNDERS] }, false],
+  ])("%s", async (_title, queue, isCovered) => {
+    const nodes = await connect(queue);
+    expect(await isBackedUp(nodes)).toBe(isCovered);
+    const { steps } = await nodes.members.remove("n5");
+    expect(steps.includes("n3, n4 vote in queue")).toBe(isCovered);
+  });
+
+  it.each([
+    ["only lacks a leader", { views: [["n3"], ["n3"], ["n3"]] }],
+    ["is declared", { views: [FOUNDERS, FOUNDERS, FOUNDERS], isDeclared: true }],
+  ])("is never left out if it %s", async (_title, queue) => {
+    const nodes = await connect(queue);
+    expect(await isBackedUp(nodes)).toBe(true);
+    await expect(nodes.members.remove("n5")).rejects.toThrow("without a vote");
+  });
+});
