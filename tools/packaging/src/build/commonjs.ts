@@ -17,7 +17,8 @@ export async function toCommonJs(code: string, isEntryPoint: boolean): Promise<s
   // The extension also gives default imports the meaning that they have in Node.js.
   const path = "chunk.mjs";
   const prologue = code.includes("import.meta.url") ? OWN_URL : "";
-  const converted = await transform(prologue + requireLazyImports({ path, code }), {
+  const body = code.includes("import(") ? requireLazyImports({ path, code }) : code;
+  const converted = await transform(prologue + body, {
     sourcefile: path,
     format: "cjs",
     platform: "node",

@@ -11,6 +11,8 @@ import { dropSourceMapLink, renameImports } from "./edit-module.ts";
 const COMPILER_FLAGS = [
   "--ignoreConfig",
   "--noCheck",
+  // Each thread would set up a checker of its own, and turbo already builds a package per core.
+  "--singleThreaded",
   "--isolatedDeclarations",
   "--declaration",
   "--declarationMap",
@@ -27,7 +29,8 @@ const COMPILER_FLAGS = [
 export function emitDeclarations(entryPoints: readonly string[]): void {
   const typescript = dirname(createRequire(import.meta.url).resolve("typescript/package.json"));
   const args = [join(typescript, "bin/tsc"), ...COMPILER_FLAGS, ...entryPoints];
-  execFileSync(process.execPath, args, { stdio: "inherit" });
+  // The compiler is a Go program that exits within a second, so collecting its garbage is wasted.
+  execFileSync(process.execPath, args, { stdio: "inherit", env: { GOGC: "off", ...process.env } });
 
   for (const file of readdirSync("dist", { recursive: true, encoding: "utf8" })) {
     if (!file.endsWith(".d.ts")) continue;
