@@ -31,7 +31,7 @@ export default defineConfig(({ mode }) => {
       pool: isSlow ? "forks" : "threads",
       isolate: isSlow,
       // Long tests often wait for servers, so two files share each core. A drill keeps two cores
-      // busy, and for the quick tests turbo already runs one package per core.
+      // busy, and for the quick tests turbo already runs a package on every core.
       maxWorkers: mode === "long" ? 2 * availableParallelism() : "50%",
       include: [`test/**/${files}`, `{packages,tools,e2e,docs}/*/test/**/${files}`],
       exclude: [
