@@ -1,4 +1,6 @@
 import fc from "fast-check";
+// oxlint-disable-next-line import/no-unassigned-import -- it must run once per worker, not per file
+import "./tools/test-runner/src/flat-equality.ts";
 
 // Unset, as for whoever runs the tests by hand, each run draws its own; a failure prints its seed.
 const seed = process.env["QUORATE_SEED"];
