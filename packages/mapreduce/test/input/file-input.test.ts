@@ -1,8 +1,8 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { Readable } from "node:stream";
 import * as zlib from "node:zlib";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { customInput } from "../../src/input/custom-input.ts";
 import { fixedRecords } from "../../src/input/fixed-records.ts";
 import type { Input, RecordBatch, Split } from "../../src/input/input.ts";
@@ -205,21 +205,15 @@ describe("compressed files", () => {
   const zstd = (input: Uint8Array): Buffer => {
     return execFileSync("zstd", ["-c"], { input, maxBuffer: 1e8 });
   };
-  const hasZstd = (() => {
-    try {
-      execFileSync("zstd", ["--version"]);
-      return true;
-    } catch {
-      console.log("skipping zstd: the zstd command is missing (apt-get install zstd)");
-      return false;
-    }
-  })();
+  const hasZstd = !spawnSync("zstd", ["--version"]).error;
   const compressions: [string, string, (input: Uint8Array) => Buffer][] = [
     ["gzip", ".gz", (input) => zlib.gzipSync(input)],
-    ...(hasZstd ? [["zstd", ".zst", zstd] satisfies [string, string, typeof zstd]] : []),
+    ["zstd", ".zst", zstd],
   ];
 
-  describe.each(compressions)("%s", (_, extension, compress) => {
+  describe.each(compressions)("%s", (name, extension, compress) => {
+    beforeEach(({ skip }) => skip(name === "zstd" && !hasZstd, "needs the zstd command"));
+
     it("is detected by name or content, and read as one split", async () => {
       const disk = diskWith({ [`/a${extension}`]: compress(plain), "/b": compress(plain) });
       const input = textLines([`/a${extension}`, "/b"], {}, { disk });

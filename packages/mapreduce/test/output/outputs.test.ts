@@ -1,5 +1,5 @@
 import { gunzipSync } from "node:zlib";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { csvOutput, type CsvOutputOptions, type CsvValue } from "../../src/output/csv-output.ts";
@@ -45,11 +45,12 @@ describe("textFiles", () => {
     );
   });
 
-  it("writes gzip members that both zlib and the gzip command read as one stream", () => {
+  it("writes gzip members that both zlib and the gzip command read as one stream", ({ skip }) => {
     const records = Array.from({ length: 300_000 }, (_, index) => `record ${index}`);
     const packed = written(textFiles({ gzip: true }), records, "part-00007.gz");
     const expected = Buffer.from(`${records.join("\n")}\n`);
     expect(gunzipSync(packed).equals(expected)).toBe(true);
+    skip(spawnSync("gzip", ["--version"]).error !== undefined, "needs the gzip command");
     const options = { input: packed, maxBuffer: 1e8 };
     expect(execFileSync("gzip", ["-dc"], options).equals(expected)).toBe(true);
   });
