@@ -1,9 +1,9 @@
 import { createKey } from "@quorate/encryption";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { mkdtemp, rm, truncate } from "node:fs/promises";
+import { copyFile, mkdtemp, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { BackupWriter, type WriterOptions } from "../src/nodes/backup/backup-writer.ts";
 import { Catalog } from "../src/nodes/backup/catalog.ts";
 import { openPlace, type Place } from "../src/nodes/backup/place.ts";
@@ -130,10 +130,24 @@ describe("a backup writer", () => {
 describe("the first restore point after a key rotation", () => {
   let keys: string;
   let oldKey: string;
+  let generated: { old: string; new: string };
+
+  // Generating a key takes about a second, so the tests share two.
+  beforeAll(async () => {
+    const directory = await mkdtemp(join(tmpdir(), "generated-keys-"));
+    generated = { old: await createKey(directory), new: await createKey(directory) };
+    return () => rm(directory, { recursive: true });
+  });
+
+  async function addKey(file: string): Promise<string> {
+    const copy = join(keys, basename(file));
+    await copyFile(file, copy);
+    return copy;
+  }
 
   beforeEach(async () => {
     keys = await mkdtemp(join(tmpdir(), "keys-"));
-    oldKey = await createKey(keys);
+    oldKey = await addKey(generated.old);
     place = await openPlace(place.name, keys);
     await addChange();
     nowMs += HOUR_MS;
@@ -157,7 +171,7 @@ describe("the first restore point after a key rotation", () => {
   }
 
   it.for(["incremental", "differential"] as const)("needs only the new key (%s)", async (kind) => {
-    await createKey(keys);
+    await addKey(generated.new);
     const onWarning = vi.fn<(message: string) => void>();
     await addChange({ kind, onWarning });
     expect(onWarning).toHaveBeenCalledExactlyOnceWith(
@@ -169,14 +183,14 @@ describe("the first restore point after a key rotation", () => {
   it("needs only the new key while following, even if no data has changed", async () => {
     await using writer = writerOf({ isFollowing: true });
     await writer.add();
-    await createKey(keys);
+    await addKey(generated.new);
     nowMs += 1_000;
     expect((await writer.add()).isNew).toBe(true);
     await expectNoNeedOfOldKey();
   });
 
   it("needs only the new key after a failed attempt", async () => {
-    await createKey(keys);
+    await addKey(generated.new);
     cluster.list.hook = () => Promise.reject(new Error("no disk"));
     await expect(addChange()).rejects.toThrow("no disk");
     cluster.list.hook = () => {};
@@ -185,7 +199,7 @@ describe("the first restore point after a key rotation", () => {
   });
 
   it("is not added if its cut is the end of the old chain, and the store has moved on", async () => {
-    await createKey(keys);
+    await addKey(generated.new);
     const cut = await cluster.backup.cut();
     await cluster.stock.put("tea", "after the cut");
     vi.spyOn(cluster.backup, "cut").mockResolvedValueOnce(cut);

@@ -8,12 +8,9 @@ export const until = (check) => vi.waitFor(check, { timeout: 60_000, interval: 2
 
 /** Returns deterministic bytes in which no two chunks are equal. */
 export function bytesOf(length) {
-  return Buffer.from(
-    Uint32Array.from({ length: length / 4 + 1 }, (_, at) => Math.imul(at + length, 0x9e_37_79_b1))
-      .buffer,
-    0,
-    length,
-  );
+  const words = new Uint32Array(Math.floor(length / 4) + 1);
+  for (let at = 0; at < words.length; at++) words[at] = Math.imul(at + length, 0x9e_37_79_b1);
+  return Buffer.from(words.buffer, 0, length);
 }
 
 export async function namesIn(fs, path) {

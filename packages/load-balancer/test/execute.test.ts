@@ -3,7 +3,7 @@ import { getEventListeners } from "node:events";
 import { seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import axios from "axios";
-import { describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it } from "vitest";
 import {
   createLoadBalancer,
   type LoadBalancer,
@@ -133,6 +133,8 @@ describe("failover", () => {
 
 describe("the caller's async context", () => {
   const storage = new AsyncLocalStorage<string>();
+  // Before Node.js 24, it would slow down every promise of the test files that follow.
+  afterAll(() => storage.disable());
 
   it("is preserved across the pending queue, failovers and delayed retries", async () => {
     const options = { concurrency: { limit: 1 }, retry: { backoffMs: 25 } };

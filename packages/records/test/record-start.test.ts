@@ -56,11 +56,13 @@ describe("recordStart", () => {
           const bytes = Buffer.from(lines.join(""));
           const options = { lineEnd: "\n", delimiter };
           const parts = [];
+          let from = recordStart(inMemory(bytes), 0, options);
           for (let start = 0; start < bytes.length; start += partBytes) {
-            const from = recordStart(inMemory(bytes), start, options);
             const to = recordStart(inMemory(bytes), start + partBytes, options);
-            expect(to).toBeGreaterThanOrEqual(from);
+            if (to === from) continue;
+            expect(to).toBeGreaterThan(from);
             parts.push(...recordsOf(bytes.subarray(from, to), options));
+            from = to;
           }
           expect(parts).toEqual(recordsOf(bytes, options));
         },

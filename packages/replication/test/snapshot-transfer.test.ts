@@ -118,7 +118,9 @@ async function* state(seed: string): AsyncIterable<Uint8Array> {
 }
 
 function bytesOf(random: Random): Uint8Array {
-  return Uint8Array.from({ length: PIECE_BYTES }, () => random.next() * 256);
+  const bytes = new Uint8Array(PIECE_BYTES);
+  for (let at = 0; at < bytes.length; at++) bytes[at] = random.next() * 256;
+  return bytes;
 }
 
 async function collected(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {

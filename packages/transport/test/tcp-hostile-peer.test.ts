@@ -99,11 +99,13 @@ describe("a peer that completed the handshake", () => {
     const down = nextPeerEvent(alice, "mallory", "down");
     const isDown = (): boolean => alice.metrics().peers["mallory"] === undefined;
     mallory.write(NAME_M);
-    for (let id = 1; !isDown(); id++) {
+    const maxBytes = 2 * limits.maxQueuedBytesPerPeer + 128 * KIB;
+    let queuedBytes = 0;
+    for (let id = 1; !isDown() && queuedBytes <= maxBytes; id++) {
       if (!mallory.write(frame(FRAME.REQUEST, 0, id, new Uint8Array(100)))) await turn();
-      const queuedBytes = alice.metrics().peers["mallory"]?.queuedBytes ?? 0;
-      expect(queuedBytes).toBeLessThanOrEqual(2 * limits.maxQueuedBytesPerPeer + 128 * KIB);
+      queuedBytes = alice.metrics().peers["mallory"]?.queuedBytes ?? 0;
     }
+    expect(queuedBytes).toBeLessThanOrEqual(maxBytes);
     await down;
   });
 

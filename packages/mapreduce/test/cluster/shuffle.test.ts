@@ -119,7 +119,7 @@ async function withWorkers(use: (workers: TwoWorkers) => Promise<void>): Promise
 }
 
 function filled(length: number, seed: number): Uint8Array {
-  return Uint8Array.from({ length }, (_, at) => (at * 31 + seed) % 251);
+  return new Uint8Array(length).map((_, at) => (at * 31 + seed) % 251);
 }
 
 describe("section 3.1, step 5: a reduce worker reads the partition from the map workers' disks", () => {
