@@ -214,6 +214,9 @@ describe.skipIf(missing !== "")(`postgresChanges under generated schema changes$
         const command = commands.splice(pick(commands.length), 1)[0]!;
         const columns = (await pool.query("TABLE t")).fields.slice(3);
         const { name } = columns[pick(columns.length)]!;
+        const { rows } = await pool.query(`SELECT pg_typeof((NULL::t).${name})::text AS type`);
+        // Replacing a numeric or domain column changes the type that its name stands for.
+        if (command.sql.includes("ADD @ int") && rows[0].type !== "integer") command.may = "lose";
         const run = async (sql = "") => {
           for (const text of sql.replaceAll("#", String(step)).replaceAll("@", name).split(";"))
             await pool.query(text);
