@@ -1,5 +1,13 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from "node:fs";
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pack } from "@quorate/packaging/pack";
@@ -9,6 +17,7 @@ import { brokenLinksOfPackage } from "../src/broken-links.ts";
 
 const COMMIT = execFileSync("git", ["rev-parse", "HEAD"], { cwd: ROOT, encoding: "utf8" }).trim();
 const { version: VERSION } = manifestOf(ROOT);
+const GUIDES = readdirSync(join(ROOT, "docs/reference"));
 const scratch = mkdtempSync(join(tmpdir(), "quorate tarballs (test)-"));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
@@ -37,12 +46,15 @@ function expectToBeComplete(root) {
 }
 
 describe("a tarball has its manual without broken links, and states its commit", () => {
-  it.each(publicPackages())("$name", ({ folder, manifest }) => {
+  it.each(publicPackages())("$name", ({ name, folder, manifest }) => {
     const root = unpacked(folder);
     expectToBeComplete(root);
     expect(readFileSync(join(root, "README.md"), "utf8")).toMatch(/\]\(docs\/.*\.md/);
     const added = manifestOf(root).files.filter((file) => !manifest.files.includes(file));
     expect(added).toEqual(expect.arrayContaining(["DESIGN.md", "CHANGELOG.md"]));
+    // Other packages name this one as the place of these guides.
+    for (const guide of GUIDES.filter((file) => file.startsWith(name)))
+      expect(added).toContain(`docs/reference/${guide}`);
     expect(added.reduce((sum, file) => sum + statSync(join(root, file)).size, 0)).toBeLessThan(1e6);
   });
 
@@ -52,6 +64,6 @@ describe("a tarball has its manual without broken links, and states its commit",
     const readme = readFileSync(join(root, "README.md"), "utf8");
     expect(readme).toContain("[`raft`](packages/raft/README.md)");
     expect(readme).toContain("](docs/images/playground.png)");
-    expect(readme).toContain("Contributing (`CONTRIBUTING.md` in Quorate's repository)");
+    expect(readme).toContain("Contributing (see `CONTRIBUTING.md` in Quorate's repository)");
   });
 });

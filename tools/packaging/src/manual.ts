@@ -28,6 +28,7 @@ const IN_EVERY_PACKAGE = [
 ];
 /** The site's home page, and the pages about working on the repository. */
 const NEVER_SHIPPED = /^docs\/(index|chaos|ci-and-releases|comparing-builds|simulator)\.md$/;
+const PACKAGE_NAMES = publicPackages().map(({ name }) => name);
 const PICTURE_OR_EXAMPLE = /\.(png|svg)$|^packages\/[^/]+\/examples\//;
 
 /** A package's own pages, its guides, and the guides that these link to. */
@@ -83,12 +84,13 @@ function manualOf(layout: Layout): Manual {
 }
 
 /** Names a target that is not shipped. The name of an export or a package needs no path. */
-function mention({ text, target }: Link): string {
+function mention({ text, target, anchor }: Link): string {
   const isName = /^`[^`]+`$/.test(text) && /^packages\/[^/]+\/(src\/|README)/.test(target);
   if (isName) return text;
   const [, name, page] = /^packages\/([^/]+)\/(.+\.md)$/.exec(target) ?? [];
-  if (page) return `${text} (\`${page}\` in \`@quorate/${name}\`)`;
-  return `${text} (\`${target}\` in Quorate's repository)`;
+  const owner = name ?? PACKAGE_NAMES.find((each) => target.startsWith(`docs/reference/${each}`));
+  const place = owner ? `\`@quorate/${owner}\`` : "Quorate's repository";
+  return `${text} (see \`${page ?? target}${anchor}\` in ${place})`;
 }
 
 /** The examples stay unchanged, because they must match the page's installation steps. */
