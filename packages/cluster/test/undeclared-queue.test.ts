@@ -11,11 +11,17 @@ interface Queue {
   /** The voters that each member reports. */
   readonly views: readonly (readonly string[])[];
   readonly leader?: string;
+  readonly down?: readonly string[];
   readonly isDeclared?: boolean;
 }
 
 /** Connects to a cluster that n1 and n2 have left, and whose nodes report a queue. */
-async function connect({ views, leader, isDeclared = false }: Queue): Promise<ConnectedNodes> {
+async function connect({
+  views,
+  leader,
+  down = [],
+  isDeclared = false,
+}: Queue): Promise<ConnectedNodes> {
   const network = createMemoryNetwork();
   for (const [at, id] of MEMBERS.entries()) {
     const logOf = (voters: readonly string[]) => ({
@@ -36,7 +42,7 @@ async function connect({ views, leader, isDeclared = false }: Queue): Promise<Co
   const folder = { nodeIds: MEMBERS, founders: FOUNDERS, formerIds: ["n1", "n2"] };
   const processes = {
     folder,
-    processes: MEMBERS.map((id) => ({ id, isUp: true })),
+    processes: MEMBERS.map((id) => ({ id, isUp: !down.includes(id) })),
     keep: async (changed: object) => Object.assign(folder, changed),
     end: async () => {},
     directoryOf: String,
@@ -52,7 +58,7 @@ async function connect({ views, leader, isDeclared = false }: Queue): Promise<Co
 async function isBackedUp({ backup }: ConnectedNodes): Promise<boolean> {
   const { sections, notIncluded } = await backup.layout();
   const hasQueue = sections.some(({ name }) => name === "queue");
-  expect(notIncluded.join().includes("lost its majority")).toBe(!hasQueue);
+  expect(notIncluded.join().includes("has no majority")).toBe(!hasQueue);
   return hasQueue;
 }
 
@@ -61,6 +67,16 @@ describe("a queue whose voters are not the cluster's members", () => {
     ["gets them with the next change", { views: [["n3"], ["n3"], ["n3"]], leader: "n3" }, true],
     ["is covered although one replica lags", { views: [MEMBERS, MEMBERS, FOUNDERS] }, true],
     ["blocks nothing once its voters have left", { views: [FOUNDERS, FOUNDERS, FOUNDERS] }, false],
+    [
+      "blocks nothing if one voter has left and another is down",
+      { views: MEMBERS.map(() => ["n1", "n3", "n5"]), down: ["n5"] },
+      false,
+    ],
+    [
+      "blocks nothing if its only voter is down",
+      { views: [["n5"], ["n5"], ["n5"]], down: ["n5"] },
+      false,
+    ],
   ])("%s", async (_title, queue, isCovered) => {
     const nodes = await connect(queue);
     expect(await isBackedUp(nodes)).toBe(isCovered);
@@ -70,6 +86,7 @@ describe("a queue whose voters are not the cluster's members", () => {
 
   it.each([
     ["only lacks a leader", { views: [["n3"], ["n3"], ["n3"]] }],
+    ["has all members as voters", { views: [MEMBERS, MEMBERS, MEMBERS], down: ["n3", "n4"] }],
     ["is declared", { views: [FOUNDERS, FOUNDERS, FOUNDERS], isDeclared: true }],
   ])("is never left out if it %s", async (_title, queue) => {
     const nodes = await connect(queue);

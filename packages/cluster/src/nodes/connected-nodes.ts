@@ -91,7 +91,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   #sections: Promise<readonly NamedSection[]> | undefined;
   #hasReport = false;
   readonly #isQueueDeclared: boolean;
-  /** Whether an undeclared queue can never elect a leader. It must not block the other parts. */
+  /** Whether an undeclared queue cannot elect a leader. It must not block the other parts. */
   #isQueueLost = false;
   #disconnected: Promise<unknown> | undefined;
 
@@ -203,22 +203,30 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     const requests = ids().map((id) => fetchStanding(transport, id, CONFIG, REPORT_TIMEOUT_MS));
     const report = await Promise.any(requests).catch(() => undefined);
     if (report?.parts?.queue && !this.#isQueueDeclared)
-      this.#isQueueLost = await this.#haveQueueVotersLeft();
+      this.#isQueueLost = await this.#lacksQueueMajority();
     if (report?.parts) this.#include(report.parts);
     return (this.#hasReport ||= report !== undefined);
   }
 
-  /** A majority must report it, because an empty or lagging replica knows only earlier voters. */
-  async #haveQueueVotersLeft(): Promise<boolean> {
-    const { nodeIds, formerIds } = this.processes.folder;
-    if (formerIds.length === 0) return false;
-    const reportsLoss = async (id: string): Promise<boolean> => {
-      const { voters = [] } = await fetchStanding(this.known.transport, id, QUEUE);
-      const gone = voters.filter((voter) => formerIds.includes(voter));
-      return gone.length > 0 && 2 * gone.length >= voters.length;
-    };
-    const reports = await Promise.all(nodeIds.map((id) => reportsLoss(id).catch(() => false)));
-    return 2 * reports.filter(Boolean).length > nodeIds.length;
+  /**
+   * Whether the queue lacks a majority that the other parts have, because its voters are not the
+   * members. A majority must report it, because an empty or lagging replica knows earlier voters.
+   */
+  async #lacksQueueMajority(): Promise<boolean> {
+    const { nodeIds } = this.processes.folder;
+    const up = nodeIds.filter((id) =>
+      this.processes.processes.some((one) => one.id === id && one.isUp),
+    );
+    const reports = await Promise.all(
+      up.map((id) => fetchStanding(this.known.transport, id, QUEUE).catch(() => undefined)),
+    );
+    // A node that is only slow keeps its vote.
+    const voting = up.filter((_, at) => reports[at]?.votes !== false);
+    const isLoss = (voters: readonly string[] = []): boolean =>
+      voters.length > 0 &&
+      !isDeepStrictEqual(new Set(voters), new Set(nodeIds)) &&
+      2 * voters.filter((id) => voting.includes(id)).length <= voters.length;
+    return 2 * reports.filter((report) => isLoss(report?.voters)).length > nodeIds.length;
   }
 
   #include(parts: PartList): void {

@@ -54,7 +54,7 @@ export interface ClusterData {
   readonly refresh?: () => Promise<unknown>;
   /** False if the nodes may have leaderless stores that this process was not told about. */
   readonly knowsLeaderless?: () => boolean;
-  /** True if the nodes run a queue that `sections` omits, because it can never elect a leader. */
+  /** True if the nodes run a queue that `sections` omits, because it cannot elect a leader. */
   readonly isQueueLost?: () => boolean;
 }
 
@@ -70,7 +70,8 @@ const NOT_INCLUDED = [
   "encryption keys, access tokens, certificates and cluster.toml",
 ];
 const UNLISTED_STORES = "leaderless stores, unless the gateway's `leaderless` option lists them";
-const LOST_QUEUE = "the queue, which lost its majority when nodes left the cluster";
+const LOST_QUEUE =
+  "the queue, which has no majority because its voters are down or have left the cluster";
 /** Long enough for an election, or for nodes that are busy. */
 const CALL = { timeoutMs: 30_000 };
 
