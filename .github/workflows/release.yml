@@ -18,7 +18,7 @@ jobs:
       - id: unpublished
         if: vars.PUBLISH_TO_NPM == 'true'
         run: |
-          if find .changeset -name '*.md' ! -name README.md | grep .; then exit; fi
+          if grep -rl --include='*.md' @quorate/ .changeset; then exit; fi
           for package in $(jq -r 'select(.private | not) | .name + "@" + .version' packages/*/package.json); do
             npm view "$package" version | grep . || echo found=true >>"$GITHUB_OUTPUT"
           done
@@ -47,6 +47,9 @@ jobs:
       # trusts this file by its name: see "Releases" in docs/ci-and-releases.md before you rename it.
       - run: npm install --global pnpm@12
       - run: pnpm install --frozen-lockfile
+      # Only empty changesets are left, and with those the action would do nothing.
+      - if: needs.plan.outputs.publishes
+        run: rm -f .changeset/*.md
       - uses: changesets/action@v1
         with:
           version: pnpm version-packages

@@ -14,7 +14,8 @@ export function pack(directory: string, tarball: string): void {
   const copy = mkdtempSync(join(tmpdir(), "quorate-pack-"));
   try {
     for (const file of ["package.json", ...manifestOf(directory).files]) {
-      cpSync(join(directory, file), join(copy, file), { recursive: true });
+      // Without a filter, some versions of Node.js for Windows skip paths that are not ASCII.
+      cpSync(join(directory, file), join(copy, file), { recursive: true, filter: () => true });
     }
     completePackage(copy);
     pnpm(copy, "pack", "--out", tarball);
