@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
 
 interface ProcessEntry {
   readonly pid: number;
@@ -31,9 +32,7 @@ export function isStopped(root: number): boolean {
 
 /** Lists a process and its descendants, parents first. */
 function processTree(root: number): readonly ProcessEntry[] {
-  const columns = ["-o", "pid=", "-o", "ppid=", "-o", "state="];
-  const listing = execFileSync("ps", ["-A", ...columns], { encoding: "utf8" });
-  const all = Array.from(listing.matchAll(/(\d+) +(\d+) +(\S+)/g), ([, pid, parent, state]) => ({
+  const all = Array.from(listing().matchAll(/(\d+) +(\d+) +(\S+)/g), ([, pid, parent, state]) => ({
     pid: Number(pid),
     parent: Number(parent),
     state: state!,
@@ -41,4 +40,27 @@ function processTree(root: number): readonly ProcessEntry[] {
   const tree = all.filter(({ pid }) => pid === root);
   for (const { pid } of tree) tree.push(...all.filter(({ parent }) => parent === pid));
   return tree;
+}
+
+/** Lines of `PID PARENT STATE`. A minimal Linux, such as a container, has no `ps`. */
+function listing(): string {
+  if (process.platform === "linux") {
+    return readdirSync("/proc")
+      .filter((name) => /^\d+$/.test(name))
+      .map(linuxLine)
+      .join("\n");
+  }
+  const columns = ["-o", "pid=", "-o", "ppid=", "-o", "state="];
+  return execFileSync("ps", ["-A", ...columns], { encoding: "utf8" });
+}
+
+function linuxLine(pid: string): string {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+    // The program's name precedes these fields, and can contain spaces and parentheses.
+    const [state, parent] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+    return `${pid} ${parent} ${state}`;
+  } catch {
+    return ""; // The process has ended.
+  }
 }

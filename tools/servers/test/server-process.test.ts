@@ -1,8 +1,8 @@
 import { connect, createServer, type Server } from "node:net";
 import { once } from "node:events";
 import { tmpdir } from "node:os";
-import { beforeEach, describe, expect, it } from "vitest";
-import { freePort, hasProgram, type Ready, ServerProcess } from "../src/index.ts";
+import { describe, expect, it } from "vitest";
+import { freePort, type Ready, ServerProcess } from "../src/index.ts";
 
 const NODE = [process.execPath, "-e"];
 /** A server that prints a startup line, then its readiness line in two chunks. */
@@ -19,10 +19,6 @@ async function answer(port: number): Promise<string> {
   const [data] = (await once(socket, "data")) as [Buffer];
   return data.toString();
 }
-
-beforeEach(({ skip }) => {
-  skip(process.platform !== "win32" && !hasProgram("ps"), "needs the ps command");
-});
 
 describe("a server's process", () => {
   const ways: readonly (readonly [string, (port: number) => Ready])[] = [

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
-import { beforeEach, describe, expect, it } from "vitest";
-import { hasProgram, type Launch, startServer } from "../src/index.ts";
+import { describe, expect, it } from "vitest";
+import { type Launch, startServer } from "../src/index.ts";
 
 /** Listens until it is killed. */
 function program(port: number): Launch {
@@ -9,10 +9,6 @@ function program(port: number): Launch {
   });`;
   return { command: [process.execPath, "-e", listen], ready: { says: "ready" } };
 }
-
-beforeEach(({ skip }) => {
-  skip(process.platform !== "win32" && !hasProgram("ps"), "needs the ps command");
-});
 
 describe("a server with a folder of its own", () => {
   it("has its folder until it is stopped", async () => {
