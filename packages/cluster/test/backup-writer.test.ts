@@ -96,6 +96,18 @@ describe("a backup writer", () => {
     expect((await writer.add()).point.sections).toHaveProperty("list");
   });
 
+  it("continues without a section that the cluster omits while it follows", async () => {
+    await using writer = writerOf({ isFollowing: true });
+    await writer.add();
+    await cluster.stock.put("tea", "later");
+    const layout = { ...(await cluster.backup.layout()), sections: [], notIncluded: ["the list"] };
+    const cut = await cluster.backup.cut();
+    vi.spyOn(cluster.backup, "layout").mockResolvedValueOnce(layout);
+    vi.spyOn(cluster.backup, "cut").mockResolvedValueOnce({ ...cut, sections: {} });
+    expect(await writer.add()).toMatchObject({ isNew: true, notIncluded: ["the list"] });
+    expect((await writer.add()).point.sections).toHaveProperty("list");
+  });
+
   it("starts a new full part when the chain costs more than the last one", async () => {
     const kinds: string[] = [];
     for (let round = 0; round < 6; round++) {

@@ -82,6 +82,13 @@ describe("a queue whose voters are not the cluster's members", () => {
     expect(await isBackedUp(nodes)).toBe(isCovered);
     const { steps } = await nodes.members.remove("n5");
     expect(steps.includes("n3, n4 vote in queue")).toBe(isCovered);
+    expect(steps.join().includes("the queue was left out")).toBe(!isCovered);
+  });
+
+  it("counts the vote of a node that is joining", async () => {
+    const nodes = await connect({ views: MEMBERS.map(() => ["n3", "n4"]), leader: "n3" });
+    await nodes.processes.keep({ nodeIds: ["n3"], change: { joins: "n4" } });
+    expect(await isBackedUp(nodes)).toBe(true);
   });
 
   it.each([

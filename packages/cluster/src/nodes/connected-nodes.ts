@@ -150,6 +150,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
         drain: async (...args) => (this.#parts.files ? connectFiles().drain(...args) : undefined),
       },
       findParts: () => this.#findParts(),
+      isQueueLost,
       clock,
     });
   }
@@ -214,9 +215,8 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
    */
   async #lacksQueueMajority(): Promise<boolean> {
     const { nodeIds } = this.processes.folder;
-    const up = nodeIds.filter((id) =>
-      this.processes.processes.some((one) => one.id === id && one.isUp),
-    );
+    // This includes a node that is joining, which may vote already.
+    const up = this.processes.processes.filter(({ isUp }) => isUp).map(({ id }) => id);
     const reports = await Promise.all(
       up.map((id) => fetchStanding(this.known.transport, id, QUEUE).catch(() => undefined)),
     );
@@ -226,7 +226,8 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
       voters.length > 0 &&
       !isDeepStrictEqual(new Set(voters), new Set(nodeIds)) &&
       2 * voters.filter((id) => voting.includes(id)).length <= voters.length;
-    return 2 * reports.filter((report) => isLoss(report?.voters)).length > nodeIds.length;
+    const witnesses = up.filter((id, at) => nodeIds.includes(id) && isLoss(reports[at]?.voters));
+    return 2 * witnesses.length > nodeIds.length;
   }
 
   #include(parts: PartList): void {

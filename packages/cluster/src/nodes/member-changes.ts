@@ -64,6 +64,8 @@ export interface MemberDependencies {
   readonly files?: Pick<DistributedFileSystem, "drain"> | undefined;
   /** Adds the logs that the nodes run to `stores`. Resolves with false if they are unknown. */
   readonly findParts?: () => Promise<boolean>;
+  /** Whether `findParts` left out a queue that cannot elect a leader. */
+  readonly isQueueLost?: () => boolean;
   readonly clock?: Clock;
 }
 
@@ -89,6 +91,7 @@ export class MemberChanges {
   readonly #stores: MemberDependencies["stores"];
   readonly #files: MemberDependencies["files"];
   readonly #findParts: MemberDependencies["findParts"];
+  readonly #isQueueLost: MemberDependencies["isQueueLost"];
   readonly #clock: Clock;
   #run: Run | undefined;
   #steps: readonly string[] = [];
@@ -101,6 +104,7 @@ export class MemberChanges {
     stores,
     files,
     findParts,
+    isQueueLost,
     clock = systemClock,
   }: MemberDependencies) {
     this.#nodes = nodes;
@@ -108,6 +112,7 @@ export class MemberChanges {
     this.#stores = stores;
     this.#files = files;
     this.#findParts = findParts;
+    this.#isQueueLost = isQueueLost;
     this.#clock = clock;
   }
 
@@ -295,6 +300,7 @@ export class MemberChanges {
         steps.push(`${joins} runs, with its data in ${nodes.directoryOf(joins)}`);
       }
       await this.#untilPartsKnown(own);
+      if (this.#isQueueLost?.()) steps.push("the queue was left out, because it has no majority");
       for (const part of this.#parts) {
         await this.#setVoters(part, nodeIds, change, steps, own);
         steps.push(`${nodeIds.join(", ")} vote in ${part}`);

@@ -130,6 +130,7 @@ async function followCluster(
   });
   const reportedLags = new Map<string, string>();
   let failure: string | undefined;
+  let omitted: string | undefined;
   let isFirst = true;
   while (!signal.aborted) {
     const slow = systemClock.setTimer(REPORTED_WAIT_MS, () => {
@@ -141,7 +142,8 @@ async function followCluster(
       const added = await writer.add().finally(() => slow.cancel());
       printNews(added, reportedLags);
       if (isFirst || failure) print(`Restore point ${isoTime(added.point.timeMs)} is current.`);
-      if (isFirst) printList("Not included", added.notIncluded);
+      if (omitted !== added.notIncluded.join()) printList("Not included", added.notIncluded);
+      omitted = added.notIncluded.join();
       isFirst = false;
       failure = undefined;
     } catch (error) {

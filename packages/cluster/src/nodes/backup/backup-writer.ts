@@ -128,8 +128,8 @@ export class BackupWriter implements AsyncDisposable {
     const isStale = this.#clock.wallTime() - this.#loadedAtMs > RELOAD_AFTER_MS;
     let layout = this.#layout && !isStale ? this.#layout : await this.#load();
     const cut = await this.#cluster.cut();
-    // The cluster has gained a section, such as a queue.
-    if (Object.keys(cut.sections).length > layout.sections.length) layout = await this.#load();
+    // The cluster has gained or lost a section, such as a queue.
+    if (Object.keys(cut.sections).length !== layout.sections.length) layout = await this.#load();
     const timeMs = this.#nextTime();
     if (cut.identity !== this.#identity) this.#chains.clear();
     this.#identity = cut.identity;
