@@ -17,7 +17,8 @@ if (!server || !path) {
 const packages = publicPackages();
 const names = packages.map(({ name }) => name);
 for (const { name, folder, manifest } of packages) {
-  if ("repository" in manifest) continue; // A release that failed to publish has prepared it.
+  // A release that failed to publish has prepared it, which removes the scripts.
+  if (!("scripts" in manifest)) continue;
   const repository = { url: `${server}/${path}`, tag: `${manifest.name}@${manifest.version}` };
   const readme = join(folder, "README.md");
   const page = registryPage(readFileSync(readme, "utf8"), name, names, repository);
