@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
-import { isStopped, signalTree } from "./process-tree.ts";
+import { signalTree } from "./process-tree.ts";
 
 /** A readiness check: a log line to wait for or, if the server logs none, a probe to poll. */
 export type Ready = { readonly says: string } | { readonly answers: () => Promise<boolean> };
@@ -78,10 +78,7 @@ export class ServerProcess {
 
   /** Simulates a hung machine with SIGSTOP: connections stay open, but nothing responds. */
   pause(): void {
-    if (!this.#child) return;
-    signalTree(this.#child.pid!, "SIGSTOP");
-    // Signals are asynchronous: until the server has stopped, it could still handle a request.
-    while (!isStopped(this.#child.pid!));
+    if (this.#child) signalTree(this.#child.pid!, "SIGSTOP");
   }
 
   resume(): void {

@@ -1,8 +1,9 @@
+import { spawn } from "node:child_process";
 import { connect, createServer, type Server } from "node:net";
 import { once } from "node:events";
 import { tmpdir } from "node:os";
-import { describe, expect, it } from "vitest";
-import { freePort, type Ready, ServerProcess } from "../src/index.ts";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { freePort, type Ready, ServerProcess, signalTree } from "../src/index.ts";
 
 const NODE = [process.execPath, "-e"];
 /** A server that prints a startup line, then its readiness line in two chunks. */
@@ -13,6 +14,8 @@ const LISTENING = (port: number): string => `
     process.stderr.write("I am re");
     setImmediate(() => process.stderr.write("ady\\n"));
   });`;
+/** Starts many lasting children, as PostgreSQL does for connections. */
+const FORKING = `echo ready; ${"sleep 150 & ".repeat(200)} wait`;
 
 async function answer(port: number): Promise<string> {
   const socket = connect(port, "127.0.0.1");
@@ -59,6 +62,21 @@ describe("a server's process", () => {
     socket.on("error", () => {}); // a reset is as good as an end
     await Promise.all([failed, once(socket, "close")]);
     other.close();
+  });
+
+  it("is paused together with the children that it starts meanwhile", async () => {
+    const server = new ServerProcess(["sh", "-c", FORKING], tmpdir(), { says: "ready" });
+    onTestFinished(() => server.kill());
+    await server.start();
+    expect(() => server.pause()).not.toThrow();
+  });
+
+  it("is killed together with the children that it starts meanwhile", async () => {
+    const child = spawn("sh", ["-c", FORKING]);
+    await once(child.stdout, "data");
+    signalTree(child.pid!, "SIGKILL");
+    // A surviving child would keep the pipe open.
+    expect(await once(child, "close")).toEqual([null, "SIGKILL"]);
   });
 
   it("that cannot be started is an error", async () => {

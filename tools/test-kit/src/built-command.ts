@@ -71,8 +71,6 @@ export class BuiltCommand {
     for (const child of this.#children.splice(0)) {
       const { pid, exitCode, signalCode } = child.process;
       if (pid !== undefined && exitCode === null && signalCode === null) {
-        // Paused first, so that it cannot restart a child.
-        if (process.platform !== "win32") process.kill(pid, "SIGSTOP");
         signalTree(pid, "SIGKILL");
       }
       await child.ended();
