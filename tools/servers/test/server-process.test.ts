@@ -64,6 +64,13 @@ describe("a server's process", () => {
     other.close();
   });
 
+  it("that cannot be started is an error", async () => {
+    const server = new ServerProcess(["/no/such/program"], tmpdir(), { says: "ready" });
+    await expect(server.start()).rejects.toThrow("/no/such/program did not start");
+  });
+});
+
+describe.skipIf(process.platform === "win32")("a server that forks", () => {
   it("is paused together with the children that it starts meanwhile", async () => {
     const server = new ServerProcess(["sh", "-c", FORKING], tmpdir(), { says: "ready" });
     onTestFinished(() => server.kill());
@@ -77,10 +84,5 @@ describe("a server's process", () => {
     signalTree(child.pid!, "SIGKILL");
     // A surviving child would keep the pipe open.
     expect(await once(child, "close")).toEqual([null, "SIGKILL"]);
-  });
-
-  it("that cannot be started is an error", async () => {
-    const server = new ServerProcess(["/no/such/program"], tmpdir(), { says: "ready" });
-    await expect(server.start()).rejects.toThrow("/no/such/program did not start");
   });
 });
