@@ -91,6 +91,13 @@ describe("a queue whose voters are not the cluster's members", () => {
     expect(await isBackedUp(nodes)).toBe(true);
   });
 
+  it("is covered before a dead voter's successor has received the joint configuration", async () => {
+    const old = ["n2", "n3", "n4"];
+    const nodes = await connect({ views: [[...old, "n5"], [...old, "n5"], old], leader: "n3" });
+    await nodes.processes.keep({ nodeIds: old, change: { joins: "n5", leaves: "n2" } });
+    expect(await isBackedUp(nodes)).toBe(true);
+  });
+
   it.each([
     ["only lacks a leader", { views: [["n3"], ["n3"], ["n3"]] }],
     ["has all members as voters", { views: [MEMBERS, MEMBERS, MEMBERS], down: ["n3", "n4"] }],

@@ -214,14 +214,14 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
    * members. A majority must report it, because an empty or lagging replica knows earlier voters.
    */
   async #lacksQueueMajority(): Promise<boolean> {
-    const { nodeIds } = this.processes.folder;
+    const { nodeIds, change } = this.processes.folder;
     // This includes a node that is joining, which may vote already.
     const up = this.processes.processes.filter(({ isUp }) => isUp).map(({ id }) => id);
     const reports = await Promise.all(
       up.map((id) => fetchStanding(this.known.transport, id, QUEUE).catch(() => undefined)),
     );
-    // A node that is only slow keeps its vote.
-    const voting = up.filter((_, at) => reports[at]?.votes !== false);
+    // A node that is only slow keeps its vote, and one that joins learns of its vote last.
+    const voting = up.filter((id, at) => id === change?.joins || reports[at]?.votes !== false);
     const isLoss = (voters: readonly string[] = []): boolean =>
       voters.length > 0 &&
       !isDeepStrictEqual(new Set(voters), new Set(nodeIds)) &&
