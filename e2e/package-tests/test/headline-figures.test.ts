@@ -14,18 +14,18 @@ const rounded = (value, digits = 3) =>
   value.toLocaleString("en-US", { maximumSignificantDigits: digits });
 
 const ETCD = "etcd, 3 nodes";
-const kvPuts = (peer?) => rounded(measured("kv", "puts of 256 B through", peer));
-const kvGets = (peer?) => rounded(measured("kv", "linearizable gets", peer));
+const kvPuts = (peer?) => rounded(measured("kv-cluster", "puts of 256 B through", peer));
+const kvGets = (peer?) => rounded(measured("kv-cluster", "linearizable gets", peer));
 const failover = (peer?) => measured("raft", "failover after the leader's process is killed", peer);
 const frozen = (peer?) => measured("raft", "failover after the leader's process is frozen", peer);
 const ratio = (report, prefix, peer) =>
   rounded(measured(report, prefix) / measured(report, prefix, peer), 2);
 const ONE_COMMIT = ["raft-libraries", "commits inside the leader, 1 out"] as const;
-const MANY_COMMITS = ["raft-libraries-1000", "commits inside the leader, 1,000"] as const;
+const MANY_COMMITS = ["raft-libraries", "commits inside the leader, 1,000"] as const;
 const ONE_BROKER = ["message-queue-kafka", "records of 100 bytes, one node"] as const;
 const THREE_BROKERS = ["message-queue-kafka", "records of 100 bytes, 3 nodes"] as const;
 const POSTGRES = "PostgreSQL, synchronous standby";
-const orders = (peer?) => rounded(measured("reference-cluster", "orders", peer));
+const orders = (peer?) => rounded(measured("reference-cluster-orders", "orders", peer));
 const groupedSum = (peer?) =>
   rounded(measured("mapreduce-everyday", "everyday job: Q1 on Parquet, wall", peer));
 const wordCount = (peer?) => rounded(measured("mapreduce", "word count of 500 MB, built-in", peer));
@@ -66,15 +66,17 @@ const PHRASES = {
   "packages/raft": [
     `${ratio(...MANY_COMMITS, "Dragonboat")} of Dragonboat`,
     `${ratio(...ONE_COMMIT, "hashicorp/raft")} of hashicorp/raft`,
-    `${rounded(measured("raft", "replicate(), 1,000 calls"))} calls`,
-    `${rounded(measured("raft", "replicate(), 1 call"))} ms`,
+    `${rounded(measured("raft-replicate", "replicate(), 1,000 calls"))} calls`,
+    `${rounded(measured("raft-replicate", "replicate(), 1 call"))} ms`,
     `replaced in ${rounded(failover(), 2)} ms`,
   ],
   "packages/consistent-hashing": [
     `${ringLookups()} million lookups`,
     `${ringLookups("consistent-hash")} million and ${ringLookups("hashring")} million`,
   ],
-  "packages/distributed-lock": [`${rounded(measured("distributed-lock", REDIS_LOCK), 2)} ms`],
+  "packages/distributed-lock": [
+    `${rounded(measured("distributed-lock-redlock", REDIS_LOCK), 2)} ms`,
+  ],
   "packages/mapreduce": [
     `${groupedSum()} s, and ${groupedSum("DuckDB")} s`,
     `${wordCount()} MB/s`,
