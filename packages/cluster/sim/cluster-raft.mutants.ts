@@ -54,6 +54,12 @@ const mutants: MutantsOfTarget = {
       original: "part !== CONFIG && this.#mayAwaitDeadNode(change)",
       planted: "false",
     },
+    {
+      bug: "a node whose join is being cancelled cannot be reached, although it leads a log",
+      file: `${NODES}/plan-change.ts`,
+      original: "change?.leaves ?? [], ",
+      planted: "",
+    },
   ],
 };
 

@@ -40,6 +40,7 @@ const OPENINGS = [
   "restarts after all known nodes have left",
   "restarts of an empty replica after an initial voter has left",
   "cancelled replacements of a dead node",
+  "cancelled joins of a leader",
 ] as const;
 export type Opening = (typeof OPENINGS)[number];
 
@@ -237,6 +238,7 @@ class ClusterRun implements SwarmRun<Process> {
       "restarts of an empty replica after an initial voter has left": () =>
         this.#restartEmptyReplica(),
       "cancelled replacements of a dead node": () => this.#cancelReplacement(),
+      "cancelled joins of a leader": () => this.#cancelJoinOfLeader(),
     }[opening]();
     this.#outdated = this.#unreached = this.#stuck = undefined;
     if (isComplete) this.#context.cover(opening);
@@ -274,16 +276,37 @@ class ClusterRun implements SwarmRun<Process> {
     const hasLostVote = (): boolean =>
       this.#node(other).instance?.logs.get(SHARD)?.status().voters.includes(dead) === false;
     if (!(await this.#operateUntil(hasLostVote)) || !this.#wanted) return false;
-    this.#wanted = { joins: false, leaves: newNode.id };
-    for (const name of this.#gateways) this.#restart(name);
-    const { world, nemesis, nodes } = this.#context;
-    if (!(await this.#operateUntil(() => !this.#wanted))) {
-      world.network.heal();
-      nemesis.heal(nodes);
-      for (; this.#wanted; await world.sleep(OPERATOR_INTERVAL_MS)) this.#runCommands();
-    }
+    await this.#cancelJoin(newNode.id);
     await this.#replace(dead);
     return true;
+  }
+
+  /** The join is cancelled while the new node leads one log, so only that node can end it. */
+  async #cancelJoinOfLeader(): Promise<boolean> {
+    const newNode = this.#setUpSpare();
+    this.#stuck = newNode.id;
+    this.#wanted = { joins: true, newNode };
+    const transferOrFinish = (): boolean => {
+      const leader = this.leader();
+      if (leader === undefined || leader === newNode.id) return leader === newNode.id;
+      const log = this.#node(leader).instance!.logs.get(SHARD)!;
+      log.transferLeadership(newNode.id).catch(() => {}); // It may have no vote yet.
+      return false;
+    };
+    if (!(await this.#operateUntil(transferOrFinish)) || !this.#wanted) return false;
+    await this.#cancelJoin(newNode.id);
+    return true;
+  }
+
+  /** Resolves once the node is removed, even if the fault period ends first. */
+  async #cancelJoin(id: string): Promise<void> {
+    this.#wanted = { joins: false, leaves: id };
+    for (const name of this.#gateways) this.#restart(name);
+    if (await this.#operateUntil(() => !this.#wanted)) return;
+    const { world, nemesis, nodes } = this.#context;
+    world.network.heal();
+    nemesis.heal(nodes);
+    for (; this.#wanted; await world.sleep(OPERATOR_INTERVAL_MS)) this.#runCommands();
   }
 
   #hasAddedStore(id: string): boolean {

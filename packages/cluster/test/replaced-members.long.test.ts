@@ -18,6 +18,11 @@ it.each([
     "raft",
     "cancelled replacements of a dead node",
   ],
+  ...(["multi-raft", "raft", "paxos"] as const).map((replication) => [
+    `a join can be cancelled while the new node leads a log on ${replication}`,
+    replication,
+    "cancelled joins of a leader",
+  ]),
 ] as const)("%s", async (_title, replication, opening) => {
   const target = clusterTarget("replaced-members", [replication], opening);
   const { failure, coverage } = await target.run(1, { mode: "safety", only: [] });

@@ -10,7 +10,7 @@ import { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { type AddedStores, type ClusterDirectory, keepFolder } from "./cluster-directory.ts";
 import type { NodeAddresses } from "./known-nodes.ts";
 import { describeDamages, damagesOf, hasLostData } from "./node-parts.ts";
-import type { WantedChange } from "./plan-change.ts";
+import { participantsOf, type WantedChange } from "./plan-change.ts";
 
 const HOST = "127.0.0.1";
 
@@ -70,9 +70,7 @@ export class NodeProcesses<S extends object = object> {
     program: NodeProgram,
   ): Promise<NodeProcesses<S>> {
     const nodes = new NodeProcesses(directory, program);
-    const { nodeIds, change } = directory;
-    const ids = new Set([...nodeIds, ...[change?.leaves ?? [], change?.joins ?? []].flat()]);
-    for (const id of ids) await nodes.#prepare(id);
+    for (const id of participantsOf(directory)) await nodes.#prepare(id);
     return nodes;
   }
 

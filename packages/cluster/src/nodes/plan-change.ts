@@ -37,6 +37,14 @@ export function membersAfter(
   return joins === undefined ? staying : [...staying, joins];
 }
 
+/** The members, and any node that joins or whose join is being cancelled. Each may lead a log. */
+export function participantsOf({
+  nodeIds,
+  change,
+}: Pick<ClusterDirectory, "nodeIds" | "change">): readonly string[] {
+  return [...new Set([...nodeIds, change?.leaves ?? [], change?.joins ?? []].flat())];
+}
+
 export function wantedOf({ joins, leaves, repairs }: MemberChange): Operation {
   if (repairs !== undefined) return { joins: false, repairs };
   return { joins: joins !== undefined, ...(leaves !== undefined && { leaves }) };

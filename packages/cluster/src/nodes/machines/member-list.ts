@@ -9,6 +9,7 @@ import { NAMES, parseMessage, type Shape } from "../json-message.ts";
 import { fetchStanding } from "../node-votes.ts";
 import { CONFIG } from "../shared-config.ts";
 import { ADDED_QUEUE } from "../part-list.ts";
+import { participantsOf } from "../plan-change.ts";
 
 /**
  * The membership of a multi-machine cluster.
@@ -86,15 +87,15 @@ export class MemberList implements AsyncDisposable {
     return this.#known;
   }
 
-  /** The addresses of the members and of any joining node. */
+  /** The addresses of the members and of any node that is joining or leaving. */
   get addresses(): NodeAddresses {
-    const { nodeIds, change, addresses } = this.#known;
+    const { nodeIds, addresses } = this.#known;
     // A file that omits an initial node is newer than the initial list, whose nodes may all be gone.
     const isOutdated = this.#revision === 0 && nodeIds.some((id) => !this.#fileAddresses[id]);
     if (isOutdated) return this.#fileAddresses;
     const all = { ...addresses, ...this.#fileAddresses };
-    const ids = new Set([...nodeIds, ...[change?.joins ?? []].flat()]);
-    return Object.fromEntries([...ids].flatMap((id) => (all[id] ? [[id, all[id]]] : [])));
+    const ids = participantsOf(this.#known);
+    return Object.fromEntries(ids.flatMap((id) => (all[id] ? [[id, all[id]]] : [])));
   }
 
   /** Resolves once the membership satisfies `isWanted`. */

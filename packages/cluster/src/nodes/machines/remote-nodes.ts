@@ -13,7 +13,7 @@ import { keepRepairing } from "../keep-repairing.ts";
 import type { MemberChanges } from "../member-changes.ts";
 import type { MemberList } from "./member-list.ts";
 import { describeDamages, type NodeDamage } from "../node-parts.ts";
-import type { WantedChange } from "../plan-change.ts";
+import { participantsOf, type WantedChange } from "../plan-change.ts";
 import { parseMessage } from "../json-message.ts";
 
 /**
@@ -266,11 +266,9 @@ export class RemoteNodes {
     });
   }
 
-  /** The processes of the members and of any joining node. */
+  /** The processes of the members and of any node that is joining or leaving. */
   get processes(): readonly RemoteProcess[] {
-    const { nodeIds, change } = this.#members.known;
-    const ids = new Set([...nodeIds, ...[change?.joins ?? []].flat()]);
-    return [...ids].map((id) => this.#processOf(id));
+    return participantsOf(this.#members.known).map((id) => this.#processOf(id));
   }
 
   /** Returns the disk usage that the nodes last reported. */
