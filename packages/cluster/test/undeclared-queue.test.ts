@@ -1,3 +1,6 @@
+import { setImmediate } from "node:timers/promises";
+import { pause, seededRandom } from "@quorate/runtime";
+import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ConnectedNodes } from "../src/nodes/connected-nodes.ts";
@@ -12,7 +15,21 @@ interface Queue {
   readonly views: readonly (readonly string[])[];
   readonly leader?: string;
   readonly down?: readonly string[];
+  /** How long n5 takes to respond, although its process is up. */
+  readonly delayMs?: number;
   readonly isDeclared?: boolean;
+}
+
+const clock = new VirtualClock();
+
+/** Like `clock.until`, but also waits for the modules that a backup imports. */
+async function outcomeOf<T>(promise: Promise<T>): Promise<T> {
+  const settled = promise.then(
+    () => true,
+    () => true,
+  );
+  while (!(await Promise.race([settled, setImmediate(false)]))) await clock.advance(10);
+  return promise;
 }
 
 /** Connects to a cluster that n1 and n2 have left, and whose nodes report a queue. */
@@ -20,9 +37,10 @@ async function connect({
   views,
   leader,
   down = [],
+  delayMs = 0,
   isDeclared = false,
 }: Queue): Promise<ConnectedNodes> {
-  const network = createMemoryNetwork();
+  const network = createMemoryNetwork({}, { clock, random: seededRandom("queue") });
   for (const [at, id] of MEMBERS.entries()) {
     const logOf = (voters: readonly string[]) => ({
       status: () => ({ leader, term: 1, voters, isVoter: voters.includes(id) }),
@@ -34,7 +52,12 @@ async function connect({
     ]);
     const config = { votes: true, admitAll: admitted, changeMembers: admitted };
     const transport = network.transport(id);
-    serveVotes(logs as never, config, transport, { shards: [], queue: true });
+    const onRequest = (protocol, respond) =>
+      transport.onRequest(protocol, async (...request) => {
+        if (id === "n5") await pause(clock, delayMs, []);
+        return respond(...request);
+      });
+    serveVotes(logs as never, config, { onRequest } as never, { shards: [], queue: true });
     await transport.start();
   }
   const transport = network.transport("gateway");
@@ -56,7 +79,7 @@ async function connect({
 
 /** Whether a backup has the queue. If not, it must say so. */
 async function isBackedUp({ backup }: ConnectedNodes): Promise<boolean> {
-  const { sections, notIncluded } = await backup.layout();
+  const { sections, notIncluded } = await outcomeOf(backup.layout());
   const hasQueue = sections.some(({ name }) => name === "queue");
   expect(notIncluded.join().includes("has no majority")).toBe(!hasQueue);
   return hasQueue;
@@ -73,6 +96,16 @@ describe("a queue whose voters are not the cluster's members", () => {
       false,
     ],
     [
+      "blocks nothing if one voter has left and another hangs",
+      { views: MEMBERS.map(() => ["n1", "n3", "n5"]), delayMs: 3_600_000 },
+      false,
+    ],
+    [
+      "is covered if one voter has left and another is slow",
+      { views: MEMBERS.map(() => ["n1", "n3", "n5"]), leader: "n3", delayMs: 2_500 },
+      true,
+    ],
+    [
       "blocks nothing if its only voter is down",
       { views: [["n5"], ["n5"], ["n5"]], down: ["n5"] },
       false,
@@ -80,7 +113,7 @@ describe("a queue whose voters are not the cluster's members", () => {
   ])("%s", async (_title, queue, isCovered) => {
     const nodes = await connect(queue);
     expect(await isBackedUp(nodes)).toBe(isCovered);
-    const { steps } = await nodes.members.remove("n5");
+    const { steps } = await outcomeOf(nodes.members.remove("n5"));
     expect(steps.includes("n3, n4 vote in queue")).toBe(isCovered);
     expect(steps.join().includes("the queue was left out")).toBe(!isCovered);
   });
@@ -105,6 +138,6 @@ describe("a queue whose voters are not the cluster's members", () => {
   ])("is never left out if it %s", async (_title, queue) => {
     const nodes = await connect(queue);
     expect(await isBackedUp(nodes)).toBe(true);
-    await expect(nodes.members.remove("n5")).rejects.toThrow("without a vote");
+    await expect(outcomeOf(nodes.members.remove("n5"))).rejects.toThrow("without a vote");
   });
 });

@@ -218,10 +218,12 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     // This includes a node that is joining, which may vote already.
     const up = this.processes.processes.filter(({ isUp }) => isUp).map(({ id }) => id);
     const reports = await Promise.all(
-      up.map((id) => fetchStanding(this.known.transport, id, QUEUE).catch(() => undefined)),
+      up.map((id) =>
+        fetchStanding(this.known.transport, id, QUEUE, REPORT_TIMEOUT_MS).catch(() => undefined),
+      ),
     );
-    // A node that is only slow keeps its vote, and one that joins learns of its vote last.
-    const voting = up.filter((id, at) => id === change?.joins || reports[at]?.votes !== false);
+    // A silent node is down, as in the status. One that joins learns of its vote last.
+    const voting = up.filter((id, at) => id === change?.joins || reports[at]?.votes);
     const isLoss = (voters: readonly string[] = []): boolean =>
       voters.length > 0 &&
       !isDeepStrictEqual(new Set(voters), new Set(nodeIds)) &&
