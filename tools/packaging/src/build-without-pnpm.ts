@@ -6,9 +6,10 @@
 import { execFile } from "node:child_process";
 import { realpathSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import { completePackage } from "./complete-package.ts";
+import { runningPnpm } from "./pnpm.ts";
 import { publicPackages, ROOT } from "./workspace.ts";
 
 const TSUP = join(ROOT, "node_modules/tsup/dist/cli-default.js");
@@ -24,13 +25,12 @@ async function buildPackages(): Promise<void> {
   await Promise.all(Array.from({ length: availableParallelism() }, worker));
 }
 
-// pnpm also runs `prepare`, after every install. There, turbo builds what a command needs.
-const isPnpm = basename(process.env["npm_execpath"] ?? "").includes("pnpm");
 // npm sets this variable while it installs the dependencies of its temporary clone of a git URL.
 const { _PACOTE_NO_PREPARE_: gitUrl, INIT_CWD: installed } = process.env;
 const isTemporary = Boolean(gitUrl && installed && realpathSync(installed) === ROOT);
 
-if (!isPnpm) {
+// pnpm also runs `prepare`, after every install. There, turbo builds what a command needs.
+if (runningPnpm() === undefined) {
   await buildPackages();
   await import("./assemble.ts");
   if (isTemporary) completePackage(ROOT);
