@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pack } from "@quorate/packaging/pack";
 import { manifestOf, publicPackages, ROOT } from "@quorate/packaging/workspace";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { brokenLinksOfPackage } from "../src/broken-links.ts";
 
 const COMMIT = execFileSync("git", ["rev-parse", "HEAD"], { cwd: ROOT, encoding: "utf8" }).trim();
@@ -34,7 +34,7 @@ function expectToBeComplete(root) {
   const manifest = manifestOf(root);
   expect(manifest).toMatchObject({ version: VERSION, gitHead: COMMIT });
   expect(JSON.stringify(manifest)).not.toMatch(/workspace:|catalog:/);
-  const required = ["LICENSE", "docs/upgrading.md", ...manifest.files];
+  const required = ["LICENSE", "docs/upgrading.md", "docs/operations.md", ...manifest.files];
   expect(required.filter((file) => !existsSync(join(root, file)))).toEqual([]);
   for (const command of Object.values(manifest.bin ?? {})) {
     expect(spawnSync(join(root, command), ["--version"], { encoding: "utf8" })).toMatchObject({
@@ -64,6 +64,13 @@ describe("a tarball has its manual without broken links, and states its commit",
     const readme = readFileSync(join(root, "README.md"), "utf8");
     expect(readme).toContain("[`raft`](packages/raft/README.md)");
     expect(readme).toContain("](docs/images/playground.png)");
-    expect(readme).toContain("Contributing (see `CONTRIBUTING.md` in Quorate's repository)");
+    expect(readme).toContain("Contributing (`CONTRIBUTING.md` in Quorate's repository)");
   });
+});
+
+it("a script that npm started packs to the requested path too", () => {
+  // npm would ignore `--out` and succeed.
+  vi.stubEnv("npm_execpath", execFileSync("which", ["npm"], { encoding: "utf8" }).trim());
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expectToBeComplete(unpacked(join(ROOT, "packages/wal")));
 });

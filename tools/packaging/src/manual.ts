@@ -21,6 +21,7 @@ interface Layout {
 const INDEX = "docs/reference/index.md";
 const IN_EVERY_PACKAGE = [
   "installing",
+  "operations",
   "runtimes",
   "troubleshooting",
   "upgrading",
@@ -90,14 +91,16 @@ function mention({ text, target, anchor }: Link): string {
   const [, name, page] = /^packages\/([^/]+)\/(.+\.md)$/.exec(target) ?? [];
   const owner = name ?? PACKAGE_NAMES.find((each) => target.startsWith(`docs/reference/${each}`));
   const place = owner ? `\`@quorate/${owner}\`` : "Quorate's repository";
-  return `${text} (see \`${page ?? target}${anchor}\` in ${place})`;
+  return `${text} (\`${page ?? target}${anchor}\` in ${place})`;
 }
 
 /** The examples stay unchanged, because they must match the page's installation steps. */
 function withImportNote(page: string, { importPrefix }: Layout): string {
-  const other = importPrefix === "quorate/" ? "@quorate/" : "quorate/";
+  const isAllInOne = importPrefix === "quorate/";
+  const other = isAllInOne ? "@quorate/" : "quorate/";
   if (!page.includes(`from "${other}`)) return page;
-  const note = `> With this package installed, import \`${importPrefix}NAME\` instead of \`${other}NAME\`.`;
+  const form = isAllInOne ? "the all-in-one package" : "single packages";
+  const note = `> With ${form} installed, import \`${importPrefix}NAME\` instead of \`${other}NAME\`.`;
   return page.replace(/^# .*\n/, (title) => `${title}\n${note}\n`);
 }
 
