@@ -16,6 +16,13 @@ describe("the known nodes", () => {
     expect(calls).toEqual(["remove n1", "add n3"]);
   });
 
+  it("follow a name that returns with another address between two updates", () => {
+    const added: unknown[] = [];
+    const transport = { addPeer: (...peer) => void added.push(peer), removePeer: () => {} };
+    new KnownNodes(transport, { n1: at(1), n4: at(5) }).update({ n1: at(1), n4: at(4) });
+    expect(added).toEqual([["n4", at(4)]]);
+  });
+
   it("leave an application's own messages to the application", () => {
     const known = new KnownNodes({ addPeer: () => {}, removePeer: () => {} }, { n1: at(1) });
     const own = ["reload", null, {}, { n1: "drain" }, { database: at(5) }];

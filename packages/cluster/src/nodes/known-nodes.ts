@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   createTcpTransport,
   isLoopback,
@@ -81,13 +82,13 @@ export class KnownNodes<T extends PeerList = TcpTransport> {
     else this.transport.rejoin?.();
   };
 
-  /** Adds and removes peers. Connections to the remaining nodes are not affected. */
+  /** Adds, moves and removes peers. Connections to the remaining nodes are not affected. */
   update(addresses: NodeAddresses): void {
     const before = this.#addresses;
     this.#addresses = addresses;
     for (const id of Object.keys(before)) if (!addresses[id]) this.transport.removePeer(id);
     for (const [id, address] of Object.entries(addresses)) {
-      if (!before[id]) this.transport.addPeer(id, address);
+      if (!isDeepStrictEqual(before[id], address)) this.transport.addPeer(id, address);
     }
   }
 }
