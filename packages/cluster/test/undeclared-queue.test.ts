@@ -124,6 +124,12 @@ describe("a queue whose voters are not the cluster's members", () => {
     expect(await isBackedUp(nodes)).toBe(true);
   });
 
+  it("does not count the vote of a joining node that hangs", async () => {
+    const nodes = await connect({ views: MEMBERS.map(() => ["n3", "n5"]), delayMs: 3_600_000 });
+    await nodes.processes.keep({ nodeIds: ["n3"], change: { joins: "n5" } });
+    expect(await isBackedUp(nodes)).toBe(false);
+  });
+
   it("is covered before a dead voter's successor has received the joint configuration", async () => {
     const old = ["n2", "n3", "n4"];
     const nodes = await connect({ views: [[...old, "n5"], [...old, "n5"], old], leader: "n3" });

@@ -223,7 +223,9 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
       ),
     );
     // A silent node is down, as in the status. One that joins learns of its vote last.
-    const voting = up.filter((id, at) => id === change?.joins || reports[at]?.votes);
+    const voting = up.filter(
+      (id, at) => reports[at] && (reports[at].votes || id === change?.joins),
+    );
     const isLoss = (voters: readonly string[] = []): boolean =>
       voters.length > 0 &&
       !isDeepStrictEqual(new Set(voters), new Set(nodeIds)) &&
