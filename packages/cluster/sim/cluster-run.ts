@@ -293,20 +293,27 @@ class ClusterRun implements SwarmRun<Process> {
       log.transferLeadership(newNode.id).catch(() => {}); // It may have no vote yet.
       return false;
     };
-    if (!(await this.#operateUntil(transferOrFinish)) || !this.#wanted) return false;
+    // Faults would soon give the log another leader, so half of the runs wait for their end.
+    if (this.#context.random.next() < 0.5) await this.#operateUntil(() => false);
+    await this.#insistUntil(() => !this.#wanted || transferOrFinish());
+    if (!this.#wanted) return false;
     await this.#cancelJoin(newNode.id);
     return true;
   }
 
-  /** Resolves once the node is removed, even if the fault period ends first. */
-  async #cancelJoin(id: string): Promise<void> {
+  #cancelJoin(id: string): Promise<void> {
     this.#wanted = { joins: false, leaves: id };
     for (const name of this.#gateways) this.#restart(name);
-    if (await this.#operateUntil(() => !this.#wanted)) return;
+    return this.#insistUntil(() => !this.#wanted);
+  }
+
+  /** Like `#operateUntil`, but heals all faults and continues when their period ends. */
+  async #insistUntil(isDone: () => boolean): Promise<void> {
+    if (await this.#operateUntil(isDone)) return;
     const { world, nemesis, nodes } = this.#context;
     world.network.heal();
     nemesis.heal(nodes);
-    for (; this.#wanted; await world.sleep(OPERATOR_INTERVAL_MS)) this.#runCommands();
+    for (; !isDone(); await world.sleep(OPERATOR_INTERVAL_MS)) this.#runCommands();
   }
 
   #hasAddedStore(id: string): boolean {
