@@ -38,10 +38,11 @@ export function membersAfter(
 }
 
 /** The members, and any node that joins or whose join is being cancelled. Each may lead a log. */
-export function participantsOf({
-  nodeIds,
-  change,
-}: Pick<ClusterDirectory, "nodeIds" | "change">): readonly string[] {
+export function participantsOf(members: {
+  readonly nodeIds: readonly string[];
+  readonly change?: MemberChange | undefined;
+}): readonly string[] {
+  const { nodeIds, change } = members;
   return [...new Set([...nodeIds, change?.leaves ?? [], change?.joins ?? []].flat())];
 }
 
