@@ -5,6 +5,7 @@ import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it, vi } from "vitest";
 import { MemberList, type Members } from "../src/nodes/machines/member-list.ts";
 import {
+  RemoteNodes,
   RemoteProcess,
   type ServedProcess,
   serveProcess,
@@ -67,6 +68,23 @@ describe("the member list", () => {
       guests: { voters: ["n2"] },
       keys: { voters: ["n2", "n3"] },
     });
+  });
+});
+
+describe("the address in a request to add a node", () => {
+  it.each([
+    ["corrects that of a joining node", { change: { joins: "n2" } }, at(7_009)],
+    ["never moves a member", { nodeIds: ["n1", "n2"] }, at(7_002)],
+    ["never moves a node whose join is being cancelled", { change: { leaves: "n2" } }, at(7_002)],
+  ])("%s", async (_, state, expected) => {
+    await using store = await startLocalKv();
+    const members = new MemberList(await store.client(), ["n1"], FOUNDED.addresses);
+    await members.keep({ ...state, addresses: { n1: at(7_001), n2: at(7_002) } });
+    const transport = createMemoryNetwork().transport("g1");
+    const nodes = new RemoteNodes({ members, founders: ["n1"] }, "cluster", transport);
+    await nodes.expect({ id: "n2", address: at(7_009) });
+    await members.read();
+    expect(members.addresses).toEqual({ n1: at(7_001), n2: expected });
   });
 });
 

@@ -305,7 +305,9 @@ export class RemoteNodes {
       throw new ClusterError("invalid-option", message);
     }
     const { id, address } = newNode;
-    const { addresses } = await this.#members.read();
+    const { nodeIds, change, addresses } = await this.#members.read();
+    // A request with a name in use is about to be rejected, and must not move that node.
+    if (nodeIds.includes(id) || id === change?.leaves) return;
     const { host, port } = addresses[id] ?? {};
     if (host === address.host && port === address.port) return;
     await this.#members.keep({ addresses: { ...addresses, [id]: address } });
