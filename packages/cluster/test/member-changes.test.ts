@@ -219,4 +219,24 @@ describe("a membership change", () => {
     });
     expect(next.begun).toBeUndefined();
   });
+
+  it("is not taken for a request that names another new node, on any gateway", async () => {
+    const add = (id: string) => ({ joins: true, newNode: { id, address: { host: id, port: 1 } } });
+    const release = hold();
+    const [first, early] = [changes.change(add("n4")), changes.change(add("n5"))];
+    const rejected = [early.catch((error: Error) => error.message)];
+    await nodes.noted;
+    for (const gateway of [changes, begin()])
+      rejected.push(gateway.change(add("n5")).catch((error: Error) => error.message));
+    const repeated = changes.change(add("n4"));
+    release();
+    const conflict = "n4 is joining: wait until that is done, or remove n4 to cancel it";
+    expect(await Promise.all(rejected)).toEqual([
+      "another change is starting: wait until that is done",
+      conflict,
+      conflict,
+    ]);
+    expect(await repeated).toBe(await first);
+    expect((await changes.change(add("n5"))).nodeIds).toEqual(["n1", "n2", "n3", "n4", "n5"]);
+  });
 });

@@ -161,8 +161,10 @@ export class MemberChanges {
   async change(wanted: WantedChange): Promise<ChangedMembers> {
     if (this.#isStopped) throw new ChangeRejected(STOPPING);
     const before = this.#run;
-    if (before && isSame(before.wanted, wanted)) return before.result as Promise<ChangedMembers>;
     const { change: pending } = this.#nodes.folder;
+    const joining = before?.wanted.newNode?.id ?? pending?.joins;
+    if (joining && wanted.newNode && wanted.newNode.id !== joining) throw conflictWith(pending);
+    if (before && isSame(before.wanted, wanted)) return before.result as Promise<ChangedMembers>;
     // An automatic repair may have started without being recorded yet.
     const repairs = before?.wanted.repairs;
     const current = pending ?? (repairs === undefined ? undefined : { repairs });
