@@ -11,6 +11,7 @@ import { serveVotes } from "../src/nodes/node-votes.ts";
 
 const SHARD = "shard-1";
 const ADD: WantedChange = { joins: true };
+const add = (id: string) => ({ joins: true, newNode: { id, address: { host: id, port: 1 } } });
 const remove = (leaves: string): WantedChange => ({ joins: false, leaves });
 const replace = (leaves: string): WantedChange => ({ joins: true, leaves });
 
@@ -221,7 +222,6 @@ describe("a membership change", () => {
   });
 
   it("is not taken for a request that names another new node, on any gateway", async () => {
-    const add = (id: string) => ({ joins: true, newNode: { id, address: { host: id, port: 1 } } });
     const release = hold();
     const [first, early] = [changes.change(add("n4")), changes.change(add("n5"))];
     const rejected = [early.catch((error: Error) => error.message)];
@@ -238,5 +238,16 @@ describe("a membership change", () => {
     ]);
     expect(await repeated).toBe(await first);
     expect((await changes.change(add("n5"))).nodeIds).toEqual(["n1", "n2", "n3", "n4", "n5"]);
+  });
+
+  it("that was resumed, and that another gateway has finished, is not taken for the next one", async () => {
+    await nodes.keep({ change: { joins: "n4" } });
+    const release = hold();
+    changes.resume();
+    await nodes.keep({ change: undefined, nodeIds: ["n1", "n2", "n3", "n4"] });
+    const next = changes.change(add("n5"));
+    release();
+    await expect(next).rejects.toMatchObject({ code: "not-ready" });
+    await changes.stop();
   });
 });

@@ -71,6 +71,8 @@ export interface MemberDependencies {
 
 interface Run {
   readonly wanted: Operation;
+  /** The new node's name, if it was known at the start. The run can outlive its record. */
+  readonly joining: string | undefined;
   readonly abort: AbortController;
   readonly result: Promise<ChangedMembers | NodeRepair>;
 }
@@ -162,7 +164,7 @@ export class MemberChanges {
     if (this.#isStopped) throw new ChangeRejected(STOPPING);
     const before = this.#run;
     const { change: pending } = this.#nodes.folder;
-    const joining = before?.wanted.newNode?.id ?? pending?.joins;
+    const joining = before?.joining ?? pending?.joins;
     if (joining && wanted.newNode && wanted.newNode.id !== joining) throw conflictWith(pending);
     if (before && isSame(before.wanted, wanted)) return before.result as Promise<ChangedMembers>;
     // An automatic repair may have started without being recorded yet.
@@ -257,7 +259,8 @@ export class MemberChanges {
     const steps: string[] = [];
     const execute = (): Promise<T> => work(steps, abort.signal);
     const result = before ? before.then(execute, execute) : execute();
-    const run = { wanted, abort, result };
+    const joining = wanted.newNode?.id ?? this.#nodes.folder.change?.joins;
+    const run = { wanted, joining, abort, result };
     this.#run = run;
     this.#steps = steps;
     this.#failure = undefined;
