@@ -60,6 +60,8 @@ describe.each(["raft", "paxos"])(
   { timeout: 240_000 },
   (algorithm) => {
     const SOON = { timeout: 30_000, interval: 100 };
+    // A node rests 50 times as long as its last snapshot took, which can be seconds on a busy disk.
+    const AFTER_REST = { ...SOON, timeout: 180_000 };
     let scratch;
     beforeAll(async () => {
       scratch = await bundleBoth("upgrade-timers.mjs", "0d45091");
@@ -108,7 +110,7 @@ describe.each(["raft", "paxos"])(
           const { appliedIndex } = await inspect(others[0]);
           for (const other of others) {
             await expect
-              .poll(async () => (await inspect(other)).snapshotIndex, SOON)
+              .poll(async () => (await inspect(other)).snapshotIndex, AFTER_REST)
               .toBeGreaterThanOrEqual(appliedIndex);
           }
           await start(at, release, options);
