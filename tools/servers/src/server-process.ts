@@ -7,8 +7,8 @@ export type Ready = { readonly says: string } | { readonly answers: () => Promis
 
 /** Characters of output retained for error messages. The readiness line must be shorter. */
 const KEPT_CHARACTERS = 4_000;
-/** Startup timeout. Shorter than the one-minute test hook timeout, so no hook leaks a server. */
-const START_WITHIN_MS = 45_000;
+/** Startup timeout. Shorter than the two-minute test hook timeout, so no hook leaks a server. */
+const START_WITHIN_MS = 105_000;
 /** Interval between readiness probes, for a server that logs no readiness line. */
 const ASK_EACH_MS = 20;
 
