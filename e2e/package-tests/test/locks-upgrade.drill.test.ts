@@ -8,7 +8,7 @@ const noRedis = hasProgram("redis-server")
   ? undefined
   : "no redis-server (apt-get install redis-server)";
 
-const RELEASES = ["2b3ba1d", "8824a718", "63be3c9d"];
+const RELEASES = ["2b3ba1d", "8824a718", "63be3c9d", "2fda61ce"];
 
 const SERVERS = [
   { server: "Redis", missing: noRedis, start: () => startRedis([]) },

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
-const RELEASES = ["8824a718", "63be3c9d"];
+const RELEASES = ["8824a718", "63be3c9d", "2fda61ce"];
 const NAMES = ["n1", "n2", "n3"];
 const until = (check) => vi.waitFor(check, { timeout: 60_000, interval: 100 });
 

@@ -4,9 +4,10 @@ import { freePort } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
+const RELEASES = ["2b3ba1d", "63be3c9d", "2fda61ce"];
 const NAMES = ["n1", "n2", "n3"];
 
-describe.each(["2b3ba1d", "63be3c9d"])("a rolling upgrade of replicate() from %s", (release) => {
+describe.each(RELEASES)("a rolling upgrade of replicate() from %s", (release) => {
   let scratch;
   beforeAll(async () => {
     scratch = await bundleBoth("upgrade-replica.mjs", release);
@@ -181,7 +182,7 @@ describe.each(["raft", "paxos"])(
   },
 );
 
-test.each(["8824a718", "63be3c9d"])(
+test.each(["8824a718", "63be3c9d", "2fda61ce"])(
   "nodes and clients of %s work through failed timers and a version without migrate",
   { timeout: 240_000 },
   async (oldRelease) => {
