@@ -6,9 +6,10 @@ import { Session } from "../session/session.ts";
 import type { SessionContext } from "../session/session-context.ts";
 import { TransportError } from "../transport-error.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
-import { type Greeting, PROGRESS_INTERVAL_MS } from "./greeting.ts";
+import type { Greeting } from "./greeting.ts";
 import { Inbox, type InboxContext } from "./inbox.ts";
 import { Outbox } from "./outbox.ts";
+import { ProgressReports } from "./progress-reports.ts";
 
 /** Keep-alives and the pacer use the ping IDs up to this one. */
 const LAST_RESERVED_PING_ID = 1;
@@ -28,17 +29,13 @@ export class Connection {
   readonly #keepAliveMs: number;
   readonly #inbox: Inbox;
   readonly #outbox: Outbox;
+  readonly #progress: ProgressReports;
   readonly #decoder: FrameDecoder;
   readonly #onClosed: (error: TransportError) => void;
   #bytesReceived = 0;
   #bytesAtLastCheck = 0;
   /** The last ping of `probe` or `end`. Its reply shows that all earlier frames were handled. */
   #challenge = { id: LAST_RESERVED_PING_ID, isAnswered: false };
-  /** The time of the first input since the last write, and the number of writes by then. */
-  #unansweredSinceMs = 0;
-  #writesAtLastInput = -1;
-  #peerWantsProgress: boolean;
-  #burstStartMs = -Infinity;
   #lastKind = 0;
   #pinged = false;
   #timer: Timer | undefined;
@@ -55,7 +52,11 @@ export class Connection {
     onClosed: (error: TransportError) => void,
   ) {
     this.remote = remote;
-    this.#peerWantsProgress = remote.wantsProgress === true;
+    this.#progress = new ProgressReports(
+      context.clock,
+      remote.keepAliveMs ?? keepAliveMs,
+      remote.wantsProgress === true,
+    );
     this.#socket = socket;
     this.#context = context;
     this.#keepAliveMs = keepAliveMs;
@@ -69,9 +70,10 @@ export class Connection {
         this.#lastKind = kind;
         if (kind !== FRAME.PONG) return;
         if (id === this.#challenge.id) this.#challenge.isAnswered = true;
-        if (id === WANTS_PROGRESS_ID) this.#peerWantsProgress = true;
+        if (id === WANTS_PROGRESS_ID) this.#progress.areWanted = true;
       },
     );
+    socket.on("data", () => this.#progress.read(!this.#inbox.isEmpty));
     this.#inbox = new Inbox(socket, context, (chunk, untilMs) =>
       outsideTraces(() => this.#receive(chunk, untilMs)),
     );
@@ -177,9 +179,11 @@ export class Connection {
 
   #receive(chunk: Uint8Array, untilMs: number): Uint8Array | undefined {
     if (this.#isClosed) return undefined;
-    if (this.#isReportDue()) {
-      const isOneWay = (this.#decoder.incompleteKind ?? this.#lastKind) === FRAME.MESSAGE;
-      if (isOneWay && this.#inbox.mustCatchUp(chunk)) return chunk;
+    const { incompleteKind } = this.#decoder;
+    if (this.#progress.isDue(this.#outbox.writes, incompleteKind)) {
+      const isOneWay = (incompleteKind ?? this.#lastKind) === FRAME.MESSAGE;
+      if (isOneWay && this.#progress.mustCatchUp(this.#socket, chunk, !this.#inbox.isEmpty))
+        return chunk;
       this.#reportProgress();
     }
     this.#bytesReceived += chunk.length;
@@ -190,6 +194,7 @@ export class Connection {
       const rest = this.#decoder.push(chunk, mustYield);
       this.#bytesReceived -= rest?.length ?? 0;
       if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
+      this.#progress.handled();
       this.#checkQueue();
       return rest;
     } catch (error) {
@@ -199,27 +204,10 @@ export class Connection {
     }
   }
 
-  /**
-   * Whether there was an interval with input but no output. The peer then needs a `PONG`, because
-   * its own ping waits behind its data.
-   */
-  #isReportDue(): boolean {
-    const nowMs = this.#context.clock.now();
-    const { incompleteKind } = this.#decoder;
-    if (this.#outbox.writes !== this.#writesAtLastInput) this.#unansweredSinceMs = nowMs;
-    this.#writesAtLastInput = this.#outbox.writes;
-    if (incompleteKind === undefined) this.#burstStartMs = this.#inbox.resumedAtMs;
-    const silentMs = nowMs - this.#unansweredSinceMs;
-    if (silentMs >= (this.remote.keepAliveMs ?? this.#keepAliveMs)) return true;
-    const isAwaited = this.#peerWantsProgress || incompleteKind === FRAME.REQUEST;
-    return isAwaited && Math.min(silentMs, nowMs - this.#burstStartMs) >= PROGRESS_INTERVAL_MS;
-  }
-
   #reportProgress(): void {
     this.#outbox.push(FRAME.PONG, 0, 0, NO_BYTES);
     this.#outbox.flush();
-    this.#writesAtLastInput = this.#outbox.writes;
-    this.#unansweredSinceMs = this.#context.clock.now();
+    this.#progress.sent(this.#outbox.writes);
   }
 
   /** Bounds the replies that cannot be dropped, such as failures, which a peer's frames trigger. */

@@ -1,14 +1,8 @@
 import type { Socket } from "node:net";
 import type { Clock, Timer } from "@quorate/runtime";
 import { SLICE_MS } from "../session/incoming-requests.ts";
-import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import type { AcceptPriority } from "./accept-priority.ts";
 import type { Platform } from "./platform.ts";
-
-/** After this long without reading, the kernels may hold the backlog of a sender that has exited. */
-const GAP_MS = 3 * SLICE_MS;
-/** With a smaller backlog, the last read has emptied the kernel's buffer. */
-const MIN_BACKLOG_BYTES = 8 * 1_024;
 
 /** The state that all inboxes of one transport share. */
 export interface InboxContext {
@@ -19,7 +13,10 @@ export interface InboxContext {
   readonly readAhead: { bytes: number; inboxes: number };
 }
 
-/** Handles the frames of a chunk until `untilMs`. Returns the rest, if any. */
+/**
+ * Handles the frames of a chunk until `untilMs`, and returns the rest, if any. If it returns the
+ * chunk itself, the inbox only reads for the time of a slice, and then passes the chunk again.
+ */
 type ChunkListener = (chunk: Uint8Array, untilMs: number) => Uint8Array | undefined;
 
 /**
@@ -27,8 +24,6 @@ type ChunkListener = (chunk: Uint8Array, untilMs: number) => Uint8Array | undefi
  * may exit, and any frame sent to it then makes the kernels discard what they still hold.
  */
 export class Inbox {
-  /** When input last started again after a gap. */
-  resumedAtMs: number = -Infinity;
   readonly #socket: Socket;
   readonly #context: InboxContext;
   readonly #onChunk: ChunkListener;
@@ -37,9 +32,7 @@ export class Inbox {
   readonly #onEmpty: (() => void)[] = [];
   /** The time that listeners have taken since this inbox last yielded. */
   #busyMs = 0;
-  #readAtMs: number;
   #wait: Timer | undefined;
-  #hadGap = false;
   #isCatchingUp = false;
 
   constructor(socket: Socket, context: InboxContext, onChunk: ChunkListener) {
@@ -47,7 +40,6 @@ export class Inbox {
     this.#context = context;
     this.#onChunk = onChunk;
     this.#maxBytes = context.platform.maxReadAheadBytes;
-    this.#readAtMs = context.clock.now();
     socket.on("data", (chunk: Buffer) => this.add(chunk));
     socket.on("close", () => {
       this.#wait?.cancel();
@@ -59,17 +51,6 @@ export class Inbox {
     return this.#chunks.length === 0;
   }
 
-  /**
-   * For the listener to call before it writes. If the kernels may hold more of a sender that has
-   * exited, returns true. The listener then returns its chunk, and gets it again after some reading.
-   */
-  mustCatchUp(chunk: Uint8Array): boolean {
-    const hasBacklog = chunk.length >= MIN_BACKLOG_BYTES || !this.isEmpty;
-    this.#isCatchingUp = this.#hadGap && hasBacklog && this.#socket.readable;
-    this.#hadGap = false;
-    return this.#isCatchingUp;
-  }
-
   /** Calls `then` after the chunks that have arrived. */
   afterChunks(then: () => void): void {
     if (this.isEmpty) then();
@@ -77,13 +58,7 @@ export class Inbox {
   }
 
   add(chunk: Uint8Array): void {
-    const { acceptPriority, clock, readAhead } = this.#context;
-    const nowMs = clock.now();
-    if (nowMs - this.#readAtMs >= GAP_MS) {
-      this.#hadGap = true;
-      if (this.isEmpty) this.resumedAtMs = nowMs;
-    }
-    this.#readAtMs = nowMs;
+    const { acceptPriority, readAhead } = this.#context;
     const mustWait = !this.isEmpty || this.#leftMs <= 0 || acceptPriority.isActive;
     const rest = mustWait ? chunk : this.#pass(chunk);
     if (!rest) return;
@@ -101,9 +76,8 @@ export class Inbox {
     const { clock } = this.#context;
     const startMs = clock.now();
     const rest = this.#onChunk(chunk, startMs + this.#leftMs);
-    this.#readAtMs = clock.now();
-    this.#busyMs += this.#readAtMs - startMs;
-    if (this.#busyMs >= DEFAULT_FLUSH_TIMEOUT_MS) this.#hadGap = true;
+    this.#busyMs += clock.now() - startMs;
+    this.#isCatchingUp = rest === chunk;
     return rest;
   }
 
