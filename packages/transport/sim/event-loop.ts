@@ -59,6 +59,7 @@ export class EventLoop implements Clock {
   #callbacks: Iterator<Callback> | undefined;
   #isWoken = false;
   #busyUntilMs = 0;
+  #stalledMs = 0;
 
   constructor(world: World) {
     this.#world = world;
@@ -75,6 +76,12 @@ export class EventLoop implements Clock {
   /** Blocks the process. */
   work(ms: number): void {
     this.#busyUntilMs = this.now() + ms;
+  }
+
+  /** Blocks the process for a reason that the transport cannot prevent. */
+  stall(ms: number): void {
+    this.work(ms);
+    this.#stalledMs += ms;
   }
 
   setTimer(delayMs: number, fire: Callback): Timer {
@@ -109,10 +116,12 @@ export class EventLoop implements Clock {
     while (this.#isWoken) {
       this.#isWoken = false;
       const startMs = this.now();
+      this.#stalledMs = 0;
       yield* this.#due.splice(0);
       for (const handle of Array.from(this.handles)) yield* handle.poll();
       yield* this.#immediates.splice(0);
-      this.longestIterationMs = Math.max(this.longestIterationMs, this.now() - startMs);
+      const iterationMs = this.now() - startMs - this.#stalledMs;
+      this.longestIterationMs = Math.max(this.longestIterationMs, iterationMs);
     }
     this.#callbacks = undefined;
   }

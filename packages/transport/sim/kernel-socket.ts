@@ -8,6 +8,8 @@ export interface LinkOptions {
   readonly bufferBytes: number;
   /** Linux lets a process read what arrived before a reset, until it writes. Others do not. */
   readonly readsAfterReset: boolean;
+  /** Whether a proxy closes both directions when it has forwarded a FIN, as nginx does. */
+  readonly closesAtFin?: boolean;
 }
 
 /** A segment takes at most this long on the link. */
@@ -60,6 +62,8 @@ export class KernelSocket {
   #fin: "none" | "queued" | "sent" = "none";
   #isTransmitting = false;
   #isClosed = false;
+  /** Whether the proxy has closed its socket to this end. */
+  #isOrphaned = false;
 
   static pair(world: World, link: LinkOptions, random: Random): [KernelSocket, KernelSocket] {
     const near = new KernelSocket(world, link, random);
@@ -136,7 +140,15 @@ export class KernelSocket {
     if (this.#isTransmitting || this.isReset || this.isGone) return;
     if (this.#unsent.bytes === 0 && this.#fin === "queued") {
       this.#fin = "sent";
-      this.#toPeer((peer) => (peer.hasReceivedFin = !peer.isReset));
+      this.#toPeer((peer) => {
+        peer.hasReceivedFin = !peer.isReset;
+        if (!this.#link.closesAtFin || peer.#isOrphaned || this.#isOrphaned) return;
+        peer.#isOrphaned = true;
+        peer.#toPeer((near) => {
+          near.#isOrphaned = true;
+          near.hasReceivedFin = !near.isReset;
+        });
+      });
     }
     if (this.#unsent.bytes === 0 || this.#windowBytes === 0) return;
     const maxBytes = this.#random.next() < 0.2 ? 20 : this.#link.bytesPerMs * SEGMENT_MS;
@@ -147,8 +159,10 @@ export class KernelSocket {
     this.#world.at(this.#world.nowMs + segment.length / this.#link.bytesPerMs, () => {
       this.#isTransmitting = false;
       this.#bufferedBytes -= segment.length;
+      const isOrphaned = this.#isOrphaned;
       this.#toPeer((peer) => {
-        if (peer.#isClosed || peer.isReset) peer.#abort();
+        if (isOrphaned || peer.#isOrphaned) peer.#toPeer((near) => near.reset());
+        else if (peer.#isClosed || peer.isReset) peer.#abort();
         else peer.#unread.add(segment);
       });
       this.onChange();

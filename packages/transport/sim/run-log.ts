@@ -10,6 +10,10 @@ export const SITUATIONS = [
   "a silent peer was found",
   "a duplicate was refused",
   "a stream was completed",
+  "a stream was delivered by a stop",
+  "a listener stopped its node",
+  "a draining node rejected a call",
+  "a drain was cut",
 ] as const;
 
 /** What happened in one run, and the first check that failed. */

@@ -3,6 +3,7 @@ import type { PeerEvent } from "../src/peer-event.ts";
 import { checkedTcpOptions } from "../src/tcp/options.ts";
 import { SocketTransport } from "../src/tcp/tcp-transport.ts";
 import { EventLoop, type World } from "./event-loop.ts";
+import type { Ledger } from "./ledger.ts";
 import type { RunLog } from "./run-log.ts";
 import { READ_BYTES, SimulatedSocket, type SimulatedSockets } from "./simulated-sockets.ts";
 import { MAX_WORK_MS, NAMES, type Plan } from "./tcp-plan.ts";
@@ -15,6 +16,7 @@ export interface Setting {
   readonly sockets: SimulatedSockets;
   readonly plan: Plan;
   readonly log: RunLog;
+  readonly ledger: Ledger;
   readonly random: Random;
 }
 
@@ -37,14 +39,18 @@ export class TcpNode {
   /** Whether it has left its peers no work. */
   hasStoppedCleanly = false;
   readonly #setting: Setting;
+  readonly #options: Plan["options"];
+  #runningHandlers = 0;
+  #awaitedCalls = 0;
 
   /** With `onlyPeer`, it is a client of that node alone. */
   constructor(name: string, setting: Setting, onlyPeer?: string) {
     const { world, sockets, plan, log, random } = setting;
     const addressOf = (id: string): { port: number } => ({ port: 1 + NAMES.indexOf(id) });
     const peers = onlyPeer ? [onlyPeer] : plan.servers;
+    this.#options = { ...plan.options, ...(plan.isUneven && name === "c" && doubledLimits(plan)) };
     const options = checkedTcpOptions({
-      ...plan.options,
+      ...this.#options,
       nodeId: name,
       clusterId: "simulated",
       peers: Object.fromEntries(peers.map((id) => [id, addressOf(id)])),
@@ -78,6 +84,24 @@ export class TcpNode {
     this.loop.setImmediate(() => void Promise.resolve().then(program).catch(fail));
   }
 
+  /** Blocks the process for work that a peer has caused. */
+  work(ms: number, peer: string): void {
+    this.loop.work(ms);
+    this.servedAtMs.set(peer, this.loop.now());
+  }
+
+  /** Runs a handler, which must finish in the end, and for which a drain must wait. */
+  async handle<Result>(handler: () => Promise<Result>): Promise<Result> {
+    this.#runningHandlers++;
+    return handler().finally(() => this.#runningHandlers--);
+  }
+
+  /** Runs a call that must finish in the end. */
+  async await(call: () => Promise<unknown>): Promise<void> {
+    this.#awaitedCalls++;
+    await call().finally(() => this.#awaitedCalls--);
+  }
+
   isConnectedTo(peer: string): boolean {
     return this.peers.get(peer)?.state === "up";
   }
@@ -97,13 +121,15 @@ export class TcpNode {
   /** Stops and exits. Returns whether the flush has used all its time. */
   async stop(): Promise<boolean> {
     const { log, plan } = this.#setting;
-    const { flushTimeoutMs = 30_000 } = plan.options;
+    const { flushTimeoutMs = 30_000, drainTimeoutMs = 0 } = plan.options;
     this.isRunning = false;
     this.endedAtMs = this.loop.now();
     const overdue = (): void => log.check(false, `stop() of ${this.name} exceeds its limit`);
-    const deadline = this.loop.setTimer(flushTimeoutMs + MAX_ITERATION_MS, overdue);
+    const limitMs = drainTimeoutMs + flushTimeoutMs + (drainTimeoutMs ? 2 : 1) * MAX_ITERATION_MS;
+    const deadline = this.loop.setTimer(limitMs, overdue);
     await this.transport.stop();
     deadline.cancel();
+    if (drainTimeoutMs > 0) this.#checkDrain(drainTimeoutMs);
     await this.wait(1); // For the `close` events.
     const left = this.loop.handles.size + this.loop.timers.size;
     log.check(left === 0, `${left} sockets or timers keep ${this.name} alive after stop()`);
@@ -127,7 +153,7 @@ export class TcpNode {
 
   checkLimits(): void {
     const { log, plan } = this.#setting;
-    const { maxQueuedBytesPerPeer, maxRequestsInFlightPerPeer, maxStreamsPerPeer } = plan.options;
+    const { maxQueuedBytesPerPeer, maxRequestsInFlightPerPeer, maxStreamsPerPeer } = this.#options;
     const atMost = (what: string, value: number, limit: number): void =>
       log.check(value <= limit, `${this.name} has ${value} ${what}, above ${limit}`);
     const { sockets } = this;
@@ -146,6 +172,8 @@ export class TcpNode {
 
   /** Describes what is left to do, if the node is not idle and connected to all others. */
   unfinished(): string | undefined {
+    const waiting = this.#runningHandlers + this.#awaitedCalls;
+    if (waiting > 0) return `${waiting} handlers or calls of ${this.name} hang`;
     const { peers } = this.transport.metrics();
     const idle = Object.values(peers).filter(
       (peer) => peer.state === "connected" && peer.requestsInFlight + peer.openStreams === 0,
@@ -155,4 +183,23 @@ export class TcpNode {
       return undefined;
     return `${this.name} has ${this.sockets.length} sockets, and the peers ${JSON.stringify(peers)}`;
   }
+
+  #checkDrain(drainTimeoutMs: number): void {
+    const { log, plan } = this.#setting;
+    const cut = this.transport.explain().find((each) => each.includes("drainTimeoutMs"));
+    if (cut === undefined) {
+      log.check(this.#runningHandlers === 0, `the drain of ${this.name} has left handlers behind`);
+      return;
+    }
+    log.reach("a drain was cut");
+    const isDue = !plan.isGentle && this.loop.now() - this.endedAtMs >= drainTimeoutMs;
+    log.check(isDue, `a drain did not finish its work: ${cut}`);
+  }
+}
+
+function doubledLimits({ options }: Plan): Partial<Plan["options"]> {
+  return {
+    maxMessageBytes: 2 * options.maxMessageBytes,
+    maxQueuedBytesPerPeer: 2 * options.maxQueuedBytesPerPeer,
+  };
 }

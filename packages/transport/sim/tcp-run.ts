@@ -3,11 +3,13 @@ import { seededRandom, setLogger } from "@quorate/runtime";
 import type { TransportDiagnostic } from "../src/tcp/diagnostics.ts";
 import { MAX_FLUSH_MS } from "../src/tcp/options.ts";
 import { World } from "./event-loop.ts";
+import { Ledger } from "./ledger.ts";
 import { RunLog } from "./run-log.ts";
 import { SimulatedSockets } from "./simulated-sockets.ts";
+import { StreamTraffic } from "./stream-traffic.ts";
 import { MAX_ITERATION_MS, type Setting, TcpNode } from "./tcp-node.ts";
-import { generatePlan, NAMES, PLAN_MS, type Step } from "./tcp-plan.ts";
-import { Traffic } from "./traffic.ts";
+import { generatePlan, isDisruptive, NAMES, PLAN_MS, type Step } from "./tcp-plan.ts";
+import { SMALL, Traffic } from "./traffic.ts";
 
 const CHANNELS = ["up", "down", "refused", "unreachable", "violation"];
 const CHECK_INTERVAL_MS = 250;
@@ -15,17 +17,25 @@ const CHECK_INTERVAL_MS = 250;
 const SETTLE_MS = 600_000;
 /** The default `handshakeTimeoutMs`, for which the greeting of a dead node can be on its way. */
 const HANDSHAKE_MS = 3_000;
+/** Longer than the shortest `keepAliveMs` of a plan, and than the patience of `stop()`. */
+const STALL_MS = 1_200;
+/** More connections than a plan's `maxHandshakes`. */
+const CHURN_ROUNDS = 20;
 
 /** Runs one plan: starts and ends the processes, and judges what they conclude about each other. */
 export class TcpRun {
   readonly setting: Setting;
   readonly faults: Record<string, number> = {};
   readonly #log: RunLog;
+  readonly #ledger: Ledger;
   readonly #traffic: Traffic;
+  readonly #streams: StreamTraffic;
   /** All processes except duplicates, in the order of their starts. */
   readonly #nodes: TcpNode[] = [];
   /** When all connections of a node, or one between two nodes, were last aborted. */
   readonly #resetAtMs = new Map<string, number>();
+  /** When the last stall of each node ends. */
+  readonly #stalledUntilMs = new Map<string, number>();
   readonly #duplicated = new Set<string>();
 
   constructor(seed: string | number) {
@@ -34,8 +44,14 @@ export class TcpRun {
     const plan = generatePlan(random.fork("plan"));
     const sockets = new SimulatedSockets(world, plan.link, random.fork("sockets"));
     this.#log = new RunLog(world);
-    this.setting = { world, plan, sockets, random, log: this.#log };
-    this.#traffic = new Traffic(this.setting, (...call) => this.#isDisturbed(...call));
+    this.#ledger = new Ledger(this.#log);
+    this.setting = { world, plan, sockets, random, log: this.#log, ledger: this.#ledger };
+    this.#traffic = new Traffic(
+      this.setting,
+      (node, peer, sinceMs) =>
+        this.#isDisturbed(node, peer, sinceMs) || this.#hasStalled([node.name, peer], sinceMs),
+    );
+    this.#streams = new StreamTraffic(this.setting, this.#traffic);
   }
 
   async run(only: readonly number[] | undefined): Promise<void> {
@@ -69,6 +85,7 @@ export class TcpRun {
       for (const node of this.#nodes.filter(({ isRunning }) => isRunning)) {
         node.checkLimits();
         this.#checkDeadPeers(node);
+        for (const peer of this.#healthyPeers(node)) this.#ledger.checkQuiet(node, peer);
       }
       if (world.nowMs > SETTLE_MS) log.check(false, `in the end, ${this.#unfinished()}`);
     }
@@ -93,10 +110,11 @@ export class TcpRun {
     this.#log.note(`${name} starts`);
     // The predecessor has lost what it had read ahead from senders that were told of the risk.
     for (const sender of this.#nodes) {
-      if (sender.loop.hasExited && doubtOf(sender, name)) this.#traffic.excuse(sender, name);
+      if (sender.loop.hasExited && doubtOf(sender, name)) this.#ledger.excuse(sender, name);
     }
     this.#nodes.push(node);
     this.#traffic.serve(node);
+    this.#streams.serve(node);
     // With a short flushTimeoutMs, progress reports start with the first patient request.
     const mustAsk = (this.setting.plan.options.flushTimeoutMs ?? Infinity) < MAX_FLUSH_MS;
     node.transport.onPeer(({ peer, state }) => {
@@ -104,8 +122,15 @@ export class TcpRun {
     });
     node.run(async () => {
       await node.start();
+      if (this.setting.plan.isUneven && name === "c") this.#sendOversized(node, "a");
       await Promise.all([mustAsk && this.#poll(node), program?.(node)]);
     });
+  }
+
+  #sendOversized(node: TcpNode, to: string): void {
+    const message = new Uint8Array(this.setting.plan.options.maxMessageBytes + 1);
+    if (!node.transport.send(to, "message", message)) return;
+    this.#ledger.account(node, to).missing.add(message);
   }
 
   async #poll(node: TcpNode): Promise<void> {
@@ -114,41 +139,110 @@ export class TcpRun {
   }
 
   async #take(node: TcpNode, step: Step, steps: readonly Step[]): Promise<void> {
-    const { kind, from, to, pauseMs } = step;
-    const { world } = this.setting;
+    const { kind, from, to } = step;
+    const peer = this.#current(to);
     this.#log.note(`step ${step.number}: ${kind}, from ${from} to ${to}`);
     this.faults[kind] = (this.faults[kind] ?? 0) + 1;
     switch (kind) {
       case "messages":
         this.#traffic.messages(node, to, step);
         return this.#traffic.requests(node, to);
+      case "notes":
+        return this.#traffic.messages(node, to, step);
+      case "crowd":
+        for (const name of NAMES.filter((each) => each !== to)) {
+          this.#in(name, async (sender) => this.#traffic.messages(sender, to, step));
+        }
+        return;
       case "requests":
         return this.#traffic.requests(node, to, step);
-      case "stream":
-        return this.#traffic.stream(node, to, step);
-      case "unread stream":
-        return this.#traffic.unreadStream(node, to);
       case "protocols":
         return this.#traffic.protocols(node, to);
-      case "script":
-        return this.#script(node, step, 2);
+      case "stream":
+        return this.#streams.echo(node, to, step);
+      case "small chunks":
+        return this.#streams.smallChunks(node, to, step);
+      case "subscription":
+        return this.#streams.subscription(node, to);
+      case "rows":
+        return peer.isRunning ? this.#streams.rows(node, peer, step) : undefined;
+      case "upload":
+        return peer.isRunning ? this.#streams.upload(node, peer, step) : undefined;
       case "duplicate":
         return this.#duplicate(node, to, steps);
-      case "reset":
-        this.#resetAtMs.set(from, world.nowMs);
-        for (const socket of node.sockets) socket.kernel.reset();
-        return;
+      default:
+        return this.#disrupt(node, peer, step);
+    }
+  }
+
+  async #disrupt(node: TcpNode, peer: TcpNode, step: Step): Promise<void> {
+    const { kind, from, to, pauseMs } = step;
+    const { world, plan } = this.setting;
+    const restart = async (stopping: TcpNode): Promise<void> => {
+      if (!stopping.isRunning) return;
+      await this.#stop(stopping);
+      world.at(stopping.exitedAtMs + pauseMs, () => this.#start(stopping.name));
+    };
+    switch (kind) {
+      case "script":
+        return this.#script(node, step, 2);
       case "stop":
-        await this.#stop(node);
-        break;
+        return restart(node);
+      case "stop under load":
+        this.#in(to, (caller) => this.#traffic.requests(caller, from, step));
+        this.#in(to, (caller) => this.#traffic.load(caller, from));
+        void this.#traffic.requests(node, to, { ...SMALL, consumer: step.consumer });
+        await node.wait(200);
+        return restart(node);
+      case "stop in a listener":
+        return this.#traffic.messages(node, to, step, (receiver) => {
+          this.#log.reach("a listener stopped its node");
+          void restart(receiver);
+        });
+      case "last upload":
+        if (!peer.isRunning) return;
+        return this.#streams.lastUpload(node, peer, () => restart(node));
+      case "reset":
+        return this.#reset(node);
+      case "churn":
+        for (let round = 0; round < CHURN_ROUNDS && node.isRunning; round++) {
+          this.#traffic.messages(node, to, { ...step, count: Math.min(step.count, 3) });
+          this.#reset(node);
+          await node.wait(400);
+        }
+        return;
+      case "stall":
+        return this.#stall(node, STALL_MS);
+      case "long stall":
+        this.#stall(node, 4 * plan.options.keepAliveMs);
+        this.#resetAtMs.set(from, node.loop.now());
+        return;
       default:
         this.#traffic.messages(node, to, step);
         await node.wait(300);
         if (!node.isRunning) return;
         node.exit(kind === "power loss");
-        this.#traffic.excuse(node);
+        for (const name of NAMES) this.#ledger.excuse(node, name);
+        world.at(node.exitedAtMs + pauseMs, () => this.#start(from));
     }
-    world.at(node.exitedAtMs + pauseMs, () => this.#start(from));
+  }
+
+  #reset(node: TcpNode): void {
+    const atMs = Math.max(this.setting.world.nowMs, this.#resetAtMs.get(node.name) ?? 0);
+    this.#resetAtMs.set(node.name, atMs);
+    for (const socket of node.sockets) socket.kernel.reset();
+  }
+
+  #stall(node: TcpNode, ms: number): void {
+    // Two stalls in a row would be a long one.
+    const lastMs = this.#stalledUntilMs.get(node.name) ?? -Infinity;
+    if (ms === STALL_MS && node.loop.now() - lastMs < HANDSHAKE_MS) return;
+    node.loop.stall(ms);
+    this.#stalledUntilMs.set(node.name, node.loop.now());
+    for (const name of NAMES) {
+      this.#traffic.markLoaded(node.name, name);
+      node.work(0, name);
+    }
   }
 
   /** Sends a burst, stops, and starts again at once. */
@@ -161,8 +255,7 @@ export class TcpRun {
 
   /** Dials with the ID of `node`. Skipped in runs with faults, where it could rightly get in. */
   #duplicate(node: TcpNode, to: string, steps: readonly Step[]): void {
-    const hasFaults = steps.some(({ kind }) => /script|stop|kill|loss|reset/.test(kind));
-    if (hasFaults || !this.setting.plan.servers.includes(to)) return;
+    if (steps.some(isDisruptive) || !this.setting.plan.servers.includes(to)) return;
     this.#duplicated.add(node.name);
     const twin = new TcpNode(node.name, this.setting, to);
     twin.run(async () => {
@@ -178,6 +271,7 @@ export class TcpRun {
     const isIdle = Object.values(node.transport.metrics().peers).every(
       (peer) => peer.requestsInFlight === 0,
     );
+    this.#expectConfirmations(node);
     const isOverdue = await node.stop();
     const reports = node.transport.explain();
     node.hasStoppedCleanly = reports.length === 0 && isIdle;
@@ -192,13 +286,41 @@ export class TcpRun {
       options.flushTimeoutMs !== 0;
     for (const peer of NAMES) {
       const report = doubtOf(node, peer);
+      this.#ledger.checkReport(node, peer, report);
       if (!report || report.includes("before stop()")) continue;
       this.#log.reach("a stop was unconfirmed");
       const sinceMs = node.isConnectedTo(peer) ? node.peers.get(peer)!.atMs : 0;
-      const isDisturbed = this.#isDisturbed(node, peer, sinceMs);
+      const isDisturbed =
+        this.#isDisturbed(node, peer, sinceMs) || this.#hasStalled([node.name, peer], sinceMs);
       this.#log.check(isOverdue || isDisturbed, `stop() gave up on a live peer: ${report}`);
-      if (isDisturbed || !isReadAhead || sinceMs === 0) this.#traffic.excuse(node, peer);
+      if (isDisturbed || !isReadAhead || sinceMs === 0) this.#ledger.excuse(node, peer);
     }
+  }
+
+  /** A node that stops confirms what it has handled, if a reset cannot overtake that. */
+  #expectConfirmations(node: TcpNode): void {
+    const { link, options } = this.setting.plan;
+    if (!link.readsAfterReset || options.flushTimeoutMs === 0) return;
+    for (const peer of this.#healthyPeers(node)) {
+      const account = this.#ledger.account(peer, node.name);
+      if (account.isIdle && this.#ledger.account(node, peer.name).isIdle) {
+        account.confirmed = account.sent;
+      }
+    }
+  }
+
+  /** The running peers whose connection with `node` has met no fault. */
+  #healthyPeers(node: TcpNode): TcpNode[] {
+    return [...node.peers.values()]
+      .filter(({ peer, state, atMs }) => state === "up" && !this.#isDisturbed(node, peer, atMs))
+      .filter(({ peer }) => !this.#hasStalled([node.name, peer], node.loop.now()))
+      .map(({ peer }) => this.#current(peer));
+  }
+
+  #hasStalled(names: readonly string[], sinceMs: number): boolean {
+    return names.some(
+      (name) => (this.#stalledUntilMs.get(name) ?? -Infinity) >= sinceMs - HANDSHAKE_MS,
+    );
   }
 
   #observe(kind: string, { nodeId, peer = "", reason }: TransportDiagnostic): void {
@@ -214,9 +336,16 @@ export class TcpRun {
     if (reason.includes("did not complete the handshake")) {
       this.#resetAtMs.set(peer + nodeId, node.loop.now());
     }
+    if (kind === "down") this.#ledger.account(node, peer).disconnected();
     if (!node.isRunning) return;
     if (kind === "down") {
-      const isDisturbed = this.#isDisturbed(node, peer, node.peers.get(peer)!.atMs);
+      const { atMs } = node.peers.get(peer)!;
+      // A stalled node must not mistake its own silence for the peer's.
+      const silent = reason.includes("silent") ? peer : nodeId;
+      const hasMissedPing =
+        this.setting.plan.options.keepAliveMs < STALL_MS + MAX_ITERATION_MS &&
+        this.#hasStalled([silent], atMs);
+      const isDisturbed = hasMissedPing || this.#isDisturbed(node, peer, atMs);
       this.#log.check(isDisturbed, `a live peer was taken for dead: ${reason}`);
       // For the late greeting of a dead process, it may have abandoned its dial of the successor.
       const successor = this.#current(peer);
@@ -226,7 +355,7 @@ export class TcpRun {
       if (reason.includes("silent")) this.#log.reach("a silent peer was found");
     }
     if (kind === "down" || (kind === "unreachable" && !node.isConnectedTo(peer))) {
-      this.#traffic.excuse(node, peer);
+      this.#ledger.excuse(node, peer);
     }
   }
 
@@ -261,11 +390,8 @@ export class TcpRun {
   }
 
   #unfinished(): string | undefined {
-    const { owed } = this.#traffic;
-    const [first] = owed;
-    if (first)
-      return `${owed.size} messages are silently lost, the first from ${first.sender.name} to ${first.to}`;
-    return NAMES.map((name) => this.#current(name).unfinished()).find(Boolean);
+    const nodes = NAMES.map((name) => this.#current(name).unfinished());
+    return this.#ledger.unfinished() ?? nodes.find(Boolean);
   }
 }
 

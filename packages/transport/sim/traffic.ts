@@ -1,41 +1,47 @@
 import { TransportError } from "../src/transport-error.ts";
-import type { TransportStream } from "../src/transport-stream.ts";
+import type { Ledger } from "./ledger.ts";
 import type { RunLog } from "./run-log.ts";
 import { MAX_ITERATION_MS, type Setting, type TcpNode } from "./tcp-node.ts";
-import type { Burst, Plan } from "./tcp-plan.ts";
+import { type Burst, NAMES, type Plan } from "./tcp-plan.ts";
 
 const PATIENT = { timeoutMs: 2_000, maxTimeoutMs: 600_000 };
-const SMALL: Burst = { count: 1, bytes: 4, workMs: 0 };
+export const SMALL: Burst = { count: 1, bytes: 4, workMs: 0, consumer: "at once" };
+/** After these errors, the handler has not run and never will. */
+const SAFE_TO_RETRY = new Set(["overloaded", "unreachable", "unknown-peer", "no-handler"]);
+const HANDLER_WAIT_MS = 800;
 
 interface Payload extends Burst {
   readonly id: number;
   readonly sender: TcpNode;
   readonly to: string;
+  /** Called from the listener or handler. */
+  onArrival?: (receiver: TcpNode) => void;
+  fate?: "handled" | "rejected";
 }
 
 /** Whether a fault may have broken the connection that a node has used since `sinceMs`. */
 export type IsDisturbed = (node: TcpNode, peer: string, sinceMs: number) => boolean;
 
-/** Sends messages, requests and streams, and checks what arrives. */
+/** Sends messages and requests, and checks what arrives. */
 export class Traffic {
-  /** The accepted messages that have not arrived, and whose sender has no reason to doubt it. */
-  readonly owed: Set<Payload> = new Set();
   readonly #log: RunLog;
   readonly #plan: Plan;
+  readonly #ledger: Ledger;
   readonly #isDisturbed: IsDisturbed;
   readonly #payloads: Payload[] = [];
   /** The pairs that have exchanged a burst, behind which a request may have to wait. */
   readonly #loaded = new Set<string>();
 
-  constructor({ log, plan }: Setting, isDisturbed: IsDisturbed) {
+  constructor({ log, plan, ledger }: Setting, isDisturbed: IsDisturbed) {
     this.#log = log;
     this.#plan = plan;
+    this.#ledger = ledger;
     this.#isDisturbed = isDisturbed;
   }
 
   serve(node: TcpNode): void {
     const lastIds = new Map<string, number>();
-    const receive = (kind: string, from: string, bytes: Uint8Array): Uint8Array => {
+    const receive = (kind: string, from: string, bytes: Uint8Array): Payload => {
       const payload = this.#payloads[Buffer.from(bytes.subarray(0, 4)).readUInt32LE()]!;
       const route = `${kind} from ${from} to ${node.name}`;
       const isIntact = payload.sender.name === from && encode(payload).equals(bytes);
@@ -43,31 +49,36 @@ export class Traffic {
       this.#log.check(payload.id > (lastIds.get(route) ?? -1), `a ${route} is out of order`);
       this.#log.check(node.isConnectedTo(from), `a ${route} arrived after "down"`);
       lastIds.set(route, payload.id);
-      this.owed.delete(payload);
+      this.#decide(payload, "handled");
+      if (kind === "message")
+        this.#ledger.account(payload.sender, node.name).arrive(payload, node.loop.now());
       this.#log.operations++;
-      node.loop.work(payload.workMs);
-      node.servedAtMs.set(from, node.loop.now());
-      return bytes;
+      if (payload.consumer === "at once") node.work(payload.workMs, from);
+      payload.onArrival?.(node);
+      return payload;
     };
-    node.transport.onMessage("message", (from, bytes) => receive("message", from, bytes));
-    node.transport.onRequest("echo", (from, bytes) => receive("request", from, bytes));
-    node.transport.onStream("echo", async (_, stream) => {
-      for await (const chunk of stream) await stream.write(chunk);
-      await stream.end();
+    const workLater = async ({ workMs, sender }: Payload): Promise<void> => {
+      await Promise.resolve();
+      node.work(workMs, sender.name);
+    };
+    node.transport.onMessage("message", (from, bytes) => {
+      const payload = receive("message", from, bytes);
+      if (payload.consumer !== "at once") void workLater(payload);
     });
+    node.transport.onRequest("echo", (from, bytes) => {
+      const payload = receive("request", from, bytes);
+      if (payload.consumer === "after an await") return workLater(payload).then(() => bytes);
+      if (payload.consumer === "late") return node.handle(() => this.#relay(node, from, bytes));
+      return bytes;
+    });
+    node.transport.onRequest("ping", (_, bytes) => bytes);
   }
 
-  /** Notes that `sender` was told that its messages to `to` may be lost, or was killed. */
-  excuse(sender: TcpNode, to?: string): void {
-    for (const payload of this.owed) {
-      if (payload.sender === sender && payload.to === (to ?? payload.to)) this.owed.delete(payload);
-    }
-  }
-
-  messages(node: TcpNode, to: string, burst: Burst): void {
-    for (const payload of this.#generate(node, to, burst)) {
+  /** `onHalf` is called from the listener of the message in the middle. */
+  messages(node: TcpNode, to: string, burst: Burst, onHalf?: Payload["onArrival"]): void {
+    for (const payload of this.#generate(node, to, burst, onHalf)) {
       const bytes = encode(payload);
-      if (node.transport.send(to, "message", bytes)) this.owed.add(payload);
+      if (node.transport.send(to, "message", bytes)) this.#ledger.account(node, to).accept(payload);
       bytes.fill(0);
     }
   }
@@ -76,58 +87,74 @@ export class Traffic {
     await Promise.all(this.#generate(node, to, burst).map((payload) => this.#request(payload)));
   }
 
-  /** Uses more protocols than a connection has numbers, each once. */
-  async protocols(node: TcpNode, to: string): Promise<void> {
-    for (let at = 0; at < 17_000 && node.knows(to); at++) {
-      node.transport.send(to, String(at), new Uint8Array());
-      if (at % 1_000 > 0) continue;
-      this.messages(node, to, { ...SMALL, count: 2 });
-      await this.requests(node, to);
+  /** Keeps a few requests in flight for three seconds. */
+  async load(node: TcpNode, to: string): Promise<void> {
+    const untilMs = node.loop.now() + 3_000;
+    while (node.isRunning && node.loop.now() < untilMs) {
+      await Promise.all([this.requests(node, to), node.wait(25)]);
     }
   }
 
-  /** Writes from one buffer, several writes at a time, and reads the echo. */
-  async stream(node: TcpNode, to: string, { count, bytes }: Burst): Promise<void> {
-    const size = Math.min(bytes, Math.ceil((50 * this.#plan.options.streamWindowBytes) / count));
-    const chunks = Array.from({ length: count }, (_, at) => Buffer.alloc(size, at));
-    const write = async (stream: TransportStream): Promise<void> => {
-      const reused = Buffer.alloc(size);
-      for (let at = 0; at < count; at += 8) {
-        await Promise.all(chunks.slice(at, at + 8).map((each) => stream.write(reused.fill(each))));
+  /** Uses more protocols than a connection has numbers, each once. */
+  protocols(node: TcpNode, to: string): Promise<void> {
+    return this.#ledger.account(node, to).sending(async () => {
+      for (let at = 0; at < 17_000 && node.knows(to); at++) {
+        node.transport.send(to, String(at), new Uint8Array());
+        if (at % 1_000 > 0) continue;
+        this.messages(node, to, { ...SMALL, count: 2 });
+        await this.requests(node, to);
       }
-      await stream.end();
-    };
-    await this.#call(node, to, async () => {
-      const stream = await node.transport.openStream(to, "echo");
-      const [echo] = await Promise.all([readAll(stream), write(stream)]);
-      this.#log.check(Buffer.concat(echo).equals(Buffer.concat(chunks)), "a stream is corrupt");
-      this.#log.reach("a stream was completed");
     });
   }
 
-  /** Lets small chunks arrive between larger responses, and reads them afterwards. */
-  async unreadStream(node: TcpNode, to: string): Promise<void> {
-    await this.#call(node, to, async () => {
-      const stream = await node.transport.openStream(to, "echo");
-      for (let at = 0; at < 10; at++) {
-        await Promise.all([
-          stream.write(new Uint8Array(100)),
-          this.requests(node, to, { ...SMALL, bytes: 2_000 }),
-        ]);
-      }
-      await stream.end();
-      while (node.transport.metrics().peers[to]?.openStreams) await node.wait(500);
-      const buffers = new Set((await readAll(stream)).map(({ buffer }) => buffer));
-      const held = [...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0);
-      this.#log.check(held <= 2_000, `1000 unread bytes of a stream held ${held}`);
-    });
+  /** Notes that requests between two nodes may have to wait behind other work. */
+  markLoaded(one: string, other: string): void {
+    this.#loaded.add(one + other).add(other + one);
   }
 
-  #generate(sender: TcpNode, to: string, burst: Burst): Payload[] {
+  /** A call may fail only at a limit, or because of a fault. Returns its error. */
+  async call(
+    node: TcpNode,
+    to: string,
+    call: () => Promise<void>,
+  ): Promise<TransportError | undefined> {
+    if (!node.knows(to)) return undefined;
+    const sinceMs = node.isConnectedTo(to) ? node.peers.get(to)!.atMs : 0;
+    try {
+      await call();
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof TransportError)) throw error;
+      const isTurnedAway = error.message.includes("stopping");
+      if (isTurnedAway) this.#log.reach("a draining node rejected a call");
+      else if (error.code === "overloaded") this.#log.reach("a queue or table was full");
+      if (error.code === "overloaded" && !isTurnedAway) return error;
+      const failure = `a call from ${node.name} to a live peer failed: ${error.message}`;
+      this.#log.check(!node.isRunning || this.#isDisturbed(node, to, sinceMs), failure);
+      const isHarmless = !this.#plan.isGentle || SAFE_TO_RETRY.has(error.code);
+      this.#log.check(isHarmless, `a drain failed a call from ${node.name}: ${error.message}`);
+      return error;
+    }
+  }
+
+  /** A handler that waits, and then needs the third node. */
+  async #relay(node: TcpNode, from: string, bytes: Uint8Array): Promise<Uint8Array> {
+    await node.wait(HANDLER_WAIT_MS);
+    const third = NAMES.find((name) => name !== from && name !== node.name)!;
+    if (!node.isConnectedTo(third) || !this.#plan.isGentle) return bytes;
+    await node.transport.request(third, "ping", new Uint8Array(), PATIENT).catch((error) => {
+      const { code, message } = error as TransportError;
+      this.#log.check(SAFE_TO_RETRY.has(code), `a drain failed a handler's call: ${message}`);
+    });
+    return bytes;
+  }
+
+  #generate(sender: TcpNode, to: string, burst: Burst, onHalf?: Payload["onArrival"]): Payload[] {
     if (!sender.knows(to)) return [];
-    if (burst !== SMALL) this.#loaded.add(sender.name + to).add(to + sender.name);
-    return Array.from({ length: burst.count }, () => {
-      const payload = { ...burst, id: this.#payloads.length, sender, to };
+    if (burst !== SMALL) this.markLoaded(sender.name, to);
+    return Array.from({ length: burst.count }, (_, at) => {
+      const payload: Payload = { ...burst, id: this.#payloads.length, sender, to };
+      if (onHalf && at === burst.count >> 1) payload.onArrival = onHalf;
       this.#payloads.push(payload);
       return payload;
     });
@@ -137,29 +164,28 @@ export class Traffic {
     const { sender, to } = payload;
     const startMs = sender.loop.now();
     const wasConnected = sender.isConnectedTo(to);
-    await this.#call(sender, to, async () => {
+    const account = this.#ledger.account(sender, to);
+    const { sent } = account;
+    const weight = payload.bytes > SMALL.bytes || payload.workMs > 0 ? 1 : 0;
+    account.pendingRequests += weight;
+    const error = await this.call(sender, to, async () => {
       const response = await sender.transport.request(to, "echo", encode(payload), PATIENT);
       this.#log.check(encode(payload).equals(response), "a response is corrupt");
+      account.confirmed = Math.max(account.confirmed, sent);
+      if (payload.consumer === "in the caller") sender.work(payload.workMs, to);
       const ms = Math.round(sender.loop.now() - startMs);
       if (ms > PATIENT.timeoutMs) this.#log.reach("a request outlasted its timeoutMs");
       if (!wasConnected || this.#loaded.has(sender.name + to)) return;
       const failure = `streams or other peers delayed a request from ${sender.name} to ${to} by ${ms} ms`;
       this.#log.check(ms < 3 * MAX_ITERATION_MS, failure);
     });
+    account.pendingRequests -= weight;
+    if (error && SAFE_TO_RETRY.has(error.code)) this.#decide(payload, "rejected");
   }
 
-  /** A call may fail only at a limit, or because of a fault. */
-  async #call(node: TcpNode, to: string, call: () => Promise<void>): Promise<void> {
-    if (!node.knows(to)) return;
-    const sinceMs = node.isConnectedTo(to) ? node.peers.get(to)!.atMs : 0;
-    try {
-      await call();
-    } catch (error) {
-      if (!(error instanceof TransportError)) throw error;
-      if (error.code === "overloaded") return this.#log.reach("a queue or table was full");
-      const failure = `a call from ${node.name} to a live peer failed: ${error.message}`;
-      this.#log.check(!node.isRunning || this.#isDisturbed(node, to, sinceMs), failure);
-    }
+  #decide(payload: Payload, fate: NonNullable<Payload["fate"]>): void {
+    this.#log.check(!payload.fate, "a request ran, although its error says that a retry is safe");
+    payload.fate = fate;
   }
 }
 
@@ -167,10 +193,4 @@ function encode({ id, bytes }: Payload): Buffer {
   const encoded = Buffer.alloc(bytes, `payload ${id},`);
   encoded.writeUInt32LE(id);
   return encoded;
-}
-
-async function readAll(stream: TransportStream): Promise<Uint8Array[]> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of stream) chunks.push(chunk);
-  return chunks;
 }

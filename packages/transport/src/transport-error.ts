@@ -6,10 +6,11 @@ import { brandError, QuorateError } from "@quorate/runtime/errors";
  * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
  * - `not-started`: `start` was not called or has not resolved.
  * - `unknown-peer`: the node has no known address and is not connected.
- * - `unreachable`: no connection to the node was established in time, or TLS verification failed.
+ * - `unreachable`: no connection to the node was established in time, TLS verification failed, or
+ *   the node finished draining before the call arrived.
  * - `too-large`: the message exceeds `maxMessageBytes`.
- * - `overloaded`: the queue to the peer is full, or its request or stream limit is reached. Retry
- *   later.
+ * - `overloaded`: the queue to the peer is full, or its request or stream limit is reached, or
+ *   it is draining. Retry later or elsewhere.
  * - `no-handler`: the other node has no handler for the protocol.
  * - `already-handled`: the protocol already has a listener or handler.
  * - `address-in-use`: another program listens on the address.

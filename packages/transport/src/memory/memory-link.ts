@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing";
-import type { FrameKind, Link } from "../session/frame.ts";
+import { FRAME_OVERHEAD_BYTES, type FrameKind, type Link } from "../session/frame.ts";
 import type { Session } from "../session/session.ts";
 
 interface Frame {
@@ -10,9 +10,6 @@ interface Frame {
   readonly payload: Uint8Array;
   readonly arrivesAtMs: number;
 }
-
-/** Added to the size of each frame, so that the number of empty frames is bounded too. */
-const FRAME_OVERHEAD_BYTES = 12;
 
 /** The part of a clock that schedules deliveries. */
 export type LinkClock = Pick<Clock, "now" | "setTimer">;

@@ -113,7 +113,7 @@ class Switch implements MemoryNetwork, MemorySwitch {
   leave(node: MemoryTransport, error: TransportError): void {
     this.#names.delete(node.nodeId);
     if (this.#nodes.get(node.nodeId) !== node) return; // The node was never started.
-    this.#flush(node.nodeId);
+    this.#flush(node.nodeId, node.sessionContext.drain.hasStarted);
     const lost = new TransportError("connection-lost", `${node.nodeId} was stopped`);
     for (const other of this.#nodes.keys()) {
       this.#cut(node.nodeId, other, ({ peer }) => (peer === node.nodeId ? lost : error));
@@ -151,12 +151,14 @@ class Switch implements MemoryNetwork, MemorySwitch {
     to.handlers.emitPeer(a, "up");
   }
 
-  /** Delivers the frames that a stopping node has already sent. */
-  #flush(from: NodeId): void {
+  /** Delivers a stopping node's frames. After a drain, it first rejects the calls on their way. */
+  #flush(from: NodeId, hasDrained: boolean): void {
     const { flushTimeoutMs } = this.#options;
     if (flushTimeoutMs === 0) return;
     for (const to of this.#nodes.keys()) {
-      if (to !== from) this.#connections.get(pair(from, to))?.flush(to, flushTimeoutMs);
+      const connection = to === from ? undefined : this.#connections.get(pair(from, to));
+      if (hasDrained) connection?.flush(from, flushTimeoutMs);
+      connection?.flush(to, flushTimeoutMs);
     }
   }
 

@@ -17,7 +17,7 @@ export class MemoryTransport extends SessionTransport {
   readonly #network: MemorySwitch;
 
   constructor(nodeId: NodeId, options: CheckedMemoryOptions, clock: Clock, network: MemorySwitch) {
-    super(nodeId, options.limits, clock);
+    super(nodeId, options.limits, clock, { timeoutMs: options.drainTimeoutMs, clock });
     this.#network = network;
   }
 

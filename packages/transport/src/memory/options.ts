@@ -13,6 +13,13 @@ export interface MemoryNetworkOptions extends LimitOptions {
    */
   readonly latencyMs?: { readonly min: number; readonly max: number };
   /**
+   * Longest time that `stop()` waits for accepted requests and streams to finish, before it flushes.
+   * New ones are rejected in the meantime, and are safe to retry. Measured on the network's clock.
+   *
+   * @default 0
+   */
+  readonly drainTimeoutMs?: number;
+  /**
    * When a transport stops, its frames that would arrive within this time are delivered. They are
    * delivered immediately, so `stop()` never waits for the clock. 0 drops them, as a crash would.
    *
@@ -25,6 +32,7 @@ export interface MemoryNetworkOptions extends LimitOptions {
 export interface CheckedMemoryOptions {
   readonly limits: SessionLimits;
   readonly latencyMs: { readonly min: number; readonly max: number };
+  readonly drainTimeoutMs: number;
   readonly flushTimeoutMs: number;
 }
 
@@ -34,6 +42,7 @@ const RULES: OptionRules<MemoryNetworkOptions> = {
     min: required(is.number({ min: 0 })),
     max: required(is.number({ min: 0 })),
   }),
+  drainTimeoutMs: is.integer({ min: 0, max: MAX_TIMEOUT_MS }),
   flushTimeoutMs: is.integer({ min: 0, max: MAX_TIMEOUT_MS }),
 };
 
@@ -45,6 +54,7 @@ export function checkedMemoryOptions(given: MemoryNetworkOptions): CheckedMemory
   return {
     limits: checkedLimits(options),
     latencyMs: { min, max },
+    drainTimeoutMs: options.drainTimeoutMs ?? 0,
     flushTimeoutMs: options.flushTimeoutMs ?? DEFAULT_FLUSH_TIMEOUT_MS,
   };
 }

@@ -31,6 +31,9 @@ export const FRAME = {
 /** One of the values of `FRAME`. */
 export type FrameKind = (typeof FRAME)[keyof typeof FRAME];
 
+/** Added to the size of each frame, so that the number of small frames is bounded too. */
+export const FRAME_OVERHEAD_BYTES = 12;
+
 /** @internal */
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 

@@ -17,6 +17,7 @@ export class HandlerTable {
   readonly messages: Map<string, MessageListener> = new Map();
   readonly requests: Map<string, RequestHandler> = new Map();
   readonly streams: Map<string, StreamHandler> = new Map();
+  isCleared = false;
   readonly #peers = new Set<{ readonly listener: PeerListener }>();
   readonly #arrivals = new Set<{ readonly listener: ArrivalListener }>();
 
@@ -43,6 +44,7 @@ export class HandlerTable {
   }
 
   clear(): void {
+    this.isCleared = true;
     this.messages.clear();
     this.requests.clear();
     this.streams.clear();

@@ -1,4 +1,3 @@
-import type { Timer } from "@quorate/runtime";
 import { is, messageOf } from "@quorate/runtime/options";
 import { inScopeOf, outsideTraces } from "@quorate/runtime/tracing";
 import { TransportError } from "../transport-error.ts";
@@ -14,9 +13,6 @@ import type { SessionContext } from "./session-context.ts";
  * Node.js 20, a third of the total cost of a request.
  */
 const NEVER_ABORTED: AbortSignal = new AbortController().signal;
-
-/** After listeners and handlers have run for this long, the event loop gets a turn. */
-export const SLICE_MS = 100;
 
 interface WaitingRequest {
   readonly protocol: string;
@@ -37,7 +33,7 @@ export class IncomingRequests {
   readonly #requests: Backlog<WaitingRequest>;
   readonly #responses: Backlog<{ readonly payload: Uint8Array }>;
   #nextTraces: Uint8Array | undefined;
-  #nextSlice: Timer | undefined;
+  #isStartingWaiting = false;
   #closed = false;
 
   constructor(peer: NodeId, link: Link, context: SessionContext, maxResponseBytes: number) {
@@ -47,6 +43,10 @@ export class IncomingRequests {
     this.#maxResponseBytes = maxResponseBytes;
     this.#requests = new Backlog(context.limits.maxQueuedBytesPerPeer);
     this.#responses = new Backlog(context.limits.maxQueuedBytesPerPeer);
+  }
+
+  get size(): number {
+    return this.#running.size + this.#requests.items.size + this.#responses.items.size;
   }
 
   /** Receives the trace context of the request that follows. */
@@ -62,12 +62,14 @@ export class IncomingRequests {
     if (this.#running.has(id) || (isBehind && (requests.has(id) || responses.has(id)))) {
       throw new TransportError("protocol-violation", `request ID ${id} is already in use`);
     }
-    const { limits, nodeId } = this.#context;
+    const { drain, limits, nodeId } = this.#context;
     const traces = this.#nextTraces;
     this.#nextTraces = undefined;
-    const count = this.#running.size + requests.size + responses.size;
-    if (count >= limits.maxRequestsInFlightPerPeer) {
-      const reason = `${nodeId} is already handling ${count} requests from this node`;
+    const rejection = drain.rejectionFor(this.#peer);
+    if (rejection !== undefined) {
+      this.#fail(id, "overloaded", rejection);
+    } else if (this.size >= limits.maxRequestsInFlightPerPeer) {
+      const reason = `${nodeId} is already handling ${this.size} requests from this node`;
       this.#fail(id, "overloaded", `${reason} (maxRequestsInFlightPerPeer)`);
     } else if (!isBehind) {
       this.#start(protocol, id, message, traces);
@@ -83,8 +85,8 @@ export class IncomingRequests {
       this.#responses.delete(id);
       this.#link.push(FRAME.RESPONSE, 0, id, payload);
     }
-    if (this.#requests.items.size > 0 && !this.#nextSlice)
-      outsideTraces(() => this.#startWaiting());
+    if (this.#requests.items.size > 0 && !this.#isStartingWaiting)
+      void outsideTraces(() => this.#startWaiting());
   }
 
   cancel(id: number): void {
@@ -97,7 +99,6 @@ export class IncomingRequests {
 
   close(error: TransportError): void {
     this.#closed = true;
-    this.#nextSlice?.cancel();
     const running = [...this.#running.values()];
     this.#running.clear();
     this.#requests.clear();
@@ -105,19 +106,16 @@ export class IncomingRequests {
     for (const controller of running) controller?.abort(error);
   }
 
-  #startWaiting(): void {
-    const { clock } = this.#context;
-    const untilMs = clock.now() + SLICE_MS;
-    this.#nextSlice = undefined;
+  async #startWaiting(): Promise<void> {
+    this.#isStartingWaiting = true;
     for (const [id, { protocol, payload, traces }] of this.#requests.items) {
-      if (this.#responses.items.size > 0) return;
-      if (clock.now() >= untilMs) {
-        this.#nextSlice = clock.setTimer(0, () => this.#startWaiting());
-        return;
-      }
+      if (this.#responses.items.size > 0) break;
       this.#requests.delete(id);
       this.#start(protocol, id, payload, traces);
+      // Even without a wait, this lets an asynchronous handler do its work within the slice.
+      await this.#context.slice.wait();
     }
+    this.#isStartingWaiting = false;
   }
 
   #start(protocol: string, id: number, message: Uint8Array, traces: Uint8Array | undefined): void {
@@ -135,14 +133,18 @@ export class IncomingRequests {
   }
 
   #run(handler: RequestHandler, wantsSignal: boolean, id: number, message: Uint8Array): void {
-    this.#context.counters.requestsServed++;
+    const { counters, drain } = this.#context;
+    counters.requestsServed++;
     const controller = wantsSignal ? new AbortController() : undefined;
     let response: Promise<Uint8Array> | Uint8Array;
+    drain.runningHandlers++;
     try {
       response = handler(this.#peer, message, controller ? controller.signal : NEVER_ABORTED);
     } catch (error) {
       this.#fail(id, "remote-error", messageOf(error));
       return;
+    } finally {
+      drain.runningHandlers--;
     }
     if (response instanceof Uint8Array) {
       this.#respond(id, response);
@@ -150,6 +152,7 @@ export class IncomingRequests {
     }
     // The handler may have closed the connection. Its promise must still not reject unhandled.
     if (!this.#closed) this.#running.set(id, controller);
+    drain.runningHandlers++;
     Promise.resolve(response).then(
       (bytes) => this.#finish(id, controller) && this.#respond(id, bytes),
       (error) => this.#finish(id, controller) && this.#fail(id, "remote-error", messageOf(error)),
@@ -158,6 +161,7 @@ export class IncomingRequests {
 
   /** Removes a running request. Returns false if it was cancelled in the meantime. */
   #finish(id: number, controller: AbortController | undefined): boolean {
+    this.#context.drain.runningHandlers--;
     // The ID of a cancelled request may have been reused.
     return this.#running.get(id) === controller && this.#running.delete(id);
   }

@@ -1,7 +1,9 @@
 import type { Clock } from "@quorate/runtime";
 import type { Counters } from "./counters.ts";
 import type { Deadlines } from "./deadlines.ts";
+import type { Drain } from "./drain.ts";
 import type { HandlerTable } from "./handler-table.ts";
+import type { Slice } from "./slice.ts";
 
 /** The limits of one connection, with defaults applied. See `LimitOptions`. */
 export interface SessionLimits {
@@ -18,6 +20,8 @@ export interface SessionContext {
   readonly clock: Clock;
   readonly handlers: HandlerTable;
   readonly deadlines: Deadlines;
+  readonly drain: Drain;
+  readonly slice: Slice;
   readonly limits: SessionLimits;
   readonly counters: Counters;
 }

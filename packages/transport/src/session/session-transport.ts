@@ -16,10 +16,12 @@ import type {
 import { CALL_TIMEOUT, NAME, PAYLOAD, validate } from "../validate.ts";
 import { newCounters } from "./counters.ts";
 import { Deadlines } from "./deadlines.ts";
+import { Drain } from "./drain.ts";
 import { addHandler, HandlerTable } from "./handler-table.ts";
 import { REQUESTS, withTraces } from "./request-traces.ts";
 import type { Route } from "./route.ts";
 import type { SessionContext, SessionLimits } from "./session-context.ts";
+import { Slice } from "./slice.ts";
 
 /** Default time that a stopping transport spends on delivering queued messages. */
 export const DEFAULT_FLUSH_TIMEOUT_MS = 1_000;
@@ -40,11 +42,17 @@ export abstract class SessionTransport implements Transport {
   readonly nodeId: NodeId;
   readonly maxMessageBytes: number;
   protected readonly context: SessionContext;
-  #state: "new" | "started" | "stopped" = "new";
+  #state: "new" | "started" | "draining" | "stopped" = "new";
   #started: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
 
-  constructor(nodeId: NodeId, limits: SessionLimits, clock: Clock) {
+  /** With `drain`, `stop` waits for accepted work for up to `timeoutMs` before it calls `close`. */
+  constructor(
+    nodeId: NodeId,
+    limits: SessionLimits,
+    clock: Clock,
+    drain?: { readonly timeoutMs: number; readonly clock?: Clock },
+  ) {
     validate.argument("nodeId", nodeId, NAME);
     this.nodeId = nodeId;
     this.maxMessageBytes = limits.maxMessageBytes;
@@ -53,6 +61,8 @@ export abstract class SessionTransport implements Transport {
       clock,
       handlers: new HandlerTable(),
       deadlines: new Deadlines(clock),
+      drain: new Drain(nodeId, drain?.timeoutMs ?? 0, drain?.clock ?? clock),
+      slice: new Slice(clock),
       limits,
       counters: newCounters(),
     };
@@ -83,6 +93,7 @@ export abstract class SessionTransport implements Transport {
   ): Promise<Uint8Array> {
     try {
       this.#checkCall(to, protocol);
+      this.#checkNotDraining();
       this.#checkMessage(message);
       if (!areUsualOptions(options)) validate.options("request", options, REQUEST_RULES);
       options.signal?.throwIfAborted();
@@ -100,6 +111,7 @@ export abstract class SessionTransport implements Transport {
   ): Promise<TransportStream> {
     try {
       this.#checkCall(to, protocol);
+      this.#checkNotDraining();
       const { signal } = validate.options("openStream", options, STREAM_RULES);
       signal?.throwIfAborted();
       return this.route(to).openStream(protocol, signal);
@@ -129,7 +141,7 @@ export abstract class SessionTransport implements Transport {
   }
 
   start(): Promise<void> {
-    if (this.#state === "stopped") return Promise.reject(this.#stoppedError());
+    if (this.#stopped) return Promise.reject(this.#stoppedError());
     this.#started ??= outsideTraces(() => this.#start());
     return this.#started;
   }
@@ -163,6 +175,10 @@ export abstract class SessionTransport implements Transport {
   }
 
   async #stop(): Promise<void> {
+    if (this.#state === "started" && this.context.drain.isEnabled) {
+      this.#state = "draining";
+      await this.context.drain.run();
+    }
     this.#state = "stopped";
     this.context.handlers.clear();
     // A pending start must finish first, or it would open connections after they were closed.
@@ -181,6 +197,12 @@ export abstract class SessionTransport implements Transport {
       );
     }
     if (this.#state === "stopped") throw this.#stoppedError();
+  }
+
+  /** A handler may need further calls to finish. Without one, a call is new work. */
+  #checkNotDraining(): void {
+    if (this.#state === "draining" && this.context.drain.runningHandlers === 0)
+      throw this.#stoppedError();
   }
 
   #checkMessage(message: Uint8Array): void {

@@ -29,6 +29,7 @@ export class Session implements Route {
   readonly #outgoing: OutgoingRequests;
   readonly #incoming: IncomingRequests;
   readonly #streams: StreamTable;
+  readonly #unwatch: () => void;
   #closedBy: TransportError | undefined;
   /** The frame that has partly arrived. */
   #arrival: { readonly startMs: number; reportedAtMs: number } | undefined;
@@ -53,10 +54,20 @@ export class Session implements Route {
     this.#outgoing = new OutgoingRequests(peer, link, context);
     this.#incoming = new IncomingRequests(peer, link, context, this.#maxMessageBytes);
     this.#streams = new StreamTable(peer, link, context, remote, dialed);
+    this.#unwatch = context.drain.watch(() => ({
+      [`requests to ${peer}`]: this.requestsInFlight,
+      [`requests from ${peer}`]: this.unansweredRequests,
+      [`streams with ${peer}`]: this.openStreams,
+    }));
   }
 
   get requestsInFlight(): number {
     return this.#outgoing.size;
+  }
+
+  /** The number of the peer's requests that were accepted and have no response yet. */
+  get unansweredRequests(): number {
+    return this.#incoming.size;
   }
 
   get openStreams(): number {
@@ -173,6 +184,7 @@ export class Session implements Route {
   close(error: TransportError): void {
     if (this.#closedBy) return;
     this.#closedBy = error;
+    this.#unwatch();
     this.#outgoing.close(error);
     this.#incoming.close(error);
     this.#streams.close(error);

@@ -9,8 +9,9 @@ import {
   type FailureCode,
   failureNumber,
 } from "./failure.ts";
-import { FRAME, type Link, NO_BYTES } from "./frame.ts";
+import { FRAME, FRAME_OVERHEAD_BYTES, type Link, NO_BYTES } from "./frame.ts";
 import type { RemoteLimits, SessionContext } from "./session-context.ts";
+import type { Slice } from "./slice.ts";
 import { StreamPacer } from "./stream-pacer.ts";
 import { type StreamOwner, WindowedStream } from "./windowed-stream.ts";
 
@@ -31,6 +32,7 @@ interface Opening {
  */
 export class StreamTable implements StreamOwner {
   readonly link: Link;
+  readonly slice: Slice;
   /** Streams leave the other half of the queue to messages and requests, which cannot wait. */
   readonly #maxQueuedBytes: number;
   readonly #maxDataBytes: number;
@@ -54,6 +56,7 @@ export class StreamTable implements StreamOwner {
   ) {
     this.#peer = peer;
     this.link = link;
+    this.slice = context.slice;
     this.#maxQueuedBytes = Math.floor(context.limits.maxQueuedBytesPerPeer / 2);
     this.#maxDataBytes = Math.min(MAX_DATA_BYTES, remote.maxMessageBytes);
     if (link.pacesStreams) this.#pacer = new StreamPacer(link, context.clock, this.#maxQueuedBytes);
@@ -86,9 +89,12 @@ export class StreamTable implements StreamOwner {
     if (id % 2 === this.#parity || this.#streams.has(id)) {
       throw new TransportError("protocol-violation", `stream ID ${id} is invalid or in use`);
     }
-    const { handlers, limits, nodeId, counters } = this.#context;
+    const { drain, handlers, limits, nodeId, counters } = this.#context;
     const handler = handlers.streams.get(protocol);
-    if (!handler) {
+    const rejection = drain.rejectionFor(this.#peer);
+    if (rejection !== undefined) {
+      this.#reject(id, "overloaded", rejection);
+    } else if (!handler) {
       this.#reject(id, "no-handler", `${nodeId} has no stream handler for protocol ${protocol}`);
     } else if (this.#streams.size >= limits.maxStreamsPerPeer) {
       this.#reject(
@@ -150,7 +156,7 @@ export class StreamTable implements StreamOwner {
       if (room <= 0) return;
       this.#waiting.delete(stream);
       const bytes = stream.sendData(Math.min(room, this.#maxDataBytes));
-      this.#pacer?.sent(bytes);
+      this.#pacer?.sent(bytes + FRAME_OVERHEAD_BYTES);
       if (stream.hasDataToSend) this.#waiting.add(stream);
     }
   }
@@ -195,11 +201,14 @@ export class StreamTable implements StreamOwner {
   }
 
   async #handle(handler: StreamHandler, stream: WindowedStream): Promise<void> {
+    this.#context.drain.runningHandlers++;
     try {
       await handler(this.#peer, stream);
     } catch (error) {
       stream.reset(messageOf(error));
     }
+    await stream.closed;
+    this.#context.drain.runningHandlers--;
   }
 
   /** Rejects `open` if it is still pending, and fails the stream. */
@@ -216,7 +225,7 @@ export class StreamTable implements StreamOwner {
       stream.reset(messageOf(signal.reason));
     };
     signal.addEventListener("abort", abort, { once: true });
-    stream.onClosed = () => signal.removeEventListener("abort", abort);
+    void stream.closed.then(() => signal.removeEventListener("abort", abort));
   }
 
   #freeId(): number {

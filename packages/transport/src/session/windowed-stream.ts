@@ -4,6 +4,7 @@ import type { TransportStream } from "../transport-stream.ts";
 import { PAYLOAD, validate } from "../validate.ts";
 import { encodeReason, failureNumber } from "./failure.ts";
 import { FRAME, type Link, NO_BYTES } from "./frame.ts";
+import type { Slice } from "./slice.ts";
 
 /** Maximum number of pending `write` calls. Further calls reject with `overloaded`. */
 const MAX_WAITING_WRITES = 1_024;
@@ -24,6 +25,7 @@ interface Read {
 
 export interface StreamOwner {
   readonly link: Link;
+  readonly slice: Slice;
   /** Asks for calls of `sendData` when the connection has room. */
   schedule(stream: WindowedStream): void;
   /** Called when no more frames of the stream are expected. */
@@ -49,15 +51,23 @@ export class WindowedStream implements TransportStream {
   #receivedEnd = false;
   #readFailure: TransportError | undefined;
   #writeFailure: TransportError | undefined;
+  #onClosed!: (failure: TransportError | undefined) => void;
 
-  /** Called when no more frames will be sent or received. */
-  onClosed: () => void = () => {};
+  /** Resolves when no more frames will be sent or received, to the error if the stream has failed. */
+  readonly closed: Promise<TransportError | undefined> = new Promise(
+    (resolve) => (this.#onClosed = resolve),
+  );
 
   constructor(id: number, owner: StreamOwner, windowBytes: number, credit: number) {
     this.#id = id;
     this.#owner = owner;
     this.#windowBytes = windowBytes;
     this.#credit = credit;
+  }
+
+  /** Whether input was discarded or cut short. Otherwise it stays readable after a failure. */
+  get hasLostInput(): boolean {
+    return this.#readFailure !== undefined;
   }
 
   write(chunk: Uint8Array): Promise<void> {
@@ -126,17 +136,16 @@ export class WindowedStream implements TransportStream {
       throw new TransportError("protocol-violation", `stream ${this.#id} exceeded its window`);
     }
     if (chunk.length === 0) return;
+    // A small view would retain the whole buffer that it shares with other frames.
+    const value = 2 * chunk.length < chunk.buffer.byteLength ? new Uint8Array(chunk) : chunk;
     const read = this.#reads.shift();
     if (!read) {
-      // A small view would retain the whole buffer that it shares with other frames.
-      this.#received.push(
-        2 * chunk.length < chunk.buffer.byteLength ? new Uint8Array(chunk) : chunk,
-      );
+      this.#received.push(value);
       this.#unread += chunk.length;
       return;
     }
     this.#consumed(chunk.length);
-    read.resolve({ done: false, value: chunk });
+    read.resolve({ done: false, value });
   }
 
   receiveEnd(): void {
@@ -215,7 +224,7 @@ export class WindowedStream implements TransportStream {
 
   #close(): void {
     this.#owner.remove(this.#id);
-    this.onClosed();
+    this.#onClosed(this.#writeFailure);
   }
 
   #read(): Promise<IteratorResult<Uint8Array>> {
@@ -223,7 +232,9 @@ export class WindowedStream implements TransportStream {
     if (chunk) {
       this.#unread -= chunk.length;
       this.#consumed(chunk.length);
-      return Promise.resolve({ done: false, value: chunk });
+      const result = { done: false, value: chunk } as const;
+      const turn = this.#received.length > 0 ? this.#owner.slice.wait() : undefined;
+      return turn ? turn.then(() => result) : Promise.resolve(result);
     }
     if (this.#readFailure) return Promise.reject(this.#readFailure);
     if (this.#receivedEnd) return Promise.resolve({ done: true, value: undefined });

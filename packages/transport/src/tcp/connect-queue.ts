@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import { Deadline } from "../session/deadlines.ts";
 import type { Session } from "../session/session.ts";
 import type { SessionContext } from "../session/session-context.ts";
@@ -12,22 +13,32 @@ export class ConnectQueue {
   readonly #peer: NodeId;
   readonly #context: SessionContext;
   readonly #lastError: () => TransportError | undefined;
+  readonly #onDropped: (reason: string) => void;
   readonly #entries = new Set<Entry>();
   #bytes = 0;
 
-  /** `lastError` returns the latest connection failure, which a timeout reports as its cause. */
-  constructor(peer: NodeId, context: SessionContext, lastError: () => TransportError | undefined) {
+  /**
+   * @param lastError Returns the latest connection failure, which a timeout reports as its cause.
+   * @param onDropped Called for each message that was accepted and does not reach a session.
+   */
+  constructor(
+    peer: NodeId,
+    context: SessionContext,
+    lastError: () => TransportError | undefined,
+    onDropped: (reason: string) => void,
+  ) {
     this.#peer = peer;
     this.#context = context;
     this.#lastError = lastError;
+    this.#onDropped = onDropped;
   }
 
   get bytes(): number {
     return this.#bytes;
   }
 
-  get hasMessages(): boolean {
-    return [...this.#entries].some(({ kind }) => kind === "message");
+  get calls(): number {
+    return [...this.#entries].filter(({ kind }) => kind === "call").length;
   }
 
   /** Queues a copy of a message. Returns false if the queue is full. */
@@ -39,14 +50,18 @@ export class ConnectQueue {
       return false;
     }
     const copy = new Uint8Array(message);
+    const drop = (error: unknown): void => {
+      counters.messagesDropped++;
+      this.#onDropped(messageOf(error));
+    };
     const dispatch = (session: Session): void => {
       try {
-        session.send(protocol, copy);
-      } catch {
-        counters.messagesDropped++; // The message exceeds the peer's `maxMessageBytes`.
+        if (!session.send(protocol, copy)) this.#onDropped(`the queue to ${this.#peer} was full`);
+      } catch (error) {
+        drop(error); // The message exceeds the peer's `maxMessageBytes`.
       }
     };
-    this.#add(new Entry("message", bytes, dispatch, () => void counters.messagesDropped++));
+    this.#add(new Entry("message", bytes, dispatch, drop));
     return true;
   }
 

@@ -10,11 +10,17 @@ import type { Greeting } from "./greeting.ts";
 import { Inbox, type InboxContext } from "./inbox.ts";
 import { Outbox } from "./outbox.ts";
 import { ProgressReports } from "./progress-reports.ts";
+import { isReceiptId, type Receipts } from "./receipts.ts";
 
 /** Keep-alives and the pacer use the ping IDs up to this one. */
 const LAST_RESERVED_PING_ID = 1;
 /** A `PONG` with this ID has the meaning of `wantsProgress` in a greeting. Older nodes ignore it. */
 const WANTS_PROGRESS_ID = 0xffff_ffff;
+/**
+ * The `number` of a stopping node's last `PING`, which older nodes ignore. `DRAINED` adds that the
+ * node has responded to every request that it has started.
+ */
+const LAST_PING = { STOPPED: 1, DRAINED: 2 } as const;
 
 /** The state that all connections of one transport share. */
 export type ConnectionContext = SessionContext & InboxContext;
@@ -24,11 +30,14 @@ export class Connection {
   readonly session: Session;
   /** The peer's greeting. */
   readonly remote: Greeting;
+  /** Whether the peer has finished draining, so that new calls must wait for its successor. */
+  hasPeerDrained = false;
   readonly #socket: Socket;
   readonly #context: ConnectionContext;
   readonly #keepAliveMs: number;
   readonly #inbox: Inbox;
   readonly #outbox: Outbox;
+  readonly #receipts: Receipts;
   readonly #progress: ProgressReports;
   readonly #decoder: FrameDecoder;
   readonly #onClosed: (error: TransportError) => void;
@@ -61,21 +70,17 @@ export class Connection {
     this.#context = context;
     this.#keepAliveMs = keepAliveMs;
     this.#onClosed = onClosed;
-    this.#outbox = new Outbox(socket, context.platform, () => this.session.drained());
+    this.#outbox = new Outbox(socket, context.platform, context.clock, () =>
+      this.session.drained(),
+    );
+    this.#receipts = this.#outbox.receipts;
     this.session = new Session(remote.from, this.#outbox, context, remote, dialed);
-    this.#decoder = new FrameDecoder(
-      context.limits.maxMessageBytes,
-      (kind, number, id, payload) => {
-        this.session.receive(kind, number, id, payload);
-        this.#lastKind = kind;
-        if (kind !== FRAME.PONG) return;
-        if (id === this.#challenge.id) this.#challenge.isAnswered = true;
-        if (id === WANTS_PROGRESS_ID) this.#progress.areWanted = true;
-      },
+    this.#decoder = new FrameDecoder(context.limits.maxMessageBytes, (kind, number, id, payload) =>
+      this.#handleFrame(kind, number, id, payload),
     );
     socket.on("data", () => this.#progress.read(!this.#inbox.isEmpty));
-    this.#inbox = new Inbox(socket, context, (chunk, untilMs) =>
-      outsideTraces(() => this.#receive(chunk, untilMs)),
+    this.#inbox = new Inbox(socket, context, (chunk, untilMs, maxFrames) =>
+      outsideTraces(() => this.#receive(chunk, untilMs, maxFrames)),
     );
     // The peer's FIN is returned only after its frames are handled, not when they are read ahead.
     socket.allowHalfOpen = true;
@@ -103,9 +108,9 @@ export class Connection {
     return this.#outbox.queuedBytes;
   }
 
-  /** Whether messages or stream data were sent, and the peer has not confirmed them since `end`. */
+  /** Whether messages or stream data were sent, and the peer has not confirmed them. */
   get isInDoubt(): boolean {
-    return this.#outbox.hasSentOneWayData && !(this.#endedBy && this.#challenge.isAnswered);
+    return this.#receipts.isInDoubt;
   }
 
   askForProgress(): void {
@@ -131,23 +136,28 @@ export class Connection {
       });
     };
     this.#probe?.cancel();
-    this.#sendChallenge();
+    this.#sendChallenge(0);
     wait(this.#bytesReceived);
   }
 
   /**
-   * Closes gracefully: sends the queued frames and a FIN, and waits until the peer closes its side,
-   * which it does after handling everything. Incoming frames are read and discarded in the meantime,
-   * because closing a socket with unread data sends a reset that discards undelivered data.
+   * Closes gracefully: sends the queued frames and a last ping. The FIN follows only when the peer
+   * has replied or stops too, because a proxy may close both directions at a FIN. Incoming frames are
+   * read and discarded in the meantime, because closing a socket with unread data sends a reset that
+   * discards undelivered data.
    */
   end(error: TransportError): void {
-    if (!this.#outbox.hasSentData) this.close(error);
+    const { hasStarted: hasDrained } = this.#context.drain;
+    if (!this.#receipts.hasSentData && !hasDrained) this.close(error);
     if (this.#isClosed || this.#endedBy) return;
     this.#endedBy = error;
     this.session.flushStreams();
-    this.#sendChallenge();
+    this.#receipts.sendIfNew();
+    this.#receipts.request();
+    const isDrained = hasDrained && this.session.unansweredRequests === 0;
+    this.#sendChallenge(isDrained ? LAST_PING.DRAINED : LAST_PING.STOPPED);
     this.#cancelTimers();
-    this.#sendFin();
+    this.#outbox.close();
     this.session.close(error);
   }
 
@@ -162,9 +172,9 @@ export class Connection {
     this.#onClosed(this.#endedBy ?? error);
   }
 
-  #sendChallenge(): void {
+  #sendChallenge(number: number): void {
     this.#challenge = { id: this.#challenge.id + 1, isAnswered: false };
-    this.#outbox.push(FRAME.PING, 0, this.#challenge.id, NO_BYTES);
+    this.#outbox.push(FRAME.PING, number, this.#challenge.id, NO_BYTES);
   }
 
   #sendFin(): void {
@@ -175,25 +185,53 @@ export class Connection {
   #cancelTimers(): void {
     this.#timer?.cancel();
     this.#probe?.cancel();
+    this.#receipts.stopRequesting();
   }
 
-  #receive(chunk: Uint8Array, untilMs: number): Uint8Array | undefined {
+  #handleFrame(kind: number, number: number, id: number, payload: Uint8Array): void {
+    this.#lastKind = kind;
+    // From the call of `stop()` on, messages are dropped, so nothing may confirm them.
+    const isListening = !this.#context.handlers.isCleared;
+    if (kind !== FRAME.PING && kind !== FRAME.PONG) {
+      if (isListening) this.#receipts.handling(kind);
+      return this.session.receive(kind, number, id, payload);
+    }
+    if (isReceiptId(id)) this.#receipts.receive(kind, id);
+    if (kind === FRAME.PONG || (isListening && !isReceiptId(id)))
+      this.session.receive(kind, number, id, payload);
+    if (kind === FRAME.PING && number !== 0) {
+      this.#sendFin();
+      if (number !== LAST_PING.DRAINED) return;
+      this.hasPeerDrained = true;
+      const message = `${this.remote.from} was stopping, and did not start the call`;
+      this.session.close(new TransportError("unreachable", message));
+    } else if (kind === FRAME.PONG && id === this.#challenge.id) {
+      this.#challenge.isAnswered = true;
+      if (this.#endedBy) this.#sendFin();
+    } else if (kind === FRAME.PONG && id === WANTS_PROGRESS_ID) {
+      this.#progress.areWanted = true;
+    }
+  }
+
+  #receive(chunk: Uint8Array, untilMs: number, maxFrames: number): Uint8Array | undefined {
     if (this.#isClosed) return undefined;
     const { incompleteKind } = this.#decoder;
     if (this.#progress.isDue(this.#outbox.writes, incompleteKind)) {
       const isOneWay = (incompleteKind ?? this.#lastKind) === FRAME.MESSAGE;
-      if (isOneWay && this.#progress.mustCatchUp(this.#socket, chunk, !this.#inbox.isEmpty))
+      if (isOneWay && this.#progress.mustCatchUp(this.#socket, chunk, this.#inbox.hasBacklog))
         return chunk;
       this.#reportProgress();
     }
     this.#bytesReceived += chunk.length;
     try {
       // A response only resolves a promise, so reading the clock after it would be wasted.
-      const mustYield = (): boolean =>
-        this.#lastKind !== FRAME.RESPONSE && this.#context.clock.now() >= untilMs;
+      const mustYield = (frames: number): boolean =>
+        frames >= maxFrames ||
+        (this.#lastKind !== FRAME.RESPONSE && this.#context.clock.now() >= untilMs);
       const rest = this.#decoder.push(chunk, mustYield);
       this.#bytesReceived -= rest?.length ?? 0;
       if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
+      else if (!rest) this.#receipts.sendIfRequested();
       this.#progress.handled();
       this.#checkQueue();
       return rest;
@@ -205,7 +243,7 @@ export class Connection {
   }
 
   #reportProgress(): void {
-    this.#outbox.push(FRAME.PONG, 0, 0, NO_BYTES);
+    this.#receipts.send();
     this.#outbox.flush();
     this.#progress.sent(this.#outbox.writes);
   }

@@ -1,9 +1,14 @@
 import { type Clock, emitWarning } from "@quorate/runtime";
 import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import type { TransportError } from "../transport-error.ts";
+import type { NodeId } from "../transport.ts";
 import { PROGRESS_INTERVAL_MS } from "./greeting.ts";
 import { type CheckedTcpOptions, MAX_FLUSH_MS } from "./options.ts";
 import type { TcpPeer } from "./tcp-peer.ts";
+
+export function describeDoubt(from: NodeId, to: NodeId, reason: string): string {
+  return `messages from ${from} to ${to} may not have arrived: ${reason}`;
+}
 
 /** Delivers what is queued for a peer, and removes it. Describes a possible loss, if there is one. */
 export async function flushPeer(
@@ -29,7 +34,7 @@ export async function flushPeer(
   unwatch?.();
   const { doubt } = peer;
   if (doubt === undefined) return undefined;
-  const report = `messages from ${nodeId} to ${peer.id} may not have arrived: ${gaveUp ?? doubt}`;
+  const report = describeDoubt(nodeId, peer.id, gaveUp ?? doubt);
   // When a cluster shuts down, peers leave at about the same time, which needs no attention.
   const hasWaited = gaveUp ? limitMs > 0 : clock.now() - startMs >= DEFAULT_FLUSH_TIMEOUT_MS;
   if (hasWaited) emitWarning("QUORATE_FLUSH_INCOMPLETE", report, { node: nodeId, peer: peer.id });

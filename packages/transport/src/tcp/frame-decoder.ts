@@ -1,6 +1,9 @@
 import { TransportError } from "../transport-error.ts";
 import { HEADER_BYTES } from "./frame-header.ts";
 
+/** No program that works can transfer a buffer which holds this many frames. */
+const SHARED_FRAMES = 32;
+
 export type FrameListener = (kind: number, number: number, id: number, payload: Uint8Array) => void;
 
 /**
@@ -14,6 +17,7 @@ export class FrameDecoder {
   #headerBytes = 0;
   #payload: Uint8Array | undefined;
   #payloadBytes = 0;
+  #hasRest = false;
 
   constructor(maxPayloadBytes: number, onFrame: FrameListener) {
     this.#maxPayloadBytes = maxPayloadBytes;
@@ -27,16 +31,22 @@ export class FrameDecoder {
 
   /**
    * Adds a chunk and emits each frame that it completes. The chunk must not be modified afterwards.
-   * If `mustYield` is true between two frames, returns the rest, which must be pushed next.
+   * `mustYield` gets the number of frames so far. If it is true between two frames, returns the rest,
+   * which must be pushed next.
    *
    * @throws {TransportError} `protocol-violation`. The decoder cannot be used after that.
    */
-  push(chunk: Uint8Array, mustYield?: () => boolean): Uint8Array | undefined {
+  push(chunk: Uint8Array, mustYield?: (frames: number) => boolean): Uint8Array | undefined {
     const { buffer, byteOffset, length: size } = chunk;
+    if (this.#hasRest && size === 0) throw transferred();
+    this.#hasRest = false;
     let at = this.#headerBytes > 0 ? this.#resume(chunk) : 0;
-    while (chunk.length - at >= HEADER_BYTES) {
-      // The rest is copied, because a handler may transfer the chunk's buffer while it waits.
-      if (at > 0 && mustYield?.()) return new Uint8Array(chunk.subarray(at));
+    for (let frames = at > 0 ? 1 : 0; chunk.length - at >= HEADER_BYTES; frames++) {
+      if (frames > 0 && mustYield?.(frames)) {
+        this.#hasRest = true;
+        // A handler may transfer the chunk's buffer while the rest waits.
+        return frames < SHARED_FRAMES ? new Uint8Array(chunk.subarray(at)) : chunk.subarray(at);
+      }
       const start = at + HEADER_BYTES;
       const length = this.#payloadLength(chunk, at);
       if (chunk.length - start < length) break;
@@ -46,10 +56,7 @@ export class FrameDecoder {
       at = start + length;
     }
     if (at === size) return undefined;
-    if (chunk.length === 0) {
-      const message = "a handler transferred a buffer that holds other messages; transfer a copy";
-      throw new TransportError("protocol-violation", message);
-    }
+    if (chunk.length === 0) throw transferred();
     this.#collect(chunk, at);
     return undefined;
   }
@@ -96,6 +103,11 @@ export class FrameDecoder {
     const number = (header[at + 6] as number) | ((header[at + 7] as number) << 8);
     this.#onFrame(kind, number, uint32(header, at + 8), payload);
   }
+}
+
+function transferred(): TransportError {
+  const message = "a handler transferred a buffer that holds other messages; transfer a copy";
+  return new TransportError("protocol-violation", message);
 }
 
 function uint32(bytes: Uint8Array, at: number): number {

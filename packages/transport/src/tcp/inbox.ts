@@ -1,8 +1,11 @@
 import type { Socket } from "node:net";
 import type { Clock, Timer } from "@quorate/runtime";
-import { SLICE_MS } from "../session/incoming-requests.ts";
+import { SLICE_MS } from "../session/slice.ts";
 import type { AcceptPriority } from "./accept-priority.ts";
 import type { Platform } from "./platform.ts";
+
+/** The most frames that are handled before their microtasks run, and their time is known. */
+const MAX_BATCH_FRAMES = 32;
 
 /** The state that all inboxes of one transport share. */
 export interface InboxContext {
@@ -14,26 +17,35 @@ export interface InboxContext {
 }
 
 /**
- * Handles the frames of a chunk until `untilMs`, and returns the rest, if any. If it returns the
- * chunk itself, the inbox only reads for the time of a slice, and then passes the chunk again.
+ * Handles up to `maxFrames` frames of a chunk until `untilMs`, and returns the rest, if any. If it
+ * returns the chunk itself, the inbox only reads for the time of a slice, and passes it again.
  */
-type ChunkListener = (chunk: Uint8Array, untilMs: number) => Uint8Array | undefined;
+type ChunkListener = (
+  chunk: Uint8Array,
+  untilMs: number,
+  maxFrames: number,
+) => Uint8Array | undefined;
 
 /**
  * Passes on a socket's chunks, normally at once. While listeners are slow, it reads ahead: the sender
  * may exit, and any frame sent to it then makes the kernels discard what they still hold.
+ *
+ * The time of a slice includes the microtasks that its frames start, so it is measured after each
+ * batch of frames. Batches start with one frame and double.
  */
 export class Inbox {
   readonly #socket: Socket;
   readonly #context: InboxContext;
   readonly #onChunk: ChunkListener;
   readonly #maxBytes: number;
-  readonly #chunks: Uint8Array[] = [];
+  /** The unhandled part of each chunk, and the size of all of it. */
+  readonly #chunks: { rest: Uint8Array; readonly bytes: number }[] = [];
   readonly #onEmpty: (() => void)[] = [];
   /** The time that listeners have taken since this inbox last yielded. */
   #busyMs = 0;
   #wait: Timer | undefined;
-  #isCatchingUp = false;
+  #batchFrames = 1;
+  #firstBatchAtMs = -Infinity;
 
   constructor(socket: Socket, context: InboxContext, onChunk: ChunkListener) {
     this.#socket = socket;
@@ -51,6 +63,11 @@ export class Inbox {
     return this.#chunks.length === 0;
   }
 
+  /** Whether chunks wait behind the one that is being handled. */
+  get hasBacklog(): boolean {
+    return this.#chunks.length > 1;
+  }
+
   /** Calls `then` after the chunks that have arrived. */
   afterChunks(then: () => void): void {
     if (this.isEmpty) then();
@@ -59,12 +76,12 @@ export class Inbox {
 
   add(chunk: Uint8Array): void {
     const { acceptPriority, readAhead } = this.#context;
-    const mustWait = !this.isEmpty || this.#leftMs <= 0 || acceptPriority.isActive;
-    const rest = mustWait ? chunk : this.#pass(chunk);
-    if (!rest) return;
-    if (this.#chunks.push(rest) === 1) this.#scheduleSlice();
-    readAhead.bytes += rest.length;
+    const isFirst = this.#chunks.push({ rest: chunk, bytes: chunk.length }) === 1;
+    readAhead.bytes += chunk.length;
     if (readAhead.bytes >= this.#maxBytes) this.#socket.pause();
+    if (!isFirst) return;
+    if (this.#leftMs <= 0 || acceptPriority.isActive) this.#scheduleSlice(false);
+    else this.#runBatch();
   }
 
   /** The inboxes with a backlog share one slice. */
@@ -72,37 +89,52 @@ export class Inbox {
     return SLICE_MS / (1 + this.#context.readAhead.inboxes) - this.#busyMs;
   }
 
-  #pass(chunk: Uint8Array): Uint8Array | undefined {
+  #runBatch(): void {
     const { clock } = this.#context;
     const startMs = clock.now();
-    const rest = this.#onChunk(chunk, startMs + this.#leftMs);
-    this.#busyMs += clock.now() - startMs;
-    this.#isCatchingUp = rest === chunk;
-    return rest;
+    if (startMs - this.#firstBatchAtMs >= SLICE_MS) {
+      this.#firstBatchAtMs = startMs;
+      this.#batchFrames = 1;
+    }
+    const { rest: chunk } = this.#chunks[0]!;
+    let rest: Uint8Array | undefined;
+    afterMicrotasks(() => {
+      this.#busyMs += clock.now() - startMs;
+      this.#finishBatch(rest, rest === chunk);
+    });
+    rest = this.#onChunk(chunk, startMs + this.#leftMs, this.#batchFrames);
   }
 
-  #scheduleSlice(): void {
+  #finishBatch(rest: Uint8Array | undefined, mustCatchUp: boolean): void {
+    const { readAhead } = this.#context;
+    if (rest) {
+      this.#chunks[0]!.rest = rest;
+      this.#batchFrames = Math.min(2 * this.#batchFrames, MAX_BATCH_FRAMES);
+    } else {
+      readAhead.bytes -= this.#chunks.shift()!.bytes;
+    }
+    if (this.isEmpty || readAhead.bytes < this.#maxBytes) this.#socket.resume();
+    if (this.isEmpty) for (const then of this.#onEmpty.splice(0)) then();
+    else if (this.#leftMs <= 0 || mustCatchUp) this.#scheduleSlice(mustCatchUp);
+    else this.#runBatch();
+  }
+
+  #scheduleSlice(mustCatchUp: boolean): void {
     const { acceptPriority, platform, readAhead } = this.#context;
     readAhead.inboxes++;
-    if (!this.#isCatchingUp) acceptPriority.later(() => this.#runSlice());
+    if (!mustCatchUp) acceptPriority.later(() => this.#runSlice());
     else this.#wait = platform.clock.setTimer(SLICE_MS, () => this.#runSlice());
   }
 
   #runSlice(): void {
-    const { readAhead } = this.#context;
-    readAhead.inboxes--;
+    this.#context.readAhead.inboxes--;
     this.#wait = undefined;
-    this.#isCatchingUp = false;
-    for (this.#busyMs = 0; !this.isEmpty && this.#leftMs > 0 && !this.#isCatchingUp;) {
-      const chunk = this.#chunks.shift()!;
-      readAhead.bytes -= chunk.length;
-      const rest = this.#pass(chunk);
-      if (!rest) continue;
-      this.#chunks.unshift(rest);
-      readAhead.bytes += rest.length;
-    }
-    if (this.isEmpty || readAhead.bytes < this.#maxBytes) this.#socket.resume();
-    if (this.isEmpty) for (const then of this.#onEmpty.splice(0)) then();
-    else this.#scheduleSlice();
+    this.#busyMs = 0;
+    this.#runBatch();
   }
+}
+
+/** A tick that a microtask queues runs when no microtask is left. */
+function afterMicrotasks(work: () => void): void {
+  void Promise.resolve().then(() => process.nextTick(work));
 }

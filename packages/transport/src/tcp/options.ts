@@ -71,6 +71,13 @@ export interface TcpTransportOptions<
   /** Whether the process may exit while dialed connections are open. @default false @internal */
   readonly unref?: boolean;
   /**
+   * Longest time that `stop()` waits for accepted requests and streams to finish, before it flushes.
+   * New ones are rejected in the meantime, and are safe to retry. Measured on the system clock.
+   *
+   * @default 0
+   */
+  readonly drainTimeoutMs?: number;
+  /**
    * Longest time that `stop()` waits for queued messages to reach their peers, measured on the
    * system clock. 0 closes the connections without waiting.
    *
@@ -98,6 +105,7 @@ export interface CheckedTcpOptions {
   readonly reconnectBackoffMs: { readonly min: number; readonly max: number };
   readonly keepAliveMs: number;
   readonly unref: boolean;
+  readonly drainTimeoutMs: number;
   readonly flushTimeoutMs: number | undefined;
   readonly wantsProgress: boolean;
   readonly tls: TlsOptions | undefined;
@@ -129,6 +137,7 @@ export const TCP_OPTION_RULES: OptionRules<TcpTransportOptions> = {
   }),
   keepAliveMs: DURATION,
   unref: is.boolean,
+  drainTimeoutMs: is.integer({ min: 0, max: MAX_TIMEOUT_MS }),
   flushTimeoutMs: is.integer({ min: 0, max: MAX_TIMEOUT_MS }),
   tls: critical(TLS_RULE, ["ssl", "mtls", "tlsOptions", "secure", "ca", "cert", "key"]),
 };
@@ -160,6 +169,7 @@ export function checkedTcpOptions(options: TcpTransportOptions<NetworkAddress>):
     reconnectBackoffMs: { min, max },
     keepAliveMs: options.keepAliveMs ?? 5_000,
     unref: options.unref ?? false,
+    drainTimeoutMs: options.drainTimeoutMs ?? 0,
     flushTimeoutMs: options.flushTimeoutMs,
     wantsProgress: (options.flushTimeoutMs ?? MAX_FLUSH_MS) >= MAX_FLUSH_MS,
     tls: options.tls,

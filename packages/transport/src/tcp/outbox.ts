@@ -1,13 +1,12 @@
 import type { Socket } from "node:net";
-import { FRAME, type FrameKind, type Link } from "../session/frame.ts";
+import type { Clock } from "@quorate/runtime";
+import type { FrameKind, Link } from "../session/frame.ts";
 import { HEADER_BYTES, writeHeader } from "./frame-header.ts";
 import type { Platform } from "./platform.ts";
+import { Receipts } from "./receipts.ts";
 
 /** Size of the buffer in which frames are batched. A full buffer is written immediately. */
 const SLAB_BYTES = 64 * 1_024;
-
-/** Bit set of the frame kinds for which no caller waits, on either side. */
-const ONE_WAY_KINDS = (1 << FRAME.MESSAGE) | (1 << FRAME.DATA) | (1 << FRAME.END);
 
 /**
  * Batches the frames of one event loop iteration and writes them together from `setImmediate`,
@@ -15,6 +14,7 @@ const ONE_WAY_KINDS = (1 << FRAME.MESSAGE) | (1 << FRAME.DATA) | (1 << FRAME.END
  */
 export class Outbox implements Link {
   readonly pacesStreams = true;
+  readonly receipts: Receipts;
   readonly #socket: Socket;
   readonly #platform: Platform;
   readonly #onDrain: () => void;
@@ -24,12 +24,12 @@ export class Outbox implements Link {
   #filled = 0;
   #bytesSent = 0;
   #writes = 0;
-  #kindsSent = 0;
   #scheduled = false;
   #closed = false;
 
   /** `onDrain` is called whenever the kernel has accepted a write. */
-  constructor(socket: Socket, platform: Platform, onDrain: () => void) {
+  constructor(socket: Socket, platform: Platform, clock: Clock, onDrain: () => void) {
+    this.receipts = new Receipts(this, clock);
     this.#socket = socket;
     this.#platform = platform;
     this.#onDrain = onDrain;
@@ -49,17 +49,8 @@ export class Outbox implements Link {
     return this.#writes;
   }
 
-  /** Whether a message, response or stream data was ever pushed, and so may still be in transit. */
-  get hasSentData(): boolean {
-    return (this.#kindsSent & (ONE_WAY_KINDS | (1 << FRAME.RESPONSE))) !== 0;
-  }
-
-  get hasSentOneWayData(): boolean {
-    return (this.#kindsSent & ONE_WAY_KINDS) !== 0;
-  }
-
   push(kind: FrameKind, number: number, id: number, payload: Uint8Array): void {
-    this.#kindsSent |= 1 << kind;
+    this.receipts.sending(kind);
     if (this.#closed) return;
     if (this.#filled + HEADER_BYTES > SLAB_BYTES) this.#renew();
     writeHeader(this.#view, this.#filled, payload.length, kind, number, id);
@@ -81,8 +72,9 @@ export class Outbox implements Link {
     if (this.#socket.writableLength === 0) this.#written = this.#filled = 0;
   }
 
-  /** Flushes, and drops all later frames. */
+  /** Flushes with a last receipt, and drops all later frames. */
   close(): void {
+    this.receipts.sendIfNew();
     this.flush();
     this.#closed = true;
   }

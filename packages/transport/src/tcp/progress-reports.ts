@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@quorate/runtime";
 import { FRAME } from "../session/frame.ts";
-import { SLICE_MS } from "../session/incoming-requests.ts";
+import { SLICE_MS } from "../session/slice.ts";
 import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import { PROGRESS_INTERVAL_MS } from "./greeting.ts";
 

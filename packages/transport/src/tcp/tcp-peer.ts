@@ -71,7 +71,12 @@ export class TcpPeer implements Route {
     this.#context = context;
     this.#clock = context.clock;
     this.#backoff = new Backoff({ minBackoffMs, maxBackoffMs, jitter: 0.5 }, random.fork(id));
-    this.#queue = new ConnectQueue(id, context, () => this.#lastError);
+    this.#queue = new ConnectQueue(
+      id,
+      context,
+      () => this.#lastError,
+      (reason) => void (this.doubt = reason),
+    );
     this.#onGone = onGone;
   }
 
@@ -85,6 +90,10 @@ export class TcpPeer implements Route {
 
   get waitingBytes(): number {
     return this.#queue.bytes;
+  }
+
+  get waitingCalls(): number {
+    return this.#queue.calls;
   }
 
   /** Describes why the peer is unreachable. Undefined while it is connected. */
@@ -116,9 +125,9 @@ export class TcpPeer implements Route {
 
   request(protocol: string, message: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
     if (options.maxTimeoutMs !== undefined) this.#askForProgress();
-    if (this.#state.kind === "connected") {
-      return this.#state.connection.session.request(protocol, message, options);
-    }
+    const { connection } = this;
+    if (connection?.hasPeerDrained === false)
+      return connection.session.request(protocol, message, options);
     const { timeoutMs = DEFAULT_TIMEOUT_MS, maxTimeoutMs = Infinity, signal } = options;
     const waitMs = Math.min(timeoutMs, maxTimeoutMs, this.#identity.options.connectTimeoutMs);
     const copy = new Uint8Array(message);
@@ -132,9 +141,9 @@ export class TcpPeer implements Route {
   }
 
   openStream(protocol: string, signal: AbortSignal | undefined): Promise<TransportStream> {
-    if (this.#state.kind === "connected") {
-      return this.#state.connection.session.openStream(protocol, signal);
-    }
+    const { connection } = this;
+    if (connection?.hasPeerDrained === false)
+      return connection.session.openStream(protocol, signal);
     const { connectTimeoutMs } = this.#identity.options;
     return this.#queue.call(0, connectTimeoutMs, signal, (session) =>
       session.openStream(protocol, signal),
@@ -199,7 +208,7 @@ export class TcpPeer implements Route {
     if (this.#state.kind === "waiting") this.#state.timer.cancel();
     this.#held?.socket.destroy();
     this.#held = undefined;
-    this.#dropQueue(waiting);
+    this.#queue.rejectAll(waiting);
     if (this.#state.kind === "connected") this.#state.connection.close(connected);
     this.#state = IDLE;
   }
@@ -208,15 +217,6 @@ export class TcpPeer implements Route {
     if (this.#asksForProgress || this.#identity.options.wantsProgress) return;
     this.#asksForProgress = true;
     this.connection?.askForProgress();
-  }
-
-  #dropQueue(error: TransportError): void {
-    if (this.#queue.hasMessages) this.#noteDoubt(error.message);
-    this.#queue.rejectAll(error);
-  }
-
-  #noteDoubt(reason: string): void {
-    this.doubt = this.#flush ? reason : `before stop(), ${reason}`;
   }
 
   #dial(): void {
@@ -255,7 +255,7 @@ export class TcpPeer implements Route {
     this.#publish(channel, error.message);
     this.#state = IDLE;
     if (this.#acceptHeld()) return;
-    this.#dropQueue(error);
+    this.#queue.rejectAll(error);
     this.#retryLater();
   }
 
@@ -295,7 +295,6 @@ export class TcpPeer implements Route {
     this.#queue.dispatchAll(connection.session);
     this.#publish(upChannel, "");
     this.#context.handlers.emitPeer(this.id, "up");
-    // A stopping node has no listeners, so it must not confirm the messages in `rest`.
     if (this.#flush) connection.end(this.#flush.error);
     connection.start(rest);
   }
@@ -306,7 +305,7 @@ export class TcpPeer implements Route {
     // After a short-lived connection the backoff continues, since the cause is likely to persist.
     if (lastedMs >= this.#identity.options.reconnectBackoffMs.max) this.#backoff.reset();
     this.#lastError = error;
-    if (connection.isInDoubt) this.#noteDoubt(`${this.id} disconnected without confirming them`);
+    if (connection.isInDoubt) this.doubt = `${this.id} disconnected without confirming them`;
     if (error.code === "protocol-violation") this.#publish(violationChannel, error.message);
     this.#publish(downChannel, error.message);
     this.#state = IDLE;

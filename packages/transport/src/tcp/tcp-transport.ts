@@ -13,7 +13,7 @@ import { Acceptor } from "./acceptor.ts";
 import { type NetworkAddress, type TcpAddress, toTcpAddress } from "./address.ts";
 import { nameProblem } from "./certificate.ts";
 import { Credentials, TLS_RULE, type TlsOptions } from "./credentials.ts";
-import { flushPeer } from "./flush.ts";
+import { describeDoubt, flushPeer } from "./flush.ts";
 import { watchExpiry } from "./expiry-warning.ts";
 import { Identity } from "./handshake.ts";
 import { type IdentifyOptions, IdentifyQueries } from "./identify.ts";
@@ -94,7 +94,7 @@ export interface TcpTransport extends Transport {
    * Returns one sentence for each unreachable peer, with the reason. Also reports if this node's
    * certificate, or one presented to it in the last minute, is expired or not yet valid, and if its
    * certificate does not name it, or was reloaded with the wrong CA or key usage. After `stop`,
-   * names the peers that may have missed messages. Empty if there is no problem.
+   * names the peers that may have missed messages, and the work that `drainTimeoutMs` cut. Empty if there is no problem.
    */
   explain(): string[];
   /** Same as `stop`, for `await using`. */
@@ -119,6 +119,9 @@ export function createTcpTransport(
   );
   return new SocketTransport(checkedTcpOptions(checked), clock, random, NODE_PLATFORM);
 }
+
+/** Maximum number of departed clients that `explain` names after `stop`. The oldest is evicted. */
+const MAX_EARLIER_DOUBTS = 100;
 
 const IDENTIFY_RULES: OptionRules<IdentifyOptions> = {
   timeoutMs: CALL_TIMEOUT,
@@ -148,6 +151,8 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
   readonly #queries: IdentifyQueries;
   readonly #acceptPriority: AcceptPriority;
   readonly #readAhead = { bytes: 0, inboxes: 0 };
+  /** The doubts of peers that have left, oldest first. `stop` adds those of the others. */
+  readonly #earlierDoubts = new Map<NodeId, string>();
   #acceptor: Acceptor | undefined;
   #stoppedBy: TransportError | undefined;
   #unconfirmed: readonly string[] = [];
@@ -156,7 +161,10 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
   #isCutOff = false;
 
   constructor(options: CheckedTcpOptions, clock: Clock, random: Random, platform: Platform) {
-    super(options.nodeId, options.limits, clock);
+    super(options.nodeId, options.limits, clock, {
+      timeoutMs: options.drainTimeoutMs,
+      clock: platform.clock,
+    });
     this.#options = options;
     this.#clock = clock;
     this.#random = random;
@@ -165,6 +173,13 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     this.#queries = new IdentifyQueries(this.#identity, clock);
     this.#addresses = new Map(options.peers);
     this.#self = new MemoryConnection(this.context, this.context, NEXT_TURN, () => 0);
+    this.context.drain.watch(() => ({
+      "received bytes": this.#readAhead.bytes,
+      "calls without a connection": [...this.#peers.values()].reduce(
+        (sum, peer) => sum + peer.waitingCalls,
+        0,
+      ),
+    }));
   }
 
   get address(): TcpAddress {
@@ -190,6 +205,7 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     this.#addresses.delete(id);
     const peer = this.#peers.get(id);
     this.#peers.delete(id);
+    this.#earlierDoubts.delete(id);
     const message = `${id} was removed from the peers of ${this.nodeId}`;
     peer?.remove(
       new TransportError("unknown-peer", message),
@@ -237,7 +253,7 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
 
   rejoin(): void {
     this.#isCutOff = false;
-    for (const id of this.#peers.keys()) if (!this.#addresses.has(id)) this.#peers.delete(id);
+    for (const peer of this.#peers.values()) if (!this.#addresses.has(peer.id)) this.#evict(peer);
     if (this.#isOpen) this.#dialAll();
   }
 
@@ -251,12 +267,14 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
 
   explain(): string[] {
     const { credentials, reloadDoubt } = this.#identity;
+    const { drain } = this.context;
     const own = credentials && this.#certificateProblem(credentials);
     return [
       ...(own === undefined ? [] : [`${this.nodeId} needs a valid certificate: ${own}`]),
       ...(reloadDoubt === undefined ? [] : [reloadDoubt]),
       ...[...this.#peers.values()].flatMap((peer) => peer.explain() ?? []),
       ...(this.#acceptor?.explain() ?? []),
+      ...(drain.report === undefined ? [] : [drain.report]),
       ...this.#unconfirmed,
     ];
   }
@@ -292,10 +310,18 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     this.#queries.failAll(error);
     this.#self.close(() => error);
     const { clock } = this.#identity.platform;
-    const flushes = [...this.#peers.values()].map((peer) =>
-      flushPeer(peer, error, this.#options, clock),
-    );
-    this.#unconfirmed = (await Promise.all(flushes)).filter((report) => report !== undefined);
+    const doubts = this.#earlierDoubts;
+    const flushes = [...this.#peers.values()].map(async (peer) => {
+      if (peer.doubt !== undefined) doubts.set(peer.id, peer.doubt);
+      peer.doubt = undefined;
+      const report = await flushPeer(peer, error, this.#options, clock);
+      if (report !== undefined) doubts.delete(peer.id);
+      return report ?? [];
+    });
+    this.#unconfirmed = [
+      ...(await Promise.all(flushes)).flat(),
+      ...Array.from(doubts, ([id, why]) => describeDoubt(this.nodeId, id, `before stop(), ${why}`)),
+    ];
     this.#peers.clear();
     await this.#acceptor?.close();
   }
@@ -307,6 +333,15 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     if (!isWanted || this.#isCutOff) incoming.socket.destroy();
     else if (identify === true) incoming.identify();
     else this.#peer(from).offer(incoming);
+  }
+
+  /** Removes a peer without an address, such as a client, that has disconnected. */
+  #evict({ id, doubt }: TcpPeer): void {
+    this.#peers.delete(id);
+    if (doubt === undefined) return;
+    this.#earlierDoubts.set(id, doubt);
+    const [oldest = id] = this.#earlierDoubts.keys();
+    if (this.#earlierDoubts.size > MAX_EARLIER_DOUBTS) this.#earlierDoubts.delete(oldest);
   }
 
   #watchExpiry(): void {
@@ -331,7 +366,7 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     const known = this.#peers.get(id);
     if (known) return known;
     const gone = (): void => {
-      if (this.#peers.get(id) === peer && !this.#isCutOff) this.#peers.delete(id);
+      if (this.#peers.get(id) === peer && !this.#isCutOff) this.#evict(peer);
     };
     const context = {
       ...this.context,

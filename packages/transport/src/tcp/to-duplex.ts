@@ -10,7 +10,8 @@ const TOO_LATE = "the stream has ended; to reply after its input, pass allowHalf
 
 /**
  * Wraps a stream of any transport in a Node.js `Duplex`, which takes over reading and writing.
- * Destroying the duplex resets the stream, and a reset destroys the duplex with `stream-reset`.
+ * Destroying the duplex resets the stream, and a reset destroys the duplex with `stream-reset`. So
+ * does a lost connection, but input whose end has arrived can be read first.
  *
  * If nothing was written or piped to the duplex when its input has been read to the end, it ends
  * its own side too. To reply after that, set `allowHalfOpen`.
@@ -22,65 +23,113 @@ export function toDuplex(
   options?: { readonly allowHalfOpen?: boolean },
 ): Duplex {
   const checked = validate.options("toDuplex", options, { allowHalfOpen: is.boolean });
-  const chunks = stream[Symbol.asyncIterator]();
-  const fail = (error: Error): void => void duplex.destroy(error);
-  const read = (): void =>
-    void chunks
-      .next()
-      .then(({ done, value }) => duplex.push(done ? null : value))
-      .catch(fail);
-  const duplex: Duplex = new Duplex({
-    allowHalfOpen: checked.allowHalfOpen ?? false,
-    // Otherwise a completed `for await` loop would destroy the duplex before it can reply.
-    autoDestroy: false,
-    read,
-    write(chunk: Uint8Array, _, done) {
-      duplex.allowHalfOpen = true;
-      stream.write(chunk).then(() => done(), done);
-    },
-    final(done) {
-      // A sender that has finished may be gone, which must not fail the pipeline of its data.
-      const isAutomatic = duplex.readableEnded && !duplex.allowHalfOpen;
-      stream.end().then(
-        () => done(),
-        (error: Error) => done(isAutomatic ? null : error),
-      );
-    },
-    destroy(error, done) {
-      const isComplete = duplex.readableEnded && duplex.writableFinished;
-      if (!isComplete) stream.reset(messageOf(error ?? "the stream was destroyed"));
-      done(error);
-    },
-  });
-  duplex.on("pipe", (source) => {
-    duplex.allowHalfOpen = true;
-    // On Node.js 20, `pipeline` would drop the data and succeed.
-    if (duplex.writableEnded) source.destroy(new TransportError("stream-reset", TOO_LATE));
-  });
-  duplex.once("end", () => duplex.allowHalfOpen || warnOfLateData(duplex));
-  finished(duplex, (error) => duplex.destroy(error ?? undefined));
-  duplex[Symbol.asyncDispose] = async () => {
-    // A reset would discard the data that the peer has not read yet.
-    if (duplex.writableEnded) duplex.once("data", () => duplex.destroy()).resume();
-    else duplex.destroy();
-  };
-  // Only a read reveals a reset, and none is pending after the end or under backpressure.
-  if (stream instanceof WindowedStream) {
-    const { onClosed } = stream;
-    stream.onClosed = () => (onClosed(), read());
-  }
-  duplex.read(0);
-  return duplex;
+  return new StreamDuplex(stream, checked.allowHalfOpen ?? false);
 }
 
-/** Node.js emits no error for a write to a stream that has already closed. */
-function warnOfLateData(duplex: Duplex): void {
-  for (const name of ["write", "end"] as const) {
-    const method = duplex[name].bind(duplex) as (...args: unknown[]) => never;
-    duplex[name] = (...args: unknown[]) => {
-      const hasData = args[0] && typeof args[0] !== "function";
-      if (hasData && duplex.writableEnded) emitWarning("QUORATE_LATE_REPLY", TOO_LATE);
-      return method(...args);
-    };
+type Done = (error?: Error | null) => void;
+
+class StreamDuplex extends Duplex {
+  readonly #stream: TransportStream;
+  readonly #chunks: AsyncIterator<Uint8Array>;
+  #pipedSources = 0;
+  /** The loss of the connection, if the input had arrived completely by then. */
+  #lostBy: TransportError | undefined;
+  /** Whether the duplex has closed with that error, but has not emitted it. */
+  #owesError = false;
+
+  constructor(stream: TransportStream, allowHalfOpen: boolean) {
+    // With `autoDestroy`, a completed `for await` loop would destroy the duplex before it can reply.
+    super({ allowHalfOpen, autoDestroy: false });
+    this.#stream = stream;
+    this.#chunks = stream[Symbol.asyncIterator]();
+    this.on("pipe", (source) => {
+      this.#pipedSources++;
+      this.allowHalfOpen = true;
+      // On Node.js 20, `pipeline` would drop the data and succeed.
+      if (this.writableEnded) source.destroy(new TransportError("stream-reset", TOO_LATE));
+    });
+    this.on("unpipe", () => this.#pipedSources--);
+    this.once("finish", () => this.#endUnread());
+    this.once("end", () => process.nextTick(() => this.#failOutput()));
+    finished(this, (error) => this.destroy(error ?? undefined));
+    if (stream instanceof WindowedStream) {
+      void stream.closed.then((error) =>
+        stream.hasLostInput ? this.destroy(error) : error && this.#disconnect(error),
+      );
+    }
+    this.read(0);
+  }
+
+  override write(chunk: unknown, encoding?: unknown, done?: Done): boolean {
+    this.#reportIfLate(chunk);
+    return super.write(chunk, encoding as BufferEncoding, done);
+  }
+
+  override end(chunk?: unknown, encoding?: unknown, done?: () => void): this {
+    this.#reportIfLate(chunk);
+    return super.end(chunk, encoding as BufferEncoding, done);
+  }
+
+  override async [Symbol.asyncDispose](): Promise<void> {
+    // A reset would discard the data that the peer has not read yet.
+    if (this.writableEnded) this.once("data", () => this.destroy()).resume();
+    else this.destroy();
+  }
+
+  override _read(): void {
+    this.#chunks
+      .next()
+      .then(({ done, value }) => {
+        this.push(done ? null : value);
+        if (done) this.#endUnread();
+      })
+      .catch((error: Error) => this.destroy(error));
+  }
+
+  override _write(chunk: Uint8Array, _: string, done: Done): void {
+    this.allowHalfOpen = true;
+    this.#stream.write(chunk).then(() => done(), done);
+  }
+
+  override _final(done: Done): void {
+    // A sender that has finished may be gone, which must not fail the pipeline of its data.
+    const isAutomatic = this.readableEnded && !this.allowHalfOpen;
+    this.#stream.end().then(
+      () => done(),
+      (error: Error) => done(isAutomatic ? null : error),
+    );
+  }
+
+  override _destroy(error: Error | null, done: Done): void {
+    const isComplete = this.readableEnded && this.writableFinished;
+    if (!isComplete) this.#stream.reset(messageOf(error ?? "the stream was destroyed"));
+    done(this.#owesError ? null : error);
+  }
+
+  /** Once no output can follow, an empty input ends even if nothing reads it. */
+  #endUnread(): void {
+    if (this.writableFinished || this.#lostBy) this.read(0);
+  }
+
+  #disconnect(error: TransportError): void {
+    this.#lostBy = error;
+    this.#endUnread();
+    const ignoresInput = this.#pipedSources > 0 && this.readableFlowing === null;
+    if (this.readableEnded || ignoresInput) this.#failOutput();
+  }
+
+  #failOutput(): void {
+    if (!this.#lostBy || this.destroyed || !this.allowHalfOpen) return;
+    // An `error` event would also fail a pipeline that is still storing the complete input.
+    this.#owesError = this.#pipedSources === 0 && this.writableLength === 0;
+    this.destroy(this.#lostBy);
+  }
+
+  /** Node.js emits no error for a write to a stream that has already closed. */
+  #reportIfLate(chunk: unknown): void {
+    if (!chunk || typeof chunk === "function" || !this.readableEnded) return;
+    if (this.#owesError) process.nextTick(() => this.emit("error", this.#lostBy));
+    else if (this.writableEnded && !this.allowHalfOpen) emitWarning("QUORATE_LATE_REPLY", TOO_LATE);
+    this.#owesError = false;
   }
 }

@@ -1,0 +1,100 @@
+import type { Clock, Timer } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
+import { FRAME, type FrameKind, type Link, NO_BYTES } from "../session/frame.ts";
+
+/** A receipt is requested after a pause of this length. Heartbeats are more frequent. */
+const PAUSE_MS = 200;
+
+/** Bit set of the frame kinds for which no caller waits, on either side. */
+const ONE_WAY_KINDS = (1 << FRAME.MESSAGE) | (1 << FRAME.DATA) | (1 << FRAME.END);
+
+/** The ID of a receipt starts with the bits `10`, and ends with the low 30 bits of a count. */
+const idOf = (count: number): number => 0x8000_0000 + (count & 0x3fff_ffff);
+export const isReceiptId = (id: number): boolean => id >>> 30 === 0b10;
+
+/**
+ * Knows whether the peer has handled all one-way frames of a connection. Both sides count them, and
+ * a receipt is a `PONG` with that count as its ID. A node sends one before a response, as its
+ * progress report, and when it closes. A `PING` with the sender's count requests one, which even a
+ * node that does not count provides by returning the ID.
+ */
+export class Receipts {
+  /** Whether a response or a one-way frame was ever sent, and so may still be in transit. */
+  hasSentData = false;
+  readonly #link: Link;
+  readonly #clock: Clock;
+  #sent = 0;
+  #confirmedId = idOf(0);
+  #handled = 0;
+  #reported = 0;
+  #isRequested = false;
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(link: Link, clock: Clock) {
+    this.#link = link;
+    this.#clock = clock;
+  }
+
+  get isInDoubt(): boolean {
+    return this.#confirmedId !== idOf(this.#sent);
+  }
+
+  /** Call it before a frame is queued. */
+  sending(kind: FrameKind): void {
+    if (kind === FRAME.RESPONSE) {
+      this.hasSentData = true;
+      this.sendIfNew();
+    } else if ((1 << kind) & ONE_WAY_KINDS) {
+      this.hasSentData = true;
+      this.#sent++;
+      if (!this.#timer && !this.#isStopped) outsideTraces(() => this.#requestAfterPause());
+    }
+  }
+
+  /** Call it before a frame is passed to its listener. */
+  handling(kind: number): void {
+    if (!((1 << kind) & ONE_WAY_KINDS)) return;
+    this.#handled++;
+    // The sender will ask again. It may also have exited, and a reply would discard its backlog.
+    this.#isRequested = false;
+  }
+
+  /** Handles a `PING` or `PONG` with the ID of a receipt. */
+  receive(kind: number, id: number): void {
+    if (kind === FRAME.PING) this.#isRequested = true;
+    else this.#confirmedId = id;
+  }
+
+  send(): void {
+    this.#reported = this.#handled;
+    this.#link.push(FRAME.PONG, 0, idOf(this.#handled), NO_BYTES);
+  }
+
+  sendIfNew(): void {
+    if (this.#reported !== this.#handled) this.send();
+  }
+
+  /** Call it when all input has been handled. */
+  sendIfRequested(): void {
+    if (this.#isRequested) this.sendIfNew();
+  }
+
+  request(): void {
+    if (this.isInDoubt) this.#link.push(FRAME.PING, 0, idOf(this.#sent), NO_BYTES);
+  }
+
+  stopRequesting(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #requestAfterPause(): void {
+    const sent = this.#sent;
+    this.#timer = this.#clock.setTimer(PAUSE_MS, () => {
+      this.#timer = undefined;
+      if (this.#sent === sent) this.request();
+      else this.#requestAfterPause();
+    });
+  }
+}
