@@ -16,6 +16,7 @@ export class Account {
   openStreams = 0;
   pendingRequests = 0;
   activeAtMs = 0;
+  sentAtLastCheck = 0;
   /** Whether a connection has ended with data that the peer did not have to confirm yet. */
   mayDoubt = false;
 
@@ -77,7 +78,9 @@ export class Ledger {
     const account = this.account(sender, peer.name);
     const reverse = this.account(peer, sender.name);
     const nowMs = sender.loop.now();
-    if (!account.isIdle || !reverse.isIdle) account.activeAtMs = nowMs;
+    const hasSent = account.sent > account.sentAtLastCheck;
+    account.sentAtLastCheck = account.sent;
+    if (hasSent || !account.isIdle || !reverse.isIdle) account.activeAtMs = nowMs;
     if (nowMs - Math.max(account.activeAtMs, reverse.activeAtMs) >= QUIET_MS) {
       account.confirmed = account.sent;
     }

@@ -91,7 +91,8 @@ export function generatePlan(random: Random): Plan {
   const maxMessageBytes = pick(random, [4 * KIB, 512 * KIB, 4 * MIB]);
   const options = {
     maxMessageBytes,
-    maxQueuedBytesPerPeer: pick(random, [1, 4, 16]) * maxMessageBytes,
+    // The rejections of a whole burst must fit, or its sender is disconnected.
+    maxQueuedBytesPerPeer: (isGentle ? 16 : pick(random, [1, 4, 16])) * maxMessageBytes,
     maxRequestsInFlightPerPeer: pick(random, [8, 1_000, 1_000]),
     maxStreamsPerPeer: pick(random, [2, 256]),
     streamWindowBytes: pick(random, [4 * KIB, 64 * KIB, MIB]),

@@ -287,6 +287,7 @@ export class TcpRun {
     for (const peer of NAMES) {
       const report = doubtOf(node, peer);
       this.#ledger.checkReport(node, peer, report);
+      if (report?.includes("before stop()")) this.#ledger.excuse(node, peer);
       if (!report || report.includes("before stop()")) continue;
       this.#log.reach("a stop was unconfirmed");
       const sinceMs = node.isConnectedTo(peer) ? node.peers.get(peer)!.atMs : 0;

@@ -39,7 +39,7 @@ export class Drain {
   /** The reason to reject a peer's new call, if any. Handlers may still call their own node. */
   rejectionFor(peer: string): string | undefined {
     if (!this.hasStarted || peer === this.#nodeId) return undefined;
-    return `${this.#nodeId} is stopping, and accepts no new requests or streams`;
+    return `${this.#nodeId} is stopping`;
   }
 
   /** Resolves when no work is left, or at the limit. */

@@ -190,27 +190,29 @@ export class Connection {
 
   #handleFrame(kind: number, number: number, id: number, payload: Uint8Array): void {
     this.#lastKind = kind;
+    if (kind === FRAME.PING) return this.#handlePing(number, id);
     // From the call of `stop()` on, messages are dropped, so nothing may confirm them.
-    const isListening = !this.#context.handlers.isCleared;
-    if (kind !== FRAME.PING && kind !== FRAME.PONG) {
-      if (isListening) this.#receipts.handling(kind);
-      return this.session.receive(kind, number, id, payload);
-    }
-    if (isReceiptId(id)) this.#receipts.receive(kind, id);
-    if (kind === FRAME.PONG || (isListening && !isReceiptId(id)))
-      this.session.receive(kind, number, id, payload);
-    if (kind === FRAME.PING && number !== 0) {
-      this.#sendFin();
-      if (number !== LAST_PING.DRAINED) return;
-      this.hasPeerDrained = true;
-      const message = `${this.remote.from} was stopping, and did not start the call`;
-      this.session.close(new TransportError("unreachable", message));
-    } else if (kind === FRAME.PONG && id === this.#challenge.id) {
-      this.#challenge.isAnswered = true;
-      if (this.#endedBy) this.#sendFin();
-    } else if (kind === FRAME.PONG && id === WANTS_PROGRESS_ID) {
-      this.#progress.areWanted = true;
-    }
+    if (!this.#context.handlers.isCleared) this.#receipts.handling(kind);
+    this.session.receive(kind, number, id, payload);
+    if (kind !== FRAME.PONG) return;
+    if (isReceiptId(id)) this.#receipts.receive(id);
+    if (id === WANTS_PROGRESS_ID) this.#progress.areWanted = true;
+    if (id !== this.#challenge.id) return;
+    this.#challenge.isAnswered = true;
+    if (this.#endedBy) this.#sendFin();
+  }
+
+  #handlePing(number: number, id: number): void {
+    if (isReceiptId(id)) return this.#receipts.requested();
+    const isLast = number === LAST_PING.STOPPED || number === LAST_PING.DRAINED;
+    // The peer closes when it has the reply, so the receipt must come first.
+    if (isLast) this.#receipts.sendIfNew();
+    if (!this.#context.handlers.isCleared) this.session.receive(FRAME.PING, number, id, NO_BYTES);
+    if (isLast) this.#sendFin();
+    if (number !== LAST_PING.DRAINED) return;
+    this.hasPeerDrained = true;
+    const message = `${this.remote.from} was stopping, and did not start the call`;
+    this.session.close(new TransportError("unreachable", message));
   }
 
   #receive(chunk: Uint8Array, untilMs: number, maxFrames: number): Uint8Array | undefined {

@@ -60,10 +60,12 @@ export class Receipts {
     this.#isRequested = false;
   }
 
-  /** Handles a `PING` or `PONG` with the ID of a receipt. */
-  receive(kind: number, id: number): void {
-    if (kind === FRAME.PING) this.#isRequested = true;
-    else this.#confirmedId = id;
+  receive(id: number): void {
+    this.#confirmedId = id;
+  }
+
+  requested(): void {
+    this.#isRequested = true;
   }
 
   send(): void {
