@@ -110,3 +110,16 @@ it("reports a listener that transfers the buffer of later frames, instead of ski
   decoder.push(Uint8Array.of(...frame));
   expect(() => decoder.push(Uint8Array.of(...frame, ...frame))).toThrow("transfer a copy");
 });
+
+it("reports a buffer that is transferred while the rest of its chunk waits", () => {
+  const frame = encoded({ kind: FRAME.MESSAGE, number: 1, id: 1, payload: Uint8Array.of(7) });
+  const outcomes = [1, 32].map((batch) => {
+    const decoder = new FrameDecoder(10, () => {});
+    const chunk = Uint8Array.from(Buffer.concat(Array(40).fill(frame)));
+    const rest = decoder.push(chunk, (frames) => frames === batch);
+    structuredClone(chunk, { transfer: [chunk.buffer] });
+    return () => decoder.push(rest);
+  });
+  expect(outcomes[0]()).toBeUndefined();
+  expect(outcomes[1]).toThrow("transfer a copy");
+});

@@ -1,53 +1,6 @@
 import { buffer } from "node:stream/consumers";
-import { seededRandom, setLogger } from "@quorate/runtime";
-import { describe, expect, it, onTestFinished } from "vitest";
-import { EventLoop, World } from "../sim/event-loop.ts";
-import { SimulatedSockets } from "../sim/simulated-sockets.ts";
-import { checkedTcpOptions } from "../src/tcp/options.ts";
-import { SocketTransport } from "../src/tcp/tcp-transport.ts";
-
-const LOOPBACK = { bytesPerMs: 1e6, delayMs: 0.01, bufferBytes: 2 ** 22, readsAfterReset: false };
-const PATIENT = { timeoutMs: 2_000, maxTimeoutMs: 60_000 };
-const EMPTY = new Uint8Array();
-
-/** A store whose listeners take `workMs` of virtual time, and clients that exit when they return. */
-function lab(workMs, link = {}, limits = {}) {
-  const world = new World();
-  const sockets = new SimulatedSockets(world, { ...LOOPBACK, ...link }, seededRandom(1));
-  const warnings = [];
-  setLogger({ warn: ({ code }) => warnings.push(code), error: () => {} });
-  onTestFinished(() => setLogger(undefined));
-  const spawn = (nodeId, options) => {
-    const loop = new EventLoop(world);
-    const checked = checkedTcpOptions({ nodeId, clusterId: "test", ...options });
-    return {
-      loop,
-      node: new SocketTransport(checked, loop, seededRandom(1), sockets.platform(loop, 2 ** 25)),
-    };
-  };
-  const store = { ...spawn("store", { ...limits, listen: { port: 1 } }), received: 0 };
-  const handle = () => (store.loop.work(workMs), store.received++, EMPTY);
-  store.node.onMessage("m", handle);
-  store.node.onRequest("r", handle);
-  store.node.onRequest("ping", () => EMPTY);
-  store.loop.setImmediate(() => void store.node.start());
-  const clients = async (names, program, options?) => {
-    let running = names.length;
-    const results = names.map(async (name) => {
-      const { loop, node } = spawn(name, { peers: { store: { port: 1 } }, ...options });
-      await new Promise((resolve) => loop.setImmediate(resolve));
-      await node.start();
-      await node.request("store", "ping", EMPTY);
-      const result = await program(node, loop);
-      loop.exit(false);
-      running--;
-      return result;
-    });
-    return (await Promise.all([world.run(600_000, () => running === 0), ...results])).slice(1);
-  };
-  const client = async (program, options?) => (await clients(["client"], program, options))[0];
-  return { store, warnings, client, clients, settle: () => world.run(600_000, () => false) };
-}
+import { describe, expect, it } from "vitest";
+import { EMPTY, lab, PATIENT } from "./lab.ts";
 
 const sendAndStop = (count, bytes, before?) => async (node, loop) => {
   const startMs = loop.now();
@@ -160,6 +113,18 @@ describe("stop()", () => {
     expect(store.node.metrics().messagesReceived).toBe(2_000);
   });
 
+  it("loses nothing to a stalled store that was asked for a receipt in between", async () => {
+    const { store, client, settle } = lab(0, { bufferBytes: 2 ** 20, delayMs: 0.2 });
+    await client(async (node, loop) => {
+      store.loop.work(3_000);
+      node.send("store", "m", EMPTY);
+      await new Promise((resolve) => loop.setTimer(500, resolve));
+      await sendAndStop(2_000, 1_000)(node, loop);
+    });
+    await settle();
+    expect(store.received).toBe(2_001);
+  });
+
   it("waits through silence for as long as an explicit flushTimeoutMs allows", async () => {
     const result = await lab(20_000).client(sendAndStop(2, 10), { flushTimeoutMs: 60_000 });
     expect(result).toEqual({ seconds: 40, reports: [] });
@@ -208,6 +173,59 @@ describe("a request with maxTimeoutMs", () => {
     });
     expect(store.received).toBe(2);
   });
+});
+
+describe("a consumer that works for 100 ms after an await leaves the event loop its turns", () => {
+  const many = (call) => Promise.all(Array.from({ length: 100 }, call));
+  const later = (loop) => async () => (await null, await null, loop.work(100), EMPTY);
+
+  it.each(["a handler", "a listener", "a caller", "a waiting handler"])("as %s", async (role) => {
+    const limits = { maxMessageBytes: 500_000, maxQueuedBytesPerPeer: 500_000 };
+    const { store, client } = lab(0, { bytesPerMs: 1_000, bufferBytes: 16_384 }, limits);
+    store.node.onRequest("later", later(store.loop));
+    store.node.onMessage("later", () => void later(store.loop)());
+    store.node.onRequest("large", () => new Uint8Array(400_000));
+    const clientMs = await client(async (node, loop) => {
+      const request = (protocol) => node.request("store", protocol, EMPTY, PATIENT);
+      if (role === "a waiting handler") for (const _ of [1, 2]) void request("large");
+      if (role === "a listener") await many(() => node.send("store", "later", EMPTY));
+      else
+        await many(() => (role === "a caller" ? request("r").then(later(loop)) : request("later")));
+      await request("ping");
+      return loop.longestIterationMs;
+    });
+    expect(Math.max(clientMs, store.loop.longestIterationMs)).toBeLessThan(550);
+  });
+
+  it.each([1, 20])("as the late reader of %i streams", async (count) => {
+    const { store, client } = lab(0);
+    store.node.onStream("s", async (_, stream) => {
+      await new Promise((resolve) => store.loop.setTimer(1_000, resolve));
+      for await (const _row of stream) store.loop.work(100);
+      await stream.end();
+    });
+    await client((node) =>
+      Promise.all(
+        Array.from({ length: count }, async () => {
+          const stream = await node.openStream("store", "s");
+          for (let at = 0; at < 20; at++) await stream.write(new Uint8Array(40));
+          await Promise.all([stream.end(), buffer(stream)]);
+        }),
+      ),
+    );
+    expect(store.loop.longestIterationMs).toBeLessThan(550);
+  });
+});
+
+it("a stream of tiny writes does not overfill a small queue", async () => {
+  const limits = { maxMessageBytes: 4_096, maxQueuedBytesPerPeer: 4_096 };
+  const { store, client } = lab(0, {}, limits);
+  store.node.onStream("s", async (_, stream) => {
+    await Promise.all(Array.from({ length: 1_000 }, () => stream.write(Uint8Array.of(1))));
+    await stream.end();
+  });
+  const received = await client(async (node) => buffer(await node.openStream("store", "s")));
+  expect(received).toHaveLength(1_000);
 });
 
 it("tiny streams do not slow down the next large one", async () => {

@@ -180,14 +180,17 @@ export class Session implements Route {
     this.#streams.flush();
   }
 
-  /** Rejects pending requests with `error`, aborts running handlers and resets all streams. */
-  close(error: TransportError): void {
+  /**
+   * Aborts running handlers and resets all streams with `error`. Rejects the pending calls of
+   * `request` and `openStream` with `callError`.
+   */
+  close(error: TransportError, callError: TransportError = error): void {
     if (this.#closedBy) return;
     this.#closedBy = error;
     this.#unwatch();
-    this.#outgoing.close(error);
+    this.#outgoing.close(callError);
     this.#incoming.close(error);
-    this.#streams.close(error);
+    this.#streams.close(error, callError);
   }
 
   #deliver(protocol: number, message: Uint8Array): void {

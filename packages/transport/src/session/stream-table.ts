@@ -172,9 +172,9 @@ export class StreamTable implements StreamOwner {
     }
   }
 
-  close(error: TransportError): void {
+  close(error: TransportError, openingError: TransportError): void {
     for (const [id, stream] of this.#streams) {
-      this.#opening.get(id)?.reject(error);
+      this.#opening.get(id)?.reject(openingError);
       const reset = new TransportError("stream-reset", error.message, { cause: error });
       if (error.code === "stopped") stream.fail(reset);
       else stream.disconnect(reset);

@@ -212,7 +212,10 @@ export class Connection {
     if (number !== LAST_PING.DRAINED) return;
     this.hasPeerDrained = true;
     const message = `${this.remote.from} was stopping, and did not start the call`;
-    this.session.close(new TransportError("unreachable", message));
+    this.session.close(
+      this.#lost("the peer has stopped"),
+      new TransportError("unreachable", message),
+    );
   }
 
   #receive(chunk: Uint8Array, untilMs: number, maxFrames: number): Uint8Array | undefined {
