@@ -2,7 +2,7 @@ import type { RunLog } from "./run-log.ts";
 import { MAX_ITERATION_MS, type TcpNode } from "./tcp-node.ts";
 
 /** After this long without traffic, a live peer must have confirmed everything. */
-const QUIET_MS = 4 * MAX_ITERATION_MS;
+export const QUIET_MS: number = 4 * MAX_ITERATION_MS;
 
 /** The one-way data that one process has sent to one node ID. */
 export class Account {

@@ -8,6 +8,7 @@ import type { Setting, TcpNode } from "./tcp-node.ts";
 import { type Burst, MAX_LATE_WORK_MS, type Plan } from "./tcp-plan.ts";
 import { SMALL, type Traffic } from "./traffic.ts";
 
+const PLANNED_FAILURE = "the reply has failed";
 const ROW_BYTES = 40;
 const SUBSCRIPTION_MS = 4_000;
 
@@ -32,6 +33,12 @@ export class StreamTraffic {
     this.#on(node, "echo", async (stream) => {
       for await (const chunk of stream) await stream.write(chunk);
       await stream.end();
+    });
+    this.#on(node, "failed reply", async (stream) => {
+      const duplex = toDuplex(stream, { allowHalfOpen: true });
+      await readAll(duplex);
+      duplex.write("the start of a reply");
+      duplex.destroy(new Error(PLANNED_FAILURE));
     });
     this.#on(node, "subscription", async (stream) => {
       const duplex = toDuplex(stream, { allowHalfOpen: true });
@@ -79,7 +86,7 @@ export class StreamTraffic {
     });
   }
 
-  /** Sends many small rows to a reader that works on each, and may start late. */
+  /** Sends many small rows on three streams, to readers that work on each and may start late. */
   async rows(node: TcpNode, peer: TcpNode, { count, workMs, consumer }: Burst): Promise<void> {
     const protocol = this.#once(peer, async (stream, from) => {
       if (consumer !== "at once") await peer.wait(1_000);
@@ -87,10 +94,12 @@ export class StreamTraffic {
       await stream.end();
     });
     this.#traffic.markLoaded(node.name, peer.name);
-    await this.#open(node, peer.name, protocol, async (stream) => {
-      for (let at = 0; at < count; at++) await stream.write(new Uint8Array(ROW_BYTES));
-      await Promise.all([stream.end(), readAll(stream)]);
-    });
+    const send = (rows: number): Promise<void> =>
+      this.#open(node, peer.name, protocol, async (stream) => {
+        for (let at = 0; at < rows; at++) await stream.write(new Uint8Array(ROW_BYTES));
+        await Promise.all([stream.end(), readAll(stream)]);
+      });
+    await Promise.all([3 * count, 2, 60].map(send));
   }
 
   /** Sends a topic and its end, and then waits in silence, like the server. */
@@ -99,6 +108,18 @@ export class StreamTraffic {
       const duplex = toDuplex(stream).end("topic").resume();
       await Promise.race([finished(duplex), node.wait(SUBSCRIPTION_MS)]);
       duplex.destroy();
+    });
+  }
+
+  /** Waits for a reply that the server aborts. */
+  async failedReply(node: TcpNode, to: string): Promise<void> {
+    await this.#open(node, to, "failed reply", async (stream) => {
+      await readAll(toDuplex(stream).end("request")).then(
+        () => this.#log.check(false, "an aborted reply has ended normally"),
+        (error: Error) => {
+          if (error.message !== PLANNED_FAILURE) throw error;
+        },
+      );
     });
   }
 

@@ -21,9 +21,25 @@ const TRAFFIC = [
   "rows",
   "upload",
   "subscription",
+  "failed reply",
 ] as const;
-const STOPS = ["script", "stop", "stop under load", "stop in a listener", "last upload"] as const;
-const FAULTS = ["kill", "power loss", "reset", "churn", "stall", "long stall"] as const;
+const STOPS = [
+  "script",
+  "stop",
+  "stop under load",
+  "stop behind responses",
+  "stop in a listener",
+  "last upload",
+] as const;
+const FAULTS = [
+  "kill",
+  "power loss",
+  "reset",
+  "quiet reset",
+  "churn",
+  "stall",
+  "long stall",
+] as const;
 const STEPS = [...TRAFFIC, "protocols", "duplicate", ...STOPS, ...FAULTS] as const;
 /** A fault is most telling just after traffic between the same nodes. */
 const FOLLOWS_TRAFFIC = new Set<string>([...STOPS, ...FAULTS]);
@@ -44,6 +60,8 @@ export interface Burst {
   readonly bytes: number;
   readonly workMs: number;
   readonly consumer: (typeof CONSUMERS)[number];
+  /** The size of a response, if it is not an echo. */
+  readonly responseBytes?: number;
 }
 
 export interface Step extends Burst {
@@ -68,6 +86,8 @@ export interface Plan {
   readonly isGentle: boolean;
   /** Whether `c` allows larger messages than its peers, and sends one while it dials. */
   readonly isUneven: boolean;
+  /** Whether `b` stops as release 0.1.0 does: its last ping has no mark, and its FIN follows. */
+  readonly hasOldNode: boolean;
   readonly maxReadAheadBytes: number;
   /** The nodes that listen. Any other is a client. */
   readonly servers: readonly string[];
@@ -76,19 +96,66 @@ export interface Plan {
   readonly steps: readonly Step[];
 }
 
-/** Each run uses only some kinds of step, so that one kind does not always hide another. */
+/** Conditions that are fixed together, because a situation needs many choices to agree. */
+interface Theme {
+  readonly link?: Partial<LinkOptions>;
+  readonly options?: Partial<Plan["options"]>;
+  readonly maxReadAheadBytes?: number;
+  readonly isGentle?: true;
+  /** Replaces the stops and faults. */
+  readonly kinds?: readonly Step["kind"][];
+  readonly firstStep?: Partial<Step>;
+}
+
+const GENTLE = { flushTimeoutMs: 200_000, drainTimeoutMs: 200_000 };
+const BACKLOG = { count: 100, bytes: 4 * KIB, workMs: MAX_WORK_MS, consumer: "at once" } as const;
+
+const THEMES: readonly Theme[] = [
+  { isGentle: true, options: GENTLE },
+  { isGentle: true, options: GENTLE },
+  // A script exits before a slow listener on the same machine is done.
+  {
+    link: { bytesPerMs: 1_000_000, bufferBytes: 4 * MIB, closesAtFin: false },
+    options: { maxMessageBytes: 512 * KIB, flushTimeoutMs: 1_000, drainTimeoutMs: 0 },
+    maxReadAheadBytes: 32 * MIB,
+    firstStep: { kind: "script", ...BACKLOG, bytes: 60 * KIB },
+  },
+  {
+    isGentle: true,
+    link: { bytesPerMs: 100, bufferBytes: 16 * KIB },
+    options: { ...GENTLE, maxMessageBytes: 4 * KIB },
+    firstStep: { kind: "stop behind responses" },
+  },
+  {
+    options: { drainTimeoutMs: 300 },
+    firstStep: { kind: "stop under load", consumer: "late", workMs: 0 },
+  },
+  {
+    options: { drainTimeoutMs: 0 },
+    firstStep: { kind: "stop in a listener", count: 12, bytes: 4, workMs: 0 },
+  },
+  { link: { bytesPerMs: 100, delayMs: 0.01, closesAtFin: true }, kinds: ["script"] },
+  {
+    link: { delayMs: 30 },
+    options: { keepAliveMs: 1_000 },
+    kinds: ["stall", "quiet reset", "power loss"],
+  },
+  { kinds: ["duplicate"], firstStep: { kind: "duplicate", ...BACKLOG } },
+];
+
 export function generatePlan(random: Random): Plan {
-  // Scripts that exit before a slow listener on the same machine is done need many choices to agree.
-  const isHasty = random.next() < 0.1;
-  const isGentle = !isHasty && random.next() < 0.25;
+  const theme = random.next() < 0.5 ? pick(random, THEMES) : {};
+  const { isGentle = false } = theme;
   const link = {
-    bytesPerMs: isHasty ? 1_000_000 : pick(random, [100, 1_000, 1_000_000]),
+    bytesPerMs: pick(random, [100, 1_000, 1_000_000]),
     delayMs: pick(random, [0.01, 0.01, 2, 30]),
-    bufferBytes: isHasty ? 4 * MIB : pick(random, [16 * KIB, 256 * KIB, 4 * MIB]),
+    bufferBytes: pick(random, [16 * KIB, 256 * KIB, 4 * MIB]),
     readsAfterReset: random.next() < 0.5,
-    closesAtFin: !isHasty && random.next() < 0.3,
+    closesAtFin: random.next() < 0.3,
+    ...theme.link,
   };
-  const maxMessageBytes = pick(random, [4 * KIB, 512 * KIB, 4 * MIB]);
+  const maxMessageBytes =
+    theme.options?.maxMessageBytes ?? pick(random, [4 * KIB, 512 * KIB, 4 * MIB]);
   const options = {
     maxMessageBytes,
     // The rejections of a whole burst must fit, or its sender is disconnected.
@@ -98,17 +165,40 @@ export function generatePlan(random: Random): Plan {
     streamWindowBytes: pick(random, [4 * KIB, 64 * KIB, MIB]),
     keepAliveMs: pick(random, [1_000, 5_000]),
     maxHandshakes: 16,
-    ...stopOptions(random, isHasty, isGentle),
+    ...(random.next() < 0.3 && { flushTimeoutMs: pick(random, [0, 1_000, 1_000, 60_000]) }),
+    ...(random.next() < 0.25 && { drainTimeoutMs: pick(random, [300, 2_000]) }),
+    ...theme.options,
   };
+  return {
+    link,
+    options,
+    isGentle,
+    isUneven: random.next() < 0.1,
+    hasOldNode: !link.closesAtFin && !options.drainTimeoutMs && random.next() < 0.4,
+    maxReadAheadBytes: theme.maxReadAheadBytes ?? pick(random, [16 * KIB, 128 * KIB, 32 * MIB]),
+    servers: NAMES.slice(0, integerBetween(random, 2, 3)),
+    pollIntervalMs: pick(random, [700, PLAN_MS]),
+    steps: generateSteps(random, theme, link, maxMessageBytes),
+  };
+}
+
+/** Each run uses only some kinds of step, so that one kind does not always hide another. */
+function generateSteps(
+  random: Random,
+  theme: Theme,
+  link: LinkOptions,
+  maxMessageBytes: number,
+): Step[] {
   const some = <Kind>(all: readonly Kind[], min: number, max: number): Kind[] =>
     shuffled(random, all).slice(0, integerBetween(random, min, max));
-  const kinds = isGentle
-    ? [...some(TRAFFIC, 2, 4), ...some(STOPS, 2, 3)]
-    : [...some(TRAFFIC, 1, 3), ...some(STEPS, 2, 6)];
-  let previous: Step | undefined;
-  const steps = Array.from({ length: integerBetween(random, 3, 12) }, (_, number): Step => {
-    const kind = isHasty && number === 0 ? "script" : pick(random, kinds);
-    const cause = FOLLOWS_TRAFFIC.has(kind) && random.next() < 0.6 ? previous : undefined;
+  const kinds = [
+    ...some(TRAFFIC, 1, 4),
+    ...(theme.kinds ?? (theme.isGentle ? some(STOPS, 2, 3) : some(STEPS, 2, 6))),
+  ];
+  const steps: Step[] = [];
+  for (let number = 0, length = integerBetween(random, 3, 12); number < length; number++) {
+    const kind = pick(random, kinds);
+    const cause = FOLLOWS_TRAFFIC.has(kind) && random.next() < 0.6 ? steps.at(-1) : undefined;
     const [from, to] = shuffled(random, cause ? [cause.from, cause.to] : NAMES) as [string, string];
     const consumer = pick(random, CONSUMERS);
     const workMs = pick(random, [0, 0, 2, 10, MAX_WORK_MS]);
@@ -118,43 +208,21 @@ export function generatePlan(random: Random): Plan {
     const atMs = cause
       ? Math.min(PLAN_MS, cause.atMs + integerBetween(random, 0, pick(random, [70, 700, 5_000])))
       : integerBetween(random, 500, pick(random, [3_000, PLAN_MS]));
-    previous = {
+    steps.push({
       number,
       atMs,
       kind,
       from,
       to,
-      count: Math.min(pick(random, [1, 20, 120, 600]), Math.ceil(maxBytes / bytes)),
+      count: Math.min(pick(random, [1, 3, 20, 120, 600]), Math.ceil(maxBytes / bytes)),
       bytes,
       workMs: consumer === "at once" ? workMs : Math.min(workMs, MAX_LATE_WORK_MS),
       consumer,
       pauseMs: pick(random, [0, 0, 500, 20_000]),
-    };
-    return previous;
-  });
-  return {
-    link,
-    options,
-    isGentle,
-    isUneven: random.next() < 0.1,
-    maxReadAheadBytes: isHasty ? 32 * MIB : pick(random, [16 * KIB, 128 * KIB, 32 * MIB]),
-    servers: NAMES.slice(0, integerBetween(random, 2, 3)),
-    pollIntervalMs: pick(random, [700, PLAN_MS]),
-    steps,
-  };
-}
-
-function stopOptions(
-  random: Random,
-  isHasty: boolean,
-  isGentle: boolean,
-): Pick<Plan["options"], "flushTimeoutMs" | "drainTimeoutMs"> {
-  if (isHasty) return { flushTimeoutMs: 1_000 };
-  if (isGentle) return { flushTimeoutMs: 200_000, drainTimeoutMs: 200_000 };
-  return {
-    ...(random.next() < 0.3 && { flushTimeoutMs: pick(random, [0, 1_000, 1_000, 60_000]) }),
-    ...(random.next() < 0.25 && { drainTimeoutMs: pick(random, [300, 2_000]) }),
-  };
+      ...(number === 0 && theme.firstStep && { atMs: 400, ...theme.firstStep }),
+    });
+  }
+  return steps;
 }
 
 /** Whether a step can end a connection. */

@@ -3,7 +3,7 @@ import { seededRandom, setLogger } from "@quorate/runtime";
 import type { TransportDiagnostic } from "../src/tcp/diagnostics.ts";
 import { MAX_FLUSH_MS } from "../src/tcp/options.ts";
 import { World } from "./event-loop.ts";
-import { Ledger } from "./ledger.ts";
+import { Ledger, QUIET_MS } from "./ledger.ts";
 import { RunLog } from "./run-log.ts";
 import { SimulatedSockets } from "./simulated-sockets.ts";
 import { StreamTraffic } from "./stream-traffic.ts";
@@ -148,7 +148,7 @@ export class TcpRun {
         this.#traffic.messages(node, to, step);
         return this.#traffic.requests(node, to);
       case "notes":
-        return this.#traffic.messages(node, to, step);
+        return this.#traffic.notes(node, to, step);
       case "crowd":
         for (const name of NAMES.filter((each) => each !== to)) {
           this.#in(name, async (sender) => this.#traffic.messages(sender, to, step));
@@ -164,11 +164,14 @@ export class TcpRun {
         return this.#streams.smallChunks(node, to, step);
       case "subscription":
         return this.#streams.subscription(node, to);
+      case "failed reply":
+        return this.#streams.failedReply(node, to);
       case "rows":
         return peer.isRunning ? this.#streams.rows(node, peer, step) : undefined;
       case "upload":
         return peer.isRunning ? this.#streams.upload(node, peer, step) : undefined;
       case "duplicate":
+        this.#traffic.messages(node, to, step);
         return this.#duplicate(node, to, steps);
       default:
         return this.#disrupt(node, peer, step);
@@ -194,15 +197,26 @@ export class TcpRun {
         void this.#traffic.requests(node, to, { ...SMALL, consumer: step.consumer });
         await node.wait(200);
         return restart(node);
+      case "stop behind responses":
+        this.#in(to, (caller) => this.#traffic.largeResponses(caller, from, step));
+        await node.wait(100);
+        return restart(node);
       case "stop in a listener":
-        return this.#traffic.messages(node, to, step, (receiver) => {
+        this.#traffic.messages(node, to, step, (receiver) => {
           this.#log.reach("a listener stopped its node");
           void restart(receiver);
         });
+        // The sender's report is checked before another loss can hide this one.
+        await node.wait(500);
+        return restart(node);
       case "last upload":
         if (!peer.isRunning) return;
         return this.#streams.lastUpload(node, peer, () => restart(node));
       case "reset":
+        return this.#reset(node);
+      case "quiet reset":
+        await this.#traffic.notes(node, to, SMALL);
+        await node.wait(QUIET_MS + 2 * CHECK_INTERVAL_MS);
         return this.#reset(node);
       case "churn":
         for (let round = 0; round < CHURN_ROUNDS && node.isRunning; round++) {
@@ -211,8 +225,14 @@ export class TcpRun {
           await node.wait(400);
         }
         return;
-      case "stall":
+      case "stall": {
+        // It starts while the reply to a keep-alive may be on its way.
+        const { keepAliveMs } = plan.options;
+        const connectedMs = node.loop.now() - (node.peers.get(to)?.atMs ?? 0);
+        await node.wait(keepAliveMs - (connectedMs % keepAliveMs) + 2);
+        if (!node.isRunning) return;
         return this.#stall(node, STALL_MS);
+      }
       case "long stall":
         this.#stall(node, 4 * plan.options.keepAliveMs);
         this.#resetAtMs.set(from, node.loop.now());

@@ -109,37 +109,37 @@ const mutants: Mutants = {
       planted: "pacesStreams = false",
     },
     {
-      bug: "BLIND a sender asks for a receipt only after its first burst on a connection, so later messages that arrived are reported as possibly lost",
+      bug: "a sender asks for a receipt only after its first burst on a connection, so later messages that arrived are reported as possibly lost",
       file: `${TCP}/receipts.ts`,
       original: "      this.#timer = undefined;\n      if (this.#sent === sent) this.request();",
       planted: "      if (this.#sent === sent) this.request();",
     },
     {
-      bug: "BLIND a node that stops from inside a listener confirms the following messages, which it drops",
+      bug: "a node that stops from inside a listener confirms the following messages, which it drops",
       file: `${TCP}/connection.ts`,
       original: "if (!this.#context.handlers.isCleared) this.#receipts.handling(kind);",
       planted: "this.#receipts.handling(kind);",
     },
     {
-      bug: "BLIND a peer that sends while another peer's backlog fills the read-ahead limit stays paused after that backlog is gone",
+      bug: "a peer that sends while another peer's backlog fills the read-ahead limit stays paused after that backlog is gone",
       file: `${TCP}/inbox.ts`,
       original: "if (this.isEmpty || readAhead.bytes < this.#maxBytes) this.#socket.resume();",
       planted: "if (readAhead.bytes < this.#maxBytes) this.#socket.resume();",
     },
     {
-      bug: "BLIND readers that wait for a slice hang when the reader ahead of them has finished its buffered data",
+      bug: "readers that wait for a slice hang when the reader ahead of them has finished its buffered data",
       file: `${SESSION}/slice.ts`,
       original: "      if (this.#waiting.length > 0) this.#start();\n",
       planted: "",
     },
     {
-      bug: "BLIND destroying a duplex whose input was read to the end does not reset the stream, so the peer waits forever for the rest of the reply",
+      bug: "destroying a duplex whose input was read to the end does not reset the stream, so the peer waits forever for the rest of the reply",
       file: `${TCP}/to-duplex.ts`,
       original: "const isComplete = this.readableEnded && this.writableFinished;",
       planted: "const isComplete = this.readableEnded;",
     },
     {
-      bug: "BLIND a drain overlooks responses that wait for room in the queue, and their requests fail as safe to retry although they ran",
+      bug: "a drain overlooks responses that wait for room in the queue, and their requests fail as safe to retry although they ran",
       file: `${SESSION}/incoming-requests.ts`,
       original:
         "return this.#running.size + this.#requests.items.size + this.#responses.items.size;",

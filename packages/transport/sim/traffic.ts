@@ -67,16 +67,17 @@ export class Traffic {
     });
     node.transport.onRequest("echo", (from, bytes) => {
       const payload = receive("request", from, bytes);
-      if (payload.consumer === "after an await") return workLater(payload).then(() => bytes);
-      if (payload.consumer === "late") return node.handle(() => this.#relay(node, from, bytes));
-      return bytes;
+      const response = payload.responseBytes ? encodeResponse(payload) : bytes;
+      if (payload.consumer === "after an await") return workLater(payload).then(() => response);
+      if (payload.consumer === "late") return node.handle(() => this.#relay(node, from, response));
+      return response;
     });
     node.transport.onRequest("ping", (_, bytes) => bytes);
   }
 
-  /** `onHalf` is called from the listener of the message in the middle. */
-  messages(node: TcpNode, to: string, burst: Burst, onHalf?: Payload["onArrival"]): void {
-    for (const payload of this.#generate(node, to, burst, onHalf)) {
+  /** `onArrival` is called from the listener of the last message but one. */
+  messages(node: TcpNode, to: string, burst: Burst, onArrival?: Payload["onArrival"]): void {
+    for (const payload of this.#generate(node, to, burst, onArrival)) {
       const bytes = encode(payload);
       if (node.transport.send(to, "message", bytes)) this.#ledger.account(node, to).accept(payload);
       bytes.fill(0);
@@ -85,6 +86,24 @@ export class Traffic {
 
   async requests(node: TcpNode, to: string, burst: Burst = SMALL): Promise<void> {
     await Promise.all(this.#generate(node, to, burst).map((payload) => this.#request(payload)));
+  }
+
+  /** Sends a burst, and after each of two pauses one more message. No request confirms them. */
+  async notes(node: TcpNode, to: string, burst: Burst): Promise<void> {
+    for (const each of [burst, SMALL, SMALL]) {
+      this.messages(node, to, each);
+      await node.wait(600);
+    }
+  }
+
+  /** Asks for more bytes than the kernels and the peer's queue hold, if the link can carry them. */
+  largeResponses(node: TcpNode, to: string, burst: Burst): Promise<void> {
+    const { link, options } = this.#plan;
+    const wanted = 1.5 * options.maxQueuedBytesPerPeer + link.bufferBytes;
+    const bytes = Math.min(wanted, 5_000 * link.bytesPerMs, 6e6);
+    const responseBytes = Math.min(bytes, options.maxMessageBytes);
+    const count = Math.ceil(bytes / responseBytes);
+    return this.requests(node, to, { ...burst, count, bytes: 4, workMs: 0, responseBytes });
   }
 
   /** Keeps a few requests in flight for three seconds. */
@@ -127,8 +146,10 @@ export class Traffic {
       if (!(error instanceof TransportError)) throw error;
       const isTurnedAway = error.message.includes("stopping");
       if (isTurnedAway) this.#log.reach("a draining node rejected a call");
-      else if (error.code === "overloaded") this.#log.reach("a queue or table was full");
-      if (error.code === "overloaded" && !isTurnedAway) return error;
+      else if (error.code === "overloaded" || error.message.includes("dropped the response")) {
+        this.#log.reach("a queue or table was full");
+        return error;
+      }
       const failure = `a call from ${node.name} to a live peer failed: ${error.message}`;
       this.#log.check(!node.isRunning || this.#isDisturbed(node, to, sinceMs), failure);
       const isHarmless = !this.#plan.isGentle || SAFE_TO_RETRY.has(error.code);
@@ -149,12 +170,17 @@ export class Traffic {
     return bytes;
   }
 
-  #generate(sender: TcpNode, to: string, burst: Burst, onHalf?: Payload["onArrival"]): Payload[] {
+  #generate(
+    sender: TcpNode,
+    to: string,
+    burst: Burst,
+    onArrival?: Payload["onArrival"],
+  ): Payload[] {
     if (!sender.knows(to)) return [];
     if (burst !== SMALL) this.markLoaded(sender.name, to);
     return Array.from({ length: burst.count }, (_, at) => {
       const payload: Payload = { ...burst, id: this.#payloads.length, sender, to };
-      if (onHalf && at === burst.count >> 1) payload.onArrival = onHalf;
+      if (onArrival && at === Math.max(0, burst.count - 2)) payload.onArrival = onArrival;
       this.#payloads.push(payload);
       return payload;
     });
@@ -166,11 +192,12 @@ export class Traffic {
     const wasConnected = sender.isConnectedTo(to);
     const account = this.#ledger.account(sender, to);
     const { sent } = account;
-    const weight = payload.bytes > SMALL.bytes || payload.workMs > 0 ? 1 : 0;
+    const weight =
+      payload.bytes > SMALL.bytes || payload.workMs > 0 || payload.responseBytes ? 1 : 0;
     account.pendingRequests += weight;
     const error = await this.call(sender, to, async () => {
       const response = await sender.transport.request(to, "echo", encode(payload), PATIENT);
-      this.#log.check(encode(payload).equals(response), "a response is corrupt");
+      this.#log.check(encodeResponse(payload).equals(response), "a response is corrupt");
       account.confirmed = Math.max(account.confirmed, sent);
       if (payload.consumer === "in the caller") sender.work(payload.workMs, to);
       const ms = Math.round(sender.loop.now() - startMs);
@@ -187,6 +214,10 @@ export class Traffic {
     this.#log.check(!payload.fate, "a request ran, although its error says that a retry is safe");
     payload.fate = fate;
   }
+}
+
+function encodeResponse(payload: Payload): Buffer {
+  return encode({ ...payload, bytes: payload.responseBytes ?? payload.bytes });
 }
 
 function encode({ id, bytes }: Payload): Buffer {

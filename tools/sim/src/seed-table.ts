@@ -73,5 +73,5 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   "raft-canary": 4,
   "paxos-canary": 4,
   "zab-canary": 4,
-  tcp: 100,
+  tcp: 200,
 };
