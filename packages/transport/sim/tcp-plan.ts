@@ -140,6 +140,17 @@ const THEMES: readonly Theme[] = [
     options: { keepAliveMs: 1_000 },
     kinds: ["stall", "quiet reset", "power loss"],
   },
+  {
+    link: { bytesPerMs: 1_000_000 },
+    options: { maxMessageBytes: 512 * KIB, maxRequestsInFlightPerPeer: 1_000 },
+    firstStep: {
+      kind: "requests",
+      count: 600,
+      bytes: 4,
+      workMs: MAX_LATE_WORK_MS,
+      consumer: "after an await",
+    },
+  },
   { kinds: ["duplicate"], firstStep: { kind: "duplicate", ...BACKLOG } },
 ];
 

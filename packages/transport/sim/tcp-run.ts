@@ -357,7 +357,15 @@ export class TcpRun {
     if (reason.includes("did not complete the handshake")) {
       this.#resetAtMs.set(peer + nodeId, node.loop.now());
     }
-    if (kind === "down") this.#ledger.account(node, peer).disconnected();
+    if (kind === "down") {
+      const account = this.#ledger.account(node, peer);
+      const { isGentle } = this.setting.plan;
+      // A newer connection may have been opened by a node that had already finished its drain.
+      const isOld = node.loop.now() - (node.peers.get(peer)?.atMs ?? Infinity) > HANDSHAKE_MS;
+      const failure = `a drain has lost ${account.owed.size} messages from ${nodeId} to ${peer}`;
+      if (isGentle && isOld && node.isRunning) this.#log.check(account.owed.size === 0, failure);
+      account.disconnected();
+    }
     if (!node.isRunning) return;
     if (kind === "down") {
       const { atMs } = node.peers.get(peer)!;

@@ -214,8 +214,8 @@ const mutants: Mutants = {
     {
       bug: "a draining node rejects the calls of its own handlers",
       file: `${SESSION}/session-transport.ts`,
-      original: " && this.context.drain.runningHandlers === 0",
-      planted: "",
+      original: "runningHandlers + runningListeners === 0",
+      planted: "true",
     },
     {
       bug: "a stop truncates a stream that was ended",
@@ -228,6 +228,12 @@ const mutants: Mutants = {
       file: `${TCP}/connection.ts`,
       original: "if (this.#isSilentSince(this.#bytesAtLastCheck))",
       planted: "if (true)",
+    },
+    {
+      bug: "a peer keeps sending messages to a node that is finishing its drain",
+      file: `${TCP}/connection.ts`,
+      original: "this.isPeerClosing = true;",
+      planted: ";",
     },
   ],
 };

@@ -8,6 +8,8 @@ const PATIENT = { timeoutMs: 2_000, maxTimeoutMs: 600_000 };
 export const SMALL: Burst = { count: 1, bytes: 4, workMs: 0, consumer: "at once" };
 /** After these errors, the handler has not run and never will. */
 const SAFE_TO_RETRY = new Set(["overloaded", "unreachable", "unknown-peer", "no-handler"]);
+/** A consumer with several layers of asynchronous functions takes this many microtasks. */
+const AWAIT_DEPTH = 10;
 const HANDLER_WAIT_MS = 800;
 
 interface Payload extends Burst {
@@ -58,7 +60,7 @@ export class Traffic {
       return payload;
     };
     const workLater = async ({ workMs, sender }: Payload): Promise<void> => {
-      await Promise.resolve();
+      for (let depth = 0; depth < AWAIT_DEPTH; depth++) await Promise.resolve();
       node.work(workMs, sender.name);
     };
     node.transport.onMessage("message", (from, bytes) => {
@@ -106,10 +108,11 @@ export class Traffic {
     return this.requests(node, to, { ...burst, count, bytes: 4, workMs: 0, responseBytes });
   }
 
-  /** Keeps a few requests in flight for three seconds. */
+  /** Keeps a few requests and messages in flight for three seconds. */
   async load(node: TcpNode, to: string): Promise<void> {
     const untilMs = node.loop.now() + 3_000;
     while (node.isRunning && node.loop.now() < untilMs) {
+      this.messages(node, to, SMALL);
       await Promise.all([this.requests(node, to), node.wait(25)]);
     }
   }

@@ -37,7 +37,7 @@ export interface Transport {
    * Sends a one-way message. Never blocks, and never calls a listener synchronously.
    *
    * @returns true if the message was queued; it may still be lost. False if it was dropped, because
-   * the queue to the peer is full or there is no connection.
+   * the queue to the peer is full, there is no connection, or the peer is about to finish draining.
    * @throws {TransportError} `too-large`, `unknown-peer`, `not-started` or `stopped`.
    * `invalid-option` if the message is not a `Uint8Array` or the protocol name is invalid.
    */

@@ -3,9 +3,9 @@ import { setLogger } from "@quorate/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { deferred, nextPeerEvent, turn } from "../src/compliance/events.ts";
 import { createMemoryNetwork } from "../src/index.ts";
+import { EMPTY, lab, pause } from "./lab.ts";
 import { tcpNode } from "./tcp-node.ts";
 
-const EMPTY = new Uint8Array();
 /** Longer than a test may run, so a test fails if `stop` waits for the limit. */
 const NO_LIMIT = 3_600_000;
 
@@ -111,6 +111,34 @@ describe.each([
     await stopped;
   });
 
+  it("is not starved by a loop that retries at once", async () => {
+    const { alice, roundTrip } = await connected();
+    let attempts = 0;
+    const state = { isRunning: true };
+    const loop = async () => {
+      while (state.isRunning && attempts++ < 100_000) await roundTrip().catch(() => {});
+    };
+    const loops = [loop(), loop()];
+    await alice.stop();
+    state.isRunning = false;
+    await Promise.all(loops);
+    expect(attempts).toBeLessThan(100_000);
+  });
+
+  it("waits for a listener's promise, and lets it make calls", async () => {
+    const { alice, bob, release } = await connected();
+    const [stopped, forwarded] = [deferred(), []];
+    bob.onMessage("m", async (_, message) => {
+      stopped.resolve(bob.stop());
+      forwarded.push(await bob.request("alice", "slow", message));
+      forwarded.push(await bob.request("alice", "echo", message));
+    });
+    alice.send("bob", "m", Uint8Array.of(7));
+    release();
+    await stopped.promise;
+    expect(forwarded).toEqual([Uint8Array.of(7), Uint8Array.of(7)]);
+  });
+
   it("runs every request that it does not reject as safe to retry", async () => {
     const { alice, bob } = await connected();
     let [served, answered] = [0, 0];
@@ -150,7 +178,7 @@ describe.each([
     await bob.stop();
     release();
     const report =
-      "stop() of bob cut unfinished work after 20 ms (handlers: 2, requests from alice: 1, streams with alice: 1); drainTimeoutMs can extend the wait";
+      "stop() of bob cut unfinished work after 20 ms (handlers or accepted streams: 2, requests from alice: 1, streams with alice: 1); drainTimeoutMs can extend the wait";
     expect(warnings).toEqual([`QUORATE_DRAIN_INCOMPLETE ${report}`]);
     expect(bob.explain?.()).toEqual(kind === "TCP" ? [report] : undefined);
     expect(await outcome).toMatchObject([{ reason: { code: "connection-lost" } }]);
@@ -170,4 +198,37 @@ describe.each([
     bob.onRequest("shut down", (_, message) => (void bob.stop(), message));
     expect(await alice.request("bob", "shut down", Uint8Array.of(7))).toEqual(Uint8Array.of(7));
   });
+});
+
+describe("a drain over TCP", () => {
+  const DRAIN = { drainTimeoutMs: 5_000 };
+
+  it("handles every message that a steady sender has had accepted", async () => {
+    const { store, client, warnings } = lab(2, { delayMs: 10 }, DRAIN);
+    const [accepted, reports] = await client(async (node, loop) => {
+      store.loop.setTimer(300, () => void store.node.stop());
+      let count = 0;
+      for (; node.send("store", "m", EMPTY); count++) await pause(loop, 1);
+      await node.stop();
+      return [count, node.explain()];
+    });
+    expect([store.received, reports, warnings]).toEqual([accepted, [], []]);
+  });
+
+  it.each([
+    [3_000, "fulfilled", []],
+    [9_000, "rejected", [expect.stringContaining("(confirmations from client: 1)")]],
+  ])(
+    "waits until its limit for a caller that stalls for %i ms",
+    async (stallMs, status, reports) => {
+      const { store, client } = lab(0, { bufferBytes: 65_536 }, DRAIN);
+      store.node.onRequest("large", () => (void store.node.stop(), new Uint8Array(1e6)));
+      const outcome = await client((node, loop) => {
+        const response = node.request("store", "large", EMPTY, { timeoutMs: 60_000 });
+        loop.setImmediate(() => loop.work(stallMs));
+        return Promise.allSettled([response]);
+      });
+      expect([outcome[0].status, store.node.explain()]).toEqual([status, reports]);
+    },
+  );
 });

@@ -47,3 +47,4 @@ export function lab(workMs, link = {}, limits = {}) {
   const client = async (program, options?) => (await clients(["client"], program, options))[0];
   return { store, warnings, client, clients, settle: () => world.run(600_000, () => false) };
 }
+export const pause = (loop, ms) => new Promise((resolve) => loop.setTimer(ms, resolve));

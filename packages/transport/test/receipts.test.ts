@@ -3,11 +3,10 @@ import { describe, expect, it } from "vitest";
 import { nextPeerEvent } from "../src/compliance/events.ts";
 import { FRAME } from "../src/session/frame.ts";
 import { FrameDecoder } from "../src/tcp/frame-decoder.ts";
-import { EMPTY, lab } from "./lab.ts";
+import { EMPTY, lab, pause } from "./lab.ts";
 import { frame, greeted } from "./raw-peer.ts";
 import { tcpClient, tcpNode } from "./tcp-node.ts";
 
-const pause = (loop, ms) => new Promise((resolve) => loop.setTimer(ms, resolve));
 const doubt = (to, reason = "") =>
   expect.stringMatching(`to ${to} may not have arrived: .*${reason}`);
 

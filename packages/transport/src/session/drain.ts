@@ -5,20 +5,29 @@ const POLL_INTERVAL_MS = 10;
 const MAX_REPORTED = 10;
 
 /** Returns the amount of each kind of unfinished work, by its description. */
-type WorkCounter = () => Readonly<Record<string, number>>;
+type WorkCounter = (isClosing: boolean) => Readonly<Record<string, number>>;
 
-/** The first phase of `stop()`, in which a transport finishes the work that it has accepted. */
+/**
+ * The part of `stop()` in which a transport finishes the work that it has accepted. Requests and
+ * streams come first, and may depend on messages. Only then, while closing, does it wait for those.
+ */
 export class Drain {
   /** Whether the peers' new requests and streams are rejected. */
   hasStarted = false;
   /** Counts request handlers until they settle, and stream handlers until their streams close too. */
   runningHandlers = 0;
+  runningListeners = 0;
   /** Describes the work that the limit has cut, if any. */
   report: string | undefined;
   readonly #nodeId: string;
   readonly #timeoutMs: number;
   readonly #clock: Clock;
-  readonly #counters = new Set<WorkCounter>([() => ({ handlers: this.runningHandlers })]);
+  readonly #counters = new Set<WorkCounter>([
+    (isClosing) => ({
+      "handlers or accepted streams": this.runningHandlers,
+      listeners: isClosing ? this.runningListeners : 0,
+    }),
+  ]);
 
   constructor(nodeId: string, timeoutMs: number, clock: Clock) {
     this.#nodeId = nodeId;
@@ -36,6 +45,13 @@ export class Drain {
     return () => void this.#counters.delete(counter);
   }
 
+  /** Lets the drain wait for a listener that has returned a promise. */
+  watchListener(result: unknown): void {
+    if (!this.isEnabled || !(result instanceof Promise)) return;
+    this.runningListeners++;
+    void result.finally(() => this.runningListeners--);
+  }
+
   /** The reason to reject a peer's new call, if any. Handlers may still call their own node. */
   rejectionFor(peer: string): string | undefined {
     if (!this.hasStarted || peer === this.#nodeId) return undefined;
@@ -47,28 +63,26 @@ export class Drain {
     this.hasStarted = true;
     const untilMs = this.#clock.now() + this.#timeoutMs;
     await Promise.resolve(); // A handler that has called `stop()` may be about to return.
-    for (let work = this.#unfinished(); work.length > 0; work = this.#unfinished()) {
-      const waitMs = Math.min(POLL_INTERVAL_MS, untilMs - this.#clock.now());
-      if (waitMs <= 0) return this.#reportCut(work);
-      await new Promise<void>((resolve) => this.#clock.setTimer(waitMs, resolve));
+    for (const isClosing of [false, true]) {
+      for (let work; (work = this.#unfinished(isClosing)).length > 0;) {
+        const waitMs = Math.min(POLL_INTERVAL_MS, untilMs - this.#clock.now());
+        if (waitMs <= 0) return this.#reportCut(work);
+        await new Promise<void>((resolve) => this.#clock.setTimer(waitMs, resolve));
+      }
     }
   }
 
-  #unfinished(): string[] {
-    const work: string[] = [];
-    for (const counter of this.#counters) {
-      for (const [what, count] of Object.entries(counter())) {
-        if (count === 0) continue;
-        if (work.length === MAX_REPORTED) return [...work, "and more"];
-        work.push(`${what}: ${count}`);
-      }
-    }
-    return work;
+  #unfinished(isClosing: boolean): string[] {
+    return [...this.#counters]
+      .flatMap((counter) => Object.entries(counter(isClosing)))
+      .filter(([, count]) => count > 0)
+      .map(([what, count]) => `${what}: ${count}`);
   }
 
   #reportCut(work: readonly string[]): void {
+    const listed = work.length > MAX_REPORTED ? [...work.slice(0, MAX_REPORTED), "and more"] : work;
     const cut = `stop() of ${this.#nodeId} cut unfinished work after ${this.#timeoutMs} ms`;
-    this.report = `${cut} (${work.join(", ")}); drainTimeoutMs can extend the wait`;
+    this.report = `${cut} (${listed.join(", ")}); drainTimeoutMs can extend the wait`;
     emitWarning("QUORATE_DRAIN_INCOMPLETE", this.report, { node: this.#nodeId });
   }
 }

@@ -96,7 +96,7 @@ export class OutgoingRequests {
       const hint = isAlive
         ? ", although it is alive; it may be waiting for other nodes, or need more time for this much data"
         : "";
-      return this.cancel(id, this.#timeoutError(Math.round(patience.maxTimeoutMs), hint));
+      return this.cancel(id, this.#timeoutError(patience.maxTimeoutMs, hint));
     }
     const waitUntil = (atMs: number): void =>
       this.#context.deadlines.add(request, Math.max(1, Math.min(atMs, patience.endMs) - nowMs));
@@ -125,7 +125,7 @@ export class OutgoingRequests {
   }
 
   #timeoutError(timeoutMs: number, hint: string = ""): TransportError {
-    const message = `no response from ${this.#peer} within ${timeoutMs} ms${hint}`;
+    const message = `no response from ${this.#peer} within ${Math.round(timeoutMs)} ms${hint}`;
     return new TransportError("timeout", message);
   }
 

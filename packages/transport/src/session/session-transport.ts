@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/runtime";
+import type { Clock, Timer } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import type { PeerListener } from "../peer-event.ts";
@@ -42,6 +42,7 @@ export abstract class SessionTransport implements Transport {
   readonly nodeId: NodeId;
   readonly maxMessageBytes: number;
   protected readonly context: SessionContext;
+  readonly #stopClock: Clock;
   #state: "new" | "started" | "draining" | "stopped" = "new";
   #started: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
@@ -56,12 +57,13 @@ export abstract class SessionTransport implements Transport {
     validate.argument("nodeId", nodeId, NAME);
     this.nodeId = nodeId;
     this.maxMessageBytes = limits.maxMessageBytes;
+    this.#stopClock = drain?.clock ?? clock;
     this.context = {
       nodeId,
       clock,
       handlers: new HandlerTable(),
       deadlines: new Deadlines(clock),
-      drain: new Drain(nodeId, drain?.timeoutMs ?? 0, drain?.clock ?? clock),
+      drain: new Drain(nodeId, drain?.timeoutMs ?? 0, this.#stopClock),
       slice: new Slice(clock),
       limits,
       counters: newCounters(),
@@ -100,7 +102,7 @@ export abstract class SessionTransport implements Transport {
       if (REQUESTS.hasSubscribers) return this.#tracedRequest(to, protocol, message, options);
       return this.route(to).request(protocol, message, options);
     } catch (error) {
-      return Promise.reject(error);
+      return this.#stopped ? this.#rejectLater(error) : Promise.reject(error);
     }
   }
 
@@ -116,7 +118,7 @@ export abstract class SessionTransport implements Transport {
       signal?.throwIfAborted();
       return this.route(to).openStream(protocol, signal);
     } catch (error) {
-      return Promise.reject(error);
+      return this.#stopped ? this.#rejectLater(error) : Promise.reject(error);
     }
   }
 
@@ -199,10 +201,20 @@ export abstract class SessionTransport implements Transport {
     if (this.#state === "stopped") throw this.#stoppedError();
   }
 
-  /** A handler may need further calls to finish. Without one, a call is new work. */
+  /** A handler or listener may need further calls to finish. Without one, a call is new work. */
   #checkNotDraining(): void {
-    if (this.#state === "draining" && this.context.drain.runningHandlers === 0)
-      throw this.#stoppedError();
+    if (this.#state !== "draining") return;
+    const { runningHandlers, runningListeners } = this.context.drain;
+    if (runningHandlers + runningListeners === 0) throw this.#stoppedError();
+  }
+
+  /** Waits for a turn of the event loop, because a loop of calls would keep `stop` from finishing. */
+  async #rejectLater(error: unknown): Promise<never> {
+    let timer: Timer | undefined;
+    const turn = new Promise<void>((resolve) => (timer = this.#stopClock.setTimer(0, resolve)));
+    await Promise.race([turn, Promise.allSettled([this.#stopped])]);
+    timer?.cancel();
+    throw error;
   }
 
   #checkMessage(message: Uint8Array): void {

@@ -194,18 +194,20 @@ export class Session implements Route {
   }
 
   #deliver(protocol: number, message: Uint8Array): void {
-    const { handlers, counters } = this.#context;
+    const { handlers, counters, drain } = this.#context;
     const listener = handlers.messages.get(this.#incomingNames.nameOf(protocol));
     if (!listener) {
       counters.messagesUnhandled++;
       return;
     }
     counters.messagesReceived++;
+    drain.runningListeners++;
     try {
-      listener(this.peer, message);
+      drain.watchListener(listener(this.peer, message));
     } catch (error) {
       throwUncaught(error);
     }
+    drain.runningListeners--;
   }
 
   #checkSize(message: Uint8Array): void {

@@ -16,6 +16,8 @@ import { isReceiptId, type Receipts } from "./receipts.ts";
 const LAST_RESERVED_PING_ID = 1;
 /** A `PONG` with this ID has the meaning of `wantsProgress` in a greeting. Older nodes ignore it. */
 const WANTS_PROGRESS_ID = 0xffff_ffff;
+/** A `PING` with this ID asks the peer to send no more messages. Older nodes only reply. */
+const CLOSING_ID = 0xffff_fffe;
 /**
  * The `number` of a stopping node's last `PING`, which older nodes ignore. `DRAINED` adds that the
  * node has responded to every request that it has started.
@@ -32,6 +34,8 @@ export class Connection {
   readonly remote: Greeting;
   /** Whether the peer has finished draining, so that new calls must wait for its successor. */
   hasPeerDrained = false;
+  /** Whether the peer's drain is about to finish, so that new messages would be lost. */
+  isPeerClosing = false;
   readonly #socket: Socket;
   readonly #context: ConnectionContext;
   readonly #keepAliveMs: number;
@@ -41,6 +45,8 @@ export class Connection {
   readonly #progress: ProgressReports;
   readonly #decoder: FrameDecoder;
   readonly #onClosed: (error: TransportError) => void;
+  readonly #unwatch: () => void;
+  #closing: "announced" | "confirmed" | undefined;
   #bytesReceived = 0;
   #bytesAtLastCheck = 0;
   /** The last ping of `probe` or `end`. Its reply shows that all earlier frames were handled. */
@@ -88,6 +94,9 @@ export class Connection {
     const lose = (error: TransportError): void => this.#inbox.afterChunks(() => this.close(error));
     socket.on("error", (cause) => lose(this.#lost(cause.message, cause)));
     socket.on("close", () => lose(this.#lost("the peer closed it")));
+    this.#unwatch = context.drain.watch((isClosing) => ({
+      [`confirmations from ${remote.from}`]: isClosing && !this.#announceClosing() ? 1 : 0,
+    }));
     this.#scheduleKeepAlive();
   }
 
@@ -165,11 +174,19 @@ export class Connection {
   close(error: TransportError): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#unwatch();
     this.#cancelTimers();
     this.#outbox.close();
     this.#socket.destroy();
     this.session.close(error);
     this.#onClosed(this.#endedBy ?? error);
+  }
+
+  /** Returns whether the peer has replied: it then has all responses, and this node its messages. */
+  #announceClosing(): boolean {
+    if (!this.#closing) this.#outbox.push(FRAME.PING, 0, CLOSING_ID, NO_BYTES);
+    this.#closing ??= "announced";
+    return this.#closing === "confirmed";
   }
 
   #sendChallenge(number: number): void {
@@ -197,6 +214,7 @@ export class Connection {
     if (kind !== FRAME.PONG) return;
     if (isReceiptId(id)) this.#receipts.receive(id);
     if (id === WANTS_PROGRESS_ID) this.#progress.areWanted = true;
+    if (id === CLOSING_ID) this.#closing = "confirmed";
     if (id !== this.#challenge.id) return;
     this.#challenge.isAnswered = true;
     if (this.#endedBy) this.#sendFin();
@@ -204,6 +222,7 @@ export class Connection {
 
   #handlePing(number: number, id: number): void {
     if (isReceiptId(id)) return this.#receipts.requested();
+    if (id === CLOSING_ID) this.isPeerClosing = true;
     const isLast = number === LAST_PING.STOPPED || number === LAST_PING.DRAINED;
     // The peer closes when it has the reply, so the receipt must come first.
     if (isLast) this.#receipts.sendIfNew();

@@ -133,9 +133,10 @@ export class DialAttempt {
     }
   }
 
-  /** A node closes the connection without a reason if it is busy or only one side uses TLS. */
+  /** A node closes the connection without a reason if it is stopping or busy, or only one side uses TLS. */
   #closeHint(): string {
-    const busy = "; the node may have too many handshakes in progress (maxHandshakes)";
+    const busy =
+      "; the node may be restarting, or may have too many handshakes in progress (maxHandshakes)";
     if (!this.#identity.credentials)
       return `${busy}, or it uses TLS and the tls option is missing here`;
     return this.greeted ? "" : `${busy}, or it is not a Quorate node with the tls option set`;

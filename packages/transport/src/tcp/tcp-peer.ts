@@ -115,10 +115,10 @@ export class TcpPeer implements Route {
   }
 
   send(protocol: string, message: Uint8Array): boolean {
-    if (this.#state.kind === "connected")
-      return this.#state.connection.session.send(protocol, message);
+    const { connection } = this;
+    if (connection?.isPeerClosing === false) return connection.session.send(protocol, message);
     if (this.#state.kind === "dialling") return this.#queue.send(protocol, message);
-    // The last attempt failed. The message is dropped, since it may be stale by the next attempt.
+    // The peer is gone or leaving. The message is dropped, since it may be stale when it returns.
     this.#context.counters.messagesDropped++;
     return false;
   }

@@ -174,7 +174,6 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     this.#addresses = new Map(options.peers);
     this.#self = new MemoryConnection(this.context, this.context, NEXT_TURN, () => 0);
     this.context.drain.watch(() => ({
-      "received bytes": this.#readAhead.bytes,
       "calls without a connection": [...this.#peers.values()].reduce(
         (sum, peer) => sum + peer.waitingCalls,
         0,
