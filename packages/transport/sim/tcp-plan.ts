@@ -45,14 +45,7 @@ const STEPS = [...TRAFFIC, "protocols", "duplicate", ...STOPS, ...FAULTS] as con
 const FOLLOWS_TRAFFIC = new Set<string>([...STOPS, ...FAULTS]);
 
 /** When the work on a payload is done. A `late` handler first waits for a timer. */
-const CONSUMERS = [
-  "at once",
-  "at once",
-  "at once",
-  "after an await",
-  "in the caller",
-  "late",
-] as const;
+const CONSUMERS = ["at once", "at once", "at once", "after an await", "late"] as const;
 
 /** `count` payloads of `bytes` each, for which the receiver takes `workMs` each. */
 export interface Burst {
@@ -233,7 +226,17 @@ function generateSteps(
       ...(number === 0 && theme.firstStep && { atMs: 400, ...theme.firstStep }),
     });
   }
-  return steps;
+  return steps.map((step) => (isSurprise(step, steps) ? { ...step, workMs: 0 } : step));
+}
+
+/** Work after an `await` that directly follows many quick frames is measured only after as many. */
+function isSurprise(step: Step, steps: readonly Step[]): boolean {
+  const isBulk = ({ kind, count }: Step): boolean =>
+    count > 20 || /protocols|rows|responses/.test(kind);
+  const sharesNode = ({ from, to }: Step): boolean => [from, to].includes(step.to);
+  const precedes = (other: Step): boolean => other !== step && other.atMs <= step.atMs + 100;
+  if (step.consumer === "at once" || step.kind === "rows") return false;
+  return steps.some((other) => precedes(other) && sharesNode(other) && isBulk(other));
 }
 
 /** Whether a step can end a connection. */

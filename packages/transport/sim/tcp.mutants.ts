@@ -117,8 +117,8 @@ const mutants: Mutants = {
     {
       bug: "a node that stops from inside a listener confirms the following messages, which it drops",
       file: `${TCP}/connection.ts`,
-      original: "if (!this.#context.handlers.isCleared) this.#receipts.handling(kind);",
-      planted: "this.#receipts.handling(kind);",
+      original: "if (!this.#context.handlers.isCleared) this.#receipts.handling(kind, number);",
+      planted: "this.#receipts.handling(kind, number);",
     },
     {
       bug: "a peer that sends while another peer's backlog fills the read-ahead limit stays paused after that backlog is gone",
@@ -129,8 +129,9 @@ const mutants: Mutants = {
     {
       bug: "readers that wait for a slice hang when the reader ahead of them has finished its buffered data",
       file: `${SESSION}/slice.ts`,
-      original: "      if (this.#waiting.length > 0) this.#start();\n",
-      planted: "",
+      original:
+        "if (this.#waiting.length > 0) this.#start();\n    while (this.#waiting.length > 0 && !this.#isUsedUp)",
+      planted: "if (this.#waiting.length > 0)",
     },
     {
       bug: "destroying a duplex whose input was read to the end does not reset the stream, so the peer waits forever for the rest of the reply",
@@ -160,14 +161,14 @@ const mutants: Mutants = {
     {
       bug: "a lost connection does not reach an idle writer",
       file: `${TCP}/to-duplex.ts`,
-      original: "error && this.#disconnect(error)",
-      planted: "undefined",
+      original: "this.#lostBy = error;",
+      planted: "",
     },
     {
       bug: "a duplex never closes after an upload",
       file: `${TCP}/to-duplex.ts`,
-      original: "this.writableFinished || this.#lostBy",
-      planted: "this.#lostBy",
+      original: "this.writableFinished || (this.#lostBy",
+      planted: "(this.#lostBy",
     },
     {
       bug: "a message that is too large for the peer is dropped without a doubt",
@@ -184,8 +185,8 @@ const mutants: Mutants = {
     {
       bug: "a response does not confirm earlier messages",
       file: `${TCP}/receipts.ts`,
-      original: "this.hasSentData = true;\n      this.sendIfNew();",
-      planted: "this.hasSentData = true;",
+      original: "if (kind === FRAME.RESPONSE) this.sendIfNew();",
+      planted: "",
     },
     {
       bug: "work after an await does not count toward a slice",

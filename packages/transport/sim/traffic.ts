@@ -202,7 +202,6 @@ export class Traffic {
       const response = await sender.transport.request(to, "echo", encode(payload), PATIENT);
       this.#log.check(encodeResponse(payload).equals(response), "a response is corrupt");
       account.confirmed = Math.max(account.confirmed, sent);
-      if (payload.consumer === "in the caller") sender.work(payload.workMs, to);
       const ms = Math.round(sender.loop.now() - startMs);
       if (ms > PATIENT.timeoutMs) this.#log.reach("a request outlasted its timeoutMs");
       if (!wasConnected || this.#loaded.has(sender.name + to)) return;

@@ -215,6 +215,32 @@ describe("a drain over TCP", () => {
     expect([store.received, reports, warnings]).toEqual([accepted, [], []]);
   });
 
+  it("does not leave a call waiting for a client that has gone", async () => {
+    const { store, client, settle } = lab(0, { delayMs: 5 });
+    const codes = [];
+    const callUntilGone = async () => {
+      while (codes.at(-1) !== "unknown-peer") {
+        const call = () => store.node.request("client", "r", EMPTY, { timeoutMs: 60_000 });
+        await Promise.all(
+          [0, 3, 6].map((ms) =>
+            pause(store.loop, ms)
+              .then(call)
+              .catch(({ code }) => codes.push(code)),
+          ),
+        );
+      }
+      return store.loop.now();
+    };
+    let ended;
+    await client(async (node) => {
+      store.loop.setImmediate(() => void (ended = callUntilGone()));
+      await node.stop();
+    }, DRAIN);
+    await settle();
+    expect(codes).toContain("unreachable");
+    expect(await ended).toBeLessThan(1_000);
+  });
+
   it.each([
     [3_000, "fulfilled", []],
     [9_000, "rejected", [expect.stringContaining("(confirmations from client: 1)")]],

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
+import { EventEmitter, on, once } from "node:events";
 import { connect, createServer } from "node:net";
 import { PassThrough, Readable, Writable } from "node:stream";
 import { finished, pipeline } from "node:stream/promises";
@@ -278,8 +278,48 @@ describe("a duplex whose connection is lost after the end of its input", () => {
     expect(await once(server, "error")).toMatchObject([{ code: "stream-reset" }]);
   });
 
-  it("fails an idle source, although nothing reads the input", async () => {
-    const sent = pipeline(new PassThrough(), await lostAfterInput());
+  async function lostAfterEmptyInput(options) {
+    const pair = await duplexes(options);
+    await once(pair.client.end(), "finish");
+    await turn();
+    pair.loseClient();
+    await turns(200);
+    return pair.server;
+  }
+
+  it.each([{}, HALF_OPEN])("lets a late reader see an empty input, with %j", async (options) => {
+    expect(await read(await lostAfterEmptyInput(options))).toHaveLength(0);
+  });
+
+  it("fails an idle source, although nothing reads the empty input", async () => {
+    const sent = pipeline(new PassThrough(), await lostAfterEmptyInput({}));
+    await expect(sent).rejects.toMatchObject({ code: "stream-reset" });
+  });
+
+  it("keeps unread input for a late reader, although a source is piped in", async () => {
+    const server = await lostAfterInput();
+    new PassThrough().pipe(server);
+    await turns(200);
+    expect(String(await read(server))).toBe("all");
+  });
+
+  it("aborts a generator that waits for its next event", async () => {
+    const { client, server, loseClient } = await duplexes(HALF_OPEN);
+    client.end("topic");
+    await read(server);
+    const sent = pipeline(async function* ({ signal }) {
+      yield* on(new EventEmitter(), "event", { signal });
+    }, server);
+    loseClient();
     await expect(sent).rejects.toMatchObject({ code: "stream-reset" });
   });
 });
+
+it.each(["end", "close"])(
+  "a duplex that has closed unread gives a late reader its %s",
+  async (event) => {
+    const { client, server } = await duplexes({});
+    await Promise.all([transfer(client, server), once(client, "close")]);
+    expect(await once(client.resume(), event)).toEqual([]);
+  },
+);

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { buffer } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { nextPeerEvent } from "../src/compliance/events.ts";
 import { FRAME } from "../src/session/frame.ts";
@@ -55,6 +56,32 @@ it("reports a message that was queued while dialing, and is too large for the pe
   expect(alice.explain()).toEqual([doubt("bob", "accepts at most 1024")]);
 });
 
+it("does not report the end with which it has only answered an upload", async () => {
+  const { store, client, settle } = lab(0, { delayMs: 5 });
+  store.node.onStream("s", (_, stream) => buffer(stream).then(() => stream.end()));
+  await client(async (node) => {
+    const stream = await node.openStream("store", "s");
+    await Promise.all([stream.write(Uint8Array.of(1)), stream.end(), node.stop()]);
+  });
+  store.loop.setImmediate(() => void store.node.stop());
+  await settle();
+  expect(store.node.explain()).toEqual([]);
+});
+
+it.each([0, 3_600_000])(
+  "delivers or reports a message to itself, with drainTimeoutMs %i",
+  async (drainTimeoutMs) => {
+    const alice = tcpNode("alice", { drainTimeoutMs });
+    alice.onMessage("m", () => {});
+    await alice.start();
+    alice.send("alice", "m", EMPTY);
+    await alice.stop();
+    expect([alice.metrics().messagesReceived, alice.explain()]).toEqual(
+      drainTimeoutMs ? [1, []] : [0, [doubt("alice")]],
+    );
+  },
+);
+
 it("reports the last 100 clients that have left without their messages", async () => {
   const { store, clients, settle } = lab(0);
   const names = Array.from({ length: 105 }, (_, at) => `client ${at}`);
@@ -86,9 +113,10 @@ describe("with a node that only returns the IDs of pings", () => {
     expect(alice.explain()).toEqual([]);
   });
 
-  it("earlier messages are confirmed before it leaves", async () => {
+  it("a later request confirms earlier messages before it leaves", async () => {
     const { alice, socket } = await connected();
     alice.send("old", "m", EMPTY);
+    alice.request("old", "r", EMPTY).catch(() => {});
     await once(socket, "ponged");
     socket.end();
     await nextPeerEvent(alice, "old", "down");

@@ -179,7 +179,7 @@ describe("a consumer that works for 100 ms after an await leaves the event loop 
   const many = (call) => Promise.all(Array.from({ length: 100 }, call));
   const later = (loop) => async () => (await null, await null, loop.work(100), EMPTY);
 
-  it.each(["a handler", "a listener", "a caller", "a waiting handler"])("as %s", async (role) => {
+  it.each(["a handler", "a listener", "a waiting handler"])("as %s", async (role) => {
     const limits = { maxMessageBytes: 500_000, maxQueuedBytesPerPeer: 500_000 };
     const { store, client } = lab(0, { bytesPerMs: 1_000, bufferBytes: 16_384 }, limits);
     store.node.onRequest("later", later(store.loop));
@@ -189,8 +189,7 @@ describe("a consumer that works for 100 ms after an await leaves the event loop 
       const request = (protocol) => node.request("store", protocol, EMPTY, PATIENT);
       if (role === "a waiting handler") for (const _ of [1, 2]) void request("large");
       if (role === "a listener") await many(() => node.send("store", "later", EMPTY));
-      else
-        await many(() => (role === "a caller" ? request("r").then(later(loop)) : request("later")));
+      else await many(() => request("later"));
       await request("ping");
       return loop.longestIterationMs;
     });
@@ -216,6 +215,35 @@ describe("a consumer that works for 100 ms after an await leaves the event loop 
     expect(store.loop.longestIterationMs).toBeLessThan(550);
   });
 });
+
+it("callers that work after their responses do not let the others time out", async () => {
+  const { store, client } = lab(0);
+  store.node.onRequest("large", () => new Uint8Array(1_000));
+  const call = async (node, loop) => {
+    await node.request("store", "large", EMPTY, { timeoutMs: 2_000 });
+    loop.work(10);
+  };
+  const outcomes = await client((node, loop) =>
+    Promise.allSettled(Array.from({ length: 500 }, () => call(node, loop))),
+  );
+  expect(outcomes.filter(({ status }) => status === "rejected")).toEqual([]);
+});
+
+it.each([5, 200])(
+  "a handler that batches by microtask, for %i ms, keeps its batches",
+  async (commitMs) => {
+    const { store, client } = lab(0);
+    let commit;
+    let commits = 0;
+    const run = () => ((commit = undefined), commits++, store.loop.work(commitMs), EMPTY);
+    store.node.onRequest("put", () => (commit ??= Promise.resolve().then(run)));
+    await client(async (node) => {
+      for (let round = 0; round < 20; round++)
+        await Promise.all(Array.from({ length: 1_000 }, () => node.request("store", "put", EMPTY)));
+    });
+    expect(commits).toBeLessThan(60);
+  },
+);
 
 it("a stream of tiny writes does not overfill a small queue", async () => {
   const limits = { maxMessageBytes: 4_096, maxQueuedBytesPerPeer: 4_096 };

@@ -23,6 +23,11 @@ export class MemoryConnection {
     this.#fromAcceptor.connect(this.acceptor, this.dialer);
   }
 
+  /** The dialer's messages that have not arrived yet. */
+  get queuedMessages(): number {
+    return this.#fromDialer.queuedMessages;
+  }
+
   /** Immediately delivers the frames for `to` that are due within `timeoutMs`. */
   flush(to: NodeId, timeoutMs: number): void {
     (this.dialer.peer === to ? this.#fromDialer : this.#fromAcceptor).flush(timeoutMs);

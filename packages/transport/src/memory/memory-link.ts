@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing";
-import { FRAME_OVERHEAD_BYTES, type FrameKind, type Link } from "../session/frame.ts";
+import { FRAME, FRAME_OVERHEAD_BYTES, type FrameKind, type Link } from "../session/frame.ts";
 import type { Session } from "../session/session.ts";
 
 interface Frame {
@@ -32,6 +32,10 @@ export class MemoryLink implements Link {
 
   get queuedBytes(): number {
     return this.#queuedBytes;
+  }
+
+  get queuedMessages(): number {
+    return this.#queue.filter(({ kind }) => kind === FRAME.MESSAGE).length;
   }
 
   connect(sender: Session, receiver: Session): void {

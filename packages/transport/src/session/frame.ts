@@ -31,6 +31,9 @@ export const FRAME = {
 /** One of the values of `FRAME`. */
 export type FrameKind = (typeof FRAME)[keyof typeof FRAME];
 
+/** The `number` of an `END` that only returns the peer's, on a side that has written nothing. */
+export const EMPTY_REPLY = 1;
+
 /** Added to the size of each frame, so that the number of small frames is bounded too. */
 export const FRAME_OVERHEAD_BYTES = 12;
 

@@ -20,17 +20,24 @@ export class Slice {
   /** If the slice is used up, returns a promise for the caller's next turn. */
   wait(): Promise<void> | undefined {
     if (this.#startMs === undefined) this.#start();
-    else if (this.#clock.now() - this.#startMs >= SLICE_MS)
-      return new Promise((resolve) => this.#waiting.push(resolve));
+    else if (this.#isUsedUp) return new Promise((resolve) => this.#waiting.push(resolve));
     return undefined;
+  }
+
+  get #isUsedUp(): boolean {
+    return this.#clock.now() - this.#startMs! >= SLICE_MS;
   }
 
   #start(): void {
     this.#startMs = this.#clock.now();
-    this.#clock.setTimer(0, () => {
-      this.#startMs = undefined;
-      if (this.#waiting.length > 0) this.#start();
-      this.#waiting.shift()?.();
-    });
+    this.#clock.setTimer(0, () => void this.#turn());
+  }
+
+  /** Wakes the callers one after another, so that their work counts toward the next slice. */
+  async #turn(): Promise<void> {
+    this.#startMs = undefined;
+    if (this.#waiting.length > 0) this.#start();
+    while (this.#waiting.length > 0 && !this.#isUsedUp)
+      await Promise.resolve(this.#waiting.shift()!());
   }
 }

@@ -3,7 +3,7 @@ import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import { PAYLOAD, validate } from "../validate.ts";
 import { encodeReason, failureNumber } from "./failure.ts";
-import { FRAME, type Link, NO_BYTES } from "./frame.ts";
+import { EMPTY_REPLY, FRAME, type Link, NO_BYTES } from "./frame.ts";
 import type { Slice } from "./slice.ts";
 
 /** Maximum number of pending `write` calls. Further calls reject with `overloaded`. */
@@ -47,6 +47,7 @@ export class WindowedStream implements TransportStream {
   #unread = 0;
   #readSinceCredit = 0;
   #ending = false;
+  #hasSentData = false;
   #sentEnd = false;
   #receivedEnd = false;
   #readFailure: TransportError | undefined;
@@ -170,6 +171,7 @@ export class WindowedStream implements TransportStream {
     const data = write.rest!.subarray(0, Math.min(this.#credit, maxBytes));
     write.rest = write.rest!.subarray(data.length);
     this.#credit -= data.length;
+    this.#hasSentData = true;
     this.#owner.link.push(FRAME.DATA, 0, this.#id, data);
     this.#finishWrites();
     return data.length;
@@ -214,7 +216,8 @@ export class WindowedStream implements TransportStream {
 
   #sendEnd(): void {
     this.#sentEnd = true;
-    this.#owner.link.push(FRAME.END, 0, this.#id, NO_BYTES);
+    const isEmptyReply = this.#receivedEnd && !this.#hasSentData;
+    this.#owner.link.push(FRAME.END, isEmptyReply ? EMPTY_REPLY : 0, this.#id, NO_BYTES);
     this.#closeIfEnded();
   }
 

@@ -7,10 +7,10 @@ import type { SessionContext } from "../session/session-context.ts";
 import { TransportError } from "../transport-error.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
 import type { Greeting } from "./greeting.ts";
-import { Inbox, type InboxContext } from "./inbox.ts";
+import { type Batch, Inbox, type InboxContext } from "./inbox.ts";
 import { Outbox } from "./outbox.ts";
 import { ProgressReports } from "./progress-reports.ts";
-import { isReceiptId, type Receipts } from "./receipts.ts";
+import { isReceiptId, Receipts } from "./receipts.ts";
 
 /** Keep-alives and the pacer use the ping IDs up to this one. */
 const LAST_RESERVED_PING_ID = 1;
@@ -52,6 +52,7 @@ export class Connection {
   /** The last ping of `probe` or `end`. Its reply shows that all earlier frames were handled. */
   #challenge = { id: LAST_RESERVED_PING_ID, isAnswered: false };
   #lastKind = 0;
+  #frames = 0;
   #pinged = false;
   #timer: Timer | undefined;
   #probe: Timer | undefined;
@@ -76,8 +77,11 @@ export class Connection {
     this.#context = context;
     this.#keepAliveMs = keepAliveMs;
     this.#onClosed = onClosed;
-    this.#outbox = new Outbox(socket, context.platform, context.clock, () =>
-      this.session.drained(),
+    this.#outbox = new Outbox(
+      socket,
+      context.platform,
+      (link) => new Receipts(link, context.clock, remote.sendsReceipts === true, keepAliveMs),
+      () => this.session.drained(),
     );
     this.#receipts = this.#outbox.receipts;
     this.session = new Session(remote.from, this.#outbox, context, remote, dialed);
@@ -85,8 +89,8 @@ export class Connection {
       this.#handleFrame(kind, number, id, payload),
     );
     socket.on("data", () => this.#progress.read(!this.#inbox.isEmpty));
-    this.#inbox = new Inbox(socket, context, (chunk, untilMs, maxFrames) =>
-      outsideTraces(() => this.#receive(chunk, untilMs, maxFrames)),
+    this.#inbox = new Inbox(socket, context, (chunk, batch) =>
+      outsideTraces(() => this.#receive(chunk, batch)),
     );
     // The peer's FIN is returned only after its frames are handled, not when they are read ahead.
     socket.allowHalfOpen = true;
@@ -207,9 +211,10 @@ export class Connection {
 
   #handleFrame(kind: number, number: number, id: number, payload: Uint8Array): void {
     this.#lastKind = kind;
+    this.#frames++;
     if (kind === FRAME.PING) return this.#handlePing(number, id);
     // From the call of `stop()` on, messages are dropped, so nothing may confirm them.
-    if (!this.#context.handlers.isCleared) this.#receipts.handling(kind);
+    if (!this.#context.handlers.isCleared) this.#receipts.handling(kind, number);
     this.session.receive(kind, number, id, payload);
     if (kind !== FRAME.PONG) return;
     if (isReceiptId(id)) this.#receipts.receive(id);
@@ -237,7 +242,7 @@ export class Connection {
     );
   }
 
-  #receive(chunk: Uint8Array, untilMs: number, maxFrames: number): Uint8Array | undefined {
+  #receive(chunk: Uint8Array, batch: Batch): Uint8Array | undefined {
     if (this.#isClosed) return undefined;
     const { incompleteKind } = this.#decoder;
     if (this.#progress.isDue(this.#outbox.writes, incompleteKind)) {
@@ -248,14 +253,17 @@ export class Connection {
     }
     this.#bytesReceived += chunk.length;
     try {
+      const framesBefore = this.#frames;
       // A response only resolves a promise, so reading the clock after it would be wasted.
       const mustYield = (frames: number): boolean =>
-        frames >= maxFrames ||
-        (this.#lastKind !== FRAME.RESPONSE && this.#context.clock.now() >= untilMs);
+        this.#lastKind !== FRAME.RESPONSE &&
+        (frames >= batch.maxFrames || this.#context.clock.now() >= batch.untilMs);
       const rest = this.#decoder.push(chunk, mustYield);
+      batch.frames = this.#frames - framesBefore;
+      batch.endsWithResponse = this.#lastKind === FRAME.RESPONSE;
       this.#bytesReceived -= rest?.length ?? 0;
       if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
-      else if (!rest) this.#receipts.sendIfRequested();
+      else if (!rest && !this.#inbox.hasBacklog) this.#receipts.sendIfRequested();
       this.#progress.handled();
       this.#checkQueue();
       return rest;

@@ -31,6 +31,8 @@ export interface Greeting {
   readonly streamWindowBytes: number;
   /** Whether the sender knows `TRACE` frames. */
   readonly acceptsTraces?: boolean;
+  /** Whether the sender counts the frames that it handles, and sends receipts unasked. */
+  readonly sendsReceipts?: boolean;
   /** How often the sender must hear from a peer that is reading its data. */
   readonly keepAliveMs?: number;
   /**

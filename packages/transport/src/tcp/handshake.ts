@@ -46,6 +46,7 @@ export class Identity {
       maxMessageBytes: limits.maxMessageBytes,
       streamWindowBytes: limits.streamWindowBytes,
       acceptsTraces: true,
+      sendsReceipts: true,
       keepAliveMs,
       wantsProgress,
     };

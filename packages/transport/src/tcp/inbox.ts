@@ -2,10 +2,8 @@ import type { Socket } from "node:net";
 import type { Clock, Timer } from "@quorate/runtime";
 import { SLICE_MS } from "../session/slice.ts";
 import type { AcceptPriority } from "./accept-priority.ts";
+import { BatchSize } from "./batch-size.ts";
 import type { Platform } from "./platform.ts";
-
-/** The most frames that are handled before their microtasks run, and their time is known. */
-const MAX_BATCH_FRAMES = 32;
 
 /** The state that all inboxes of one transport share. */
 export interface InboxContext {
@@ -16,22 +14,27 @@ export interface InboxContext {
   readonly readAhead: { bytes: number; inboxes: number };
 }
 
+/** The limits for one call of a `ChunkListener`, and what it has handled. */
+export interface Batch {
+  readonly untilMs: number;
+  readonly maxFrames: number;
+  frames: number;
+  /** Yielding to callers would let their requests time out, although the responses have arrived. */
+  endsWithResponse: boolean;
+}
+
 /**
- * Handles up to `maxFrames` frames of a chunk until `untilMs`, and returns the rest, if any. If it
- * returns the chunk itself, the inbox only reads for the time of a slice, and passes it again.
+ * Handles frames of a chunk, and returns the rest, if any. If it returns the chunk itself, the inbox
+ * only reads for the time of a slice, and then passes the chunk again.
  */
-type ChunkListener = (
-  chunk: Uint8Array,
-  untilMs: number,
-  maxFrames: number,
-) => Uint8Array | undefined;
+type ChunkListener = (chunk: Uint8Array, batch: Batch) => Uint8Array | undefined;
 
 /**
  * Passes on a socket's chunks, normally at once. While listeners are slow, it reads ahead: the sender
  * may exit, and any frame sent to it then makes the kernels discard what they still hold.
  *
  * The time of a slice includes the microtasks that its frames start, so it is measured after each
- * batch of frames. Batches start with one frame and double.
+ * batch of frames.
  */
 export class Inbox {
   readonly #socket: Socket;
@@ -40,12 +43,11 @@ export class Inbox {
   readonly #maxBytes: number;
   /** The unhandled part of each chunk, and the size of all of it. */
   readonly #chunks: { rest: Uint8Array; readonly bytes: number }[] = [];
+  readonly #batchSize = new BatchSize();
   readonly #onEmpty: (() => void)[] = [];
   /** The time that listeners have taken since this inbox last yielded. */
   #busyMs = 0;
   #wait: Timer | undefined;
-  #batchFrames = 1;
-  #firstBatchAtMs = -Infinity;
 
   constructor(socket: Socket, context: InboxContext, onChunk: ChunkListener) {
     this.#socket = socket;
@@ -85,34 +87,41 @@ export class Inbox {
   }
 
   /** The inboxes with a backlog share one slice. */
+  get #shareMs(): number {
+    return SLICE_MS / (1 + this.#context.readAhead.inboxes);
+  }
+
   get #leftMs(): number {
-    return SLICE_MS / (1 + this.#context.readAhead.inboxes) - this.#busyMs;
+    return this.#shareMs - this.#busyMs;
   }
 
   #runBatch(): void {
     const { clock } = this.#context;
     const startMs = clock.now();
-    if (startMs - this.#firstBatchAtMs >= SLICE_MS) {
-      this.#firstBatchAtMs = startMs;
-      this.#batchFrames = 1;
-    }
+    const maxFrames = this.#batchSize.next(startMs);
+    const batch = {
+      untilMs: startMs + this.#leftMs,
+      maxFrames,
+      frames: 0,
+      endsWithResponse: false,
+    };
     const { rest: chunk } = this.#chunks[0]!;
     let rest: Uint8Array | undefined;
+    let handledAtMs = startMs;
     afterMicrotasks(() => {
-      this.#busyMs += clock.now() - startMs;
+      const endMs = batch.endsWithResponse ? handledAtMs : clock.now();
+      this.#busyMs += endMs - startMs;
+      this.#batchSize.measured(batch.frames, endMs - startMs, this.#shareMs, endMs);
       this.#finishBatch(rest, rest === chunk);
     });
-    rest = this.#onChunk(chunk, startMs + this.#leftMs, this.#batchFrames);
+    rest = this.#onChunk(chunk, batch);
+    if (batch.endsWithResponse) handledAtMs = clock.now();
   }
 
   #finishBatch(rest: Uint8Array | undefined, mustCatchUp: boolean): void {
     const { readAhead } = this.#context;
-    if (rest) {
-      this.#chunks[0]!.rest = rest;
-      this.#batchFrames = Math.min(2 * this.#batchFrames, MAX_BATCH_FRAMES);
-    } else {
-      readAhead.bytes -= this.#chunks.shift()!.bytes;
-    }
+    if (rest) this.#chunks[0]!.rest = rest;
+    else readAhead.bytes -= this.#chunks.shift()!.bytes;
     if (this.isEmpty || readAhead.bytes < this.#maxBytes) this.#socket.resume();
     if (this.isEmpty) for (const then of this.#onEmpty.splice(0)) then();
     else if (this.#leftMs <= 0 || mustCatchUp) this.#scheduleSlice(mustCatchUp);

@@ -1,9 +1,8 @@
 import type { Socket } from "node:net";
-import type { Clock } from "@quorate/runtime";
 import type { FrameKind, Link } from "../session/frame.ts";
 import { HEADER_BYTES, writeHeader } from "./frame-header.ts";
 import type { Platform } from "./platform.ts";
-import { Receipts } from "./receipts.ts";
+import type { Receipts } from "./receipts.ts";
 
 /** Size of the buffer in which frames are batched. A full buffer is written immediately. */
 const SLAB_BYTES = 64 * 1_024;
@@ -28,8 +27,13 @@ export class Outbox implements Link {
   #closed = false;
 
   /** `onDrain` is called whenever the kernel has accepted a write. */
-  constructor(socket: Socket, platform: Platform, clock: Clock, onDrain: () => void) {
-    this.receipts = new Receipts(this, clock);
+  constructor(
+    socket: Socket,
+    platform: Platform,
+    createReceipts: (link: Link) => Receipts,
+    onDrain: () => void,
+  ) {
+    this.receipts = createReceipts(this);
     this.#socket = socket;
     this.#platform = platform;
     this.#onDrain = onDrain;
@@ -50,7 +54,7 @@ export class Outbox implements Link {
   }
 
   push(kind: FrameKind, number: number, id: number, payload: Uint8Array): void {
-    this.receipts.sending(kind);
+    this.receipts.sending(kind, number);
     if (this.#closed) return;
     if (this.#filled + HEADER_BYTES > SLAB_BYTES) this.#renew();
     writeHeader(this.#view, this.#filled, payload.length, kind, number, id);

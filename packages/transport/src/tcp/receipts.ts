@@ -1,12 +1,16 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing";
-import { FRAME, type FrameKind, type Link, NO_BYTES } from "../session/frame.ts";
+import { EMPTY_REPLY, FRAME, type FrameKind, type Link, NO_BYTES } from "../session/frame.ts";
 
 /** A receipt is requested after a pause of this length. Heartbeats are more frequent. */
 const PAUSE_MS = 200;
 
-/** Bit set of the frame kinds for which no caller waits, on either side. */
-const ONE_WAY_KINDS = (1 << FRAME.MESSAGE) | (1 << FRAME.DATA) | (1 << FRAME.END);
+/** Whether no caller waits for a frame, on either side, so that its loss could go unnoticed. */
+function isOneWay(kind: number, number: number): boolean {
+  return (
+    kind === FRAME.MESSAGE || kind === FRAME.DATA || (kind === FRAME.END && number !== EMPTY_REPLY)
+  );
+}
 
 /** The ID of a receipt starts with the bits `10`, and ends with the low 30 bits of a count. */
 const idOf = (count: number): number => 0x8000_0000 + (count & 0x3fff_ffff);
@@ -23,6 +27,8 @@ export class Receipts {
   hasSentData = false;
   readonly #link: Link;
   readonly #clock: Clock;
+  readonly #peerCounts: boolean;
+  readonly #pauseMs: number;
   #sent = 0;
   #confirmedId = idOf(0);
   #handled = 0;
@@ -31,9 +37,12 @@ export class Receipts {
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(link: Link, clock: Clock) {
+  constructor(link: Link, clock: Clock, peerCounts: boolean, keepAliveMs: number) {
     this.#link = link;
     this.#clock = clock;
+    this.#peerCounts = peerCounts;
+    // A peer that does not count would reply within a backlog too, which may discard it.
+    this.#pauseMs = peerCounts ? PAUSE_MS : keepAliveMs;
   }
 
   get isInDoubt(): boolean {
@@ -41,20 +50,19 @@ export class Receipts {
   }
 
   /** Call it before a frame is queued. */
-  sending(kind: FrameKind): void {
-    if (kind === FRAME.RESPONSE) {
-      this.hasSentData = true;
-      this.sendIfNew();
-    } else if ((1 << kind) & ONE_WAY_KINDS) {
-      this.hasSentData = true;
-      this.#sent++;
-      if (!this.#timer && !this.#isStopped) outsideTraces(() => this.#requestAfterPause());
-    }
+  sending(kind: FrameKind, number: number): void {
+    if (kind === FRAME.RESPONSE || kind === FRAME.END) this.hasSentData = true;
+    if (kind === FRAME.RESPONSE) this.sendIfNew();
+    if (kind === FRAME.REQUEST && !this.#peerCounts) this.request();
+    if (!isOneWay(kind, number)) return;
+    this.hasSentData = true;
+    this.#sent++;
+    if (!this.#timer && !this.#isStopped) outsideTraces(() => this.#requestAfterPause());
   }
 
   /** Call it before a frame is passed to its listener. */
-  handling(kind: number): void {
-    if (!((1 << kind) & ONE_WAY_KINDS)) return;
+  handling(kind: number, number: number): void {
+    if (!isOneWay(kind, number)) return;
     this.#handled++;
     // The sender will ask again. It may also have exited, and a reply would discard its backlog.
     this.#isRequested = false;
@@ -93,7 +101,7 @@ export class Receipts {
 
   #requestAfterPause(): void {
     const sent = this.#sent;
-    this.#timer = this.#clock.setTimer(PAUSE_MS, () => {
+    this.#timer = this.#clock.setTimer(this.#pauseMs, () => {
       this.#timer = undefined;
       if (this.#sent === sent) this.request();
       else this.#requestAfterPause();

@@ -269,6 +269,7 @@ export class TcpPeer implements Route {
     }
     if (this.#acceptHeld()) return;
     if (!this.#address) {
+      this.#queue.rejectAll(new TransportError("unreachable", `${this.id} has disconnected`));
       this.#onGone();
       return;
     }

@@ -94,7 +94,8 @@ export interface TcpTransport extends Transport {
    * Returns one sentence for each unreachable peer, with the reason. Also reports if this node's
    * certificate, or one presented to it in the last minute, is expired or not yet valid, and if its
    * certificate does not name it, or was reloaded with the wrong CA or key usage. After `stop`,
-   * names the peers that may have missed messages, and the work that `drainTimeoutMs` cut. Empty if there is no problem.
+   * names the peers that may have missed messages, and the work that `drainTimeoutMs` cut.
+   * Empty if there is no problem.
    */
   explain(): string[];
   /** Same as `stop`, for `await using`. */
@@ -173,7 +174,8 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     this.#queries = new IdentifyQueries(this.#identity, clock);
     this.#addresses = new Map(options.peers);
     this.#self = new MemoryConnection(this.context, this.context, NEXT_TURN, () => 0);
-    this.context.drain.watch(() => ({
+    this.context.drain.watch((isClosing) => ({
+      "messages to itself": isClosing ? this.#self.queuedMessages : 0,
       "calls without a connection": [...this.#peers.values()].reduce(
         (sum, peer) => sum + peer.waitingCalls,
         0,
@@ -307,6 +309,10 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     this.#stoppedBy = error;
     this.#unwatchExpiry?.();
     this.#queries.failAll(error);
+    const own =
+      this.#self.queuedMessages === 0
+        ? []
+        : [describeDoubt(this.nodeId, this.nodeId, "it has stopped")];
     this.#self.close(() => error);
     const { clock } = this.#identity.platform;
     const doubts = this.#earlierDoubts;
@@ -318,6 +324,7 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
       return report ?? [];
     });
     this.#unconfirmed = [
+      ...own,
       ...(await Promise.all(flushes)).flat(),
       ...Array.from(doubts, ([id, why]) => describeDoubt(this.nodeId, id, `before stop(), ${why}`)),
     ];

@@ -36,6 +36,9 @@ class StreamDuplex extends Duplex {
   #lostBy: TransportError | undefined;
   /** Whether the duplex has closed with that error, but has not emitted it. */
   #owesError = false;
+  /** Whether the input has ended without a reader. */
+  #isUnread = false;
+  #hasEmittedClose = false;
 
   constructor(stream: TransportStream, allowHalfOpen: boolean) {
     // With `autoDestroy`, a completed `for await` loop would destroy the duplex before it can reply.
@@ -45,17 +48,22 @@ class StreamDuplex extends Duplex {
     this.on("pipe", (source) => {
       this.#pipedSources++;
       this.allowHalfOpen = true;
+      process.nextTick(() => this.#failOutput());
       // On Node.js 20, `pipeline` would drop the data and succeed.
       if (this.writableEnded) source.destroy(new TransportError("stream-reset", TOO_LATE));
     });
     this.on("unpipe", () => this.#pipedSources--);
     this.once("finish", () => this.#endUnread());
     this.once("end", () => process.nextTick(() => this.#failOutput()));
+    this.once("close", () => (this.#hasEmittedClose = true));
+    this.on("newListener", (event, listener) => this.#onNewListener(event, listener));
     finished(this, (error) => this.destroy(error ?? undefined));
     if (stream instanceof WindowedStream) {
-      void stream.closed.then((error) =>
-        stream.hasLostInput ? this.destroy(error) : error && this.#disconnect(error),
-      );
+      void stream.closed.then((error) => {
+        if (stream.hasLostInput) return void this.destroy(error);
+        this.#lostBy = error;
+        this.#failOutput();
+      });
     }
     this.read(0);
   }
@@ -106,30 +114,43 @@ class StreamDuplex extends Duplex {
     done(this.#owesError ? null : error);
   }
 
-  /** Once no output can follow, an empty input ends even if nothing reads it. */
-  #endUnread(): void {
-    if (this.writableFinished || this.#lostBy) this.read(0);
+  /** A `pipeline` from a generator does not pipe, but listens for `drain`. */
+  get #hasSource(): boolean {
+    return this.#pipedSources + this.listenerCount("drain") > 0;
   }
 
-  #disconnect(error: TransportError): void {
-    this.#lostBy = error;
-    this.#endUnread();
-    const ignoresInput = this.#pipedSources > 0 && this.readableFlowing === null;
-    if (this.readableEnded || ignoresInput) this.#failOutput();
+  /** Once the output is complete or cut short, an empty input ends even if nothing reads it. */
+  #endUnread(): void {
+    if (this.readableEnded || !(this.writableFinished || (this.#lostBy && this.#hasSource))) return;
+    this.#isUnread = this.readableFlowing === null;
+    this.read(0);
   }
 
   #failOutput(): void {
-    if (!this.#lostBy || this.destroyed || !this.allowHalfOpen) return;
+    if (!this.#lostBy || !this.readableEnded) return this.#endUnread();
+    if (this.destroyed || !this.allowHalfOpen) return;
     // An `error` event would also fail a pipeline that is still storing the complete input.
-    this.#owesError = this.#pipedSources === 0 && this.writableLength === 0;
+    this.#owesError = !this.#hasSource && this.writableLength === 0;
     this.destroy(this.#lostBy);
+  }
+
+  #emitOwedError(): void {
+    if (this.#owesError) process.nextTick(() => this.emit("error", this.#lostBy));
+    this.#owesError = false;
+  }
+
+  #onNewListener(event: string | symbol, listener: () => void): void {
+    if (event === "drain") process.nextTick(() => (this.#failOutput(), this.#emitOwedError()));
+    // A reader that starts late still learns of an end that was emitted without it.
+    const isMissed =
+      event === "end" ? this.readableEnded : event === "close" && this.#hasEmittedClose;
+    if (isMissed && this.#isUnread) process.nextTick(() => listener.call(this));
   }
 
   /** Node.js emits no error for a write to a stream that has already closed. */
   #reportIfLate(chunk: unknown): void {
     if (!chunk || typeof chunk === "function" || !this.readableEnded) return;
-    if (this.#owesError) process.nextTick(() => this.emit("error", this.#lostBy));
-    else if (this.writableEnded && !this.allowHalfOpen) emitWarning("QUORATE_LATE_REPLY", TOO_LATE);
-    this.#owesError = false;
+    if (this.writableEnded && !this.allowHalfOpen) emitWarning("QUORATE_LATE_REPLY", TOO_LATE);
+    this.#emitOwedError();
   }
 }

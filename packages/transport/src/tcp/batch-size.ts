@@ -1,0 +1,32 @@
+/** A batch has at most this many times the frames of an earlier one. */
+const GROWTH = 4;
+/** A size that no batch has needed for this long, apart from their own time, is outdated. */
+const EXPIRY_MS = 300;
+
+/**
+ * Decides how many frames are handled before their microtasks run, and their time becomes known.
+ * Small batches limit a surprise, and large ones suit consumers that batch their work by microtask.
+ */
+export class BatchSize {
+  #frames = 1;
+  #neededAtMs = -Infinity;
+  /** The time of the last batch of size 1, which may be a cost that all frames of a batch share. */
+  #singleMs = 0;
+
+  next(nowMs: number): number {
+    if (nowMs - this.#neededAtMs >= EXPIRY_MS) this.#frames = 1;
+    return this.#frames;
+  }
+
+  /** Adapts to a batch, so that the next one takes about `targetMs` at most. */
+  measured(frames: number, elapsedMs: number, targetMs: number, nowMs: number): void {
+    if (frames === 0) return;
+    if (this.#frames === 1) this.#singleMs = elapsedMs;
+    if (GROWTH * frames >= this.#frames) this.#neededAtMs = nowMs;
+    else this.#neededAtMs += elapsedMs;
+    const limitMs = Math.max(targetMs, 2 * this.#singleMs);
+    const fitting = Math.max(1, Math.floor((frames * limitMs) / elapsedMs));
+    if (elapsedMs > limitMs) this.#frames = fitting;
+    else this.#frames = Math.max(this.#frames, Math.min(fitting, GROWTH * frames));
+  }
+}
