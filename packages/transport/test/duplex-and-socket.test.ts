@@ -300,7 +300,9 @@ describe("a duplex whose connection is lost after the end of its input", () => {
     const server = await lostAfterInput();
     new PassThrough().pipe(server);
     await turns(200);
-    expect(String(await read(server))).toBe("all");
+    const chunks = [];
+    await pipeline(server, disk(chunks));
+    expect(String(chunks)).toBe("all");
   });
 
   it("aborts a generator that waits for its next event", async () => {

@@ -32,6 +32,7 @@ class StreamDuplex extends Duplex {
   readonly #stream: TransportStream;
   readonly #chunks: AsyncIterator<Uint8Array>;
   #pipedSources = 0;
+  #isInputPiped = false;
   /** The loss of the connection, if the input had arrived completely by then. */
   #lostBy: TransportError | undefined;
   /** Whether the duplex has closed with that error, but has not emitted it. */
@@ -76,6 +77,14 @@ class StreamDuplex extends Duplex {
   override end(chunk?: unknown, encoding?: unknown, done?: () => void): this {
     this.#reportIfLate(chunk);
     return super.end(chunk, encoding as BufferEncoding, done);
+  }
+
+  override pipe<T extends NodeJS.WritableStream>(
+    destination: T,
+    options?: { end?: boolean | undefined },
+  ): T {
+    this.#isInputPiped = true;
+    return super.pipe(destination, options);
   }
 
   override async [Symbol.asyncDispose](): Promise<void> {
@@ -130,7 +139,7 @@ class StreamDuplex extends Duplex {
     if (!this.#lostBy || !this.readableEnded) return this.#endUnread();
     if (this.destroyed || !this.allowHalfOpen) return;
     // An `error` event would also fail a pipeline that is still storing the complete input.
-    this.#owesError = !this.#hasSource && this.writableLength === 0;
+    this.#owesError = (this.#isInputPiped || !this.#hasSource) && this.writableLength === 0;
     this.destroy(this.#lostBy);
   }
 
