@@ -123,8 +123,8 @@ const mutants: Mutants = {
     {
       bug: "a peer that sends while another peer's backlog fills the read-ahead limit stays paused after that backlog is gone",
       file: `${TCP}/inbox.ts`,
-      original: "if (this.isEmpty || readAhead.bytes < this.#maxBytes) this.#socket.resume();",
-      planted: "if (readAhead.bytes < this.#maxBytes) this.#socket.resume();",
+      original: "this.isEmpty || readAhead.bytes < this.#maxBytes",
+      planted: "readAhead.bytes < this.#maxBytes",
     },
     {
       bug: "readers that wait for a slice hang when the reader ahead of them has finished its buffered data",
@@ -185,8 +185,8 @@ const mutants: Mutants = {
     {
       bug: "a response does not confirm earlier messages",
       file: `${TCP}/receipts.ts`,
-      original: "if (kind === FRAME.RESPONSE) this.sendIfNew();",
-      planted: "",
+      original: "this.hasSentData = true;\n      this.sendIfNew();",
+      planted: "this.hasSentData = true;",
     },
     {
       bug: "work after an await does not count toward a slice",

@@ -34,6 +34,8 @@ export class IncomingRequests {
   readonly #responses: Backlog<{ readonly payload: Uint8Array }>;
   #nextTraces: Uint8Array | undefined;
   #isStartingWaiting = false;
+  #lastHandler: RequestHandler | undefined;
+  #wantsSignal = false;
   #closed = false;
 
   constructor(peer: NodeId, link: Link, context: SessionContext, maxResponseBytes: number) {
@@ -125,11 +127,15 @@ export class IncomingRequests {
       this.#fail(id, "no-handler", `${nodeId} has no request handler for protocol ${protocol}`);
       return;
     }
-    const wantsSignal = handler.length !== 1 && handler.length !== 2;
+    if (handler !== this.#lastHandler) {
+      // Reading a function's length is slow.
+      this.#lastHandler = handler;
+      this.#wantsSignal = handler.length !== 1 && handler.length !== 2;
+    }
     const run = HANDLERS.hasSubscribers
       ? traced(handler, protocol, traces ? decodeTraces(traces) : {})
       : handler;
-    this.#run(run, wantsSignal, id, message);
+    this.#run(run, this.#wantsSignal, id, message);
   }
 
   #run(handler: RequestHandler, wantsSignal: boolean, id: number, message: Uint8Array): void {

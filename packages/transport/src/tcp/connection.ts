@@ -88,9 +88,11 @@ export class Connection {
     this.#decoder = new FrameDecoder(context.limits.maxMessageBytes, (kind, number, id, payload) =>
       this.#handleFrame(kind, number, id, payload),
     );
-    socket.on("data", () => this.#progress.read(!this.#inbox.isEmpty));
-    this.#inbox = new Inbox(socket, context, (chunk, batch) =>
-      outsideTraces(() => this.#receive(chunk, batch)),
+    this.#inbox = new Inbox(
+      socket,
+      context,
+      (chunk, batch) => outsideTraces(() => this.#receive(chunk, batch)),
+      () => this.#progress.read(!this.#inbox.isEmpty),
     );
     // The peer's FIN is returned only after its frames are handled, not when they are read ahead.
     socket.allowHalfOpen = true;
@@ -212,11 +214,19 @@ export class Connection {
   #handleFrame(kind: number, number: number, id: number, payload: Uint8Array): void {
     this.#lastKind = kind;
     this.#frames++;
-    if (kind === FRAME.PING) return this.#handlePing(number, id);
-    // From the call of `stop()` on, messages are dropped, so nothing may confirm them.
-    if (!this.#context.handlers.isCleared) this.#receipts.handling(kind, number);
-    this.session.receive(kind, number, id, payload);
-    if (kind !== FRAME.PONG) return;
+    if (kind === FRAME.REQUEST || kind === FRAME.RESPONSE)
+      this.session.receive(kind, number, id, payload);
+    else if (kind === FRAME.PING) this.#handlePing(number, id);
+    else if (kind === FRAME.PONG) this.#handlePong(id);
+    else {
+      // From the call of `stop()` on, messages are dropped, so nothing may confirm them.
+      if (!this.#context.handlers.isCleared) this.#receipts.handling(kind, number);
+      this.session.receive(kind, number, id, payload);
+    }
+  }
+
+  #handlePong(id: number): void {
+    this.session.receive(FRAME.PONG, 0, id, NO_BYTES);
     if (isReceiptId(id)) this.#receipts.receive(id);
     if (id === WANTS_PROGRESS_ID) this.#progress.areWanted = true;
     if (id === CLOSING_ID) this.#closing = "confirmed";

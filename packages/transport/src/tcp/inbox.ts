@@ -5,6 +5,9 @@ import type { AcceptPriority } from "./accept-priority.ts";
 import { BatchSize } from "./batch-size.ts";
 import type { Platform } from "./platform.ts";
 
+/** Quick chunks that follow each other are measured only this often, because measuring is slow. */
+const SAMPLE_INTERVAL_MS = 2;
+
 /** The state that all inboxes of one transport share. */
 export interface InboxContext {
   readonly clock: Clock;
@@ -47,14 +50,19 @@ export class Inbox {
   readonly #onEmpty: (() => void)[] = [];
   /** The time that listeners have taken since this inbox last yielded. */
   #busyMs = 0;
+  #measuredAtMs = -Infinity;
   #wait: Timer | undefined;
 
-  constructor(socket: Socket, context: InboxContext, onChunk: ChunkListener) {
+  /** `onRead` is called for each chunk of the socket, before it is queued. */
+  constructor(socket: Socket, context: InboxContext, onChunk: ChunkListener, onRead?: () => void) {
     this.#socket = socket;
     this.#context = context;
     this.#onChunk = onChunk;
     this.#maxBytes = context.platform.maxReadAheadBytes;
-    socket.on("data", (chunk: Buffer) => this.add(chunk));
+    socket.on("data", (chunk: Buffer) => {
+      onRead?.();
+      this.add(chunk);
+    });
     socket.on("close", () => {
       this.#wait?.cancel();
       if (this.#wait) this.#runSlice();
@@ -106,24 +114,26 @@ export class Inbox {
       endsWithResponse: false,
     };
     const { rest: chunk } = this.#chunks[0]!;
-    let rest: Uint8Array | undefined;
-    let handledAtMs = startMs;
+    const rest = this.#onChunk(chunk, batch);
+    const isRecent = startMs - this.#measuredAtMs < SAMPLE_INTERVAL_MS;
+    if (isRecent && !rest && !this.hasBacklog) return this.#finishBatch(rest, false);
+    this.#measuredAtMs = startMs;
+    const handledAtMs = batch.endsWithResponse ? clock.now() : undefined;
     afterMicrotasks(() => {
-      const endMs = batch.endsWithResponse ? handledAtMs : clock.now();
+      const endMs = handledAtMs ?? clock.now();
       this.#busyMs += endMs - startMs;
       this.#batchSize.measured(batch.frames, endMs - startMs, this.#shareMs, endMs);
       this.#finishBatch(rest, rest === chunk);
     });
-    rest = this.#onChunk(chunk, batch);
-    if (batch.endsWithResponse) handledAtMs = clock.now();
   }
 
   #finishBatch(rest: Uint8Array | undefined, mustCatchUp: boolean): void {
     const { readAhead } = this.#context;
     if (rest) this.#chunks[0]!.rest = rest;
     else readAhead.bytes -= this.#chunks.shift()!.bytes;
-    if (this.isEmpty || readAhead.bytes < this.#maxBytes) this.#socket.resume();
-    if (this.isEmpty) for (const then of this.#onEmpty.splice(0)) then();
+    const hasRoom = this.isEmpty || readAhead.bytes < this.#maxBytes;
+    if (hasRoom && this.#socket.isPaused()) this.#socket.resume();
+    if (this.isEmpty) while (this.#onEmpty.length > 0) this.#onEmpty.shift()!();
     else if (this.#leftMs <= 0 || mustCatchUp) this.#scheduleSlice(mustCatchUp);
     else this.#runBatch();
   }

@@ -51,13 +51,18 @@ export class Receipts {
 
   /** Call it before a frame is queued. */
   sending(kind: FrameKind, number: number): void {
-    if (kind === FRAME.RESPONSE || kind === FRAME.END) this.hasSentData = true;
-    if (kind === FRAME.RESPONSE) this.sendIfNew();
-    if (kind === FRAME.REQUEST && !this.#peerCounts) this.request();
-    if (!isOneWay(kind, number)) return;
-    this.hasSentData = true;
-    this.#sent++;
-    if (!this.#timer && !this.#isStopped) outsideTraces(() => this.#requestAfterPause());
+    if (kind === FRAME.REQUEST) {
+      if (!this.#peerCounts) this.request();
+    } else if (kind === FRAME.RESPONSE) {
+      this.hasSentData = true;
+      this.sendIfNew();
+    } else if (isOneWay(kind, number)) {
+      this.hasSentData = true;
+      this.#sent++;
+      if (!this.#timer && !this.#isStopped) outsideTraces(() => this.#requestAfterPause());
+    } else if (kind === FRAME.END) {
+      this.hasSentData = true;
+    }
   }
 
   /** Call it before a frame is passed to its listener. */
