@@ -144,6 +144,16 @@ const THEMES: readonly Theme[] = [
       consumer: "after an await",
     },
   },
+  {
+    link: { bytesPerMs: 100, bufferBytes: 16 * KIB },
+    options: {
+      maxMessageBytes: 4 * KIB,
+      maxQueuedBytesPerPeer: 64 * KIB,
+      maxRequestsInFlightPerPeer: 1_000,
+      drainTimeoutMs: 900,
+    },
+    firstStep: { kind: "stop behind responses", consumer: "late" },
+  },
   { kinds: ["duplicate"], firstStep: { kind: "duplicate", ...BACKLOG } },
 ];
 

@@ -215,6 +215,31 @@ describe("a drain over TCP", () => {
     expect([store.received, reports, warnings]).toEqual([accepted, [], []]);
   });
 
+  it("finishes although a listener forwards each message of a steady sender", async () => {
+    const { store, client, warnings } = lab(0, { delayMs: 10 }, DRAIN);
+    let forwarded = 0;
+    store.node.onMessage(
+      "f",
+      async (from) => void (await store.node.request(from, "r", EMPTY), forwarded++),
+    );
+    const accepted = await client(async (node, loop) => {
+      node.onRequest("r", () => EMPTY);
+      store.loop.setTimer(300, () => void store.node.stop());
+      let count = 0;
+      for (; node.send("store", "f", EMPTY); count++) await pause(loop, 5);
+      await pause(loop, 1_000);
+      return count;
+    });
+    expect([forwarded, warnings]).toEqual([accepted, []]);
+  });
+
+  it("logs a listener's rejection", async () => {
+    const { store, client, warnings } = lab(0, {}, DRAIN);
+    store.node.onMessage("f", () => Promise.reject(new Error("full")));
+    await client((node) => (node.send("store", "f", EMPTY), node.stop()));
+    expect(warnings).toEqual(["QUORATE_LISTENER_FAILED"]);
+  });
+
   it("does not leave a call waiting for a client that has gone", async () => {
     const { store, client, settle } = lab(0, { delayMs: 5 });
     const codes = [];

@@ -296,14 +296,21 @@ describe("a duplex whose connection is lost after the end of its input", () => {
     await expect(sent).rejects.toMatchObject({ code: "stream-reset" });
   });
 
-  it("keeps unread input for a late reader, although a source is piped in", async () => {
-    const server = await lostAfterInput();
-    new PassThrough().pipe(server);
-    await turns(200);
-    const chunks = [];
-    await pipeline(server, disk(chunks));
-    expect(String(chunks)).toBe("all");
-  });
+  const copy = async function* (chunks) {
+    yield* chunks;
+  };
+
+  it.each([[[]], [[copy]]])(
+    "keeps the input for a late pipeline, although a source is piped in (%#)",
+    async (stages) => {
+      const server = await lostAfterInput();
+      new PassThrough().pipe(server);
+      await turns(200);
+      const chunks = [];
+      await pipeline([server, ...stages, disk(chunks)]);
+      expect(String(chunks)).toBe("all");
+    },
+  );
 
   it("aborts a generator that waits for its next event", async () => {
     const { client, server, loseClient } = await duplexes(HALF_OPEN);

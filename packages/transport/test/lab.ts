@@ -14,7 +14,8 @@ export function lab(workMs, link = {}, limits = {}) {
   const world = new World();
   const sockets = new SimulatedSockets(world, { ...LOOPBACK, ...link }, seededRandom(1));
   const warnings = [];
-  setLogger({ warn: ({ code }) => warnings.push(code), error: () => {} });
+  const log = ({ code }) => warnings.push(code);
+  setLogger({ warn: log, error: log });
   onTestFinished(() => setLogger(undefined));
   const spawn = (nodeId, options) => {
     const loop = new EventLoop(world);

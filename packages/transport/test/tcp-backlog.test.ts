@@ -220,6 +220,7 @@ it("callers that work after their responses do not let the others time out", asy
   const { store, client } = lab(0);
   store.node.onRequest("large", () => new Uint8Array(1_000));
   const call = async (node, loop) => {
+    node.send("store", "m", EMPTY);
     await node.request("store", "large", EMPTY, { timeoutMs: 2_000 });
     loop.work(10);
   };
@@ -229,7 +230,7 @@ it("callers that work after their responses do not let the others time out", asy
   expect(outcomes.filter(({ status }) => status === "rejected")).toEqual([]);
 });
 
-it.each([5, 200])(
+it.each([5, 85, 200])(
   "a handler that batches by microtask, for %i ms, keeps its batches",
   async (commitMs) => {
     const { store, client } = lab(0);
@@ -238,6 +239,7 @@ it.each([5, 200])(
     const run = () => ((commit = undefined), commits++, store.loop.work(commitMs), EMPTY);
     store.node.onRequest("put", () => (commit ??= Promise.resolve().then(run)));
     await client(async (node) => {
+      node.send("store", "m", EMPTY);
       for (let round = 0; round < 20; round++)
         await Promise.all(Array.from({ length: 1_000 }, () => node.request("store", "put", EMPTY)));
     });

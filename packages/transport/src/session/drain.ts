@@ -1,19 +1,22 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
+import { type Clock, emitFailure, emitWarning } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 
 const POLL_INTERVAL_MS = 10;
 /** The kinds of work that a report lists. */
 const MAX_REPORTED = 10;
 
-/** Returns the amount of each kind of unfinished work, by its description. */
+/** Returns the amount of each kind of unfinished work, by its description. Some counts only for closing. */
 type WorkCounter = (isClosing: boolean) => Readonly<Record<string, number>>;
 
 /**
- * The part of `stop()` in which a transport finishes the work that it has accepted. Requests and
- * streams come first, and may depend on messages. Only then, while closing, does it wait for those.
+ * The part of `stop()` in which a transport finishes the work that it has accepted. The peers' requests
+ * and streams come first, and may depend on messages. It then closes: it turns messages away, and
+ * waits for their listeners and its own calls.
  */
 export class Drain {
   /** Whether the peers' new requests and streams are rejected. */
   hasStarted = false;
+  isClosing = false;
   /** Counts request handlers until they settle, and stream handlers until their streams close too. */
   runningHandlers = 0;
   runningListeners = 0;
@@ -48,8 +51,15 @@ export class Drain {
   /** Lets the drain wait for a listener that has returned a promise. */
   watchListener(result: unknown): void {
     if (!this.isEnabled || !(result instanceof Promise)) return;
-    this.runningListeners++;
-    void result.finally(() => this.runningListeners--);
+    // A listener from before the drain may wait for a message, like a handler.
+    const counter = this.hasStarted ? "runningListeners" : "runningHandlers";
+    this[counter]++;
+    void result
+      .catch((error: unknown) => {
+        const message = `a message listener of ${this.#nodeId} failed: ${messageOf(error)}`;
+        emitFailure("QUORATE_LISTENER_FAILED", message, { node: this.#nodeId });
+      })
+      .finally(() => this[counter]--);
   }
 
   /** The reason to reject a peer's new call, if any. Handlers may still call their own node. */
@@ -64,9 +74,10 @@ export class Drain {
     const untilMs = this.#clock.now() + this.#timeoutMs;
     await Promise.resolve(); // A handler that has called `stop()` may be about to return.
     for (const isClosing of [false, true]) {
-      for (let work; (work = this.#unfinished(isClosing)).length > 0;) {
+      this.isClosing = isClosing;
+      while (this.#unfinished(isClosing).length > 0) {
         const waitMs = Math.min(POLL_INTERVAL_MS, untilMs - this.#clock.now());
-        if (waitMs <= 0) return this.#reportCut(work);
+        if (waitMs <= 0) return this.#reportCut(this.#unfinished(true));
         await new Promise<void>((resolve) => this.#clock.setTimer(waitMs, resolve));
       }
     }

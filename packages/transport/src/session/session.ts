@@ -54,10 +54,10 @@ export class Session implements Route {
     this.#outgoing = new OutgoingRequests(peer, link, context);
     this.#incoming = new IncomingRequests(peer, link, context, this.#maxMessageBytes);
     this.#streams = new StreamTable(peer, link, context, remote, dialed);
-    this.#unwatch = context.drain.watch(() => ({
-      [`requests to ${peer}`]: this.requestsInFlight,
+    this.#unwatch = context.drain.watch((isClosing) => ({
+      [`requests to ${peer}`]: isClosing ? this.requestsInFlight : 0,
       [`requests from ${peer}`]: this.unansweredRequests,
-      [`streams with ${peer}`]: this.openStreams,
+      [`streams with ${peer}`]: isClosing ? this.openStreams : 0,
     }));
   }
 

@@ -2,6 +2,8 @@
 const GROWTH = 4;
 /** A size that no batch has needed for this long, apart from their own time, is outdated. */
 const EXPIRY_MS = 300;
+/** If every batch takes this long, the size is kept, because learning it again would be slow. */
+const COSTLY_MS = 5;
 
 /**
  * Decides how many frames are handled before their microtasks run, and their time becomes known.
@@ -12,9 +14,10 @@ export class BatchSize {
   #neededAtMs = -Infinity;
   /** The time of the last batch of size 1, which may be a cost that all frames of a batch share. */
   #singleMs = 0;
+  #isCostlyToLearn = false;
 
   next(nowMs: number): number {
-    if (nowMs - this.#neededAtMs >= EXPIRY_MS) this.#frames = 1;
+    if (nowMs - this.#neededAtMs >= EXPIRY_MS && !this.#isCostlyToLearn) this.#frames = 1;
     return this.#frames;
   }
 
@@ -24,9 +27,12 @@ export class BatchSize {
     if (this.#frames === 1) this.#singleMs = elapsedMs;
     if (GROWTH * frames >= this.#frames) this.#neededAtMs = nowMs;
     else this.#neededAtMs += elapsedMs;
+    this.#isCostlyToLearn = this.#singleMs >= COSTLY_MS && 2 * elapsedMs >= this.#singleMs;
     const limitMs = Math.max(targetMs, 2 * this.#singleMs);
     const fitting = Math.max(1, Math.floor((frames * limitMs) / elapsedMs));
-    if (elapsedMs > limitMs) this.#frames = fitting;
+    // The single frame was quicker than these, so it has not shown what they share.
+    if (2 * elapsedMs > limitMs && elapsedMs > 2 * frames * this.#singleMs) this.#frames = 1;
+    else if (elapsedMs > limitMs) this.#frames = fitting;
     else this.#frames = Math.max(this.#frames, Math.min(fitting, GROWTH * frames));
   }
 }

@@ -51,6 +51,7 @@ export class Connection {
   #bytesAtLastCheck = 0;
   /** The last ping of `probe` or `end`. Its reply shows that all earlier frames were handled. */
   #challenge = { id: LAST_RESERVED_PING_ID, isAnswered: false };
+  /** The last kind, and the number, of the frames that can start work in the application. */
   #lastKind = 0;
   #frames = 0;
   #pinged = false;
@@ -100,8 +101,9 @@ export class Connection {
     const lose = (error: TransportError): void => this.#inbox.afterChunks(() => this.close(error));
     socket.on("error", (cause) => lose(this.#lost(cause.message, cause)));
     socket.on("close", () => lose(this.#lost("the peer closed it")));
-    this.#unwatch = context.drain.watch((isClosing) => ({
-      [`confirmations from ${remote.from}`]: isClosing && !this.#announceClosing() ? 1 : 0,
+    this.#unwatch = context.drain.watch(() => ({
+      [`confirmations from ${remote.from}`]:
+        context.drain.isClosing && !this.#announceClosing() ? 1 : 0,
     }));
     this.#scheduleKeepAlive();
   }
@@ -212,17 +214,19 @@ export class Connection {
   }
 
   #handleFrame(kind: number, number: number, id: number, payload: Uint8Array): void {
-    this.#lastKind = kind;
-    this.#frames++;
-    if (kind === FRAME.REQUEST || kind === FRAME.RESPONSE)
-      this.session.receive(kind, number, id, payload);
-    else if (kind === FRAME.PING) this.#handlePing(number, id);
-    else if (kind === FRAME.PONG) this.#handlePong(id);
-    else {
-      // From the call of `stop()` on, messages are dropped, so nothing may confirm them.
-      if (!this.#context.handlers.isCleared) this.#receipts.handling(kind, number);
-      this.session.receive(kind, number, id, payload);
+    if (kind === FRAME.PING) return this.#handlePing(number, id);
+    if (kind === FRAME.PONG) return this.#handlePong(id);
+    if (kind !== FRAME.NAME && kind !== FRAME.TRACE) {
+      this.#lastKind = kind;
+      this.#frames++;
     }
+    // From the call of `stop()` on, messages are dropped, so nothing may confirm them.
+    if (!this.#context.handlers.isCleared) this.#receipts.handling(kind, number);
+    this.session.receive(kind, number, id, payload);
+  }
+
+  get #hasJustSettledCall(): boolean {
+    return this.#lastKind === FRAME.RESPONSE || this.#lastKind === FRAME.FAILURE;
   }
 
   #handlePong(id: number): void {
@@ -265,12 +269,13 @@ export class Connection {
     try {
       const framesBefore = this.#frames;
       // A response only resolves a promise, so reading the clock after it would be wasted.
-      const mustYield = (frames: number): boolean =>
-        this.#lastKind !== FRAME.RESPONSE &&
-        (frames >= batch.maxFrames || this.#context.clock.now() >= batch.untilMs);
+      const mustYield = (): boolean =>
+        !this.#hasJustSettledCall &&
+        (this.#frames - framesBefore >= batch.maxFrames ||
+          this.#context.clock.now() >= batch.untilMs);
       const rest = this.#decoder.push(chunk, mustYield);
       batch.frames = this.#frames - framesBefore;
-      batch.endsWithResponse = this.#lastKind === FRAME.RESPONSE;
+      batch.endsWithResponse = this.#hasJustSettledCall;
       this.#bytesReceived -= rest?.length ?? 0;
       if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
       else if (!rest && !this.#inbox.hasBacklog) this.#receipts.sendIfRequested();

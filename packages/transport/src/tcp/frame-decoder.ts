@@ -31,18 +31,17 @@ export class FrameDecoder {
 
   /**
    * Adds a chunk and emits each frame that it completes. The chunk must not be modified afterwards.
-   * `mustYield` gets the number of frames so far. If it is true between two frames, returns the rest,
-   * which must be pushed next.
+   * If `mustYield` is true between two frames, returns the rest, which must be pushed next.
    *
    * @throws {TransportError} `protocol-violation`. The decoder cannot be used after that.
    */
-  push(chunk: Uint8Array, mustYield?: (frames: number) => boolean): Uint8Array | undefined {
+  push(chunk: Uint8Array, mustYield?: () => boolean): Uint8Array | undefined {
     const { buffer, byteOffset, length: size } = chunk;
     if (this.#hasRest && size === 0) throw transferred();
     this.#hasRest = false;
     let at = this.#headerBytes > 0 ? this.#resume(chunk) : 0;
     for (let frames = at > 0 ? 1 : 0; chunk.length - at >= HEADER_BYTES; frames++) {
-      if (frames > 0 && mustYield?.(frames)) {
+      if (frames > 0 && mustYield?.()) {
         this.#hasRest = true;
         // A handler may transfer the chunk's buffer while the rest waits.
         return frames < SHARED_FRAMES ? new Uint8Array(chunk.subarray(at)) : chunk.subarray(at);

@@ -30,6 +30,7 @@ export class Receipts {
   readonly #peerCounts: boolean;
   readonly #pauseMs: number;
   #sent = 0;
+  #askedAt = 0;
   #confirmedId = idOf(0);
   #handled = 0;
   #reported = 0;
@@ -96,7 +97,9 @@ export class Receipts {
   }
 
   request(): void {
-    if (this.isInDoubt) this.#link.push(FRAME.PING, 0, idOf(this.#sent), NO_BYTES);
+    if (!this.isInDoubt || this.#askedAt === this.#sent) return;
+    this.#askedAt = this.#sent;
+    this.#link.push(FRAME.PING, 0, idOf(this.#sent), NO_BYTES);
   }
 
   stopRequesting(): void {

@@ -176,10 +176,9 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     this.#self = new MemoryConnection(this.context, this.context, NEXT_TURN, () => 0);
     this.context.drain.watch((isClosing) => ({
       "messages to itself": isClosing ? this.#self.queuedMessages : 0,
-      "calls without a connection": [...this.#peers.values()].reduce(
-        (sum, peer) => sum + peer.waitingCalls,
-        0,
-      ),
+      "calls without a connection": isClosing
+        ? [...this.#peers.values()].reduce((sum, peer) => sum + peer.waitingCalls, 0)
+        : 0,
     }));
   }
 

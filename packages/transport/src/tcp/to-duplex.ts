@@ -32,7 +32,9 @@ class StreamDuplex extends Duplex {
   readonly #stream: TransportStream;
   readonly #chunks: AsyncIterator<Uint8Array>;
   #pipedSources = 0;
+  /** Whether a pipeline may be storing the input. */
   #isInputPiped = false;
+  #isIterated = false;
   /** The loss of the connection, if the input had arrived completely by then. */
   #lostBy: TransportError | undefined;
   /** Whether the duplex has closed with that error, but has not emitted it. */
@@ -55,7 +57,11 @@ class StreamDuplex extends Duplex {
     });
     this.on("unpipe", () => this.#pipedSources--);
     this.once("finish", () => this.#endUnread());
-    this.once("end", () => process.nextTick(() => this.#failOutput()));
+    this.once("end", () => {
+      // A pipeline iterates for a function. A server that replies has no source before the end.
+      this.#isInputPiped ||= this.#isIterated && this.#hasSource;
+      process.nextTick(() => this.#failOutput());
+    });
     this.once("close", () => (this.#hasEmittedClose = true));
     this.on("newListener", (event, listener) => this.#onNewListener(event, listener));
     finished(this, (error) => this.destroy(error ?? undefined));
@@ -85,6 +91,11 @@ class StreamDuplex extends Duplex {
   ): T {
     this.#isInputPiped = true;
     return super.pipe(destination, options);
+  }
+
+  override [Symbol.asyncIterator](): ReturnType<Duplex[typeof Symbol.asyncIterator]> {
+    this.#isIterated = true;
+    return super[Symbol.asyncIterator]();
   }
 
   override async [Symbol.asyncDispose](): Promise<void> {
