@@ -9,6 +9,9 @@ import { tcpNode } from "./tcp-node.ts";
 /** Longer than a test may run, so a test fails if `stop` waits for the limit. */
 const NO_LIMIT = 3_600_000;
 
+/** The type of a listener does not mention its promise. */
+const listen = (node, protocol, listener) => node.onMessage(protocol, listener);
+
 async function overTcp(options) {
   const [alice, bob] = ["alice", "bob"].map((name) =>
     tcpNode(name, { ...options, connectTimeoutMs: 500 }),
@@ -128,7 +131,7 @@ describe.each([
   it("waits for a listener's promise, and lets it make calls", async () => {
     const { alice, bob, release } = await connected();
     const [stopped, forwarded] = [deferred(), []];
-    bob.onMessage("m", async (_, message) => {
+    listen(bob, "m", async (_, message) => {
       stopped.resolve(bob.stop());
       forwarded.push(await bob.request("alice", "slow", message));
       forwarded.push(await bob.request("alice", "echo", message));
@@ -218,7 +221,8 @@ describe("a drain over TCP", () => {
   it("finishes although a listener forwards each message of a steady sender", async () => {
     const { store, client, warnings } = lab(0, { delayMs: 10 }, DRAIN);
     let forwarded = 0;
-    store.node.onMessage(
+    listen(
+      store.node,
       "f",
       async (from) => void (await store.node.request(from, "r", EMPTY), forwarded++),
     );
@@ -235,7 +239,7 @@ describe("a drain over TCP", () => {
 
   it("logs a listener's rejection", async () => {
     const { store, client, warnings } = lab(0, {}, DRAIN);
-    store.node.onMessage("f", () => Promise.reject(new Error("full")));
+    listen(store.node, "f", () => Promise.reject(new Error("full")));
     await client((node) => (node.send("store", "f", EMPTY), node.stop()));
     expect(warnings).toEqual(["QUORATE_LISTENER_FAILED"]);
   });
@@ -256,7 +260,7 @@ describe("a drain over TCP", () => {
       }
       return store.loop.now();
     };
-    let ended;
+    let ended: Promise<number>;
     await client(async (node) => {
       store.loop.setImmediate(() => void (ended = callUntilGone()));
       await node.stop();

@@ -264,8 +264,10 @@ describe("a duplex whose connection is lost after the end of its input", () => {
   it("lets a pipeline store the input, and then closes with the error", async () => {
     const server = await lostAfterInput();
     const chunks = [];
-    const slowDisk = disk(chunks);
-    slowDisk._final = (done) => void finished(server).catch(() => setImmediate(done));
+    const slowDisk = new Writable({
+      write: (chunk, _, done) => void (chunks.push(chunk), done()),
+      final: (done) => void finished(server).catch(() => setImmediate(done)),
+    });
     await pipeline(server, slowDisk);
     expect([String(chunks), server.closed]).toEqual(["all", true]);
     expect(server.errored).toMatchObject({ code: "stream-reset" });

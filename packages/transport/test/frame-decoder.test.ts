@@ -114,10 +114,10 @@ it("reports a listener that transfers the buffer of later frames, instead of ski
 it("reports a buffer that is transferred while the rest of its chunk waits", () => {
   const frame = encoded({ kind: FRAME.MESSAGE, number: 1, id: 1, payload: Uint8Array.of(7) });
   const outcomes = [1, 32].map((batch) => {
-    let frames = 0;
-    const decoder = new FrameDecoder(10, () => void frames++);
+    let count = 0;
+    const decoder = new FrameDecoder(10, () => void count++);
     const chunk = Uint8Array.from(Buffer.concat(Array(40).fill(frame)));
-    const rest = decoder.push(chunk, () => frames === batch);
+    const rest = decoder.push(chunk, () => count === batch);
     structuredClone(chunk, { transfer: [chunk.buffer] });
     return () => decoder.push(rest);
   });

@@ -177,7 +177,12 @@ describe("a request with maxTimeoutMs", () => {
 
 describe("a consumer that works for 100 ms after an await leaves the event loop its turns", () => {
   const many = (call) => Promise.all(Array.from({ length: 100 }, call));
-  const later = (loop) => async () => (await null, await null, loop.work(100), EMPTY);
+  const later = (loop) => async () => (
+    await Promise.resolve(),
+    await Promise.resolve(),
+    loop.work(100),
+    EMPTY
+  );
 
   it.each(["a handler", "a listener", "a waiting handler"])("as %s", async (role) => {
     const limits = { maxMessageBytes: 500_000, maxQueuedBytesPerPeer: 500_000 };
@@ -198,9 +203,9 @@ describe("a consumer that works for 100 ms after an await leaves the event loop 
 
   it.each([1, 20])("as the late reader of %i streams", async (count) => {
     const { store, client } = lab(0);
-    store.node.onStream("s", async (_, stream) => {
+    store.node.onStream("s", async (_from, stream) => {
       await new Promise((resolve) => store.loop.setTimer(1_000, resolve));
-      for await (const _row of stream) store.loop.work(100);
+      for await (const _ of stream) store.loop.work(100);
       await stream.end();
     });
     await client((node) =>

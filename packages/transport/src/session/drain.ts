@@ -5,7 +5,7 @@ const POLL_INTERVAL_MS = 10;
 /** The kinds of work that a report lists. */
 const MAX_REPORTED = 10;
 
-/** Returns the amount of each kind of unfinished work, by its description. Some counts only for closing. */
+/** Returns the amount of each kind of work that the current step waits for, by its description. */
 type WorkCounter = (isClosing: boolean) => Readonly<Record<string, number>>;
 
 /**
@@ -16,8 +16,9 @@ type WorkCounter = (isClosing: boolean) => Readonly<Record<string, number>>;
 export class Drain {
   /** Whether the peers' new requests and streams are rejected. */
   hasStarted = false;
+  /** Whether the second step has started. */
   isClosing = false;
-  /** Counts request handlers until they settle, and stream handlers until their streams close too. */
+  /** Counts handlers until they settle and their streams close, and listeners from before the drain. */
   runningHandlers = 0;
   runningListeners = 0;
   /** Describes the work that the limit has cut, if any. */

@@ -1,6 +1,6 @@
 /** A batch has at most this many times the frames of an earlier one. */
 const GROWTH = 4;
-/** A size that no batch has needed for this long, apart from their own time, is outdated. */
+/** A size expires if no batch has needed it for this long. The time within batches does not count. */
 const EXPIRY_MS = 300;
 /** If every batch takes this long, the size is kept, because learning it again would be slow. */
 const COSTLY_MS = 5;
