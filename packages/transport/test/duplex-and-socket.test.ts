@@ -265,7 +265,7 @@ describe("a duplex whose connection is lost after the end of its input", () => {
     const server = await lostAfterInput();
     const chunks = [];
     const slowDisk = new Writable({
-      write: (chunk, _, done) => void (chunks.push(chunk), done()),
+      write: (chunk, _, done) => (chunks.push(chunk), done()),
       final: (done) => void finished(server).catch(() => setImmediate(done)),
     });
     await pipeline(server, slowDisk);
