@@ -24,6 +24,10 @@ const CLOSING_ID = 0xffff_fffe;
  */
 const LAST_PING = { STOPPED: 1, DRAINED: 2 } as const;
 
+function settlesCall(kind: number): boolean {
+  return kind === FRAME.RESPONSE || kind === FRAME.FAILURE;
+}
+
 /** The state that all connections of one transport share. */
 export type ConnectionContext = SessionContext & InboxContext;
 
@@ -214,6 +218,11 @@ export class Connection {
   }
 
   #handleFrame(kind: number, number: number, id: number, payload: Uint8Array): void {
+    if (kind === FRAME.REQUEST || kind === FRAME.RESPONSE) {
+      this.#lastKind = kind;
+      this.#frames++;
+      return this.session.receive(kind, number, id, payload);
+    }
     if (kind === FRAME.PING) return this.#handlePing(number, id);
     if (kind === FRAME.PONG) return this.#handlePong(id);
     if (kind !== FRAME.NAME && kind !== FRAME.TRACE) {
@@ -223,10 +232,6 @@ export class Connection {
     // From the call of `stop()` on, messages are dropped, so nothing may confirm them.
     if (!this.#context.handlers.isCleared) this.#receipts.handling(kind, number);
     this.session.receive(kind, number, id, payload);
-  }
-
-  get #hasJustSettledCall(): boolean {
-    return this.#lastKind === FRAME.RESPONSE || this.#lastKind === FRAME.FAILURE;
   }
 
   #handlePong(id: number): void {
@@ -270,12 +275,12 @@ export class Connection {
       const framesBefore = this.#frames;
       // A response only resolves a promise, so reading the clock after it would be wasted.
       const mustYield = (): boolean =>
-        !this.#hasJustSettledCall &&
+        !settlesCall(this.#lastKind) &&
         (this.#frames - framesBefore >= batch.maxFrames ||
           this.#context.clock.now() >= batch.untilMs);
       const rest = this.#decoder.push(chunk, mustYield);
       batch.frames = this.#frames - framesBefore;
-      batch.endsWithResponse = this.#hasJustSettledCall;
+      batch.endsWithResponse = settlesCall(this.#lastKind);
       this.#bytesReceived -= rest?.length ?? 0;
       if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
       else if (!rest && !this.#inbox.hasBacklog) this.#receipts.sendIfRequested();
