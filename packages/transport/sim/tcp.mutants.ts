@@ -227,8 +227,8 @@ const mutants: Mutants = {
     {
       bug: "a stalled node takes its peers for dead",
       file: `${TCP}/connection.ts`,
-      original: "if (this.#isSilentSince(this.#bytesAtLastCheck))",
-      planted: "if (true)",
+      original: " && this.#isSilentSince(this.#bytesAtLastCheck)",
+      planted: "",
     },
     {
       bug: "a peer keeps sending messages to a node that is finishing its drain",

@@ -56,6 +56,21 @@ it("reports a message that was queued while dialing, and is too large for the pe
   expect(alice.explain()).toEqual([doubt("bob", "accepts at most 1024")]);
 });
 
+it("waits for a receipt that is queued behind the peer's own backlog", async () => {
+  const { store, client } = lab(
+    0,
+    { bytesPerMs: 100, bufferBytes: 16_384 },
+    { keepAliveMs: 1_000 },
+  );
+  const reports = await client(async (node) => {
+    store.node.send("client", "m", new Uint8Array(1e6));
+    node.send("store", "m", EMPTY);
+    await node.stop();
+    return node.explain();
+  });
+  expect([store.received, reports]).toEqual([1, []]);
+});
+
 it("does not report the end with which it has only answered an upload", async () => {
   const { store, client, settle } = lab(0, { delayMs: 5 });
   store.node.onStream("s", (_, stream) => buffer(stream).then(() => stream.end()));

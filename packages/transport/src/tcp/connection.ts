@@ -8,6 +8,7 @@ import { TransportError } from "../transport-error.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
 import type { Greeting } from "./greeting.ts";
 import { type Batch, Inbox, type InboxContext } from "./inbox.ts";
+import { MAX_FLUSH_MS } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { ProgressReports } from "./progress-reports.ts";
 import { isReceiptId, Receipts } from "./receipts.ts";
@@ -59,6 +60,7 @@ export class Connection {
   #lastKind = 0;
   #frames = 0;
   #pinged = false;
+  #peerStoppedAtMs = -Infinity;
   #timer: Timer | undefined;
   #probe: Timer | undefined;
   #endedBy: TransportError | undefined;
@@ -251,7 +253,9 @@ export class Connection {
     // The peer closes when it has the reply, so the receipt must come first.
     if (isLast) this.#receipts.sendIfNew();
     if (!this.#context.handlers.isCleared) this.session.receive(FRAME.PING, number, id, NO_BYTES);
-    if (isLast) this.#sendFin();
+    if (!isLast) return;
+    this.#peerStoppedAtMs = this.#context.clock.now();
+    this.#sendFin();
     if (number !== LAST_PING.DRAINED) return;
     this.hasPeerDrained = true;
     const message = `${this.remote.from} was stopping, and did not start the call`;
@@ -329,7 +333,10 @@ export class Connection {
 
   #closeIfSilent(): void {
     if (this.#isClosed || this.#endedBy) return;
-    if (this.#isSilentSince(this.#bytesAtLastCheck)) {
+    // A stopping peer sends nothing while it reads on to its receipt, which is still queued.
+    const isReading =
+      this.queuedBytes > 0 && this.#context.clock.now() - this.#peerStoppedAtMs < MAX_FLUSH_MS;
+    if (!isReading && this.#isSilentSince(this.#bytesAtLastCheck)) {
       this.close(this.#lost(`the peer was silent for ${2 * this.#keepAliveMs} ms`));
     } else {
       this.#pinged = false;
