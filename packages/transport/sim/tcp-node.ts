@@ -135,7 +135,9 @@ export class TcpNode {
     deadline.cancel();
     if (drainTimeoutMs > 0) this.#checkDrain(drainTimeoutMs);
     await this.wait(1); // For the `close` events.
-    const left = this.loop.handles.size + this.loop.timers.size;
+    // A handler that still reads buffered data needs the timer of its slice.
+    const timers = Math.max(0, this.loop.timers.size - Math.min(1, this.#runningHandlers));
+    const left = this.loop.handles.size + timers;
     log.check(left === 0, `${left} sockets or timers keep ${this.name} alive after stop()`);
     this.exit(false);
     return this.exitedAtMs - this.endedAtMs >= flushTimeoutMs;
@@ -196,7 +198,7 @@ export class TcpNode {
       return;
     }
     log.reach("a drain was cut");
-    const isDue = !plan.isGentle && this.loop.now() - this.endedAtMs >= drainTimeoutMs;
+    const isDue = !plan.isGentle && this.loop.now() >= this.endedAtMs + drainTimeoutMs;
     log.check(isDue, `a drain did not finish its work: ${cut}`);
   }
 }

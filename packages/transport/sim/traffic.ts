@@ -120,7 +120,7 @@ export class Traffic {
   /** Uses more protocols than a connection has numbers, each once. */
   protocols(node: TcpNode, to: string): Promise<void> {
     return this.#ledger.account(node, to).sending(async () => {
-      for (let at = 0; at < 17_000 && node.knows(to); at++) {
+      for (let at = 0; at <= 17_000 && node.knows(to); at++) {
         node.transport.send(to, String(at), new Uint8Array());
         if (at % 1_000 > 0) continue;
         this.messages(node, to, { ...SMALL, count: 2 });
