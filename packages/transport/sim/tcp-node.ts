@@ -32,6 +32,8 @@ export class TcpNode {
   readonly peers: Map<string, PeerEvent & { readonly atMs: number }> = new Map();
   /** For a connection that has waited behind another, the start of that one. */
   readonly heldSinceMs: Map<string, number> = new Map();
+  /** The peers for which it may have accepted the greeting of a process that had exited. */
+  readonly latePeers: Set<string> = new Set();
   /** When a listener last ran for each peer. */
   readonly servedAtMs: Map<string, number> = new Map();
   /** When it started to stop, or was killed. */

@@ -321,7 +321,9 @@ export class TcpRun {
   /** A node that stops confirms what it has handled, if a reset cannot overtake that. */
   #expectConfirmations(node: TcpNode): void {
     const { link, options } = this.setting.plan;
-    if (!link.readsAfterReset || options.flushTimeoutMs === 0) return;
+    const isBusy = node.loop.now() > this.setting.world.nowMs;
+    const mayHaveInput = isBusy || node.sockets.some(({ kernel }) => kernel.unreadBytes > 0);
+    if (!link.readsAfterReset || options.flushTimeoutMs === 0 || mayHaveInput) return;
     for (const peer of this.#healthyPeers(node)) {
       const account = this.#ledger.account(peer, node.name);
       if (account.isIdle && this.#ledger.account(node, peer.name).isIdle) {
@@ -356,6 +358,9 @@ export class TcpRun {
     // The peer may accept this attempt before it learns that it was abandoned.
     if (reason.includes("did not complete the handshake")) {
       this.#resetAtMs.set(peer + nodeId, node.loop.now());
+    }
+    if (kind === "up" && this.#nodes.some((other) => mayHaveGreeted(other, peer, node))) {
+      node.latePeers.add(peer);
     }
     if (kind === "down") {
       const account = this.#ledger.account(node, peer);
@@ -422,6 +427,14 @@ export class TcpRun {
     const nodes = NAMES.map((name) => this.#current(name).unfinished());
     return this.#ledger.unfinished() ?? nodes.find(Boolean);
   }
+}
+
+/** Whether a process has recently exited without being admitted by `node`. */
+function mayHaveGreeted(other: TcpNode, name: string, node: TcpNode): boolean {
+  const sinceMs = node.loop.now() - other.exitedAtMs;
+  return (
+    other.name === name && !other.peers.has(node.name) && sinceMs >= 0 && sinceMs < MAX_ITERATION_MS
+  );
 }
 
 function doubtOf(stopped: TcpNode, peer: string): string | undefined {

@@ -155,7 +155,8 @@ export class Traffic {
       }
       const failure = `a call from ${node.name} to a live peer failed: ${error.message}`;
       this.#log.check(!node.isRunning || this.#isDisturbed(node, to, sinceMs), failure);
-      const isHarmless = !this.#plan.isGentle || SAFE_TO_RETRY.has(error.code);
+      const wasSentToNobody = node.latePeers.has(to) && error.code === "connection-lost";
+      const isHarmless = !this.#plan.isGentle || wasSentToNobody || SAFE_TO_RETRY.has(error.code);
       this.#log.check(isHarmless, `a drain failed a call from ${node.name}: ${error.message}`);
       return error;
     }
