@@ -365,10 +365,14 @@ export class TcpRun {
     if (kind === "down") {
       const account = this.#ledger.account(node, peer);
       const { isGentle } = this.setting.plan;
-      // A newer connection may have been opened by a node that had already finished its drain.
+      // A node that has finished its drain may still open a connection, to flush its own messages.
       const isOld = node.loop.now() - (node.peers.get(peer)?.atMs ?? Infinity) > HANDSHAKE_MS;
+      const wasListening = this.#nodes
+        .findLast((each) => each.name === peer && each.endedAtMs < Infinity)
+        ?.isConnectedTo(nodeId);
       const failure = `a drain has lost ${account.owed.size} messages from ${nodeId} to ${peer}`;
-      if (isGentle && isOld && node.isRunning) this.#log.check(account.owed.size === 0, failure);
+      if (isGentle && isOld && wasListening && node.isRunning)
+        this.#log.check(account.owed.size === 0, failure);
       account.disconnected();
     }
     if (!node.isRunning) return;
