@@ -198,8 +198,8 @@ export class MessageQueue extends QueueClient {
   }
 
   /**
-   * Waits for running jobs and published messages, and stops the node. The directory is released
-   * even if this rejects.
+   * Waits for running jobs, subscribers' commits and published messages, and stops the node. The
+   * directory is released even if this rejects.
    */
   override close(): Promise<void> {
     return (this.#closing ??= this.#close());

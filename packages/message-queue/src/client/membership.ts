@@ -36,8 +36,8 @@ export interface GroupOptions {
   readonly signal?: AbortSignal;
   /**
    * Called for failed attempts, dead letters, interrupted and abandoned jobs, an unreachable queue,
-   * a lost membership, and messages that were removed before the group read them. If a handler
-   * threw, `cause` is the thrown value.
+   * a lost membership, a batch that a stop left uncommitted, and messages that were removed before
+   * the group read them. If a handler threw, `cause` is the thrown value.
    *
    * @default the logger of `setLogger`, or a process warning
    */

@@ -233,7 +233,7 @@ export class QueueClient implements AsyncDisposable {
 
   /**
    * Leaves all groups, and waits for running jobs and for the outcomes of published messages. A job
-   * must therefore not await it.
+   * must therefore not await it. Each subscriber has `drainTimeoutMs` to commit its current batch.
    */
   async close(): Promise<void> {
     try {

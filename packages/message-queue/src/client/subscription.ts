@@ -1,14 +1,23 @@
+import { pause } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
-import { hasCode, isTransient, validate } from "../queue-error.ts";
+import { hasCode, isTransient, QueueError, validate } from "../queue-error.ts";
 import type { Claim } from "./claim.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { GROUP_DEFAULTS, GROUP_RULES, type GroupOptions, Membership } from "./membership.ts";
 import { type Codec, type Message, messageOf } from "./messages.ts";
+import { warnerOf } from "./warnings.ts";
 
 /** Options for `Topic.subscribe`. */
 export interface SubscribeOptions extends GroupOptions {
   /** Maximum number of messages in a batch. @default 500 */
   readonly maxMessages?: number;
+  /**
+   * Maximum time that `queue.stop()` waits for the loop to commit its current batch, in ms. After
+   * that, it warns, and the batch is delivered again. With 0, it neither waits nor warns.
+   *
+   * @default 2_000
+   */
+  readonly drainTimeoutMs?: number;
 }
 
 /**
@@ -27,17 +36,29 @@ export interface MessageBatch<T> {
   readonly partition: number;
   readonly messages: readonly Message<T>[];
   /**
-   * Aborts when the partition moves to another member. That member waits until the loop requests
-   * its next batch, or until `rebalanceTimeoutMs` has passed.
+   * Aborts when the partition moves to another member, or this member starts to leave. The batch
+   * can still be committed: the next owner waits until the loop requests its next batch, or until
+   * `rebalanceTimeoutMs` has passed. After `queue.stop()`, the limit is `drainTimeoutMs`.
    */
   readonly signal: AbortSignal;
   /** Marks these messages, and all earlier ones of the partition, as processed. */
   commit(): Promise<CommitOutcome>;
 }
 
+/** A batch on its way through the application's loop. */
+interface Delivery<T> {
+  readonly batch: MessageBatch<T>;
+  /** Aborts when a commit has succeeded or was rejected, so that no retry is needed. */
+  readonly settled: AbortSignal;
+}
+
+/** Short, because a loop that awaits `queue.stop()` before its commit waits this long. */
+const DRAIN_TIMEOUT_MS = 2_000;
+
 const SUBSCRIBE_RULES: OptionRules<SubscribeOptions> = {
   ...GROUP_RULES,
   maxMessages: is.integer({ min: 1 }),
+  drainTimeoutMs: is.number({ min: 0, max: Infinity }),
 };
 
 /** Joins the group, and yields the batches of the member's partitions round-robin. */
@@ -51,21 +72,24 @@ export async function* subscribe<T>(
     ...GROUP_DEFAULTS,
     ...validate.options("subscribe", options, SUBSCRIBE_RULES),
   };
-  const { maxMessages = 500 } = settings;
+  const { maxMessages = 500, drainTimeoutMs = DRAIN_TIMEOUT_MS } = settings;
   /** The batches that wait for the loop, each with the function that resumes its partition. */
-  const offers = new Map<MessageBatch<T>, () => void>();
+  const offers = new Map<Delivery<T>, () => void>();
   let wake: (() => void) | undefined;
-  let finishBatch: (() => void) | undefined;
+  /** The batch that the loop holds, and the function that resumes or releases its partition. */
+  let held: (Delivery<T> & { readonly done: () => void }) | undefined;
+  let draining: Promise<void> | undefined;
   let hasLeft = false;
+  const warn = warnerOf(topic, settings);
 
   const serve = async (claim: Claim): Promise<void> => {
-    for await (const batch of batchesOf(claim, codec, maxMessages)) {
+    for await (const delivery of batchesOf(claim, codec, maxMessages)) {
       if (claim.signal.aborted) return;
       let withdraw!: () => void;
       await new Promise<void>((resolve) => {
-        withdraw = () => void (offers.delete(batch) && resolve());
+        withdraw = () => void (offers.delete(delivery) && resolve());
         claim.signal.addEventListener("abort", withdraw);
-        offers.set(batch, resolve);
+        offers.set(delivery, resolve);
         wake?.();
       });
       claim.signal.removeEventListener("abort", withdraw);
@@ -79,22 +103,32 @@ export async function* subscribe<T>(
       link.users.delete(user);
       wake?.();
     });
-  const user = {
-    // Does not wait for the loop, because the loop itself may be closing the queue.
-    stop: (): Promise<void> => {
-      membership.leave();
-      finishBatch?.();
-      return left;
-    },
+  const drain = async (): Promise<void> => {
+    membership.leave();
+    if (held && drainTimeoutMs > 0) {
+      await pause(link.options.clock, drainTimeoutMs, [held.settled, link.closed], left);
+      if (held && !held.settled.aborted && !link.closed.aborted)
+        warn(
+          "QUORATE_QUEUE_UNCOMMITTED",
+          uncommittedWarning(held.batch, settings.group, drainTimeoutMs),
+        );
+    }
+    held?.done();
+    await left;
   };
+  const user = { stop: (): Promise<void> => (draining ??= drain()) };
   link.users.add(user);
   try {
     for (;;) {
-      for (const [batch, done] of offers) {
-        offers.delete(batch);
-        finishBatch = done;
-        yield batch;
-        done();
+      for (const [delivery, done] of offers) {
+        offers.delete(delivery);
+        held = { ...delivery, done };
+        try {
+          yield delivery.batch;
+        } finally {
+          held = undefined;
+          done();
+        }
       }
       if (hasLeft) return await membership.done;
       await new Promise<void>((resolve) => (wake = resolve));
@@ -104,11 +138,21 @@ export async function* subscribe<T>(
   }
 }
 
+function uncommittedWarning(
+  { messages, partition }: MessageBatch<unknown>,
+  group: string,
+  drainTimeoutMs: number,
+): Error {
+  const batch = `offsets ${messages[0]!.offset} to ${messages.at(-1)!.offset} of partition ${partition}`;
+  const message = `the queue stopped before a subscriber of the group ${JSON.stringify(group)} committed ${batch}, so they may be delivered again; raise drainTimeoutMs (${drainTimeoutMs}), or leave the loop before you stop the queue`;
+  return new QueueError("closed", message);
+}
+
 async function* batchesOf<T>(
   claim: Claim,
   codec: Codec<T>,
   maxMessages: number,
-): AsyncGenerator<MessageBatch<T>> {
+): AsyncGenerator<Delivery<T>> {
   const { partition, signal } = claim;
   let delivered = claim.position.offset;
   let processed = delivered;
@@ -137,7 +181,16 @@ async function* batchesOf<T>(
         if (messages.length === 0) throw error;
       }
       const end = (delivered = records[at]?.offset ?? next);
-      yield { partition, messages, signal, commit: () => commit(end) };
+      const settled = new AbortController();
+      const commitBatch = async (): Promise<CommitOutcome> => {
+        const outcome = await commit(end);
+        if (outcome.kind !== "unknown") settled.abort(null);
+        return outcome;
+      };
+      yield {
+        batch: { partition, messages, signal, commit: commitBatch },
+        settled: settled.signal,
+      };
     }
   }
 }

@@ -11,6 +11,7 @@ const LEVELS = {
   QUORATE_QUEUE_MISSED: "error",
   QUORATE_QUEUE_REVOKED: "warn",
   QUORATE_QUEUE_UNAVAILABLE: "warn",
+  QUORATE_QUEUE_UNCOMMITTED: "warn",
 } as const;
 
 export type Warn = (
