@@ -205,7 +205,8 @@ export class StepMaster {
       return { kind: "over", job };
     }
     if (sync.leaves) {
-      if (this.#roster.has(sync.worker)) this.#declareLost(sync.worker);
+      if (this.#roster.has(sync.worker)) this.#declareLost(sync.worker, { isPlanned: true });
+      await this.#awaitJournal(sync);
       return { kind: "over", job };
     }
     const isCurrentStep = sync.job === job && sync.step === step;
@@ -242,9 +243,9 @@ export class StepMaster {
     this.#apply({ kind: "worker-joined", worker, host, slots, ...(holds && { holds }) });
   }
 
-  #declareLost(worker: string): void {
+  #declareLost(worker: string, how?: { readonly isPlanned: true }): void {
     this.#roster.remove(worker);
-    this.#apply({ kind: "worker-lost", worker });
+    this.#apply({ kind: "worker-lost", worker, ...how });
   }
 
   #applyReports({ worker, ended, progressed }: Sync): void {

@@ -54,7 +54,8 @@ export class TaskOperations {
 }
 
 function failureOf({ worker, attempt }: OpenAttempt, input: TrackerInput): string | undefined {
-  if (input.kind === "worker-lost" && input.worker === worker) return input.kind;
+  if (input.kind === "worker-lost" && input.worker === worker)
+    return input.isPlanned ? "stopped" : input.kind;
   const isOwn = "attempt" in input && attemptName(input.attempt) === attemptName(attempt);
   if (!isOwn) return "cancelled";
   if (input.kind === "attempt-finished") return undefined;

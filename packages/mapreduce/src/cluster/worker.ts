@@ -58,8 +58,9 @@ export interface Worker {
    */
   readonly id: string;
   /**
-   * Aborts the running attempts and waits up to 10 seconds for them to end. Then notifies the
-   * master, which reassigns the worker's tasks, and deletes the worker's files.
+   * Aborts the running attempts and notifies the master, which reassigns the worker's tasks without
+   * counting a failure. Waits up to 10 seconds for the attempts to end, and deletes the worker's
+   * files.
    */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -190,11 +191,14 @@ class ClusterWorker implements Worker {
 
   async #shutDown(): Promise<void> {
     this.#stopped.abort();
-    for (const unsubscribe of this.#unsubscribes) unsubscribe();
     for (const { controller } of this.#running.values()) controller.abort();
     const attempts = [...this.#running.values()].map(({ ended }) => ended);
-    await pause(this.#clock, STOP_TIMEOUT_MS, [], Promise.all([this.#syncLoopDone, ...attempts]));
+    const ended = Promise.all([this.#syncLoopDone, ...attempts]);
+    const drained = pause(this.#clock, STOP_TIMEOUT_MS, [], ended);
+    // Until the master knows, it would count missing heartbeats and failed fetches as failures.
     await this.#leave();
+    for (const unsubscribe of this.#unsubscribes) unsubscribe();
+    await drained;
     this.#removeAll();
   }
 
@@ -202,14 +206,19 @@ class ClusterWorker implements Worker {
     return this.stop();
   }
 
-  /** Best effort: if the request is lost, the master detects the missing heartbeats. */
+  /** Tries each master once. If none responds, the master detects the missing heartbeats. */
   async #leave(): Promise<void> {
     if (this.#job === undefined) return;
     const { masters, heartbeatMs } = this.#settings;
     const sync: Sync = { ...this.#state(), leaves: true };
-    await this.#transport
-      .request(masters[this.#master]!, SYNC, encode(sync), { timeoutMs: 2 * heartbeatMs })
-      .catch(() => {});
+    for (const master of [...masters.slice(this.#master), ...masters.slice(0, this.#master)]) {
+      try {
+        await this.#transport.request(master, SYNC, encode(sync), { timeoutMs: 2 * heartbeatMs });
+        return;
+      } catch {
+        // Another master may have taken over.
+      }
+    }
   }
 
   async #syncLoop(): Promise<void> {

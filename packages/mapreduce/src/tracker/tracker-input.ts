@@ -37,12 +37,14 @@ export interface WorkerJoined {
   readonly holds?: readonly AttemptId[];
 }
 
-/** A worker is dead or presumed dead. Its attempts and its finished maps are rerun elsewhere. */
+/** A worker has left or is presumed dead. Its attempts and its finished maps are rerun elsewhere. */
 export interface WorkerLost {
   readonly kind: "worker-lost";
   readonly worker: string;
   /** Whether its map output remains readable, as a thread's does. Its maps are then not rerun. */
   readonly keepsOutput?: boolean;
+  /** Whether the worker was stopped on purpose. That does not count toward `maxLostWorkers`. */
+  readonly isPlanned?: boolean;
 }
 
 export interface AttemptFinished<M extends TaskReport = TaskReport> {

@@ -12,7 +12,7 @@ export interface TrackerOptions {
   readonly maxAttempts?: number;
   /**
    * The job fails when one task has lost this many workers. This stops a task that crashes every
-   * worker it runs on.
+   * worker it runs on. Workers that leave with `stop()` do not count.
    *
    * @default 16
    */

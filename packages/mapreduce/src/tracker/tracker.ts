@@ -185,7 +185,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
     );
   }
 
-  #lost({ worker: id, keepsOutput = false }: Input.WorkerLost): void {
+  #lost({ worker: id, keepsOutput = false, isPlanned }: Input.WorkerLost): void {
     const { workers } = this.#state;
     const at = workers.findIndex((worker) => worker.id === id);
     if (at < 0) return;
@@ -196,7 +196,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
         if (ran < 0) continue;
         task.running.splice(ran, 1);
         this.#ledger.idleIfNotRunning({ kind, task: number });
-        this.#countLoss({ kind, task: number }, "workers died while running it");
+        if (!isPlanned) this.#countLoss({ kind, task: number }, "workers died while running it");
         if (this.#state.outcome) return;
       }
     }
