@@ -84,6 +84,11 @@ export class Exchange implements RawHandler {
     onceClosed(response, () => this.#onResponseClosed());
   }
 
+  /** Whether this is a tunnel or an event stream, which no wait would let finish. */
+  get isEndless(): boolean {
+    return this.#upstream !== undefined || (!this.#isUpstreamDone && this.#canEndEarly());
+  }
+
   /** Tells the client, if the head is still unsent, not to reuse the connection. */
   disableKeepAlive(): void {
     if (!this.#response.headersSent) this.#response.shouldKeepAlive = false;

@@ -20,6 +20,7 @@ import {
   redirect,
   rejectDotSegments,
 } from "./ambiguous-path.ts";
+import { type DrainedServer, drainServer } from "./drain-server.ts";
 import { endAfterUpload, RefusedRequest, sendError } from "./error-response.ts";
 import { Exchange, type ExchangeContext } from "./exchange.ts";
 import { type RequestParts, runRequestHook } from "./hooks.ts";
@@ -50,6 +51,8 @@ export class Forwarder {
   #hasRedirected = false;
   #hasWarnedOfSlashes = false;
   #onDrained: (() => void) | undefined;
+  /** Resolves once every server that was passed to `drain` is empty or out of time. */
+  #draining: Promise<unknown> | undefined;
   #closing: Promise<void> | undefined;
 
   /** @param listeners The functions through which a server can call this proxy directly. */
@@ -106,9 +109,9 @@ export class Forwarder {
   forward(request: IncomingMessage, response: ServerResponse, sendsContinue: boolean): void {
     // The client may have disconnected, or a middleware responded, before the proxy was called.
     if (request.socket.destroyed || response.destroyed || response.writableEnded) return;
+    if (this.#draining ?? this.#closing) response.shouldKeepAlive = false;
     try {
       if (this.#closing) {
-        response.shouldKeepAlive = false;
         this.#reject(request, response, 503, new LoadBalancerError("stopped", "proxy is closed"));
       } else if (response.socket === null) {
         this.#forwardInOrder(request, response, sendsContinue);
@@ -123,11 +126,24 @@ export class Forwarder {
   }
 
   close(): Promise<void> {
-    return (this.#closing ??= this.#drain());
+    return (this.#closing ??= this.#close(0));
   }
 
-  async #drain(): Promise<void> {
-    if (this.#inFlight.length > 0) {
+  async drain(server: DrainedServer): Promise<void> {
+    for (const exchange of this.#inFlight) exchange.disableKeepAlive();
+    const drained = drainServer(server, this.#context.clock, this.#settings.drainTimeoutMs, () => {
+      for (const exchange of this.#inFlight.filter((one) => one.isEndless)) exchange.terminate();
+    });
+    this.#draining = Promise.all([this.#draining, drained]);
+    const lateConnections = await drained;
+    await this.#draining;
+    await (this.#closing ??= this.#close(lateConnections));
+    server.closeAllConnections();
+  }
+
+  /** @param lateConnections Connections that outlasted a drain. If there are any, time is up. */
+  async #close(lateConnections: number): Promise<void> {
+    if (this.#inFlight.length > 0 && lateConnections === 0) {
       for (const exchange of this.#inFlight) exchange.disableKeepAlive();
       await new Promise<void>((resolve) => {
         const timer = this.#context.clock.setTimer(this.#settings.drainTimeoutMs, resolve);
@@ -136,8 +152,17 @@ export class Forwarder {
           resolve();
         };
       });
-      for (const exchange of this.#inFlight.slice()) exchange.terminate();
     }
+    const requests = this.#inFlight.filter((exchange) => !exchange.isEndless).length;
+    if (requests > 0 || lateConnections > 0) {
+      const connections = lateConnections > 0 ? `, open connections: ${lateConnections}` : "";
+      emitWarning(
+        "QUORATE_DRAIN_INCOMPLETE",
+        `the proxy cut unfinished work (proxied requests: ${requests}${connections}); ` +
+          `drainTimeoutMs, which is ${this.#settings.drainTimeoutMs}, can extend the wait`,
+      );
+    }
+    for (const exchange of this.#inFlight.slice()) exchange.terminate();
     this.#context.cookies?.close();
     await this.#dispatcher.destroy();
   }

@@ -12,7 +12,7 @@
  * const proxy = createProxyHandler(balancer, { affinity: { cookie: "session-server" } });
  * const server = createServer();
  * proxy.attach(server);
- * server.listen(0, "127.0.0.1", () => server.close());
+ * server.listen(0, "127.0.0.1", () => void proxy.drain(server));
  * ```
  *
  * @packageDocumentation
@@ -24,6 +24,7 @@ export type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";
 export type { ForwardingOptions, ProxyHandlerOptions } from "./options.ts";
 export {
   createProxyHandler,
+  type DrainableProxy,
   type ReverseProxy,
   type ProxyHandler,
   type ProxyHandlerDependencies,

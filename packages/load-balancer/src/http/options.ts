@@ -116,7 +116,12 @@ export interface ProxyHandlerOptions extends Pick<
   readonly idleTimeoutMs?: number;
   /** Timeout for a whole request and response, in ms. Upgrades are exempt. @default none */
   readonly totalTimeoutMs?: number;
-  /** Time in ms that `close` waits for requests, event streams and tunnels. @default 5000 */
+  /**
+   * Time in ms that `close` waits for requests, event streams and tunnels. `drain` waits this long
+   * for clients to leave, and then this long again for requests in flight.
+   *
+   * @default 5000
+   */
   readonly drainTimeoutMs?: number;
   /** A request with a larger body gets 413. @default 104857600 (100 MiB) */
   readonly maxRequestBodyBytes?: number;

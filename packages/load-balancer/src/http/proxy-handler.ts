@@ -5,6 +5,7 @@ import { is, type OptionRules } from "@quorate/runtime/options";
 import type { BalancerMetrics } from "../balancer-metrics.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";
+import { askToLeave, type DrainedServer } from "./drain-server.ts";
 import { Forwarder } from "./forwarder.ts";
 import { type ProxyHandlerOptions, resolveOptions } from "./options.ts";
 import { listenForUpgrades, serveUpgrade } from "./upgrade.ts";
@@ -31,13 +32,13 @@ export interface ProxyHandler {
   /** Adds all three listeners to a `node:http` server. Returns a function that removes them. */
   attach(server: Pick<Server, "on" | "off">): () => void;
   /**
-   * Drains the proxy. New requests get 503. Requests, event streams and tunnels in flight have
+   * Closes the proxy. New requests get 503. Requests, event streams and tunnels in flight have
    * `drainTimeoutMs` to finish and are then ended. The balancer and the server keep running.
    */
   close(): Promise<void>;
 }
 
-/** The handler that `createProxyHandler` returns. Works with `await using`. */
+/** A proxy handler that works with `await using`. */
 export interface ReverseProxy extends ProxyHandler, AsyncDisposable {
   /** Same as `close`. */
   stop(): Promise<void>;
@@ -45,8 +46,25 @@ export interface ReverseProxy extends ProxyHandler, AsyncDisposable {
   metrics?(): BalancerMetrics;
 }
 
+/** The handler that `createProxyHandler` returns. */
+export interface DrainableProxy extends ReverseProxy {
+  /**
+   * Shuts down a `node:http` or `node:https` server and then the proxy, without resetting
+   * connections that clients are reusing. Call it instead of `server.close()` and `close()`.
+   *
+   * The server stops listening, and all its routes respond with `Connection: close`. After
+   * `drainTimeoutMs`, idle connections, tunnels and event streams are closed. Requests in flight
+   * then get `drainTimeoutMs` again, and are cut with the warning `QUORATE_DRAIN_INCOMPLETE`.
+   * Resolves as soon as no connection is left. For several servers, make the calls concurrently.
+   *
+   * @throws {LoadBalancerError} `invalid-option`, as a rejection.
+   */
+  drain(server: DrainedServer): Promise<void>;
+}
+
 const BALANCER = is.object("a LoadBalancer", ["pick", "onChange"]);
 const SERVER = is.object("an HTTP server", ["on", "off"]);
+const DRAINED_SERVER = is.object("an HTTP/1.1 server", ["close", "closeIdleConnections"]);
 const DEPENDENCY_RULES: OptionRules<ProxyHandlerDependencies> = {
   clock: is.clock(),
 };
@@ -64,7 +82,7 @@ export function createProxyHandler(
   balancer: LoadBalancer,
   options: ProxyHandlerOptions = {},
   dependencies: ProxyHandlerDependencies = {},
-): ReverseProxy {
+): DrainableProxy {
   validate.argument("balancer", balancer, BALANCER);
   const { clock } = validate.options("createProxyHandler", dependencies, DEPENDENCY_RULES);
   const handler = (request: IncomingMessage, response: ServerResponse): unknown =>
@@ -75,7 +93,7 @@ export function createProxyHandler(
     forwarder.forward(request, response, true);
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): void =>
     serveUpgrade(request, socket, head, handler);
-  const listeners = [handler, checkContinue, upgrade];
+  const listeners = [handler, checkContinue, upgrade, askToLeave];
   const forwarder = new Forwarder(
     balancer,
     resolveOptions(options),
@@ -92,7 +110,11 @@ export function createProxyHandler(
     };
   };
   const close = (): Promise<void> => forwarder.close();
-  const lifecycle = { close, stop: close, [Symbol.asyncDispose]: close };
+  const drain = async (server: DrainedServer): Promise<void> => {
+    validate.argument("server", server, DRAINED_SERVER);
+    await forwarder.drain(server);
+  };
+  const lifecycle = { drain, close, stop: close, [Symbol.asyncDispose]: close };
   const metrics = (): BalancerMetrics => balancer.metrics();
   return Object.assign(handler, { upgrade, checkContinue, attach, metrics }, lifecycle);
 }

@@ -198,7 +198,10 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     const { timeoutMs = DEFAULT_STOP_TIMEOUT_MS } = validate.options("stop", options, {
       timeoutMs: is.number({ min: 0 }),
     });
-    const timer = this.#balancing.clock.setTimer(timeoutMs, () => void this.destroy());
+    const timer = this.#balancing.clock.setTimer(timeoutMs, () => {
+      const message = `stop() cut this request after ${timeoutMs} ms; its timeoutMs can extend the wait`;
+      void this.destroy(new errors.ClientDestroyedError(message));
+    });
     await this.#drain();
     timer.cancel();
   }

@@ -5,9 +5,9 @@ import type { Duplex } from "node:stream";
 import { onTestFinished } from "vitest";
 import {
   createProxyHandler,
+  type DrainableProxy,
   type ProxyHandlerDependencies,
   type ProxyHandlerOptions,
-  type ReverseProxy,
 } from "../../src/http/index.ts";
 import { FakeBalancer } from "../undici/fake-balancer.ts";
 import { serve, type TestServer } from "../undici/test-server.ts";
@@ -21,7 +21,7 @@ export const SWITCHED =
 /** A running proxy. Like all servers that this file starts, it is closed after the test. */
 export interface Proxied {
   readonly fake: FakeBalancer;
-  readonly proxy: ReverseProxy;
+  readonly proxy: DrainableProxy;
   readonly front: { readonly server: Server; readonly port: number; readonly url: string };
   /** Status and message of each `onError` call. */
   readonly errors: readonly [number, string][];

@@ -1,0 +1,51 @@
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import { type Clock, pause } from "@quorate/runtime";
+
+/** The parts of a `node:http` or `node:https` server that a drain uses. */
+export type DrainedServer = Pick<
+  Server,
+  "closeAllConnections" | "closeIdleConnections" | "getConnections"
+> & {
+  close(callback: () => void): unknown;
+  prependListener(event: "request", listener: typeof askToLeave): unknown;
+};
+
+/** A `request` listener that makes every route of a server respond with `Connection: close`. */
+export function askToLeave(_request: IncomingMessage, response: ServerResponse): void {
+  response.shouldKeepAlive = false;
+}
+
+/**
+ * Stops listening, and waits for the server's clients to leave. After `timeoutMs`, it calls
+ * `endStreams` and closes the idle connections. A request that has only just arrived must not be
+ * cut, so the other connections get `timeoutMs` again. Resolves to the number that remain.
+ */
+export async function drainServer(
+  server: DrainedServer,
+  clock: Clock,
+  timeoutMs: number,
+  endStreams: () => void,
+): Promise<number> {
+  server.prependListener("request", askToLeave);
+  let isClosed = false;
+  const closed = stopListening(server).then(() => (isClosed = true));
+  for (let phase = 1; phase <= 2; phase++) {
+    await pause(clock, timeoutMs, [], closed);
+    if (isClosed) return 0;
+    endStreams();
+    server.closeIdleConnections();
+  }
+  return new Promise((resolve) => server.getConnections((_, count) => resolve(count ?? 0)));
+}
+
+/**
+ * `close` would destroy the idle connections, on which a client may be sending its next request.
+ * The `close` of `net.Server` spares them, but leaks the timer that the HTTP server checks them with.
+ */
+function stopListening(server: DrainedServer): Promise<void> {
+  const { closeIdleConnections } = server;
+  server.closeIdleConnections = () => {};
+  const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+  server.closeIdleConnections = closeIdleConnections;
+  return closed;
+}

@@ -1,0 +1,228 @@
+import { once } from "node:events";
+import { createServer, type RequestListener, type Server, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import { connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { setLogger } from "@quorate/runtime";
+import { VirtualClock } from "@quorate/runtime/testing";
+import { createAuthority } from "@quorate/servers/certificates";
+import express from "express";
+import fastify from "fastify";
+import { request } from "undici";
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { createProxyHandler, type DrainableProxy, fastifyProxy } from "../../src/http/index.ts";
+import { eventually, listen, proxiedServer, SWITCHED, UPGRADE } from "./proxied.ts";
+
+const LIMIT_MS = 1_000;
+
+let warnings: string[];
+beforeEach(() => {
+  warnings = [];
+  const log = ({ code }: { code: string }, text: string) => warnings.push(`${code}: ${text}`);
+  setLogger({ warn: log, error: log });
+  return () => setLogger(undefined);
+});
+
+/** A proxy whose endpoint holds `/held` until the test ends it, and never ends `/events`. */
+async function start() {
+  const clock = new VirtualClock();
+  const held: ServerResponse[] = [];
+  const endpoint: RequestListener = ({ url }, response) => {
+    if (url === "/held") held.push(response);
+    else if (url !== "/events") response.end("done");
+    else response.setHeader("content-type", "text/event-stream").write("data: 1\n\n");
+  };
+  const started = await proxiedServer(endpoint, { drainTimeoutMs: LIMIT_MS }, { clock });
+  return { ...started, clock, held };
+}
+
+/** Sends a request on an open connection. Rejects if the connection ends without a response. */
+function send(socket: Socket, path = "/", method = "GET"): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let response = "";
+    const onData = (chunk: Buffer): void => {
+      response += String(chunk);
+      if (!response.endsWith("done")) return;
+      socket.off("data", onData);
+      resolve(response);
+    };
+    socket.on("data", onData).on("error", reject);
+    socket.once("close", () => reject(new Error(`closed after "${response}"`)));
+    socket.write(`${method} ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n`);
+  });
+}
+
+/** Returns a keep-alive connection that has been used once. */
+async function idle(socket: Socket | number): Promise<Socket> {
+  const opened = typeof socket === "number" ? connect(socket, "127.0.0.1") : socket;
+  expect(await send(opened)).toMatch(/connection: keep-alive/i);
+  return opened;
+}
+
+const LAST_RESPONSE = /^HTTP\/1.1 200 .*connection: close/is;
+
+type Host = (proxy: DrainableProxy) => Promise<{ server: Server; ca?: string }>;
+
+const HOSTS: Record<string, Host> = {
+  "node:http": async (proxy) => ({ server: createServer(proxy) }),
+  "node:https": async (proxy) => {
+    const { ca, cert, key } = await (await createAuthority()).issue("localhost");
+    return { server: createTlsServer({ cert, key }, proxy), ca };
+  },
+  Express: async (proxy) => {
+    const app = express().get("/own", (_, response) => void response.end("done"));
+    return { server: createServer(app.use(proxy)) };
+  },
+  Fastify: async (proxy) => {
+    const app = fastify().get("/own", async () => "done");
+    await app.register(fastifyProxy(proxy)).ready();
+    onTestFinished(() => app.close());
+    return { server: app.server };
+  },
+};
+
+describe.each(Object.entries(HOSTS))("drain under %s", (_, host) => {
+  it.each([
+    ["GET", "/", 0],
+    ["POST", "/", LIMIT_MS - 1],
+    ["GET", "/own", 0],
+  ])("serves %s %s on a reused connection after %i ms, then resolves", async (method, path, ms) => {
+    const { proxy, clock } = await start();
+    const { server, ca } = await host(proxy);
+    const port = await listen(server);
+    const tls = { port, host: "127.0.0.1", servername: "localhost", ca };
+    const socket = await idle(ca ? connectTls(tls) : port);
+    let closeEvents = 0;
+    server.on("close", () => closeEvents++);
+
+    const drained = proxy.drain(server);
+    expect(server.listening).toBe(false);
+    await clock.advance(ms);
+    expect(await send(socket, path, method)).toMatch(LAST_RESPONSE);
+    await drained;
+    expect([closeEvents, warnings]).toEqual([1, []]);
+  });
+});
+
+describe("drain", () => {
+  it("resolves without waiting if there is no connection, also a second time", async () => {
+    const { proxy, front } = await start();
+    await proxy.drain(front.server);
+    await expect(proxy.drain(front.server)).resolves.toBeUndefined();
+  });
+
+  it("asks the client of a request in flight to leave", async () => {
+    const { proxy, front, held } = await start();
+    const response = send(await idle(front.port), "/held");
+    await eventually(() => held.length === 1);
+    const drained = proxy.drain(front.server);
+    held[0]!.end("done");
+    expect(await response).toMatch(LAST_RESPONSE);
+    await drained;
+  });
+
+  it("gives a request that arrives just before the limit the whole limit again", async () => {
+    const { proxy, front, held, clock } = await start();
+    const socket = await idle(front.port);
+    const drained = proxy.drain(front.server);
+    await clock.advance(LIMIT_MS - 1);
+    const response = send(socket, "/held");
+    await eventually(() => held.length === 1);
+    await clock.advance(LIMIT_MS);
+    held[0]!.end("done");
+    expect(await response).toMatch(LAST_RESPONSE);
+    await drained;
+    expect(warnings).toEqual([]);
+  });
+
+  it("closes idle connections, tunnels and event streams at the limit, without a warning", async () => {
+    const { proxy, front, upstream, clock } = await start();
+    upstream.server.on("upgrade", (_, socket) => {
+      socket.on("error", () => {}).write(SWITCHED);
+      socket.pipe(socket);
+    });
+    const events = (await request(`${front.url}/events`)).body.text();
+    const tunnel = connect(front.port, "127.0.0.1");
+    tunnel.write(UPGRADE);
+    await once(tunnel, "data");
+    const closed = [once(tunnel, "close"), once(await idle(front.port), "close")];
+
+    const drained = proxy.drain(front.server);
+    await clock.advance(LIMIT_MS - 1);
+    tunnel.write("still open");
+    expect(String(await once(tunnel, "data"))).toBe("still open");
+    await clock.advance(1);
+    await Promise.all([drained, ...closed]);
+    expect([await events, warnings]).toEqual(["data: 1\n\n", []]);
+  });
+
+  it("cuts what remains after twice the limit, and names it and the option", async () => {
+    const { proxy, front, held, clock } = await start();
+    const unfinished = await idle(front.port);
+    unfinished.on("error", () => {}).write("GET / HT");
+    const stuck = request(`${front.url}/held`);
+    await eventually(() => held.length === 1);
+    const drained = proxy.drain(front.server);
+    const closed = once(front.server, "close");
+    await clock.advance(2 * LIMIT_MS);
+    await Promise.all([drained, closed]);
+    expect((await stuck).statusCode).toBe(504);
+    expect(warnings).toEqual([
+      "QUORATE_DRAIN_INCOMPLETE: the proxy cut unfinished work (proxied requests: 1, " +
+        "open connections: 2); drainTimeoutMs, which is 1000, can extend the wait",
+    ]);
+  });
+
+  it("serves a second server's clients and tunnels after the first server is empty", async () => {
+    const { proxy, front, upstream } = await start();
+    upstream.server.on("upgrade", (_, socket) => {
+      socket.on("error", () => {}).write(SWITCHED);
+      socket.pipe(socket);
+    });
+    const other = createServer(proxy);
+    const socket = await idle(await listen(other));
+    const tunnel = connect(front.port, "127.0.0.1");
+    tunnel.write(UPGRADE);
+    await once(tunnel, "data");
+    const drained = Promise.all([proxy.drain(other), proxy.drain(front.server)]);
+    const closed = once(other, "close");
+    expect(await send(socket)).toMatch(LAST_RESPONSE);
+    await closed;
+    const echo = once(tunnel, "data");
+    tunnel.write("still open");
+    expect(String(await echo)).toBe("still open");
+    tunnel.end();
+    await drained;
+  });
+
+  it("serves through a second proxy on the same server", async () => {
+    const { proxy, fake } = await start();
+    const second = createProxyHandler(fake.balancer);
+    const server = createServer(express().use("/second", second).use(proxy));
+    const socket = await idle(await listen(server));
+    const drained = Promise.all([proxy.drain(server), second.drain(server)]);
+    expect(await send(socket, "/second")).toMatch(LAST_RESPONSE);
+    await drained;
+  });
+
+  it("does not start to redirect ambiguous paths", async () => {
+    const { proxy, front } = await start();
+    const socket = await idle(front.port);
+    const drained = proxy.drain(front.server);
+    expect(await send(socket, "/a//b")).toMatch(LAST_RESPONSE);
+    await drained;
+  });
+
+  it("rejects an application in place of its server", async () => {
+    const { proxy } = await start();
+    await expect(proxy.drain(fastify() as never)).rejects.toMatchObject({ code: "invalid-option" });
+  });
+});
+
+it("close names the requests that it cuts, and the option", async () => {
+  const { proxy, front, held, clock } = await start();
+  const stuck = request(`${front.url}/held`);
+  await eventually(() => held.length === 1);
+  await Promise.all([proxy.close(), clock.advance(LIMIT_MS), stuck]);
+  expect(warnings).toEqual([expect.stringMatching(/\(proxied requests: 1\); drainTimeoutMs/)]);
+});
