@@ -45,6 +45,10 @@ export class MasterHost {
     return this.#master !== undefined;
   }
 
+  get state(): Master["state"] | undefined {
+    return this.#master?.state;
+  }
+
   /** Checks the master's invariants. */
   check(): void {
     const { maps, reduces, workers, outcome } = this.#master?.state ?? {};

@@ -34,6 +34,18 @@ const mutants: MutantsOfTarget = {
       original: "offset < (this.#latest",
       planted: "offset <= (this.#latest",
     },
+    {
+      bug: "a stop gives up a subscriber's batch before its commit",
+      file: "packages/message-queue/src/client/subscription.ts",
+      original: "if (held && drainTimeoutMs > 0) {",
+      planted: "held?.done();\n    if (held && drainTimeoutMs > 0) {",
+    },
+    {
+      bug: "a stop waits without a limit for the loop that has called it",
+      file: "packages/message-queue/src/client/subscription.ts",
+      original: "pause(link.options.clock, drainTimeoutMs,",
+      planted: "pause(link.options.clock, Infinity,",
+    },
   ],
 };
 

@@ -18,6 +18,7 @@ import { pack } from "../src/packing.ts";
 import { isTransient, hasCode } from "../src/queue-error.ts";
 import { recordsOf } from "../src/records.ts";
 import { checkAfterEachCommand } from "./invariants.ts";
+import { stopSubscribers } from "./stopping-subscriber.ts";
 
 const ATTEMPTS = 3;
 /** Makes messages large enough that a lagging node soon needs a snapshot. */
@@ -48,6 +49,8 @@ const target: SimulationTarget = swarmTarget<MessageQueue>({
     "compacted",
     "dropped",
     "snapshots received",
+    "commits during a stop",
+    "stops from inside a loop",
   ],
   clusterSizes: [1, 3, 3],
   durationMs: 20_000,
@@ -97,7 +100,13 @@ class QueueRun implements SwarmRun<MessageQueue> {
     return queue;
   }
 
-  startUsers(): void {}
+  startUsers(): void {
+    const { world } = this.#context;
+    const app = world.node("app", (environment) => {
+      stopSubscribers(this.#context, environment).catch((error: unknown) => world.fail(error));
+    });
+    app.start().catch(() => {});
+  }
 
   onStartFailed(_: SimulatedNode, error: unknown): "retry" {
     if ((error as { code?: string }).code === "damaged") throw error;

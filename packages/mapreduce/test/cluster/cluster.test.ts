@@ -315,6 +315,52 @@ describe("a job on a cluster", () => {
       expect(machines.output.parts).toEqual(SORTED);
     }));
 
+  test("stopped workers do not count toward maxLostWorkers, also for the next master", () =>
+    withMachines(async (machines) => {
+      const plan = toyPlan(NUMBERS, 2);
+      const options = { tracker: { maxLostWorkers: 1 } };
+      const first = await machines.master("m1", plan, options);
+      for (const name of ["w1", "w2", "w3"]) {
+        const { runTask, started } = untilAborted();
+        const worker = await machines.worker(name, runTask);
+        await started;
+        await worker.stop();
+      }
+      await first.stop();
+      const second = await machines.master("m2", plan, options);
+      await machines.worker("w4");
+      await second.result;
+      expect(machines.output.parts).toEqual(SORTED);
+    }));
+
+  test("a stopping worker serves map output until a master knows, and tries each master", () =>
+    withMachines(async (machines) => {
+      const master = await machines.master("m1", toyPlan([[1]], 1));
+      const reducer = await machines.transport("reducer");
+      const { runTask, started } = untilAborted();
+      const maps = toyTasks(machines.output);
+      const leaves: [master: string, isServing: boolean][] = [];
+      const worker: Worker = await machines.worker(
+        "w1",
+        (task, environment) => (task.work.kind === "map" ? maps : runTask)(task, environment),
+        (transport) => {
+          const request = transport.request.bind(transport);
+          transport.request = async (to, protocol, bytes, options) => {
+            if (!JSON.parse(new TextDecoder().decode(bytes)).leaves)
+              return request(to, protocol, bytes, options);
+            leaves.push([to, await givesFirstMap(reducer, worker.id, { job: "job", step: 0 })]);
+            if (leaves.length === 1) throw new TransportError("unreachable", "it was replaced");
+            return request("m1", protocol, bytes);
+          };
+          return transport;
+        },
+      );
+      await started;
+      await worker.stop();
+      expect(Object.fromEntries(leaves)).toEqual({ m1: true, m2: true });
+      expect(master.state.workers).toEqual([]);
+    }));
+
   test("another job's journal is rejected", () =>
     withMachines(async (machines) => {
       await machines.master("m1", toyPlan(NUMBERS, 2));
@@ -485,6 +531,18 @@ describe("stopping a worker", () => {
       expect(master.state.workers).toEqual([]);
     }));
 });
+
+/** Returns a task that runs until it is aborted. */
+function untilAborted(): { runTask: RunTask; started: Promise<void> } {
+  let onStarted = (): void => {};
+  const started = new Promise<void>((resolve) => (onStarted = resolve));
+  const runTask: RunTask = (_, { signal }) =>
+    new Promise((_resolve, reject) => {
+      signal.addEventListener("abort", () => reject(signal.reason));
+      onStarted();
+    });
+  return { runTask, started };
+}
 
 /** Whether the worker serves the output of `map-0-0`. */
 async function givesFirstMap(transport: Transport, worker: string, of: JobStep): Promise<boolean> {
