@@ -29,6 +29,7 @@ export type {
 } from "./recipes/lock.ts";
 export type { HeldMutexes, Mutexes } from "./recipes/mutexes.ts";
 export type { Election } from "./recipes/election.ts";
+export { type LeadingOptions, whileLeading } from "./recipes/while-leading.ts";
 export type { OnceBody, OnceOptions, OnceResult } from "./once/run-once.ts";
 export type { Tick } from "./once/tick.ts";
 export type { Barrier } from "./recipes/barrier.ts";

@@ -1,5 +1,6 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it, vi } from "vitest";
-import type { HeldLock } from "../src/index.ts";
+import { type HeldLock, whileLeading } from "../src/index.ts";
 import { LockWorld, TTL_MS } from "./lock-world.ts";
 
 const DRAIN_MS = 3 * TTL_MS;
@@ -103,12 +104,84 @@ describe("stop", () => {
   it("aborts bodies immediately with a drainTimeoutMs of 0", async () => {
     const world = new LockWorld();
     const { locks } = world.process({ drainTimeoutMs: 0 });
-    const lost = expect(locks.mutex("m").run(whenAborted)).rejects.toThrow("revoked");
+    const lost = expect(locks.mutex("m").run(whenAborted)).rejects.toThrow(
+      "revoked by stop() after drainTimeoutMs (0 ms)",
+    );
     await world.clock.advance(0);
     const stopping = locks.stop();
     await world.clock.advance(0);
     await stopping;
     await lost;
     expect(await world.store.contenders("m", 1)).toEqual([]);
+  });
+});
+
+describe("whileLeading", () => {
+  it("aborts the leader's signal at stop(), and resigns only after its body", async () => {
+    const { world, ada } = setUp();
+    const events = [];
+    const body = (name) => async (held) => {
+      events.push(`${name} starts`);
+      await whenAborted(held);
+      await world.sleep(2 * TTL_MS);
+      events.push(`${name} ends as leader: ${held.isValid}`);
+    };
+    const first = whileLeading(ada.election("e"), body("ada"), { metadata: "ada:80" });
+    await world.clock.advance(10);
+    const election = world.process().locks.election("e");
+    void whileLeading(election, body("bob"));
+    expect(await election.leader()).toMatchObject({ metadata: "ada:80" });
+    await world.until(Promise.all([ada.stop(), first]));
+    await world.clock.advance(10);
+    expect(events).toEqual(["ada starts", "ada ends as leader: true", "bob starts"]);
+  });
+
+  it("resolves without leading if the locks have already stopped", async () => {
+    const { ada } = setUp();
+    await ada.stop();
+    await expect(whileLeading(ada.election("e"), () => expect.fail())).resolves.toBeUndefined();
+  });
+
+  it("resigns and rejects if the leader throws, even the loss of another lock", async () => {
+    const { world, ada } = setUp();
+    const election = ada.election("e");
+    const body = () =>
+      ada.mutex("m").run(async (held) => {
+        await ada.mutex("m").forceRelease();
+        await held.check();
+      });
+    await expect(world.until(whileLeading(election, body))).rejects.toThrow('lock "m" was lost');
+    expect(await election.leader()).toBeUndefined();
+  });
+
+  it("campaigns again after the leader has stepped down", async () => {
+    const { world, ada } = setUp();
+    const tokens = new Set();
+    const body = (held) => (tokens.add(held.token).size < 3 ? held.release() : void ada.stop());
+    await world.until(whileLeading(ada.election("e"), body));
+    expect(tokens.size).toBe(3);
+  });
+
+  it("warns of an error after the term, unless it only reports the abort", async () => {
+    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    for (const fail of [
+      ({ signal }) => signal.throwIfAborted(),
+      ({ signal }) => sleep(1, undefined, { signal }),
+      () => Promise.reject(new Error("the flush failed")),
+    ]) {
+      const { world, ada } = setUp();
+      const body = (held) => whenAborted(held).then(() => fail(held));
+      const leading = whileLeading(ada.election("e"), body);
+      await world.clock.advance(10);
+      await world.until(Promise.all([ada.stop(), leading]));
+    }
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([
+      'the leader of "e" failed after its term had ended: the flush failed',
+    ]);
+  });
+
+  it("rejects what is not an election", async () => {
+    const leading = whileLeading(setUp().ada.mutex("m") as never, () => {});
+    await expect(leading).rejects.toThrow("the result of locks.election()");
   });
 });

@@ -22,6 +22,11 @@ type SessionOptions = Pick<AcquireOptions, "ttlMs" | "lockDelayMs">;
 
 /** Time that a caller whose wait failed waits for the store to remove it from the queue. */
 const LEAVE_TIMEOUT_MS = 500;
+/**
+ * Calls that are rejected immediately because the locks have stopped or their signal has aborted.
+ * Further ones wait for a timer, so that a loop that repeats them cannot starve the event loop.
+ */
+const MAX_PROMPT_REJECTIONS = 100;
 
 /** Acquires the locks of one `Locks`, and owns the state that they share. */
 export class Acquirer {
@@ -35,6 +40,7 @@ export class Acquirer {
   readonly #tries = new TryTurns();
   readonly #longWaits: LongWaits;
   #stopped: Promise<void> | undefined;
+  #rejections = 0;
 
   constructor(env: LockEnv, options: Required<LocksOptions>) {
     this.env = env;
@@ -120,7 +126,7 @@ export class Acquirer {
 
   /** Runs `acquire` as one of the `maxWaiting` callers. */
   async #runWaiter<T>(
-    { queue, waitMs }: LockRequest,
+    { kind, queue, waitMs }: LockRequest,
     { signal }: AcquireOptions,
     advice: LongWaitAdvice | undefined,
     acquire: (wait: Wait) => Promise<T>,
@@ -133,6 +139,11 @@ export class Acquirer {
     }
     // A caller that does not wait is bounded by the request timeout instead.
     const wait = this.startWait(queue, waitMs > 0 ? waitMs : Infinity, signal);
+    if (wait.aborted && ++this.#rejections > MAX_PROMPT_REJECTIONS) {
+      // A candidate that still campaigns is in an endless loop, which must not prevent the exit.
+      const keepsAlive = kind !== "election" || !this.#stopping.aborted;
+      await new Promise<void>((resolve) => clock.setTimer(1, resolve).setKeepsAlive?.(keepsAlive));
+    }
     const warning = advice && this.#longWaits.watch(wait, advice);
     const startedAtMs = clock.now();
     meter.waiting++;

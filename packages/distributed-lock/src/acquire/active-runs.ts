@@ -25,6 +25,7 @@ export class ActiveRuns {
   readonly #clock: Clock;
   readonly #runs = new Set<Run>();
   readonly #onFinish = new Set<() => void>();
+  #isDraining = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -43,7 +44,8 @@ export class ActiveRuns {
     const run: Run = { holds: [] };
     let held: Held | undefined;
     let operation: Scoped | undefined;
-    this.#runs.add(run);
+    // A later call never gets its lock, and loops that repeat it would keep the drain from ending.
+    if (!this.#isDraining) this.#runs.add(run);
     try {
       ({ holds: run.holds, held } = await acquire());
       operation = traceHold(kind, run.holds);
@@ -65,9 +67,11 @@ export class ActiveRuns {
 
   /** Waits up to `timeoutMs` for all runs, then aborts the remaining bodies and waits for them. */
   async drain(timeoutMs: number): Promise<void> {
+    this.#isDraining = true;
     const drained = this.#until(() => this.isEmpty);
     await pause(this.#clock, timeoutMs, [], drained);
-    for (const hold of this.#holds) hold.lose("revoked");
+    const reason = `it was revoked by stop() after drainTimeoutMs (${timeoutMs} ms)`;
+    for (const hold of this.#holds) hold.lose("revoked", reason);
     await pause(this.#clock, ABORT_GRACE_MS, [], drained);
   }
 

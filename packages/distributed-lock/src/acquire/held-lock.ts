@@ -19,7 +19,7 @@ export interface HeldLock extends AsyncDisposable {
   readonly alongside: readonly string[];
   /**
    * Aborts with a `LockLost` when the lock is lost, even if the store is unreachable. It does not
-   * abort on release.
+   * abort on release. In `whileLeading` it also aborts when the campaign ends.
    */
   readonly signal: AbortSignal;
   /**

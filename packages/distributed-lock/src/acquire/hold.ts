@@ -105,12 +105,16 @@ export class Hold implements SessionMember {
   }
 
   /** Marks the lock as lost and aborts its signal. The contender stays in the queue. */
-  lose(cause: LossCause): void {
+  lose(cause: LossCause, reason: string = this.#describeLoss(cause)): void {
     if (this.#ended.aborted) return;
-    const { queue } = this.place;
-    this.#loss = new LockLost(cause, `lock "${queue}" was lost: ${this.#describeLoss(cause)}`);
+    this.#loss = new LockLost(cause, `lock "${this.place.queue}" was lost: ${reason}`);
     this.#end();
     this.#controller?.abort(this.#loss);
+  }
+
+  /** Aborts the signal, although the lock stays held. */
+  interrupt(reason: Error): void {
+    (this.#controller ??= new AbortController()).abort(reason);
   }
 
   sessionEnded(cause: LossCause): void {
@@ -190,7 +194,11 @@ export class Handle implements HeldLock {
   }
 
   static placeOf(held: HeldLock): ContenderKey {
-    return (held as Handle).#hold.place;
+    return Handle.holdOf(held).place;
+  }
+
+  static holdOf(held: HeldLock): Hold {
+    return (held as Handle).#hold;
   }
 
   get name(): string {

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options";
 import type { WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
@@ -14,7 +14,8 @@ export interface Election {
 
   /**
    * Waits until this candidate is the leader, runs `body` and resigns. `locks.stop()` lets `body`
-   * finish before the next leader starts. Observers see the `metadata` option.
+   * finish before the next leader starts. Observers see the `metadata` option. To lead for as long
+   * as the process runs, use `whileLeading`.
    *
    * @throws The errors of `Lock.run`.
    */
@@ -51,6 +52,10 @@ export interface Election {
 }
 
 const LEADERSHIP = is.object("the result of campaign()", ["release"]);
+const ELECTION: Rule = {
+  expected: "the result of locks.election()",
+  accepts: (value) => value instanceof QueueElection,
+};
 
 /** The leader is the holder of a mutex. */
 export class QueueElection implements Election {
@@ -62,6 +67,11 @@ export class QueueElection implements Election {
     this.name = mutex.name;
     this.#acquirer = acquirer;
     this.#mutex = mutex;
+  }
+
+  static acquirerOf(election: Election): Acquirer {
+    validate.argument("election", election, ELECTION);
+    return (election as QueueElection).#acquirer;
   }
 
   run<R>(body: (leadership: HeldLock) => Promise<R> | R, options?: WaitOptions): Promise<R> {
