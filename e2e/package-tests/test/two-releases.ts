@@ -17,6 +17,7 @@ const PACKAGES = [
   "kv",
   "distributed-lock",
   "message-queue",
+  "transactions",
 ];
 
 /** Bundles a program with the sources of the packages under `root`. */

@@ -42,7 +42,7 @@ export interface Decisions {
    * Same as `forget`, but retains every key that starts with one of `except`. A store without this
    * method is not pruned while an old saga or branch still needs its records.
    *
-   * @param except One prefix for each old branch and seven for each old open saga, so the list can
+   * @param except One prefix for each old branch and eight for each old open saga, so the list can
    * be too long for one SQL statement.
    */
   prune?(prefix: string, olderThanMs: number, except: readonly string[]): Promise<void>;

@@ -1,4 +1,4 @@
-import { Backoff, backoffBoundMs, pause, timeOrderedId } from "@quorate/runtime";
+import { Backoff, backoffBoundMs, emitWarning, pause, timeOrderedId } from "@quorate/runtime";
 import { describeValue, is, messageOf } from "@quorate/runtime/options";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import { Attempt } from "./attempt.ts";
@@ -157,7 +157,8 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   /**
    * Stops recovery, and waits up to `callTimeoutMs` for the transactions and saga steps in flight.
    * Call it before you close the pools. It does not reject later runs. Calls of `Saga.run` continue,
-   * but retry nothing until the next `start`.
+   * but retry nothing until the next `start`. A saga that the stop ends is released to the other
+   * processes, which can take another second.
    */
   async stop(): Promise<void> {
     const { clock, callTimeoutMs } = this.#settings;
@@ -165,12 +166,11 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     this.#running?.abort();
     this.#running = undefined;
     const deadline = new AbortController();
-    const drained = Promise.allSettled([
-      this.#inFlight.settled(),
-      this.#sagas.drain(deadline.signal),
-    ]);
-    await pause(clock, callTimeoutMs, [], drained);
+    const sagas = this.#sagas.drain(deadline.signal);
+    await pause(clock, callTimeoutMs, [], Promise.allSettled([this.#inFlight.settled(), sagas]));
     deadline.abort();
+    await sagas;
+    this.#warnOfUnfinishedWork();
   }
 
   /** Same as `stop`. */
@@ -288,6 +288,18 @@ export class Transactions<P extends Participants = Participants> implements Asyn
       throw new TransactionsError("invalid-option", message);
     }
     await this.#deadline(participant, () => participants[participant]!.finish(branch, as));
+  }
+
+  #warnOfUnfinishedWork(): void {
+    const { name, callTimeoutMs } = this.#settings;
+    const { running: transactions, sagas: byName } = this.metrics();
+    const sagas = Object.values(byName).reduce((sum, { running }) => sum + running, 0);
+    if (transactions + sagas === 0) return;
+    const message =
+      `stop() of ${name} waited for callTimeoutMs (${callTimeoutMs} ms), and work is still running ` +
+      `(transactions: ${transactions}, sagas: ${sagas}). If this process exits now, the others ` +
+      "wait up to overdueMs before they recover it";
+    emitWarning("QUORATE_DRAIN_INCOMPLETE", message, { coordinator: name });
   }
 
   async #runWithRetries<T>(

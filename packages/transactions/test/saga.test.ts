@@ -90,9 +90,12 @@ async function crashIn(step: string, id = "t1"): Promise<void> {
     crash.abort();
     throw new Error("crashed");
   };
-  await expect(release().saga.run(id, undefined, { signal: crash.signal })).rejects.toThrow(
-    "aborted",
-  );
+  const store = records.decisions();
+  const { saga } = release(TRIP, {
+    // The crashed process writes nothing more, such as a release.
+    decide: async (written, text) => (crash.signal.aborted ? text : store.decide(written, text)),
+  });
+  await expect(saga.run(id, undefined, { signal: crash.signal })).rejects.toThrow("aborted");
   delete bodies[step];
   calls = [];
 }
@@ -534,6 +537,81 @@ describe("recovery", () => {
     await advance(16 * 60_000);
     expect(await thrown).toMatchObject({ code: "unavailable" });
     expect(await release().tx.openSagas()).toMatchObject([{ state: "waiting" }]);
+  });
+});
+
+describe("a planned end", () => {
+  const untilAborted = ({ signal }) =>
+    new Promise((_resolve, reject) => signal.addEventListener("abort", reject));
+
+  /** Aborts "t1" in its second step. The clock does not move, so no claim expires. */
+  async function abortInFlight(changes: Partial<Decisions> = {}) {
+    const { tx, saga } = release(TRIP, changes);
+    const abort = new AbortController();
+    bodies["flight"] = untilAborted;
+    const running = saga.run("t1", undefined, { signal: abort.signal });
+    await setImmediate();
+    abort.abort();
+    await expect(running).rejects.toThrow("aborted");
+    await setImmediate();
+    delete bodies["flight"];
+    return tx;
+  }
+
+  it("lets the next run continue without waiting", async () => {
+    const tx = await abortInFlight();
+    expect(await tx.openSagas()).toMatchObject([{ state: "waiting", step: "flight" }]);
+    expect(await release().saga.run("t1", undefined)).toMatchObject({ kind: "finished" });
+    expect(calls).toEqual(["hotel", "flight", "flight", "charge", "mail"]);
+    expect(keys("released")).toEqual([]);
+  });
+
+  it("lets a process that starts resume the saga, unless it does not define it", async () => {
+    await abortInFlight();
+    await using other = coordinator();
+    await other.start();
+    await advance(0);
+    expect(keys("open")).toHaveLength(1);
+    await using successor = release().tx;
+    await successor.start();
+    await advance(0);
+    expect([...keys("open"), ...reported]).toEqual([]);
+  });
+
+  it("does not release the claim while the aborted step is still running", async () => {
+    const abort = new AbortController();
+    bodies["flight"] = slow(OVERDUE_MS / 2);
+    release()
+      .saga.run("t1", undefined, { signal: abort.signal })
+      .catch(() => {});
+    await advance(0);
+    abort.abort();
+    await advance(OVERDUE_MS / 4);
+    expect(await coordinator().openSagas()).toMatchObject([{ state: "running" }]);
+    await advance(OVERDUE_MS / 2);
+    expect(await release().tx.openSagas()).toMatchObject([{ state: "waiting" }]);
+  });
+
+  it("reports a release that fails, and leaves the claim to expire", async () => {
+    const store = records.decisions();
+    const tx = await abortInFlight({
+      decide: (written, text) =>
+        text === "released" ? fail("down")() : store.decide(written, text),
+    });
+    expect(reported).toEqual(["down"]);
+    expect(await tx.openSagas()).toMatchObject([{ state: "running" }]);
+    expect(await release().run()).toMatchObject({ kind: "finished" });
+  });
+
+  it("names the option if a step outlasts stop(), and keeps its claim", async () => {
+    const { tx, saga } = release();
+    bodies["flight"] = slow(60_000);
+    const running = saga.run("t1", undefined);
+    await advance(0);
+    await until(tx.stop());
+    expect(warnings).toEqual([expect.stringMatching(/callTimeoutMs \(10000 ms\).*sagas: 1\)/)]);
+    expect(await tx.openSagas()).toMatchObject([{ state: "running" }]);
+    expect(await until(running)).toMatchObject({ kind: "finished" });
   });
 });
 

@@ -11,4 +11,12 @@ export interface ChangedExpectation {
   readonly reason: string;
 }
 
-export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [];
+export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
+  {
+    file: "packages/transactions/test/saga.test.ts",
+    tests: ["recovery > runs 32 sagas concurrently, and is not blocked by sagas that keep failing"],
+    reason:
+      "It imitates a crash with an abort, and counts calls on the assumption that an aborted saga " +
+      "is not resumed before overdueMs. That wait stalled every saga of a deployment",
+  },
+];

@@ -28,7 +28,7 @@ export class SagaClaim {
   #heldAtMs: number;
   #renewal: Promise<void> | undefined;
   #timer: Timer | undefined;
-  #release: (() => void) | undefined;
+  #unhold: (() => void) | undefined;
 
   /**
    * @param last The newest claim. `heldAtMs` is the time at which this process started to write it,
@@ -64,7 +64,7 @@ export class SagaClaim {
 
   /** Renews the claim periodically while `work` runs. */
   async holdDuring<T>(work: () => Promise<T>): Promise<T> {
-    this.#release = this.#environment.hold(this.#journal.ref);
+    this.#unhold = this.#environment.hold(this.#journal.ref);
     this.#schedule();
     try {
       return await work();
@@ -76,6 +76,12 @@ export class SagaClaim {
   /** Writes the next claim, or aborts `signal` if another process has. Tries once. */
   renew(): Promise<void> {
     return (this.#renewal ??= this.#writeNext().finally(() => (this.#renewal = undefined)));
+  }
+
+  /** Lets another process continue before the claim expires. Call it after `holdDuring`. */
+  async release(): Promise<void> {
+    await this.#renewal?.catch(() => {}); // Its caller reports a failure.
+    if (!this.#isLost) await this.#journal.recordRelease(this.#nextNumber - 1);
   }
 
   #schedule(): void {
@@ -92,7 +98,7 @@ export class SagaClaim {
 
   #stopHolding(): void {
     this.#timer?.cancel();
-    this.#release?.();
+    this.#unhold?.();
   }
 
   async #writeNext(): Promise<void> {

@@ -31,6 +31,8 @@ export type LazySignal<Signal = AbortSignal> = () => Signal;
 const BACKOFF = { minBackoffMs: 100, maxBackoffMs: 30_000 };
 /** Time for which one failing call to the store is retried. The saga then stays open. */
 const STORE_RETRY_MS = 15 * 60_000;
+/** Time that `drain` waits after its deadline for the release of claims. */
+const RELEASE_TIMEOUT_MS = 1_000;
 /** SQLSTATE classes for invalid data, missing tables or rights, and exceeded limits. */
 const PERMANENT_SQL_STATE = /^(22|42|54)[0-9A-Z]{3}$/;
 
@@ -44,6 +46,7 @@ export class SagaEnvironment {
   readonly takeovers: SagaTakeovers;
   readonly #random: Random;
   readonly #inFlight = new InFlight();
+  readonly #releases = new InFlight();
   /** By `keyOf`, the newest holder in this process of each saga's claim. */
   readonly #holders = new Map<string, object>();
   readonly #meters = new Map<string, SagaMeter>();
@@ -149,13 +152,26 @@ export class SagaEnvironment {
     return this.#inFlight.track(work);
   }
 
-  /** Waits for the tracked work until `deadline` aborts, and then aborts `stopped`. */
+  /** Same as `track` for the release of a claim. If that fails, the claim expires. */
+  trackRelease(release: Promise<void>): void {
+    this.track(this.#releases.track(release)).catch((error: unknown) => {
+      if (!this.stopped.aborted) this.report(error);
+    });
+  }
+
+  /**
+   * Waits for the tracked work until `deadline` aborts. It then aborts `stopped`, and waits for the
+   * releases of the sagas that this has ended.
+   */
   async drain(deadline: AbortSignal): Promise<void> {
     void this.track(this.takeovers.stop());
     while (this.#inFlight.size > 0 && !deadline.aborted) {
       await unlessAborted(deadline, this.#inFlight.settled()).catch(() => {});
     }
     this.#stopped.abort(new TransactionsError("unavailable", "the coordinator has stopped"));
+    if (this.#inFlight.size === 0) return;
+    await pause(this.clock, 0);
+    await pause(this.clock, RELEASE_TIMEOUT_MS, [], this.#releases.settled());
   }
 }
 

@@ -102,6 +102,10 @@ export class SagaExecution {
       return end;
     } catch (error) {
       if (claim.isLost) return undefined;
+      const { signal, stopping } = this.#options;
+      if (signal?.aborted || stopping?.aborted || this.#environment.stopped.aborted) {
+        this.#environment.trackRelease(claim.release());
+      }
       throw error;
     }
   }

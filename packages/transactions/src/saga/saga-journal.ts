@@ -7,6 +7,7 @@
  * | `saga/steps/NAME/ID/STEP`  | The step's result or failure. For the last step, the end.     |
  * | `saga/undone/NAME/ID/STEP` | Exists once the step is compensated.                          |
  * | `saga/claims/NAME/ID/N`    | The owner of the Nth claim. The open record is the first one. |
+ * | `saga/released/NAME/ID/N`  | Exists if the owner of the Nth claim has ended its work.      |
  * | `saga/resumed/NAME/ID/N`   | The Nth takeover in a row that no process has survived yet.   |
  * | `saga/error/NAME/ID`       | The last error of a step or compensation that is retried.     |
  * | `saga/over/NAME/ID`        | The end.                                                      |
@@ -76,6 +77,7 @@ export interface ClaimAge {
 }
 
 const OPEN_SAGAS = "saga/open/";
+const RELEASES = "saga/released/";
 
 /** Lists the open sagas of all names, the oldest first. */
 export async function listOpenSagas(
@@ -87,6 +89,17 @@ export async function listOpenSagas(
     return { saga, id: id.join("/"), ageMs };
   });
   return open.toSorted((one, other) => other.ageMs - one.ageMs);
+}
+
+/** Returns the number of each saga's newest released claim, by `keyOf`. */
+export async function listReleases(store: SagaStore): Promise<ReadonlyMap<string, number>> {
+  const releases = new Map<string, number>();
+  for (const { key } of await store.list(RELEASES)) {
+    const slash = key.lastIndexOf("/");
+    const saga = key.slice(RELEASES.length, slash);
+    releases.set(saga, Math.max(Number(key.slice(slash + 1)), releases.get(saga) ?? 0));
+  }
+  return releases;
 }
 
 /** Identifies a saga in a map. */
@@ -112,7 +125,9 @@ export class SagaJournal {
   /** Prefixes that cover all records of the saga, and those of IDs that start with its ID. */
   get prefixes(): readonly string[] {
     const single = ["open", "over", "error"].map((kind) => this.#key(kind));
-    const series = ["steps", "undone", "claims", "resumed"].map((kind) => this.#key(kind, ""));
+    const series = ["steps", "undone", "claims", "released", "resumed"].map((kind) =>
+      this.#key(kind, ""),
+    );
     return [...single, ...series];
   }
 
@@ -200,6 +215,18 @@ export class SagaJournal {
 
   removeClaim(number: number): Promise<void> {
     return this.#store.remove(this.#key("claims", String(number)));
+  }
+
+  async recordRelease(claim: number): Promise<void> {
+    await this.#store.decide([this.#key("released", String(claim))], "released");
+  }
+
+  async isReleased(claim: number): Promise<boolean> {
+    return (await this.#store.find([this.#key("released", String(claim))])) !== undefined;
+  }
+
+  removeRelease(claim: number): Promise<void> {
+    return this.#store.remove(this.#key("released", String(claim)));
   }
 
   async recordTakeover(number: number): Promise<void> {

@@ -6,6 +6,7 @@ import { SagaClaim } from "./saga-claim.ts";
 import type { SagaEnvironment } from "./saga-environment.ts";
 import { type ClaimedSaga, type ExecutionOptions, SagaExecution } from "./saga-execution.ts";
 import {
+  type ClaimAge,
   describeSaga,
   type EndRecord,
   type ErrorRecord,
@@ -90,13 +91,15 @@ export class SagaRunner {
   /**
    * Resumes the saga unless it has ended, is claimed, or waits for an operator.
    *
+   * @param released The number of a claim that is known to be released.
    * @returns The time until the claim of another process can expire, in ms, or else 0.
    */
-  async recover(): Promise<number> {
+  async recover(released: number | undefined): Promise<number> {
     const newest = await this.#journal.newestClaim();
     if (!newest) return 0;
     const { overdueMs } = this.#environment;
-    if (newest.ageMs < overdueMs) return overdueMs - Math.max(0, newest.ageMs);
+    const isClaimed = newest.ageMs < overdueMs && newest.number !== released;
+    if (isClaimed) return overdueMs - Math.max(0, newest.ageMs);
     const state = await this.inspect();
     if (!state) return 0;
     if (state.error?.isStuck) throw this.#stuck(state.error.message);
@@ -165,6 +168,12 @@ export class SagaRunner {
     return { open, progress, error, crashes, mismatch: this.#findMismatch(progress) };
   }
 
+  /** Whether the newest claim has neither expired nor been released. */
+  async isClaimed(newest: ClaimAge | undefined): Promise<boolean> {
+    if (!newest || newest.ageMs >= this.#environment.overdueMs) return false;
+    return !(await this.#journal.isReleased(newest.number));
+  }
+
   /** Returns the saga's end if it has one, and removes an open record that was left behind. */
   async closeIfEnded(): Promise<EndRecord | undefined> {
     const end = await this.#journal.findEnd();
@@ -172,7 +181,7 @@ export class SagaRunner {
     return end;
   }
 
-  /** Waits for the process that has claimed the saga, and takes over if its claim expires. */
+  /** Waits for the process that has claimed the saga, and takes over when its claim ends. */
   async #awaitEnd(): Promise<EndRecord> {
     const { signal } = this.#options;
     for (;;) {
@@ -180,7 +189,7 @@ export class SagaRunner {
       let end = await this.closeIfEnded();
       if (end) return end;
       const newest = await this.#journal.newestClaim();
-      if (!newest || newest.ageMs >= this.#environment.overdueMs) {
+      if (!(await this.isClaimed(newest))) {
         const state = await this.inspect();
         if (!state) return this.#requireEnd();
         end = await this.#takeOverExpired(state, newest?.number ?? 0);
@@ -214,6 +223,7 @@ export class SagaRunner {
     try {
       await retry(() => claim.renew());
       if (claim.isLost) return undefined;
+      await this.#journal.removeRelease(newestClaim);
       if (error?.isStuck) await this.#journal.replaceError(undefined);
       // The previous holder may have recorded more steps since `state` was read.
       const progress = await this.#readProgress(open);

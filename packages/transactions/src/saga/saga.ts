@@ -26,7 +26,10 @@ export type SagaOutcome<Results> =
 
 /** Options for `Saga.run` and `Transactions.resolveSaga`. */
 export interface SagaRunOptions {
-  /** Stops the work in this call. The saga stays open, and recovery resumes it. */
+  /**
+   * Stops the work in this call, and releases the saga's claim once the step in flight has ended.
+   * The saga stays open, and recovery or the next `run` resumes it.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 

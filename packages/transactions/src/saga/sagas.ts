@@ -8,7 +8,14 @@ import {
   type SagaWorld,
   sharedController,
 } from "./saga-environment.ts";
-import { describeSaga, keyOf, listOpenSagas, SagaJournal, type SagaRef } from "./saga-journal.ts";
+import {
+  describeSaga,
+  keyOf,
+  listOpenSagas,
+  listReleases,
+  SagaJournal,
+  type SagaRef,
+} from "./saga-journal.ts";
 import { remainingSteps } from "./saga-progress.ts";
 import { CRASH_LOOP, SagaRunner, type SagaState } from "./saga-runner.ts";
 import { findMistakes, type NamedStep, SagaSteps } from "./saga-steps.ts";
@@ -82,6 +89,8 @@ export class Sagas {
   readonly #slots = new Set<string>();
   /** When recovery checks a claimed or stuck saga again, by `keyOf`. */
   readonly #nextChecks = new Map<string, { readonly atMs: number; readonly isStuck: boolean }>();
+  /** The released claims that the last round of recovery found, by `keyOf`. */
+  #releases: ReadonlyMap<string, number> = new Map();
   #stopping = sharedController();
   #oldestOpenMs = 0;
 
@@ -103,14 +112,15 @@ export class Sagas {
   }
 
   /**
-   * Starts to resume the sagas whose claims have expired, unless `signal` has aborted. They run in
-   * the background until `drain`. Called periodically.
+   * Starts to resume the sagas whose claims have expired or were released, unless `signal` has
+   * aborted. They run in the background until `drain`. Called periodically.
    */
   async recover(signal: AbortSignal): Promise<void> {
     const { decisions, clock, overdueMs } = this.#environment;
     const stopping = this.#stopping.signal;
     if (!signal.aborted) this.#environment.restart();
     const open = await listOpenSagas(decisions);
+    this.#releases = open.length > 0 ? await listReleases(decisions) : new Map();
     if (signal.aborted || stopping.aborted) return;
     this.#oldestOpenMs = open.reduce((oldest, { ageMs }) => Math.max(oldest, ageMs), 0);
     const keys = new Set(open.map(keyOf));
@@ -118,10 +128,12 @@ export class Sagas {
     for (const ref of open) {
       if (this.#environment.isHeld(ref)) continue;
       const key = keyOf(ref);
-      const isDue = clock.now() >= (this.#nextChecks.get(key)?.atMs ?? -Infinity);
+      const { atMs = -Infinity, isStuck = false } = this.#nextChecks.get(key) ?? {};
+      const isDefined = this.#definitions.has(ref.saga);
       // Another process, such as a worker, may define the saga. It gets time to resume it.
-      const minAgeMs = this.#definitions.has(ref.saga) ? overdueMs : 2 * overdueMs;
-      if (ref.ageMs >= minAgeMs && isDue && !this.#active.has(key)) this.#queued.set(key, ref);
+      const isDue = clock.now() >= atMs && ref.ageMs >= (isDefined ? overdueMs : 2 * overdueMs);
+      const isReleased = isDefined && !isStuck && this.#releases.has(key);
+      if ((isDue || isReleased) && !this.#active.has(key)) this.#queued.set(key, ref);
     }
     this.#fillSlots();
   }
@@ -159,14 +171,16 @@ export class Sagas {
 
   /** Lists the open sagas of all processes, the oldest first. */
   async list(): Promise<readonly OpenSaga[]> {
-    const { decisions, overdueMs } = this.#environment;
+    const { decisions } = this.#environment;
     const listed: OpenSaga[] = [];
     for (const ref of await listOpenSagas(decisions)) {
       const journal = new SagaJournal(ref, decisions);
-      const claimAgeMs = (await journal.listClaims())[0]?.ageMs ?? ref.ageMs;
+      const runner = this.#runner(journal);
+      const [newest = { number: 0, ageMs: ref.ageMs }] = await journal.listClaims();
+      const isClaimed = await runner.isClaimed(newest);
       try {
-        const state = await this.#runner(journal).inspect();
-        if (state) listed.push(explained({ ...ref, ...summarize(state, claimAgeMs < overdueMs) }));
+        const state = await runner.inspect();
+        if (state) listed.push(explained({ ...ref, ...summarize(state, isClaimed) }));
       } catch (error) {
         if (!isPermanent(error)) throw error;
         const lastError = messageOf(error);
@@ -244,7 +258,7 @@ export class Sagas {
         this.#definitions.get(ref.saga),
         journal,
         options,
-      ).recover();
+      ).recover(this.#releases.get(key));
       checkAgainIn(claimedMs, false);
     } catch (error) {
       if (stopping.aborted) return;
