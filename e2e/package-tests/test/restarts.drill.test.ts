@@ -1,0 +1,38 @@
+import { noPostgres } from "@quorate/servers";
+import { afterAll, describe, expect, it } from "vitest";
+import { Deployment } from "./restarts/deployment.ts";
+import { ORDERS, RESTARTS, runRow } from "./restarts/restart.ts";
+import { ROWS } from "./restarts/rows.ts";
+
+const ROW_TIMEOUT_MS = 900_000;
+/** Faults of each kind that a failure shows. */
+const SHOWN = 5;
+
+const table: Record<string, object> = {};
+afterAll(() => console.table(table));
+
+describe.for(ROWS.map((row) => [row.name, row] as const))("%s", ([name, row]) => {
+  it.for(ORDERS)(
+    `%s: ${RESTARTS} deployments cost nothing`,
+    { timeout: ROW_TIMEOUT_MS },
+    async (order, { skip }) => {
+      if (row.needsPostgres && noPostgres) skip(noPostgres);
+      await using deployment = new Deployment();
+      const { faults, ...measures } = await runRow(row, order, deployment);
+
+      const { exception } = row;
+      const applies = exception && (exception.order ?? order) === order;
+      const counts: Record<string, number | string> = {};
+      const unexpected: Record<string, string[]> = {};
+      for (const [kind, all] of Object.entries(faults)) {
+        const allowed = applies && exception.kind === kind ? exception.matching : undefined;
+        const rest = all.filter((fault) => !allowed?.test(fault));
+        const excepted = all.length - rest.length;
+        counts[kind] = excepted ? `${rest.length} (+${excepted} excepted)` : rest.length;
+        if (rest.length > 0) unexpected[kind] = rest.slice(0, SHOWN);
+      }
+      table[`${name}, ${order}`] = { ...measures, ...counts };
+      expect(unexpected).toEqual({});
+    },
+  );
+});

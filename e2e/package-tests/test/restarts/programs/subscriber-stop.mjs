@@ -1,0 +1,15 @@
+import { connectMessageQueue } from "@quorate/message-queue";
+import { neverExpiring, ready, record, serverAddress, work } from "./drill.mjs";
+
+const queue = connectMessageQueue({ nodes: [serverAddress] });
+const limits = neverExpiring("sessionTimeoutMs", "rebalanceTimeoutMs");
+ready();
+
+process.once("SIGTERM", () => void queue.stop());
+for await (const batch of queue.topic("orders").subscribe({ group: "billing", ...limits })) {
+  await Promise.all(batch.messages.map(({ value }) => work(value)));
+  const { kind } = await batch.commit();
+  for (const { value } of batch.messages) {
+    record(kind === "committed" ? "done" : "failed", value, kind);
+  }
+}

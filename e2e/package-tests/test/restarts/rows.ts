@@ -1,0 +1,177 @@
+import { startPostgres } from "@quorate/servers";
+import { onTestFinished } from "vitest";
+import type { Deployment, Environment } from "./deployment.ts";
+import type { Order, Outcome } from "./restart.ts";
+
+export interface Row {
+  readonly name: string;
+  /** The page in `docs` from which the program is copied. */
+  readonly page: string;
+  /** The file in `programs` that is restarted. */
+  readonly program: string;
+  /** Number of processes that run concurrently, each with its own `INDEX`. @default 1 */
+  readonly members?: number;
+  /** Programs that start first, and keep running. */
+  readonly servers?: readonly string[];
+  /** A program that starts last and submits work, unless `program` calls `load` itself. */
+  readonly load?: string;
+  /** Starts PostgreSQL, and passes its `DATABASE_URL`. */
+  readonly needsPostgres?: boolean;
+  /** The documented outcome of an overlapping start, if the two processes cannot both run. */
+  readonly overlap?: "in-use" | "fenced";
+  /** Faults that the nature of the object causes. The guide must state the reason. */
+  readonly exception?: {
+    readonly kind: keyof Outcome["faults"];
+    readonly matching: RegExp;
+    readonly order?: Order;
+    readonly reason: string;
+  };
+  prepare?(deployment: Deployment): Promise<void>;
+  environment?(ports: readonly number[], start: number): Environment;
+}
+
+const CLUSTER = { members: 3, overlap: "in-use" } as const;
+const QUEUE = { servers: ["queue-node.mjs"], load: "queue-load.mjs" };
+const POSTGRES = {
+  needsPostgres: true,
+  async prepare({ environment }: Deployment) {
+    const server = await startPostgres({ wal_level: "logical" });
+    onTestFinished(() => server.stop());
+    environment["DATABASE_URL"] = `postgres://postgres@127.0.0.1:${server.port}/postgres`;
+  },
+};
+
+export const ROWS: readonly Row[] = [
+  {
+    name: "transport",
+    page: "reference/transport.md",
+    program: "transport.mjs",
+    load: "transport-load.mjs",
+  },
+  {
+    name: "replicate() node",
+    page: "reference/replication-replicate.md",
+    program: "replicate-node.mjs",
+    ...CLUSTER,
+  },
+  {
+    name: "replicate() client",
+    page: "reference/replication-clients.md",
+    program: "replicate-client.mjs",
+    servers: ["replicate-server.mjs"],
+  },
+  {
+    name: "Raft log",
+    page: "reference/raft.md",
+    program: "log.mjs",
+    environment: () => ({ ALGORITHM: "raft" }),
+    ...CLUSTER,
+  },
+  {
+    name: "Paxos log",
+    page: "reference/raft.md",
+    program: "log.mjs",
+    environment: () => ({ ALGORITHM: "paxos" }),
+    ...CLUSTER,
+  },
+  { name: "register", page: "reference/paxos-register.md", program: "register.mjs", ...CLUSTER },
+  {
+    name: "kv node",
+    page: "reference/kv.md",
+    program: "kv-node.mjs",
+    load: "kv-client.mjs",
+    ...CLUSTER,
+  },
+  {
+    name: "kv client",
+    page: "reference/kv.md",
+    program: "kv-client.mjs",
+    servers: ["kv-server.mjs"],
+  },
+  {
+    name: "locks",
+    page: "reference/distributed-lock.md",
+    program: "locks.mjs",
+    ...POSTGRES,
+    exception: {
+      kind: "failed",
+      matching: /: stopped: /,
+      reason: "A caller that still waits for its lock is rejected. Its body has not started.",
+    },
+  },
+  {
+    name: "election loop",
+    page: "reference/distributed-lock.md",
+    program: "election-loop.mjs",
+    members: 2,
+    ...POSTGRES,
+  },
+  {
+    name: "dispatcher",
+    page: "balance-requests.md",
+    program: "dispatcher.mjs",
+    servers: ["backend.mjs"],
+  },
+  {
+    name: "proxy",
+    page: "reference/load-balancer-http.md",
+    program: "proxy.mjs",
+    servers: ["backend.mjs"],
+    load: "proxy-load.mjs",
+  },
+  { name: "job worker", page: "reference/message-queue-jobs.md", program: "worker.mjs", ...QUEUE },
+  { name: "subscriber", page: "reference/message-queue.md", program: "subscriber.mjs", ...QUEUE },
+  {
+    name: "subscriber with queue.stop()",
+    page: "reference/message-queue.md",
+    program: "subscriber-stop.mjs",
+    ...QUEUE,
+  },
+  {
+    name: "saga",
+    page: "reference/transactions-sagas.md",
+    program: "saga.mjs",
+    ...QUEUE,
+    ...POSTGRES,
+  },
+  {
+    name: "stream run on files",
+    page: "reference/stream.md",
+    program: "stream-files.mjs",
+    load: "stream-files-load.mjs",
+    overlap: "in-use",
+  },
+  {
+    name: "stream run on PostgreSQL",
+    page: "reference/stream-postgres-pipelines.md",
+    program: "stream-postgres.mjs",
+    servers: ["stream-postgres-load.mjs"],
+    overlap: "fenced",
+    ...POSTGRES,
+    exception: {
+      kind: "repeated",
+      matching: /^started /,
+      order: "start first",
+      reason:
+        "A fenced run cannot store a last checkpoint, so its successor processes the later records again. The output has each once.",
+    },
+  },
+  {
+    name: "MapReduce worker",
+    page: "reference/mapreduce-cluster.md",
+    program: "mapreduce-worker.mjs",
+    load: "mapreduce-master.mjs",
+    exception: {
+      kind: "repeated",
+      matching: / map-/,
+      reason: "A worker's running tasks are aborted, and its map output leaves with it.",
+    },
+  },
+  {
+    name: "WebHDFS",
+    page: "reference/file-system-webhdfs.md",
+    program: "webhdfs.mjs",
+    servers: ["file-system-node.mjs"],
+    load: "webhdfs-load.mjs",
+  },
+];
