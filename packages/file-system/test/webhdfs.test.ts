@@ -1,7 +1,8 @@
 import { once } from "node:events";
 import { connect } from "node:net";
+import { text } from "node:stream/consumers";
 import { request } from "undici";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { serveWebHdfs } from "../src/webhdfs/serve-webhdfs.ts";
 import { bytesOf, inMemory, namesIn } from "./fixtures.ts";
 
@@ -185,6 +186,35 @@ it("lets an upload finish during stop, up to drainTimeoutMs", async () => {
   await startUpload(impatient.port, "/f", 4);
   await impatient.stop();
   expect(await namesIn(impatient.fs, "/")).toEqual([]);
+});
+
+it("serves a reused connection during stop, and asks its client to leave", async () => {
+  const { port, stop } = await startServer();
+  const { socket, exchange } = rawConnection(port);
+  expect(await exchange(head("GET", "/?op=GETFILESTATUS"))).toContain("Connection: keep-alive");
+  const upload = await startUpload(port, "/f", 4);
+  const stopped = stop();
+  socket.write(head("PUT", "/d?op=MKDIRS"));
+  expect(await text(socket)).toMatch(/200 OK.*Connection: close/s);
+  expect(await upload.exchange("soup")).toMatch(/201 Created.*Connection: close/s);
+  await stopped;
+});
+
+it("closes a connection that stays idle during stop, and warns only of a request that it cuts", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const patient = await startServer({ drainTimeoutMs: 600_000 });
+  await rawConnection(patient.port).exchange(head("GET", "/?op=GETFILESTATUS"));
+  await patient.stop();
+  expect(warn).not.toHaveBeenCalled();
+
+  const impatient = await startServer({ drainTimeoutMs: 1 });
+  await startUpload(impatient.port, "/f", 4);
+  await impatient.stop();
+  expect(warn).toHaveBeenCalledExactlyOnceWith(
+    expect.stringMatching(/requests: 1.*drainTimeoutMs/),
+    expect.objectContaining({ code: "QUORATE_DRAIN_INCOMPLETE" }),
+  );
 });
 
 it("responds with the status and exception class of HDFS, and changes nothing", async () => {

@@ -3,11 +3,11 @@
  *
  * @packageDocumentation
  */
-import { pause, systemClock } from "@quorate/runtime";
+import { emitWarning, pause, systemClock } from "@quorate/runtime";
 import { critical, describeValue, is, type OptionRules, secret } from "@quorate/runtime/options";
 import { ADDRESS, type NetworkAddress, toListenAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { type AddressInfo, isIPv6 } from "node:net";
 import { DfsError, validate } from "../dfs-error.ts";
 import type { DistributedFileSystem } from "../file-system.ts";
@@ -52,7 +52,11 @@ export interface WebHdfsServer extends AsyncDisposable {
   /** The server's address, as `http://host:port`. */
   readonly url: string;
   readonly port: number;
-  /** Stops listening, waits up to `drainTimeoutMs` for requests in flight, then calls `close`. */
+  /**
+   * Stops listening, and responds with `Connection: close`. Idle connections are closed after one
+   * second, and requests in flight after `drainTimeoutMs`, with the warning
+   * `QUORATE_DRAIN_INCOMPLETE`. Resolves as soon as no connection is left.
+   */
   stop(): Promise<void>;
   /** Closes all connections immediately. Files that are partly uploaded are discarded. */
   close(): Promise<void>;
@@ -60,6 +64,8 @@ export interface WebHdfsServer extends AsyncDisposable {
 
 /** A connection without traffic is closed after this long. */
 const IDLE_TIMEOUT_MS = 600_000;
+/** Time for which `stop` spares idle connections, on which a busy client is about to send. */
+const REUSE_WINDOW_MS = 1_000;
 /** Buffer size per connection and direction. It equals one packet to a storage node. */
 const BUFFER_BYTES = 1_024 * 1_024;
 /** Fits two paths of the maximum length, with every byte percent-encoded. */
@@ -119,12 +125,15 @@ export async function serveWebHdfs(
     highWaterMark: BUFFER_BYTES,
     maxHeaderSize: MAX_HEADER_BYTES,
   });
-  let inFlight = 0;
+  const inFlight = new Set<ServerResponse>();
   let closed: Promise<void> | undefined;
+  let isReuseOver = false;
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
-    inFlight++;
+    inFlight.add(response);
+    if (closed) response.shouldKeepAlive = false;
     response.once("close", () => {
-      if (--inFlight === 0 && closed) server.closeAllConnections();
+      inFlight.delete(response);
+      if (inFlight.size === 0 && isReuseOver) server.closeAllConnections();
     });
     void handleRequest(fs, handlerOptions, request, response);
   };
@@ -132,18 +141,36 @@ export async function serveWebHdfs(
   server.maxConnections = MAX_CONNECTIONS;
   await once(server.listen(requestedPort, host), "listening");
 
-  const stopListening = (): Promise<void> =>
-    (closed ??= new Promise((resolve) => server.close(() => resolve())));
   const close = async (): Promise<void> => {
-    const done = stopListening();
+    closed ??= stopListening(server);
     server.closeAllConnections();
-    await done;
+    await closed;
   };
   const stop = async (): Promise<void> => {
-    if (inFlight > 0) await pause(systemClock, drainTimeoutMs, [], stopListening());
+    closed ??= stopListening(server);
+    for (const response of inFlight) if (!response.headersSent) response.shouldKeepAlive = false;
+    const reuseMs = Math.min(REUSE_WINDOW_MS, drainTimeoutMs);
+    await pause(systemClock, reuseMs, [], closed);
+    isReuseOver = true;
+    server.closeIdleConnections();
+    if (inFlight.size > 0) await pause(systemClock, drainTimeoutMs - reuseMs, [], closed);
+    const cut = [...inFlight].filter(({ req }) => !req.socket.destroyed).length;
+    if (cut > 0) {
+      const message = `the WebHDFS server cut unfinished work (requests: ${cut}); drainTimeoutMs, which is ${drainTimeoutMs}, can extend the wait`;
+      emitWarning("QUORATE_DRAIN_INCOMPLETE", message);
+    }
     await close();
   };
   const { port } = server.address() as AddressInfo;
   const url = `http://${isIPv6(host) ? `[${host}]` : host}:${port}`;
   return { url, port, stop, close, [Symbol.asyncDispose]: stop };
+}
+
+/** Same as `server.close`, which would also destroy the idle connections. */
+function stopListening(server: Server): Promise<void> {
+  const closeIdleConnections = server.closeIdleConnections.bind(server);
+  server.closeIdleConnections = () => {};
+  const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+  server.closeIdleConnections = closeIdleConnections;
+  return closed;
 }
