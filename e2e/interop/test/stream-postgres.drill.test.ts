@@ -137,7 +137,7 @@ function startProgram(name: Program, url: string) {
   const args = ["-C", CONDITION, "--import", "@oxc-node/core/register", join(directory, name)];
   const child = spawn(process.execPath, args, { cwd: ROOT, env });
   let output = "";
-  child.stderr.on("data", (more) => (output += more));
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (more) => (output += more));
   const exit = once(child, "close").then(([code]) => ({ code, output }));
   const kill = (signal: NodeJS.Signals = "SIGKILL") => (child.kill(signal), exit);
   onTestFinished(async () => void (await kill()));
@@ -146,7 +146,7 @@ function startProgram(name: Program, url: string) {
 }
 
 const FENCED = { code: 1, output: expect.stringContaining("another run has taken over") };
-const VIEWS_FENCED = { code: 1, output: expect.stringContaining("fenced") };
+const VIEWS_FENCED = { code: 0, output: expect.stringContaining("has taken over the views") };
 const NO_DELETE = "REVOKE DELETE ON revenue FROM pipeline";
 const STAGING =
   "SELECT FROM pg_stat_activity WHERE query LIKE 'INSERT INTO quorate_stream_progress_rows%' AND xact_start IS NOT NULL";
