@@ -24,7 +24,7 @@ const POLL_INTERVAL_MS = 20;
 
 /** A line that a program wrote with `record`. */
 export interface Event {
-  readonly kind: "ready" | "submitted" | "started" | "done" | "failed";
+  readonly kind: "ready" | "submitted" | "started" | "done" | "failed" | "ended";
   /** The ID of a piece of work. */
   readonly id: string;
   /** The cause of a failure. */
@@ -48,7 +48,7 @@ export class Instance {
   constructor(program: string, cwd: string, environment: Environment) {
     this.program = program;
     const env = { ...process.env, ...environment } as NodeJS.ProcessEnv;
-    this.#child = spawn(process.execPath, [program], {
+    this.#child = spawn(process.execPath, ["--import", "./drill.mjs", program], {
       cwd,
       env,
       stdio: ["ignore", "ignore", "pipe"],

@@ -49,8 +49,9 @@ export async function runRow(row: Row, order: Order, deployment: Deployment): Pr
       return old.stop().then(next);
     }
     const successor = await next();
-    if (row.overlap !== "fenced") await old.stop();
-    else await deployment.until("the fenced process to exit", () => old.exit !== undefined);
+    // A fenced process must end cleanly whether or not the signal arrives before it notices.
+    if (row.overlap !== "fenced" || start % 2 === 0) await old.stop();
+    await deployment.until("the fenced process to exit", () => old.exit !== undefined);
     return successor;
   }
 
@@ -99,6 +100,7 @@ function outcomeOf(
     const events = deployment.events(kind).filter(({ id }) => seen.has(id) || !seen.add(id));
     return events.map(({ id }) => `${kind} ${id}`);
   };
+  const ended = new Set(deployment.events("ended").map(({ pid }) => pid));
   const done = deployment.events("done").map(({ atMs }) => atMs);
   const times = [
     Math.min(fromMs, toMs),
@@ -115,7 +117,12 @@ function outcomeOf(
       failed: deployment.events("failed").map(({ id, message }) => `${id}: ${message}`),
       repeated: [...repeats("started"), ...repeats("done")],
       stderr: instances.filter(({ stderr }) => stderr).map((it) => `${it.program}: ${it.stderr}`),
-      exits: instances.filter(({ exit }) => exit).map((it) => `${it.program}: ${it.exit}`),
+      exits: instances.flatMap(({ program, pid, exit }) => {
+        // A signal that arrives while Node.js is already exiting kills it.
+        const isClean = ended.has(pid) && (exit === 0 || exit === "SIGTERM");
+        if (exit === undefined || isClean) return [];
+        return `${program}: ${exit === 0 ? "process.exit" : exit}`;
+      }),
     },
   };
 }

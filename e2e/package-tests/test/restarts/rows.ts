@@ -105,6 +105,11 @@ export const ROWS: readonly Row[] = [
     program: "election-loop.mjs",
     members: 2,
     ...POSTGRES,
+    exception: {
+      kind: "exits",
+      matching: /process\.exit/,
+      reason: "The loop ignores every error, and so never ends.",
+    },
   },
   {
     name: "dispatcher",

@@ -2,6 +2,7 @@ import { createPipeline, runPipeline } from "@quorate/stream";
 import { postgresChanges, postgresCheckpoints, postgresSink } from "@quorate/stream/postgres";
 import pg from "pg";
 import { ready, record } from "./drill.mjs";
+import { watchTakeover } from "./takeover.mjs";
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 pool.on("error", console.error);
@@ -15,8 +16,9 @@ pipeline
   .to(postgresSink(pool, { write: (db, all) => db.query(ADD, [all]) }), "history");
 
 const checkpoints = postgresCheckpoints(pool, { name: "history" });
+const { takeover } = await watchTakeover(pool);
 const run = runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 200 });
-ready();
+void takeover.then(ready);
 
 process.once("SIGTERM", () => void run.stop());
 await run.done.finally(() => pool.end());

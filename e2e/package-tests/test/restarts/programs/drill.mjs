@@ -1,6 +1,7 @@
 // The settings, load and bookkeeping of the programs. Everything else in them is from the documents.
 import { appendFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isMainThread } from "node:worker_threads";
 
 const LANES = 4;
 const CALL_INTERVAL_MS = 10;
@@ -24,6 +25,9 @@ export function record(kind, id, message) {
   const event = { kind, id, message, pid: process.pid, atMs: Date.now() };
   appendFileSync(new URL("events", import.meta.url), `${JSON.stringify(event)}\n`);
 }
+
+// Neither `process.exit` nor an uncaught error emits this event.
+if (isMainThread) process.once("beforeExit", () => record("ended"));
 
 /** Work that takes a moment, and must happen once. */
 export async function work(id, signal) {
@@ -91,5 +95,5 @@ export function ready() {
 }
 
 export async function until(isMet) {
-  while (!isMet()) await sleep(RETRY_INTERVAL_MS);
+  while (!(await isMet())) await sleep(RETRY_INTERVAL_MS);
 }

@@ -1,7 +1,8 @@
-import { createPipeline, runPipeline } from "@quorate/stream";
+import { createPipeline, runPipeline, StreamError } from "@quorate/stream";
 import { postgresChanges, postgresCheckpoints, postgresSink } from "@quorate/stream/postgres";
 import pg from "pg";
 import { ready, record } from "./drill.mjs";
+import { watchTakeover } from "./takeover.mjs";
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 pool.on("error", console.error);
@@ -15,14 +16,16 @@ pipeline
   .to(postgresSink(pool, { write: (db, all) => db.query(ADD, [all]) }), "history");
 
 const checkpoints = postgresCheckpoints(pool, { name: "history" });
+const { takeover } = await watchTakeover(pool);
 const run = runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 200 });
-ready();
+void takeover.then(ready);
 
-process.once("SIGTERM", () => void run.stop());
+process.once("SIGTERM", () => void run.stop().catch(() => {})); // `done` has the same error.
 try {
   await run.done;
 } catch (error) {
-  if (error.code !== "fenced") throw error;
+  if (!(error instanceof StreamError && error.code === "fenced")) throw error;
+  console.log(error.message); // A newer instance has taken over.
 } finally {
   await pool.end();
 }
