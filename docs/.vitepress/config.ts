@@ -118,6 +118,7 @@ export default defineConfig({
           { text: "Runtimes and bundlers", link: "/runtimes" },
           { text: "Architecture", link: "/architecture" },
           { text: "Kubernetes and Compose", link: "/deploy" },
+          { text: "Shut down and deploy", link: "/shut-down-and-deploy" },
           { text: "Connect nodes across machines", link: "/several-machines" },
           { text: "Operate nodes", link: "/operations" },
           { text: "Traces, metrics and logs", link: "/observability" },
