@@ -97,6 +97,12 @@ const mutants: MutantsOfTarget = {
       original: "if (timer && result.isRolledBack) {",
       planted: "if (timer && false) {",
     },
+    {
+      bug: "replicate() stops without finishing its reads",
+      file: "packages/replication/src/replicate/replicated-node.ts",
+      original: "[calls.drained, ...this.#readiness.pending]",
+      planted: "[calls.drained]",
+    },
   ],
 };
 

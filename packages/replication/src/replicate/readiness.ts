@@ -27,6 +27,7 @@ interface FailedSearch {
 export class Readiness {
   readonly #parts: Parts;
   readonly #waiters: Waiters;
+  readonly #pending = new Set<Promise<unknown>>();
   #isCaughtUp = false;
   #hasStartedOutdated = false;
   #hasMigrationPassed = false;
@@ -140,6 +141,25 @@ export class Readiness {
   requireRunning(): void {
     if (this.#stopped) throw this.#stopped;
     if (this.#isStopping) throw new ReplicationError("stopped", "the node is stopping");
+  }
+
+  /** Starts an operation that a stop waits for. Throws `stopped` if a stop has begun. */
+  accept<Result>(start: () => Promise<Result>): Promise<Result> {
+    this.requireRunning();
+    return this.track(start());
+  }
+
+  /** Makes a stop wait for an operation. */
+  track<Result>(operation: Promise<Result>): Promise<Result> {
+    const remove = (): boolean => this.#pending.delete(operation);
+    this.#pending.add(operation);
+    operation.then(remove, remove);
+    return operation;
+  }
+
+  /** The tracked operations that have not settled. */
+  get pending(): Iterable<Promise<unknown>> {
+    return this.#pending;
   }
 
   /** Re-evaluates the conditions of all waits. */

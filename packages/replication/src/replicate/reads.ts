@@ -13,7 +13,7 @@ interface Parts {
 
 type Outcome<Result> = { result: Result } | { error: unknown };
 
-/** A node's linearizable reads. */
+/** A node's linearizable reads. They continue during a stop, so callers must reject new ones. */
 export class Reads {
   readonly #parts: Parts;
 
@@ -51,7 +51,6 @@ export class Reads {
   ): Promise<Result> {
     const { readiness, clock, timeoutMs: defaultMs } = this.#parts;
     const { signal, timeoutMs = defaultMs } = options;
-    readiness.requireRunning();
     const deadlineMs = clock.now() + timeoutMs;
     // The query's own errors are returned, so that they are not mistaken for the log's.
     const attempt = (): Outcome<Result> | undefined =>

@@ -95,7 +95,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   readonly actions: ActionCalls<A>;
   readonly queries: QueryCalls<Q>;
   readonly timers: TimerControl = createTimerControl(
-    () => this.#running.reads.confirmed(() => this.#replica.timers.all()),
+    () => this.#read(() => this.#replica.timers.all()),
     (command, args) => {
       requireOutsideAction(command);
       return this.#running.calls.call(command, args);
@@ -275,10 +275,11 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
 
   async read<Result>(query: (state: State) => Result, options?: WaitOptions): Promise<Result> {
     validate.argument("query", query, is.function);
-    return this.#running.reads.confirmed(
-      () => this.readLocal(query),
-      validate.options("read", options, WAIT_RULES),
-    );
+    return this.#read(() => this.readLocal(query), validate.options("read", options, WAIT_RULES));
+  }
+
+  #read<Result>(use: () => Result, options?: WaitOptions): Promise<Result> {
+    return this.#readiness.accept(() => this.#running.reads.confirmed(use, options));
   }
 
   readLocal<Result>(query: (state: State) => Result): Result {
@@ -290,11 +291,16 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   }
 
   async ready(options?: WaitOptions): Promise<void> {
-    await this.#running.reads.latest(
+    const readiness = this.#readiness;
+    const checked = validate.options("ready", options, WAIT_RULES);
+    readiness.requireRunning();
+    const ready = this.#running.reads.latest(
       () => {},
-      validate.options("ready", options, WAIT_RULES),
-      () => this.#readiness.isHopeless,
+      checked,
+      () => readiness.isHopeless,
     );
+    // A node that is still starting has no work to finish.
+    await (readiness.isReadable ? readiness.track(ready) : ready);
   }
 
   onChange(listener: (event: never) => void, options?: { readonly eachAction: true }): () => void {
@@ -381,11 +387,15 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   }
 
   remove(address: NetworkAddress, options?: RemoveOptions): Promise<void> {
-    return this.#running.member.remove(address, options);
+    return this.#readiness.track(this.#running.member.remove(address, options));
   }
 
   async backup(path: string): Promise<void> {
     validate.argument("path", path, is.nonEmptyString);
+    await this.#readiness.accept(() => this.#backup(path));
+  }
+
+  async #backup(path: string): Promise<void> {
     const { fileSystem, random } = this.#settings;
     const contents = await this.#running.reads.latest(() => this.#replica.freeze());
     try {
@@ -397,15 +407,21 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
 
   async restore(path: string): Promise<void> {
     validate.argument("path", path, is.nonEmptyString);
-    this.#readiness.requireRunning();
+    await this.#readiness.accept(() => this.#restore(path));
+  }
+
+  async #restore(path: string): Promise<void> {
     const { program, fileSystem, clock, timeoutMs } = this.#settings;
     const backup = migrate(program, await readBackup(fileSystem, path), this.#running.peers.timeMs);
     await this.#running.sync.restore(backup, clock.now() + timeoutMs);
   }
 
   async repair(): Promise<void> {
+    await this.#readiness.accept(() => this.#repair());
+  }
+
+  async #repair(): Promise<void> {
     const readiness = this.#readiness;
-    readiness.requireRunning();
     const { clock, timeoutMs } = this.#settings;
     const deadlineMs = clock.now() + timeoutMs;
     await readiness.until(() => readiness.isCaughtUp, deadlineMs);
@@ -435,10 +451,12 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   async #stop(): Promise<void> {
     const { member, calls, peers, sync, handover, upkeep, server } = this.#running;
     this.#readiness.beginStop();
-    await this.#drain();
+    const isDrained = await this.#drain();
     await handover.run();
     const record = this.#stopRecord();
-    this.#readiness.stop();
+    this.#readiness.stop(
+      isDrained ? undefined : new Error(`stop() waits at most ${DRAIN_MS} ms for pending calls`),
+    );
     await upkeep.snapshot();
     if (record) await this.#stopFile.write(record);
     server?.stop();
@@ -457,13 +475,23 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     return { stateVersion: version, caller: this.#caller, index };
   }
 
-  async #drain(): Promise<void> {
+  /** Resolves to false if the time ran out. */
+  async #drain(): Promise<boolean> {
     const { clock } = this.#settings;
     const { calls, sender, server } = this.#running;
     const deadlineMs = clock.now() + DRAIN_MS;
-    await pause(clock, DRAIN_MS, [], calls.drained);
+    let isSettled = false;
+    const settled = Promise.allSettled([calls.drained, ...this.#readiness.pending]);
+    await pause(
+      clock,
+      DRAIN_MS,
+      [],
+      settled.then(() => (isSettled = true)),
+    );
     // An unfinished transfer would suspend the calls of the other nodes.
-    await this.#readiness.until(() => !sender.isSending && (server?.isIdle ?? true), deadlineMs);
+    const isIdle = (): boolean => !sender.isSending && (server?.isIdle ?? true);
+    await this.#readiness.until(isIdle, deadlineMs);
+    return isSettled && isIdle();
   }
 
   #failed(error: ReplicationError): void {

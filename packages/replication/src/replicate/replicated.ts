@@ -119,9 +119,11 @@ export interface Replicated<State, A, Q = any> extends AsyncDisposable {
   /** Uses new certificates for future connections. */
   reloadTls(tls: TlsOptions): void;
   /**
-   * Lets pending calls finish for up to two seconds, takes a snapshot, and releases the port and
-   * the directory. The node remains a member. If it is sending its state, or the other replicas
-   * are all out of sync, it first spends up to six more seconds on that copy.
+   * Rejects new calls, lets pending actions, reads and other calls finish for up to two seconds,
+   * takes a snapshot, and releases the port and the directory. A call that is still pending then
+   * rejects with `stopped`, or with `outcome-unknown` if it may take effect. The node remains a
+   * member. If it is sending its state, or the other replicas are all out of sync, it first spends
+   * up to six more seconds on that copy.
    */
   stop(): Promise<void>;
 }

@@ -12,6 +12,7 @@ import { editCases, newVersionCases } from "./edit-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
 import { restartCases } from "./restart-cases.ts";
 import { sourceCases } from "./source-cases.ts";
+import { stopCases } from "./stop-cases.ts";
 import { timerCases } from "./timer-cases.ts";
 
 /** Declares the tests of `replicate()` on one algorithm. */
@@ -31,6 +32,7 @@ export function replicateCases(consensus: Consensus): void {
   describe("rolling deployments", () => {
     deploymentCases(consensus);
   });
+  stopCases(consensus);
   describe("a new version after all nodes have stopped", () => {
     restartCases(consensus);
   });

@@ -20,6 +20,7 @@ import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { skipPreallocation } from "../skip-preallocation.ts";
 import { OVERHEAD_BYTES_PER_SECOND } from "../slow-links-target.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
+import { DrainWatch } from "./drain-watch.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
 import { SurveyWatch } from "./survey-watch.ts";
 import { withFixedSource } from "./with-fixed-source.ts";
@@ -87,6 +88,7 @@ interface Instance {
   /** The members that have reported their code to this node. */
   readonly knownPeers: ReadonlySet<string>;
   readonly survey: SurveyWatch;
+  readonly drain: DrainWatch;
 }
 
 function notingPeers(
@@ -230,6 +232,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       knownPeers,
       survey,
       followsCalls,
+      drain: new DrainWatch(node, clock, () => this.#context.cover("reads during a stop")),
       hasRunMigration: () => hasRunMigration,
     };
     node.onError((error) => {
@@ -261,7 +264,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       const old = running.filter(({ instance }) => isDue && !instance!.isDeployed);
       for (const { name, instance } of old.slice(0, upgradesAtOnce)) {
         const replace = (): void => this.#context.replace(name, (now) => now === instance);
-        if (stopsCleanly) instance!.node.stop().then(replace, replace);
+        if (stopsCleanly) instance!.drain.stop().then(replace, replace);
         else replace();
       }
       this.#repairIfAsked();
@@ -291,7 +294,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       if (state !== "running") return;
       if (name === killed) return simulated.kill();
       const hasServed = this.#haveServed.has(instance!);
-      await instance!.node.stop();
+      await instance!.drain.stop();
       if (hasServed && simulated.instance === instance) this.#stoppedCleanly.add(name);
     };
     // The `stop()` of a node that crashes never settles.
@@ -493,7 +496,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       try {
         if (choice < this.#noiseRate) await node.actions.makeNoise(id);
         else if (choice < 0.2) await node.actions.appendThenThrow(id);
-        else if (choice < 0.4) await this.#read(node);
+        else if (choice < 0.4) await this.#read(instance);
         else if (choice < 0.42 && this.#usesBackups) await this.#backup(instance, environment);
         else if (choice < 0.44) await this.#rerunTimer(instance);
         else await this.#append(instance, id, choice > 0.8);
@@ -525,8 +528,8 @@ class ReplicateRun implements SwarmRun<Instance> {
     }
   }
 
-  async #rerunTimer({ node }: Instance): Promise<void> {
-    const [timer] = await node.timers.list({ failed: true });
+  async #rerunTimer({ node, drain }: Instance): Promise<void> {
+    const [timer] = await drain.watch(node.timers.list({ failed: true }));
     if (timer && (await node.timers.rerun(timer.name))) this.#context.cover("reruns");
   }
 
@@ -546,10 +549,10 @@ class ReplicateRun implements SwarmRun<Instance> {
     }
   }
 
-  async #backup({ node, version }: Instance, environment: NodeEnvironment): Promise<void> {
+  async #backup({ node, version, drain }: Instance, environment: NodeEnvironment): Promise<void> {
     const path = `/backups/${++this.#lastId}`;
     const expected = this.#acknowledgedLength;
-    await node.backup(path);
+    await drain.watch(node.backup(path));
     await using copy = await this.#startAlone(environment, version);
     await copy.restore(path);
     const length = copy.readLocal((state) => state.ids.length);
@@ -571,9 +574,9 @@ class ReplicateRun implements SwarmRun<Instance> {
     return replicateWith(this.#consensus, options, { clock, random, fileSystem, createTransport });
   }
 
-  async #read(node: Instance["node"]): Promise<void> {
+  async #read({ node, drain }: Instance): Promise<void> {
     const expected = this.#acknowledgedLength;
-    const length = await node.read((state) => state.ids.length);
+    const length = await drain.watch(node.read((state) => state.ids.length));
     if (length < expected && !this.#hasAcceptedEdit)
       throw new Error(`a read saw ${length} of ${expected} acknowledged IDs`);
   }
@@ -588,6 +591,7 @@ export function replicateTarget(name: string, consensus: Consensus): SimulationT
       "migrations",
       "manual repairs",
       "stops of all nodes",
+      "reads during a stop",
       "new actions",
       "edited actions",
       "versions without migrate",

@@ -121,7 +121,10 @@ export class ClientServer {
     if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request, signal);
     // Queries share their read barriers and their turns.
     if (request.kind === "query")
-      return this.#obstacle() ?? outsideTraces(() => this.#query(from, request, signal));
+      return (
+        this.#obstacle() ??
+        this.#parts.readiness.track(outsideTraces(() => this.#query(from, request, signal)))
+      );
     if (request.kind === "changes") return this.#obstacle() ?? this.#chosenChanges(request, signal);
     return retry("unavailable", "it does not understand the request");
   }

@@ -1,0 +1,75 @@
+import type { Consensus } from "@quorate/replication/member";
+import { describe, expect, test } from "vitest";
+import { A, createLab, type Node, soupOf } from "./lab.ts";
+
+const READS: Record<string, (node: Node) => Promise<unknown>> = {
+  read: (node) => node.read(soupOf),
+  "a query": (node) => (node.queries as any).soup(),
+  "timers.list": (node) => node.timers.list(),
+  ready: (node) => node.ready(),
+  backup: (node) => node.backup("/backup"),
+};
+
+export function stopCases(consensus: Consensus): void {
+  const options = { queries: { soup: soupOf } };
+
+  describe.each(["leader", "follower"])("stop() of a %s", (role) => {
+    async function start() {
+      const lab = createLab(consensus, options);
+      const nodes = await lab.startAll();
+      const node = nodes.find((one) => one.status().isLeader === (role === "leader"))!;
+      return { ...lab, nodes, node };
+    }
+
+    test.each(Object.entries(READS))("finishes %s, and rejects a later one", async (_, read) => {
+      const { node, done, clock } = await start();
+      const startMs = clock.now();
+      expect(await done(Promise.allSettled([read(node), node.stop(), read(node)]))).toMatchObject([
+        { status: "fulfilled" },
+        { status: "fulfilled" },
+        { reason: { code: "stopped" } },
+      ]);
+      expect(clock.now() - startMs).toBeLessThan(2_000);
+    });
+
+    test("names its limit in the errors of the calls that it cuts", async () => {
+      const { node, done, clock, isolate } = await start();
+      isolate(node.address);
+      const startMs = clock.now();
+      const calls = [node.actions.buy(1), ...Object.values(READS).map((read) => read(node))];
+      const errors = Promise.all(calls.map((call) => call.catch((error) => error.message)));
+      await done(node.stop());
+      expect(clock.now() - startMs).toBeLessThan(3_000);
+      const message = expect.stringContaining("stop() waits at most 2000 ms for pending calls");
+      expect(await done(errors)).toEqual(calls.map(() => message));
+    });
+
+    test("finishes a restore", async () => {
+      const { node, nodes, done } = await start();
+      await done(node.backup("/backup"));
+      await done(Promise.all([node.restore("/backup"), node.stop()]));
+      expect(await done(nodes.find((one) => one !== node)!.read(soupOf))).toBe(10);
+    });
+
+    test("finishes a repair", async () => {
+      const { node, done } = await start();
+      expect(await done(Promise.all([node.repair(), node.stop()]))).toEqual([undefined, undefined]);
+    });
+
+    test("finishes the removal of another node", async () => {
+      const { node, nodes, done } = await start();
+      const other = nodes.find((one) => one !== node && !one.status().isLeader)!;
+      const outcomes = Promise.all([node.remove(other.address), node.stop()]);
+      expect(await done(outcomes)).toEqual([undefined, undefined]);
+    });
+  });
+
+  test("stop() does not wait for ready() on a node that has never been ready", async () => {
+    const { start, done, clock } = createLab(consensus);
+    const node = await start(A);
+    const startMs = clock.now();
+    const [outcome] = await done(Promise.allSettled([node.ready(), node.stop()]));
+    expect(outcome).toMatchObject({ reason: { code: "stopped" } });
+    expect(clock.now() - startMs).toBeLessThan(2_000);
+  });
+}
