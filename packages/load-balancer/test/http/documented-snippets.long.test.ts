@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { type INestApplication, Logger, type MiddlewareConsumer, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
 import express from "express";
-import fastify, { type FastifyInstance } from "fastify";
+import fastify from "fastify";
 import { request } from "undici";
 import { describe, expect, it, onTestFinished } from "vitest";
 import {
@@ -59,9 +59,9 @@ describe("the snippets in the proxy's reference page", () => {
   });
 
   it("Fastify", async () => {
-    const app = await runSnippet<FastifyInstance>("fastify()", "app");
-    onTestFinished(() => app.close());
-    await expectGateway(portOf(app.server), "/api/orders?x=1");
+    const [server, shutDown] = await runSnippet<Started>("fastify()", "[app.server, shutDown]");
+    onTestFinished(shutDown);
+    await expectGateway(portOf(server), "/api/orders?x=1");
   });
 
   it("NestJS with app.use", async () => {

@@ -46,6 +46,15 @@ describe("shutting down the dispatcher", () => {
     expect(new Set(await Promise.all(failures))).toEqual(new Set(["UND_ERR_DESTROYED"]));
   });
 
+  it("the error of a request that stop aborts names the option", async () => {
+    const silent = await serve(() => {});
+    const dispatcher = createBalancedDispatcher(new FakeBalancer([silent.port]).balancer);
+    const failure = request("http://orders/", { dispatcher }).catch(String);
+    await once(silent.server, "request");
+    await dispatcher.stop({ timeoutMs: 0 });
+    expect(await failure).toContain("after 0 ms; its timeoutMs can extend the wait");
+  });
+
   it("a composed dispatcher can be closed, and `await using` stops the dispatcher", async () => {
     const fake = new FakeBalancer([]);
     await createBalancedDispatcher(fake.balancer).compose(interceptors.redirect()).close();
