@@ -4,7 +4,7 @@ import { A, createLab, type Node, soupOf } from "./lab.ts";
 
 const READS: Record<string, (node: Node) => Promise<unknown>> = {
   read: (node) => node.read(soupOf),
-  "a query": (node) => (node.queries as any).soup(),
+  "a query": (node) => node.queries.soup(),
   "timers.list": (node) => node.timers.list(),
   ready: (node) => node.ready(),
   backup: (node) => node.backup("/backup"),
