@@ -118,3 +118,24 @@ describe.each(releases("stuck-saga"))("crashed takeovers written by $release", (
     expect(await trip.run("t2", { to: "Graz" })).toMatchObject({ kind: "finished" });
   });
 });
+
+describe.each(releases("released-saga"))("a released claim written by $release", (recording) => {
+  it("lets recovery finish its saga before the claim expires", async () => {
+    const decisions = logDecisions(await storedData(recording));
+    onTestFinished(() => decisions.close());
+    const limits = { keepMs: CENTURY_MS, overdueMs: CENTURY_MS / 4 };
+    const options = { name: "travel", decisions, participants: {}, ...limits };
+    await using transactions = createTransactions(options);
+    const run = async ({ key }) => `new ${key}`;
+    const trip = transactions.saga("trip", (steps) =>
+      steps.step("hotel", { run }).step("flight", { run }),
+    );
+    expect(await transactions.openSagas()).toMatchObject([{ state: "waiting", step: "flight" }]);
+    await transactions.start();
+    await expect.poll(() => transactions.openSagas(), { timeout: 30_000 }).toEqual([]);
+    expect(await trip.run("t1", undefined)).toEqual({
+      kind: "finished",
+      results: { hotel: "old hotel for Rome", flight: "new t1/flight" },
+    });
+  });
+});
