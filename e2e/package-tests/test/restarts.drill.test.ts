@@ -32,7 +32,7 @@ describe.for(ROWS.map((row) => [row.name, row] as const))("%s", ([name, row]) =>
         if (rest.length > 0) unexpected[kind] = rest.slice(0, SHOWN);
       }
       table[`${name}, ${order}`] = { ...measures, ...counts };
-      expect(unexpected).toEqual({});
+      expect(unexpected, `the program of docs/${row.page}`).toEqual({});
     },
   );
 });

@@ -189,11 +189,11 @@ it("lets an upload finish during stop, up to drainTimeoutMs", async () => {
 });
 
 it("serves a reused connection during stop, and asks its client to leave", async () => {
-  const { port, stop } = await startServer();
-  const { socket, exchange } = rawConnection(port);
+  const server = await startServer();
+  const { socket, exchange } = rawConnection(server.port);
   expect(await exchange(head("GET", "/?op=GETFILESTATUS"))).toContain("Connection: keep-alive");
-  const upload = await startUpload(port, "/f", 4);
-  const stopped = stop();
+  const upload = await startUpload(server.port, "/f", 4);
+  const stopped = server.stop();
   socket.write(head("PUT", "/d?op=MKDIRS"));
   expect(await text(socket)).toMatch(/200 OK.*Connection: close/s);
   expect(await upload.exchange("soup")).toMatch(/201 Created.*Connection: close/s);

@@ -8,6 +8,7 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -21,11 +22,14 @@ const GRACE_PERIOD_MS = 30_000;
 /** Longer than the default leases and claims, and shorter than those of `programs/drill.mjs`. */
 const HANG_MS = 60_000;
 const POLL_INTERVAL_MS = 20;
+const GUIDE = readFileSync(join(ROOT, "docs/shut-down-and-deploy.md"), "utf8");
+/** The guide's first example, which runs as it stands. */
+const SERVICE = /^```ts.*?\n(.*?)^```/ms.exec(GUIDE)![1]!;
 
 /** A line that a program wrote with `record`. */
 export interface Event {
-  readonly kind: "ready" | "submitted" | "started" | "done" | "failed" | "ended";
-  /** The ID of a piece of work. */
+  readonly kind: "submitted" | "started" | "done" | "failed" | "ended";
+  /** The ID of a piece of work. In a program with several kinds of work, it starts with `KIND:`. */
   readonly id: string;
   /** The cause of a failure. */
   readonly message?: string;
@@ -36,6 +40,7 @@ export interface Event {
 export type Environment = Readonly<Record<string, string | number>>;
 
 export class Instance {
+  stdout = "";
   stderr = "";
   /** The exit code, or the signal that killed the process. */
   exit: number | string | undefined;
@@ -51,8 +56,9 @@ export class Instance {
     this.#child = spawn(process.execPath, ["--import", "./drill.mjs", program], {
       cwd,
       env,
-      stdio: ["ignore", "ignore", "pipe"],
+      stdio: ["ignore", "pipe", "pipe"],
     });
+    this.#child.stdout!.on("data", (chunk) => (this.stdout += chunk));
     this.#child.stderr!.on("data", (chunk) => (this.stderr += chunk));
     this.#closed = once(this.#child, "close").then(([code, signal]) => {
       this.exit = code ?? signal;
@@ -94,6 +100,7 @@ export class Deployment implements AsyncDisposable {
     const copy = (name: string) =>
       cpSync(join(import.meta.dirname, name), this.directory, { recursive: true });
     copy("programs");
+    writeFileSync(join(this.directory, "service.mts"), SERVICE);
     if (AGAINST) copy("programs-0.1.0");
     const modules = resolve(ROOT, AGAINST ?? ".", "e2e/package-tests/node_modules");
     symlinkSync(modules, join(this.directory, "node_modules"));
@@ -105,12 +112,12 @@ export class Deployment implements AsyncDisposable {
     return instance;
   }
 
-  /** Resolves when the new process is ready. */
+  /** Resolves when the new process has printed "ready". */
   async start(program: string, environment?: Environment): Promise<Instance> {
     const instance = this.spawn(program, environment);
     await this.until(`${program} to be ready`, () => {
       if (instance.exit !== undefined) throw new Error(`${program} exited: ${instance.stderr}`);
-      return this.events("ready").some(({ pid }) => pid === instance.pid);
+      return instance.stdout.includes("ready");
     });
     return instance;
   }

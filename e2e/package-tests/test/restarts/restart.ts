@@ -1,5 +1,5 @@
 import { freePort } from "@quorate/servers";
-import type { Deployment, Instance } from "./deployment.ts";
+import type { Deployment, Event, Instance } from "./deployment.ts";
 import type { Row } from "./rows.ts";
 
 export const ORDERS = ["stop first", "start first"] as const;
@@ -9,8 +9,14 @@ export const RESTARTS = Number(process.env["QUORATE_RESTARTS"] ?? 10);
 /** Pieces of work that must finish between two restarts. */
 const WORK_PER_RESTART = 10;
 
+/** The time in which the restarts happen. */
+interface Span {
+  fromMs: number;
+  toMs: number;
+}
+
 export interface Outcome {
-  /** Longest time in which no process finished any work. */
+  /** Longest time in which no process finished any work of one kind. */
   readonly pauseMs: number;
   /** Longest time from SIGTERM to the exit. */
   readonly stopMs: number;
@@ -29,13 +35,13 @@ export interface Outcome {
 export async function runRow(row: Row, order: Order, deployment: Deployment): Promise<Outcome> {
   const ports = await Promise.all([freePort(), freePort(), freePort(), freePort()]);
   deployment.environment["PORTS"] = ports.join();
-  const span = { fromMs: Infinity, toMs: Infinity };
+  const span: Span = { fromMs: Infinity, toMs: Infinity };
   const unfinished: string[] = [];
   const turnedAway = new Set<Instance>();
   const members = row.members ?? 1;
   const environmentOf = (start: number) => ({
     INDEX: start % (row.members ?? 2),
-    ...row.environment?.(ports, start),
+    ...row.environment?.(ports),
   });
 
   async function restart(old: Instance, start: number): Promise<Instance> {
@@ -61,7 +67,7 @@ export async function runRow(row: Row, order: Order, deployment: Deployment): Pr
     const running = await Promise.all(
       Array.from({ length: members }, (_, at) => deployment.start(row.program, environmentOf(at))),
     );
-    if (row.load) await deployment.start(row.load);
+    for (const load of row.loads ?? []) await deployment.start(load);
     await progress(deployment, WORK_PER_RESTART);
     span.fromMs = Date.now();
     for (let start = members; start < members + RESTARTS; start++) {
@@ -85,14 +91,28 @@ async function progress(deployment: Deployment, count: number): Promise<void> {
     const ids = new Set(settled.map(({ id }) => id));
     return submitted.every(({ id }) => ids.has(id));
   });
-  const target = deployment.events("done").length + count;
-  await deployment.until("new work to finish", () => deployment.events("done").length >= target);
+  const before = deployment.events("done");
+  const kinds = new Set(before.map(kindOf));
+  await deployment.until("new work of each kind to finish", () => {
+    const added = deployment.events("done").slice(before.length);
+    return added.length >= count && new Set(added.map(kindOf)).size >= kinds.size;
+  });
+}
+
+function kindOf({ id }: Event): string {
+  return id.slice(0, id.indexOf(":") + 1);
+}
+
+function longestPause(done: readonly Event[], { fromMs, toMs }: Span): number {
+  const within = done.map(({ atMs }) => atMs).filter((atMs) => atMs > fromMs && atMs < toMs);
+  const times = [Math.min(fromMs, toMs), ...within, toMs].toSorted((a, b) => a - b);
+  return times.reduce((most, atMs, at) => Math.max(most, atMs - (times[at - 1] ?? atMs)), 0);
 }
 
 function outcomeOf(
   deployment: Deployment,
   instances: readonly Instance[],
-  { fromMs, toMs }: { fromMs: number; toMs: number },
+  span: Span,
   unfinished: string[],
 ): Outcome {
   const repeats = (kind: "started" | "done") => {
@@ -101,15 +121,15 @@ function outcomeOf(
     return events.map(({ id }) => `${kind} ${id}`);
   };
   const ended = new Set(deployment.events("ended").map(({ pid }) => pid));
-  const done = deployment.events("done").map(({ atMs }) => atMs);
-  const times = [
-    Math.min(fromMs, toMs),
-    ...done.filter((atMs) => atMs > fromMs && atMs < toMs),
-    toMs,
-  ];
-  times.sort((a, b) => a - b);
+  const done = deployment.events("done");
+  const pauses = [...new Set(done.map(kindOf))].map((kind) =>
+    longestPause(
+      done.filter((event) => kindOf(event) === kind),
+      span,
+    ),
+  );
   return {
-    pauseMs: times.reduce((most, atMs, at) => Math.max(most, atMs - (times[at - 1] ?? atMs)), 0),
+    pauseMs: Math.max(0, ...pauses),
     stopMs: Math.max(...instances.map(({ stopMs }) => stopMs)),
     done: done.length,
     faults: {

@@ -13,9 +13,9 @@ export interface Row {
   readonly members?: number;
   /** Programs that start first, and keep running. */
   readonly servers?: readonly string[];
-  /** A program that starts last and submits work, unless `program` calls `load` itself. */
-  readonly load?: string;
-  /** Starts PostgreSQL, and passes its `DATABASE_URL`. */
+  /** Programs that start last and submit work, unless `program` calls `load` itself. */
+  readonly loads?: readonly string[];
+  /** Whether the row is skipped without PostgreSQL. */
   readonly needsPostgres?: boolean;
   /** The documented outcome of an overlapping start, if the two processes cannot both run. */
   readonly overlap?: "in-use" | "fenced";
@@ -27,11 +27,11 @@ export interface Row {
     readonly reason: string;
   };
   prepare?(deployment: Deployment): Promise<void>;
-  environment?(ports: readonly number[], start: number): Environment;
+  environment?(ports: readonly number[]): Environment;
 }
 
 const CLUSTER = { members: 3, overlap: "in-use" } as const;
-const QUEUE = { servers: ["queue-node.mjs"], load: "queue-load.mjs" };
+const QUEUE = { servers: ["queue-node.mjs"], loads: ["queue-load.mjs"] };
 const POSTGRES = {
   needsPostgres: true,
   async prepare({ environment }: Deployment) {
@@ -41,12 +41,19 @@ const POSTGRES = {
   },
 };
 
+const REFUSED = {
+  kind: "failed",
+  matching: /: ECONNREFUSED: /,
+  order: "stop first",
+  reason: "The port refuses connections until the successor listens. Nothing was sent.",
+} as const;
+
 export const ROWS: readonly Row[] = [
   {
     name: "transport",
     page: "reference/transport.md",
     program: "transport.mjs",
-    load: "transport-load.mjs",
+    loads: ["transport-load.mjs"],
   },
   {
     name: "replicate() node",
@@ -79,7 +86,7 @@ export const ROWS: readonly Row[] = [
     name: "kv node",
     page: "reference/kv.md",
     program: "kv-node.mjs",
-    load: "kv-client.mjs",
+    loads: ["kv-client.mjs"],
     ...CLUSTER,
   },
   {
@@ -100,7 +107,14 @@ export const ROWS: readonly Row[] = [
     },
   },
   {
-    name: "election loop",
+    name: "election",
+    page: "reference/distributed-lock.md",
+    program: "election.mjs",
+    members: 2,
+    ...POSTGRES,
+  },
+  {
+    name: "election in a loop",
     page: "reference/distributed-lock.md",
     program: "election-loop.mjs",
     members: 2,
@@ -122,7 +136,8 @@ export const ROWS: readonly Row[] = [
     page: "reference/load-balancer-http.md",
     program: "proxy.mjs",
     servers: ["backend.mjs"],
-    load: "proxy-load.mjs",
+    loads: ["proxy-load.mjs"],
+    exception: REFUSED,
   },
   { name: "job worker", page: "reference/message-queue-jobs.md", program: "worker.mjs", ...QUEUE },
   { name: "subscriber", page: "reference/message-queue.md", program: "subscriber.mjs", ...QUEUE },
@@ -136,14 +151,28 @@ export const ROWS: readonly Row[] = [
     name: "saga",
     page: "reference/transactions-sagas.md",
     program: "saga.mjs",
+    environment: () => ({ GRACE_MS: 10_000 }),
     ...QUEUE,
     ...POSTGRES,
+  },
+  {
+    name: "saga that is aborted",
+    page: "reference/transactions-sagas.md",
+    program: "saga.mjs",
+    environment: () => ({ GRACE_MS: 0 }),
+    ...QUEUE,
+    ...POSTGRES,
+    exception: {
+      kind: "repeated",
+      matching: /^started /,
+      reason: "A step that was aborted runs again, with the same key.",
+    },
   },
   {
     name: "stream run on files",
     page: "reference/stream.md",
     program: "stream-files.mjs",
-    load: "stream-files-load.mjs",
+    loads: ["stream-files-load.mjs"],
     overlap: "in-use",
   },
   {
@@ -165,7 +194,7 @@ export const ROWS: readonly Row[] = [
     name: "MapReduce worker",
     page: "reference/mapreduce-cluster.md",
     program: "mapreduce-worker.mjs",
-    load: "mapreduce-master.mjs",
+    loads: ["mapreduce-master.mjs"],
     exception: {
       kind: "repeated",
       matching: / map-/,
@@ -177,6 +206,20 @@ export const ROWS: readonly Row[] = [
     page: "reference/file-system-webhdfs.md",
     program: "webhdfs.mjs",
     servers: ["file-system-node.mjs"],
-    load: "webhdfs-load.mjs",
+    loads: ["webhdfs-load.mjs"],
+  },
+  {
+    name: "service of the guide",
+    page: "shut-down-and-deploy.md",
+    program: "service.mts",
+    servers: ["queue-node.mjs", "service-backend.mjs"],
+    loads: ["queue-load.mjs", "proxy-load.mjs"],
+    environment: (ports) => ({
+      PORT: ports[0]!,
+      BACKEND: `http://127.0.0.1:${ports[2]}`,
+      QUEUE: `127.0.0.1:${ports[3]}`,
+    }),
+    ...POSTGRES,
+    exception: REFUSED,
   },
 ];

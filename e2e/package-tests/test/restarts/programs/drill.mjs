@@ -59,14 +59,15 @@ let lanes = 0;
  * receives its `lane`, its `count` in that lane, and an `id`. SIGTERM starts one last call of each,
  * so that the program's own handler always finds calls in flight.
  *
- * @param success The event that a successful call records.
+ * @param options.success The event that a successful call records.
+ * @param options.prefix The start of each ID.
  * @returns The calls in flight.
  */
-export function load(calls, success = "done") {
+export function load(calls, { success = "done", prefix = "" } = {}) {
   const pending = new Set();
   let isStopping = false;
   async function runLane(call) {
-    const lane = `${process.pid}-${lanes++}`;
+    const lane = `${prefix}${process.pid}-${lanes++}`;
     let count = 0;
     do {
       const id = `${lane}-${++count}`;
@@ -91,7 +92,7 @@ export function load(calls, success = "done") {
 
 /** Reports that the program is ready, once its synchronous code has set its SIGTERM handler. */
 export function ready() {
-  setImmediate(() => record("ready"));
+  setImmediate(() => console.log("ready"));
 }
 
 export async function until(isMet) {

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { addresses, failOver, load, ready } from "./drill.mjs";
+import { addresses, load, ready } from "./drill.mjs";
 
-const send = (id, options) =>
-  failOver(["ECONNREFUSED"], async () => {
-    const response = await fetch(`http://${addresses[0]}/${id}`, options);
-    assert.equal(await response.text(), "ok");
-  });
+async function send(id, options) {
+  const response = await fetch(`http://${addresses[0]}/${id}`, options);
+  assert.equal(await response.text(), "ok");
+}
 load([({ id }) => send(id), ({ id }) => send(id, { method: "POST", body: "soup" })]);
 ready();

@@ -7,5 +7,5 @@ async function publish({ id }) {
   await sleep(50);
   committed(await orders.publish({ value: id }));
 }
-load([publish], "submitted");
+load([publish], { success: "submitted", prefix: "order:" });
 ready();

@@ -13,25 +13,29 @@ const tx = createTransactions({
 const order = tx.saga("order", (steps) =>
   steps
     .step("reserve", {
-      run: ({ key }) => work(key),
+      run: ({ key, signal }) => work(key, signal),
       compensate: ({ key }) => record("failed", key),
     })
-    .pivot("charge", { run: ({ key }) => work(key) }),
+    .pivot("charge", { run: ({ key, signal }) => work(key, signal) }),
 );
 await tx.start();
 
 const queue = connectMessageQueue({ nodes: [serverAddress] });
-const worker = queue
-  .topic("orders")
-  .work({ group: "fulfil", concurrency: 20 }, async ({ value, signal }) => {
-    const { kind } = await order.run(value, value, { signal });
-    record(kind === "finished" ? "done" : "failed", value, kind);
-  });
+const limits = neverExpiring("sessionTimeoutMs", "rebalanceTimeoutMs");
+const options = {
+  group: "fulfil",
+  concurrency: 20,
+  graceMs: Number(process.env.GRACE_MS),
+  ...limits,
+};
+const worker = queue.topic("orders").work(options, async ({ value, signal }) => {
+  const { kind } = await order.run(value, value, { signal });
+  record(kind === "finished" ? "done" : "failed", value, kind);
+});
 ready();
 
-process.once("SIGTERM", async () => {
-  await worker.stop();
-  await tx.stop();
-  await queue.stop();
-  await pool.end();
-});
+process.once("SIGTERM", () => void worker.stop());
+await worker.done;
+await tx.stop();
+await queue.stop();
+await pool.end();

@@ -3,7 +3,9 @@ import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { appendFile } from "node:fs/promises";
 import { load, ready, record } from "./drill.mjs";
 
-load([({ id }) => appendFile("orders/log", `${JSON.stringify({ id })}\n`)], "submitted");
+load([({ id }) => appendFile("orders/log", `${JSON.stringify({ id })}\n`)], {
+  success: "submitted",
+});
 ready();
 
 mkdirSync("output", { recursive: true });

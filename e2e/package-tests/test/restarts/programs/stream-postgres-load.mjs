@@ -7,7 +7,7 @@ const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 await pool.query(`CREATE TABLE orders (id text PRIMARY KEY);
   ALTER TABLE orders REPLICA IDENTITY FULL;
   CREATE TABLE history (id text)`);
-load([({ id }) => pool.query("INSERT INTO orders VALUES ($1)", [id])], "submitted");
+load([({ id }) => pool.query("INSERT INTO orders VALUES ($1)", [id])], { success: "submitted" });
 ready();
 
 for (;;) {

@@ -1,0 +1,11 @@
+import { createServer } from "node:http";
+import { ports, ready, record, work } from "./drill.mjs";
+
+createServer(async ({ url, headers }, response) => {
+  const key = headers["idempotency-key"];
+  await work(key ?? url);
+  if (url === "/charge") record("done", key.replace("/charge", ""));
+  if (url === "/sweep") record("done", `sweep:${key}`);
+  if (url === "/cancel") record("failed", key, "the saga was compensated");
+  response.end("ok");
+}).listen(ports[2], "127.0.0.1", ready);
