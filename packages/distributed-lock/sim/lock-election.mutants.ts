@@ -10,8 +10,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "calls on stopped locks never yield to the event loop",
       file: `${SRC}/acquire/acquirer.ts`,
-      original: "++this.#rejections > MAX_PROMPT_REJECTIONS",
-      planted: "this.#rejections > MAX_PROMPT_REJECTIONS",
+      original: "calls <= MAX_PROMPT_REJECTIONS",
+      planted: "calls > 0",
     },
     {
       bug: "stop() waits for calls that were made after it",

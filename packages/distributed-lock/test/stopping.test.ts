@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it, vi } from "vitest";
-import { type HeldLock, whileLeading } from "../src/index.ts";
+import { createLocks, type HeldLock, type Locks, whileLeading } from "../src/index.ts";
 import { LockWorld, TTL_MS } from "./lock-world.ts";
 
 const DRAIN_MS = 3 * TTL_MS;
@@ -113,6 +113,37 @@ describe("stop", () => {
     await stopping;
     await lost;
     expect(await world.store.contenders("m", 1)).toEqual([]);
+  });
+});
+
+describe("calls on stopped locks", () => {
+  /** Returns, for each timer that the calls have waited for, whether it keeps the process alive. */
+  async function timersOf(call: (locks: Locks, number: number) => Promise<unknown>) {
+    const timers = [];
+    const setTimer = (_ms, fire) => {
+      const at = timers.push(true) - 1;
+      queueMicrotask(fire);
+      return { cancel() {}, setKeepsAlive: (keepsAlive) => void (timers[at] = keepsAlive) };
+    };
+    const clock = { now: () => 0, wallTime: () => 0, setTimer };
+    const locks = createLocks(new LockWorld().store, {}, { clock });
+    await locks.stop();
+    for (let number = 0; number < 102; number++) {
+      await expect(call(locks, number)).rejects.toMatchObject({ code: "stopped" });
+    }
+    return timers;
+  }
+
+  it("yield in a loop, and keep the process alive until they reject", async () => {
+    expect(await timersOf((locks, at) => locks.mutex(`m${at}`).tryAcquire())).toEqual([true, true]);
+  });
+
+  it("let the process exit if a candidate never leaves its loop", async () => {
+    expect(await timersOf((locks) => locks.election("e").run(() => {}))).toEqual([false, false]);
+  });
+
+  it("reject immediately in any number of elections", async () => {
+    expect(await timersOf((locks, at) => locks.election(`e${at}`).campaign())).toEqual([]);
   });
 });
 

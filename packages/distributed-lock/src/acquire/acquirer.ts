@@ -23,8 +23,8 @@ type SessionOptions = Pick<AcquireOptions, "ttlMs" | "lockDelayMs">;
 /** Time that a caller whose wait failed waits for the store to remove it from the queue. */
 const LEAVE_TIMEOUT_MS = 500;
 /**
- * Calls that are rejected immediately because the locks have stopped or their signal has aborted.
- * Further ones wait for a timer, so that a loop that repeats them cannot starve the event loop.
+ * Calls that are rejected immediately after `stop`. Further ones wait for a timer, so that a loop
+ * that repeats them cannot starve the event loop.
  */
 const MAX_PROMPT_REJECTIONS = 100;
 
@@ -39,8 +39,9 @@ export class Acquirer {
   readonly #watchers: PermitWatchers;
   readonly #tries = new TryTurns();
   readonly #longWaits: LongWaits;
+  /** Calls since `stop`, by the name of the election. All other locks share the name "". */
+  readonly #lateCalls = new Map<string, number>();
   #stopped: Promise<void> | undefined;
-  #rejections = 0;
 
   constructor(env: LockEnv, options: Required<LocksOptions>) {
     this.env = env;
@@ -137,13 +138,9 @@ export class Acquirer {
       const message = `too many callers are waiting for locks (maxWaiting is ${maxWaiting})`;
       throw new LockError("overloaded", message);
     }
+    if (this.#stopping.aborted) await this.#paceLateCall(kind === "election" ? queue : "");
     // A caller that does not wait is bounded by the request timeout instead.
     const wait = this.startWait(queue, waitMs > 0 ? waitMs : Infinity, signal);
-    if (wait.aborted && ++this.#rejections > MAX_PROMPT_REJECTIONS) {
-      // A candidate that still campaigns is in an endless loop, which must not prevent the exit.
-      const keepsAlive = kind !== "election" || !this.#stopping.aborted;
-      await new Promise<void>((resolve) => clock.setTimer(1, resolve).setKeepsAlive?.(keepsAlive));
-    }
     const warning = advice && this.#longWaits.watch(wait, advice);
     const startedAtMs = clock.now();
     meter.waiting++;
@@ -158,6 +155,16 @@ export class Acquirer {
       warning?.cancel();
       wait[Symbol.dispose]();
     }
+  }
+
+  /** A candidate that keeps campaigning is in an endless loop, which must not prevent the exit. */
+  async #paceLateCall(election: string): Promise<void> {
+    const calls = (this.#lateCalls.get(election) ?? 0) + 1;
+    this.#lateCalls.set(election, calls);
+    if (calls <= MAX_PROMPT_REJECTIONS) return;
+    await new Promise<void>((resolve) => {
+      this.env.clock.setTimer(1, resolve).setKeepsAlive?.(election === "");
+    });
   }
 
   /** Gets all locks or none, without waiting for a holder. */
