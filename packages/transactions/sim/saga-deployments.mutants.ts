@@ -28,7 +28,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "stop() does not wait for the releases after its deadline",
       file: `${SRC}/saga-environment.ts`,
-      original: "await pause(this.clock, RELEASE_TIMEOUT_MS, [], this.#releases.settled());",
+      original: "await pause(this.clock, RELEASE_TIMEOUT_MS, [], releases.settled());",
       planted: "",
     },
     {

@@ -167,10 +167,18 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     this.#running = undefined;
     const deadline = new AbortController();
     const sagas = this.#sagas.drain(deadline.signal);
-    await pause(clock, callTimeoutMs, [], Promise.allSettled([this.#inFlight.settled(), sagas]));
+    let isDrained = false;
+    const drained = Promise.allSettled([this.#inFlight.settled(), sagas]);
+    await pause(
+      clock,
+      callTimeoutMs,
+      [],
+      drained.then(() => (isDrained = true)),
+    );
+    const isLate = !isDrained;
     deadline.abort();
-    await sagas;
-    this.#warnOfUnfinishedWork();
+    const unreleased = await sagas;
+    if (isLate || unreleased > 0) this.#warnOfUnfinishedWork(unreleased);
   }
 
   /** Same as `stop`. */
@@ -290,15 +298,15 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     await this.#deadline(participant, () => participants[participant]!.finish(branch, as));
   }
 
-  #warnOfUnfinishedWork(): void {
+  #warnOfUnfinishedWork(unreleased: number): void {
     const { name, callTimeoutMs } = this.#settings;
     const { running: transactions, sagas: byName } = this.metrics();
-    const sagas = Object.values(byName).reduce((sum, { running }) => sum + running, 0);
+    const sagas = Object.values(byName).reduce((sum, { running }) => sum + running, unreleased);
     if (transactions + sagas === 0) return;
     const message =
-      `stop() of ${name} waited for callTimeoutMs (${callTimeoutMs} ms), and work is still running ` +
-      `(transactions: ${transactions}, sagas: ${sagas}). If this process exits now, the others ` +
-      "wait up to overdueMs before they recover it";
+      `stop() of ${name} left unfinished work (transactions: ${transactions}, sagas: ${sagas}), ` +
+      "for which other processes wait up to overdueMs if this one exits now; callTimeoutMs, " +
+      `which is ${callTimeoutMs}, can extend the wait`;
     emitWarning("QUORATE_DRAIN_INCOMPLETE", message, { coordinator: name });
   }
 

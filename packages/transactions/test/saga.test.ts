@@ -592,15 +592,54 @@ describe("a planned end", () => {
     expect(await release().tx.openSagas()).toMatchObject([{ state: "waiting" }]);
   });
 
-  it("reports a release that fails, and leaves the claim to expire", async () => {
+  it("leaves the claim to expire if the release fails", async () => {
     const store = records.decisions();
     const tx = await abortInFlight({
       decide: (written, text) =>
         text === "released" ? fail("down")() : store.decide(written, text),
     });
-    expect(reported).toEqual(["down"]);
+    expect(reported).toEqual([]);
     expect(await tx.openSagas()).toMatchObject([{ state: "running" }]);
     expect(await release().run()).toMatchObject({ kind: "finished" });
+  });
+
+  it("waits one second for a release that hangs, and reports it", async () => {
+    const store = records.decisions();
+    const tx = await abortInFlight({
+      decide: (written, text) =>
+        text === "released" ? new Promise(() => {}) : store.decide(written, text),
+    });
+    const stopped = tx.stop();
+    await advance(1_100);
+    await stopped;
+    expect(warnings).toEqual([expect.stringContaining("sagas: 1")]);
+  });
+
+  it("waits for releases as long as they make progress", async () => {
+    const store = records.decisions();
+    let delayMs = 0;
+    const { tx, saga } = release(TRIP, {
+      async decide(written, text) {
+        if (text === "released") await slow((delayMs += 700))();
+        return store.decide(written, text);
+      },
+    });
+    const abort = new AbortController();
+    bodies["flight"] = untilAborted;
+    for (const id of "abcde") saga.run(id, undefined, { signal: abort.signal }).catch(() => {});
+    await advance(0);
+    abort.abort();
+    await until(tx.stop());
+    expect([keys("released").length, warnings]).toEqual([5, []]);
+  });
+
+  it("does not warn of a transaction that starts during a quick stop", async () => {
+    const tx = coordinator();
+    void tx.run(slow(100));
+    const stopped = tx.stop();
+    void tx.run(slow(5_000));
+    await until(stopped);
+    expect(warnings).toEqual([]);
   });
 
   it("names the option if a step outlasts stop(), and keeps its claim", async () => {
@@ -609,7 +648,7 @@ describe("a planned end", () => {
     const running = saga.run("t1", undefined);
     await advance(0);
     await until(tx.stop());
-    expect(warnings).toEqual([expect.stringMatching(/callTimeoutMs \(10000 ms\).*sagas: 1\)/)]);
+    expect(warnings).toEqual([expect.stringMatching(/sagas: 1\).*callTimeoutMs, which is 10000/)]);
     expect(await tx.openSagas()).toMatchObject([{ state: "running" }]);
     expect(await until(running)).toMatchObject({ kind: "finished" });
   });

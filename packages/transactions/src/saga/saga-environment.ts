@@ -31,7 +31,7 @@ export type LazySignal<Signal = AbortSignal> = () => Signal;
 const BACKOFF = { minBackoffMs: 100, maxBackoffMs: 30_000 };
 /** Time for which one failing call to the store is retried. The saga then stays open. */
 const STORE_RETRY_MS = 15 * 60_000;
-/** Time that `drain` waits after its deadline for the release of claims. */
+/** Time that `drain` waits for releases without any progress, and after its deadline. */
 const RELEASE_TIMEOUT_MS = 1_000;
 /** SQLSTATE classes for invalid data, missing tables or rights, and exceeded limits. */
 const PERMANENT_SQL_STATE = /^(22|42|54)[0-9A-Z]{3}$/;
@@ -152,26 +152,30 @@ export class SagaEnvironment {
     return this.#inFlight.track(work);
   }
 
-  /** Same as `track` for the release of a claim. If that fails, the claim expires. */
+  /** Makes `drain` wait for the release of a claim. If that fails, the claim expires. */
   trackRelease(release: Promise<void>): void {
-    this.track(this.#releases.track(release)).catch((error: unknown) => {
-      if (!this.stopped.aborted) this.report(error);
-    });
+    void this.#releases.track(release);
   }
 
   /**
    * Waits for the tracked work until `deadline` aborts. It then aborts `stopped`, and waits for the
-   * releases of the sagas that this has ended.
+   * releases. Resolves to the number of those that are still in flight.
    */
-  async drain(deadline: AbortSignal): Promise<void> {
+  async drain(deadline: AbortSignal): Promise<number> {
+    const releases = this.#releases;
     void this.track(this.takeovers.stop());
     while (this.#inFlight.size > 0 && !deadline.aborted) {
       await unlessAborted(deadline, this.#inFlight.settled()).catch(() => {});
     }
     this.#stopped.abort(new TransactionsError("unavailable", "the coordinator has stopped"));
-    if (this.#inFlight.size === 0) return;
-    await pause(this.clock, 0);
-    await pause(this.clock, RELEASE_TIMEOUT_MS, [], this.#releases.settled());
+    // The sagas that this has ended start their releases.
+    if (this.#inFlight.size > 0) await pause(this.clock, 0);
+    for (let before = Infinity; releases.size > 0 && releases.size < before;) {
+      before = releases.size;
+      await pause(this.clock, RELEASE_TIMEOUT_MS, [], releases.settled());
+      if (deadline.aborted) break;
+    }
+    return releases.size;
   }
 }
 

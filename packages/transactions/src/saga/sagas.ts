@@ -160,13 +160,14 @@ export class Sagas {
   /**
    * Waits until `deadline` aborts for calls of `run`, and for the steps that recovery has in
    * flight. Recovery starts no further step. Calls of `run` continue after the deadline, but
-   * retry nothing.
+   * retry nothing. Resolves to the number of claims whose release is still in flight.
    */
-  async drain(deadline: AbortSignal): Promise<void> {
+  async drain(deadline: AbortSignal): Promise<number> {
     this.#queued.clear();
     this.#stopping.abort();
-    await this.#environment.drain(deadline);
+    const unreleased = await this.#environment.drain(deadline);
     this.#stopping = sharedController();
+    return unreleased;
   }
 
   /** Lists the open sagas of all processes, the oldest first. */
