@@ -14,7 +14,7 @@ import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
 import { SourceOrder } from "./source-order.ts";
-import type { StateSender, StateToSend } from "./state-sender.ts";
+import { STALLED_TRANSFER_MS, type StateSender, type StateToSend } from "./state-sender.ts";
 import type { StopRecordFile } from "./stop-record.ts";
 import {
   membersWithAllServedCalls,
@@ -59,6 +59,8 @@ export class StateSync {
   readonly #sources = new SourceOrder(REQUEST_TIMEOUT_MS);
   #nextPollMs = 0;
   #nextRepairMs = 0;
+  /** The longest rest after a repair that fails. */
+  #maxFailedRestMs = STALLED_TRANSFER_MS;
   /** Whether a state was installed during the last repair that this node served. */
   #hasRepaired = false;
   #lastCopyMs = -Infinity;
@@ -114,6 +116,7 @@ export class StateSync {
   /** Call this whenever the state is replaced. */
   replaced(): void {
     this.#lastCopyMs = this.#parts.clock.now();
+    this.#maxFailedRestMs = STALLED_TRANSFER_MS;
     this.#sources.resetDeadline();
     this.#tryMigration();
   }
@@ -308,11 +311,23 @@ export class StateSync {
       this.sendTrustedState(hold).then(
         () => {
           this.#hasRepaired = this.#lastCopyMs >= startedMs;
-          this.#nextRepairMs = clock.now() + REST_FACTOR * (clock.now() - startedMs);
+          this.#nextRepairMs = clock.now() + this.#restAfter(clock.now() - startedMs);
         },
         (error: unknown) => readiness.stop(error as Error),
       );
     }
     return SOURCE.trusted;
+  }
+
+  /**
+   * A failed repair may have lasted as long as an outage, which says nothing about the cost of the
+   * next. Its rest therefore has a limit, which doubles for as long as repairs keep failing.
+   */
+  #restAfter(durationMs: number): number {
+    const fullMs = REST_FACTOR * durationMs;
+    if (this.#hasRepaired) return fullMs;
+    const restMs = Math.min(fullMs, this.#maxFailedRestMs);
+    this.#maxFailedRestMs = Math.max(this.#maxFailedRestMs, 2 * restMs);
+    return restMs;
   }
 }

@@ -3,9 +3,13 @@ import { pause } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { A, B, C, createLab, soupOf } from "./lab.ts";
 
-/** Starts three nodes. Each proposal first waits for `delayMs`, and is rejected if `isCutOff`. */
+/**
+ * Starts three nodes. Each proposal first waits for `delayMs`, and is rejected if `isCutOff`. The
+ * nodes in `stalled` can begin a transfer, but not send its parts.
+ */
 async function startCluster(consensus: Consensus) {
   const faults = new Map<string, { delayMs: number; isCutOff?: true }>();
+  const stalled = new Set<string>();
   const copies: string[] = [];
   const createNode: Consensus["createNode"] = (options, dependencies) => {
     const node = consensus.createNode(options, dependencies);
@@ -17,6 +21,9 @@ async function startCluster(consensus: Consensus) {
       const fault = faults.get(nodeId);
       if (fault) await pause(lab.clock, fault.delayMs);
       if (fault?.isCutOff) return { kind: "rejected", reason: "not-leader" };
+      if (stalled.has(nodeId) && Buffer.from(command).includes("frame")) {
+        return { kind: "rejected", reason: "not-leader" };
+      }
       if (Buffer.from(command).includes("install")) copies.push(nodeId);
       return propose(command, ...rest);
     };
@@ -33,7 +40,8 @@ async function startCluster(consensus: Consensus) {
   const odd = nodes.find((node) => !node.status().isLeader)!;
   // The first checkpoint must come from another node.
   faults.set(odd.address, { delayMs: 0, isCutOff: true });
-  return { ...lab, faults, copies, odd, sources: nodes.filter((node) => node !== odd) };
+  const sources = nodes.filter((node) => node !== odd);
+  return { ...lab, faults, stalled, copies, odd, sources };
 }
 
 export function sourceCases(consensus: Consensus): void {
@@ -64,5 +72,36 @@ export function sourceCases(consensus: Consensus): void {
       await done(odd.ready({ timeoutMs: 20_000 }));
     }
     expect(copies).toEqual([sources[0]!.address, sources[0]!.address]);
+  });
+
+  test("the only source repairs a replica soon after an outage that broke off a repair", async () => {
+    const { faults, copies, odd, sources, done, clock, kill } = await startCluster(consensus);
+    const source = sources.find((node) => node.status().isLeader)!;
+    await kill(sources.find((node) => node !== source)!.address);
+    await done(source.actions.run(odd.address));
+    faults.set(source.address, { delayMs: 30_000, isCutOff: true });
+    await clock.advance(20_000);
+    expect(odd.status().isReady).toBe(false);
+    faults.delete(source.address);
+    await done(odd.ready({ timeoutMs: 30_000 }));
+    expect(copies).toEqual([source.address]);
+    expect(odd.readLocal(soupOf)).toBe(11);
+  });
+
+  test("repairs that keep failing leave most of the time to actions", async () => {
+    const { stalled, copies, odd, sources, done, clock, kill } = await startCluster(consensus);
+    const source = sources.find((node) => node.status().isLeader)!;
+    await kill(sources.find((node) => node !== source)!.address);
+    stalled.add(source.address);
+    await done(source.actions.run(odd.address));
+    await clock.advance(60_000);
+    let suspendedSeconds = 0;
+    for (let second = 0; second < 100; second++) {
+      await clock.advance(1_000);
+      if (source.explain().join().includes("actions are suspended")) suspendedSeconds++;
+    }
+    expect(copies).toEqual([]);
+    expect(suspendedSeconds).toBeGreaterThan(0);
+    expect(suspendedSeconds).toBeLessThan(30);
   });
 }
