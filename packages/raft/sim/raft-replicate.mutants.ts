@@ -100,8 +100,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "replicate() stops without finishing its reads",
       file: "packages/replication/src/replicate/replicated-node.ts",
-      original: "[calls.drained, ...this.#readiness.pending]",
-      planted: "[calls.drained]",
+      original: "!readiness.isDraining && !sender.isSending",
+      planted: "!sender.isSending",
     },
   ],
 };

@@ -27,7 +27,11 @@ interface FailedSearch {
 export class Readiness {
   readonly #parts: Parts;
   readonly #waiters: Waiters;
-  readonly #pending = new Set<Promise<unknown>>();
+  readonly #onSettled = (): void => {
+    if (--this.#pending === 0 && this.#isStopping) this.notify();
+  };
+  /** The number of tracked operations that have not settled. */
+  #pending = 0;
   #isCaughtUp = false;
   #hasStartedOutdated = false;
   #hasMigrationPassed = false;
@@ -149,17 +153,22 @@ export class Readiness {
     return this.track(start());
   }
 
-  /** Makes a stop wait for an operation. */
+  /** Same as `accept`, but a node that is not readable yet has no work to finish. */
+  acceptRead<Result>(start: () => Promise<Result>): Promise<Result> {
+    this.requireRunning();
+    return this.isReadable ? this.track(start()) : start();
+  }
+
+  /** Makes a stop wait for an operation. Its rejection then counts as handled, so await it. */
   track<Result>(operation: Promise<Result>): Promise<Result> {
-    const remove = (): boolean => this.#pending.delete(operation);
-    this.#pending.add(operation);
-    operation.then(remove, remove);
+    this.#pending++;
+    operation.then(this.#onSettled, this.#onSettled);
     return operation;
   }
 
-  /** The tracked operations that have not settled. */
-  get pending(): Iterable<Promise<unknown>> {
-    return this.#pending;
+  /** Whether a stop has begun, and a tracked operation has not settled. */
+  get isDraining(): boolean {
+    return this.#isStopping && this.#pending > 0;
   }
 
   /** Re-evaluates the conditions of all waits. */

@@ -279,7 +279,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   }
 
   #read<Result>(use: () => Result, options?: WaitOptions): Promise<Result> {
-    return this.#readiness.accept(() => this.#running.reads.confirmed(use, options));
+    return this.#readiness.acceptRead(() => this.#running.reads.confirmed(use, options));
   }
 
   readLocal<Result>(query: (state: State) => Result): Result {
@@ -293,14 +293,8 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   async ready(options?: WaitOptions): Promise<void> {
     const readiness = this.#readiness;
     const checked = validate.options("ready", options, WAIT_RULES);
-    readiness.requireRunning();
-    const ready = this.#running.reads.latest(
-      () => {},
-      checked,
-      () => readiness.isHopeless,
-    );
-    // A node that is still starting has no work to finish.
-    await (readiness.isReadable ? readiness.track(ready) : ready);
+    const givesUp = (): boolean => readiness.isHopeless;
+    await readiness.acceptRead(() => this.#running.reads.latest(() => {}, checked, givesUp));
   }
 
   onChange(listener: (event: never) => void, options?: { readonly eachAction: true }): () => void {
@@ -386,8 +380,8 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     await this.stop();
   }
 
-  remove(address: NetworkAddress, options?: RemoveOptions): Promise<void> {
-    return this.#readiness.track(this.#running.member.remove(address, options));
+  async remove(address: NetworkAddress, options?: RemoveOptions): Promise<void> {
+    await this.#readiness.track(this.#running.member.remove(address, options));
   }
 
   async backup(path: string): Promise<void> {
@@ -480,18 +474,13 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     const { clock } = this.#settings;
     const { calls, sender, server } = this.#running;
     const deadlineMs = clock.now() + DRAIN_MS;
-    let isSettled = false;
-    const settled = Promise.allSettled([calls.drained, ...this.#readiness.pending]);
-    await pause(
-      clock,
-      DRAIN_MS,
-      [],
-      settled.then(() => (isSettled = true)),
-    );
+    const readiness = this.#readiness;
+    await pause(clock, DRAIN_MS, [], readiness.track(calls.drained));
     // An unfinished transfer would suspend the calls of the other nodes.
-    const isIdle = (): boolean => !sender.isSending && (server?.isIdle ?? true);
-    await this.#readiness.until(isIdle, deadlineMs);
-    return isSettled && isIdle();
+    const isIdle = (): boolean =>
+      !readiness.isDraining && !sender.isSending && (server?.isIdle ?? true);
+    await readiness.until(isIdle, deadlineMs);
+    return isIdle();
   }
 
   #failed(error: ReplicationError): void {

@@ -1,5 +1,5 @@
 import type { Consensus } from "@quorate/replication/member";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { A, createLab, type Node, soupOf } from "./lab.ts";
 
 const READS: Record<string, (node: Node) => Promise<unknown>> = {
@@ -64,12 +64,39 @@ export function stopCases(consensus: Consensus): void {
     });
   });
 
-  test("stop() does not wait for ready() on a node that has never been ready", async () => {
-    const { start, done, clock } = createLab(consensus);
-    const node = await start(A);
+  test.each(Object.entries(READS).filter(([name]) => name !== "backup"))(
+    "stop() does not wait for %s on a node that has never been ready",
+    async (_, read) => {
+      const { start, done, clock } = createLab(consensus, options);
+      const node = await start(A);
+      const startMs = clock.now();
+      const [outcome] = await done(Promise.allSettled([read(node), node.stop()]));
+      expect(outcome).toMatchObject({ reason: { code: "stopped" } });
+      expect(clock.now() - startMs).toBeLessThan(2_000);
+    },
+  );
+
+  test("leave() does not wait for reads that keep arriving", async () => {
+    const { startAll, done, clock } = createLab(consensus);
+    const node = (await startAll()).find((one) => !one.status().isLeader)!;
+    const keepReading = async (): Promise<never> => {
+      for (;;) await node.read(soupOf);
+    };
+    const readers = Promise.allSettled([keepReading(), clock.advance(2).then(keepReading)]);
+    await done(node.ready());
     const startMs = clock.now();
-    const [outcome] = await done(Promise.allSettled([node.ready(), node.stop()]));
-    expect(outcome).toMatchObject({ reason: { code: "stopped" } });
+    await done(node.leave());
     expect(clock.now() - startMs).toBeLessThan(2_000);
+    await done(readers);
+  });
+
+  test("a failed remove() that nobody awaits is an unhandled rejection", async () => {
+    const [node] = await createLab(consensus).startAll();
+    const reason = await new Promise((resolve) => {
+      process.on("unhandledRejection", resolve);
+      onTestFinished(() => void process.off("unhandledRejection", resolve));
+      void node.remove("b:0x");
+    });
+    expect(reason).toMatchObject({ code: "invalid-option" });
   });
 }
