@@ -1,6 +1,8 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
+import { systemClock } from "@quorate/runtime";
+import { VirtualClock } from "@quorate/runtime/testing";
 import { request } from "undici";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { serveWebHdfs } from "../src/webhdfs/serve-webhdfs.ts";
@@ -200,12 +202,54 @@ it("serves a reused connection during stop, and asks its client to leave", async
   await stopped;
 });
 
+const QUICK = head("GET", "/?op=GETHOMEDIRECTORY");
+
+/** Starts a server in virtual time, with two connections that have been used once. */
+async function startWithClients() {
+  const clock = new VirtualClock();
+  const spies = [
+    vi.spyOn(systemClock, "now").mockImplementation(() => clock.now()),
+    vi.spyOn(systemClock, "setTimer").mockImplementation((ms, fire) => clock.setTimer(ms, fire)),
+  ];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+  // Stands in for a file system, whose store would run on the same clock.
+  const fs = new Proxy({}, { get: () => async (_path, body) => body && text(body) });
+  const server = await serveWebHdfs(fs, { port: 0 });
+  onTestFinished(() => server.close());
+  const clients = [rawConnection(server.port), rawConnection(server.port)];
+  for (const { exchange } of clients) await exchange(QUICK);
+  return { port: server.port, stop: () => server.stop(), clock, clients };
+}
+
+it.each([
+  [100, 0],
+  [0, 100],
+])("stops a server that has been idle for %i ms after %i ms", async (idleMs, waitMs) => {
+  const { stop, clock } = await startWithClients();
+  await clock.advance(idleMs);
+  const stopped = stop();
+  await clock.advance(waitMs);
+  await expect(stopped).resolves.toBeUndefined();
+});
+
+it("closes idle connections after one second of a stop, although an upload continues", async () => {
+  const { port, stop, clock, clients } = await startWithClients();
+  const upload = await startUpload(port, "/f", 4);
+  const stopped = stop();
+  await Promise.all([once(clients[0].socket, "close"), clock.advance(1_000)]);
+  expect(await upload.exchange("soup")).toContain("201 Created");
+  await stopped;
+});
+
 it("closes a connection that stays idle during stop, and warns only of a request that it cuts", async () => {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const patient = await startServer({ drainTimeoutMs: 600_000 });
   await rawConnection(patient.port).exchange(head("GET", "/?op=GETFILESTATUS"));
   await patient.stop();
+  const immediate = await startServer({ drainTimeoutMs: 0 });
+  await startUpload(immediate.port, "/f", 4);
+  await immediate.stop();
   expect(warn).not.toHaveBeenCalled();
 
   const impatient = await startServer({ drainTimeoutMs: 1 });

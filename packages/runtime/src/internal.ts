@@ -2,3 +2,4 @@
 export { type Cancellation, sharedSignal, unlessAborted } from "./cancellation.ts";
 export { LruMap } from "./lru-map.ts";
 export { serialQueue } from "./serial-queue.ts";
+export { stopListening } from "./stop-listening.ts";

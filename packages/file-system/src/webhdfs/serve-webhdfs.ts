@@ -4,10 +4,11 @@
  * @packageDocumentation
  */
 import { emitWarning, pause, systemClock } from "@quorate/runtime";
+import { stopListening } from "@quorate/runtime/internal";
 import { critical, describeValue, is, type OptionRules, secret } from "@quorate/runtime/options";
 import { ADDRESS, type NetworkAddress, toListenAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { type AddressInfo, isIPv6 } from "node:net";
 import { DfsError, validate } from "../dfs-error.ts";
 import type { DistributedFileSystem } from "../file-system.ts";
@@ -53,9 +54,10 @@ export interface WebHdfsServer extends AsyncDisposable {
   readonly url: string;
   readonly port: number;
   /**
-   * Stops listening, and responds with `Connection: close`. Idle connections are closed after one
-   * second, and requests in flight after `drainTimeoutMs`, with the warning
-   * `QUORATE_DRAIN_INCOMPLETE`. Resolves as soon as no connection is left.
+   * Stops listening, and responds with `Connection: close`. Idle connections are closed once the
+   * server has been idle for 100 ms, or after one second. Requests in flight are cut after
+   * `drainTimeoutMs`, with the warning `QUORATE_DRAIN_INCOMPLETE`. Resolves as soon as no
+   * connection is left.
    */
   stop(): Promise<void>;
   /** Closes all connections immediately. Files that are partly uploaded are discarded. */
@@ -64,8 +66,10 @@ export interface WebHdfsServer extends AsyncDisposable {
 
 /** A connection without traffic is closed after this long. */
 const IDLE_TIMEOUT_MS = 600_000;
-/** Time for which `stop` spares idle connections, on which a busy client is about to send. */
+/** Maximum time for which `stop` spares idle connections, on which a busy client is about to send. */
 const REUSE_WINDOW_MS = 1_000;
+/** After this long without a request or a new connection, no client counts as busy. */
+const QUIET_MS = 100;
 /** Buffer size per connection and direction. It equals one packet to a storage node. */
 const BUFFER_BYTES = 1_024 * 1_024;
 /** Fits two paths of the maximum length, with every byte percent-encoded. */
@@ -128,11 +132,15 @@ export async function serveWebHdfs(
   const inFlight = new Set<ServerResponse>();
   let closed: Promise<void> | undefined;
   let isReuseOver = false;
+  let lastActiveMs = -Infinity;
+  const noteActivity = (): void => void (lastActiveMs = systemClock.now());
+  server.on("connection", noteActivity);
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
     inFlight.add(response);
     if (closed) response.shouldKeepAlive = false;
     response.once("close", () => {
       inFlight.delete(response);
+      noteActivity();
       if (inFlight.size === 0 && isReuseOver) server.closeAllConnections();
     });
     void handleRequest(fs, handlerOptions, request, response);
@@ -149,13 +157,22 @@ export async function serveWebHdfs(
   const stop = async (): Promise<void> => {
     closed ??= stopListening(server);
     for (const response of inFlight) if (!response.headersSent) response.shouldKeepAlive = false;
-    const reuseMs = Math.min(REUSE_WINDOW_MS, drainTimeoutMs);
-    await pause(systemClock, reuseMs, [], closed);
+    const startMs = systemClock.now();
+    const reuseEndMs = startMs + Math.min(REUSE_WINDOW_MS, drainTimeoutMs);
+    let isClosed = false;
+    const emptied = closed.then(() => (isClosed = true));
+    for (;;) {
+      if (inFlight.size > 0) noteActivity();
+      const waitMs = Math.min(lastActiveMs + QUIET_MS, reuseEndMs) - systemClock.now();
+      if (isClosed || waitMs <= 0) break;
+      await pause(systemClock, waitMs, [], emptied);
+    }
     isReuseOver = true;
     server.closeIdleConnections();
-    if (inFlight.size > 0) await pause(systemClock, drainTimeoutMs - reuseMs, [], closed);
+    const remainingMs = Math.max(0, startMs + drainTimeoutMs - systemClock.now());
+    if (inFlight.size > 0) await pause(systemClock, remainingMs, [], closed);
     const cut = [...inFlight].filter(({ req }) => !req.socket.destroyed).length;
-    if (cut > 0) {
+    if (cut > 0 && drainTimeoutMs > 0) {
       const message = `the WebHDFS server cut unfinished work (requests: ${cut}); drainTimeoutMs, which is ${drainTimeoutMs}, can extend the wait`;
       emitWarning("QUORATE_DRAIN_INCOMPLETE", message);
     }
@@ -164,13 +181,4 @@ export async function serveWebHdfs(
   const { port } = server.address() as AddressInfo;
   const url = `http://${isIPv6(host) ? `[${host}]` : host}:${port}`;
   return { url, port, stop, close, [Symbol.asyncDispose]: stop };
-}
-
-/** Same as `server.close`, which would also destroy the idle connections. */
-function stopListening(server: Server): Promise<void> {
-  const closeIdleConnections = server.closeIdleConnections.bind(server);
-  server.closeIdleConnections = () => {};
-  const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-  server.closeIdleConnections = closeIdleConnections;
-  return closed;
 }
