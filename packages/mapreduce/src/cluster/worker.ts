@@ -206,19 +206,17 @@ class ClusterWorker implements Worker {
     return this.stop();
   }
 
-  /** Tries each master once. If none responds, the master detects the missing heartbeats. */
+  /** Notifies all masters concurrently. If that fails, the master detects the missing heartbeats. */
   async #leave(): Promise<void> {
     if (this.#job === undefined) return;
     const { masters, heartbeatMs } = this.#settings;
     const sync: Sync = { ...this.#state(), leaves: true };
-    for (const master of [...masters.slice(this.#master), ...masters.slice(0, this.#master)]) {
-      try {
-        await this.#transport.request(master, SYNC, encode(sync), { timeoutMs: 2 * heartbeatMs });
-        return;
-      } catch {
-        // Another master may have taken over.
-      }
-    }
+    const requests = masters.map(async (master) =>
+      this.#transport.request(master, SYNC, encode(sync), { timeoutMs: 2 * heartbeatMs }),
+    );
+    const all = Promise.allSettled(requests);
+    // If the current master does not respond, another may have taken over.
+    await requests[this.#master]!.catch(() => all);
   }
 
   async #syncLoop(): Promise<void> {

@@ -361,6 +361,27 @@ describe("a job on a cluster", () => {
       expect(master.state.workers).toEqual([]);
     }));
 
+  test("a stopping worker does not wait for one silent master before it notifies the next", () =>
+    withMachines(async (machines) => {
+      await machines.master("m1", toyPlan([[1]], 1));
+      const { runTask, started } = untilAborted();
+      const timeouts: (() => void)[] = [];
+      const worker = await machines.worker("w1", runTask, (transport) => {
+        const request = transport.request.bind(transport);
+        transport.request = (to, protocol, bytes, options) =>
+          JSON.parse(new TextDecoder().decode(bytes)).leaves
+            ? new Promise((_, reject) => {
+                timeouts.push(() => reject(new TransportError("timeout", "it is silent")));
+                if (timeouts.length === 2) for (const timeOut of timeouts) timeOut();
+              })
+            : request(to, protocol, bytes, options);
+        return transport;
+      });
+      await started;
+      await worker.stop();
+      expect(timeouts).toHaveLength(2);
+    }));
+
   test("another job's journal is rejected", () =>
     withMachines(async (machines) => {
       await machines.master("m1", toyPlan(NUMBERS, 2));
