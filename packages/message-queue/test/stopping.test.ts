@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { setLogger } from "@quorate/runtime";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { virtualQueue } from "./worker-fixtures.ts";
 
 describe.each(["a client", "a node"])("stop() of %s with a subscriber", (kind) => {
@@ -63,6 +64,18 @@ describe.each(["a client", "a node"])("stop() of %s with a subscriber", (kind) =
     expect(Math.floor(tookMs / 1_000)).toBe(2);
     expect(warnings).toEqual([expect.stringMatching(/offsets 0 to 1.*drainTimeoutMs \(2000\)/)]);
     expect(await run(batch.commit())).toEqual({ kind: "rejected" });
+  });
+
+  it.each([
+    ["prints", "closed"],
+    ["logs", "QUORATE_QUEUE_UNCOMMITTED"],
+  ])("%s that warning with the code %s", async (how, code) => {
+    const { run, stop } = await holdingBatch({ onWarning: undefined });
+    const report = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    if (how === "logs") setLogger({ warn: report, error: report });
+    onTestFinished(() => (report.mockRestore(), setLogger(undefined)));
+    await run(stop());
+    expect(report.mock.calls).toMatchObject([{ 0: { code } }]);
   });
 
   it("neither waits nor warns with drainTimeoutMs: 0", async () => {
