@@ -1,5 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { type Clock, pause } from "@quorate/runtime";
+import { stopListening } from "@quorate/runtime/internal";
 
 /** The parts of a `node:http` or `node:https` server that a drain uses. */
 export type DrainedServer = Pick<
@@ -36,16 +37,4 @@ export async function drainServer(
     server.closeIdleConnections();
   }
   return new Promise((resolve) => server.getConnections((_, count) => resolve(count ?? 0)));
-}
-
-/**
- * `close` would destroy the idle connections, on which a client may be sending its next request.
- * The `close` of `net.Server` spares them, but leaks the timer that the HTTP server checks them with.
- */
-function stopListening(server: DrainedServer): Promise<void> {
-  const { closeIdleConnections } = server;
-  server.closeIdleConnections = () => {};
-  const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-  server.closeIdleConnections = closeIdleConnections;
-  return closed;
 }

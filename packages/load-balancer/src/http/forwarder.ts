@@ -53,6 +53,8 @@ export class Forwarder {
   #onDrained: (() => void) | undefined;
   /** Resolves once every server that was passed to `drain` is empty or out of time. */
   #draining: Promise<unknown> | undefined;
+  /** The connections that outlasted the drains of their servers. If there are any, time is up. */
+  #lateConnections = 0;
   #closing: Promise<void> | undefined;
 
   /** @param listeners The functions through which a server can call this proxy directly. */
@@ -126,7 +128,7 @@ export class Forwarder {
   }
 
   close(): Promise<void> {
-    return (this.#closing ??= this.#close(0));
+    return (this.#closing ??= this.#close());
   }
 
   async drain(server: DrainedServer): Promise<void> {
@@ -134,19 +136,22 @@ export class Forwarder {
     const drained = drainServer(server, this.#context.clock, this.#settings.drainTimeoutMs, () => {
       for (const exchange of this.#inFlight.filter((one) => one.isEndless)) exchange.terminate();
     });
-    this.#draining = Promise.all([this.#draining, drained]);
-    const lateConnections = await drained;
+    const counted = drained.then((count) => (this.#lateConnections += count));
+    this.#draining = Promise.all([this.#draining, counted]);
+    await counted;
+    // By now, this includes the servers that were passed later.
     await this.#draining;
-    await (this.#closing ??= this.#close(lateConnections));
+    await this.close();
     server.closeAllConnections();
   }
 
-  /** @param lateConnections Connections that outlasted a drain. If there are any, time is up. */
-  async #close(lateConnections: number): Promise<void> {
+  async #close(): Promise<void> {
+    const { drainTimeoutMs } = this.#settings;
+    const lateConnections = this.#lateConnections;
     if (this.#inFlight.length > 0 && lateConnections === 0) {
       for (const exchange of this.#inFlight) exchange.disableKeepAlive();
       await new Promise<void>((resolve) => {
-        const timer = this.#context.clock.setTimer(this.#settings.drainTimeoutMs, resolve);
+        const timer = this.#context.clock.setTimer(drainTimeoutMs, resolve);
         this.#onDrained = () => {
           timer.cancel();
           resolve();
@@ -154,12 +159,12 @@ export class Forwarder {
       });
     }
     const requests = this.#inFlight.filter((exchange) => !exchange.isEndless).length;
-    if (requests > 0 || lateConnections > 0) {
+    if (drainTimeoutMs > 0 && (requests > 0 || lateConnections > 0)) {
       const connections = lateConnections > 0 ? `, open connections: ${lateConnections}` : "";
       emitWarning(
         "QUORATE_DRAIN_INCOMPLETE",
         `the proxy cut unfinished work (proxied requests: ${requests}${connections}); ` +
-          `drainTimeoutMs, which is ${this.#settings.drainTimeoutMs}, can extend the wait`,
+          `drainTimeoutMs, which is ${drainTimeoutMs}, can extend the wait`,
       );
     }
     for (const exchange of this.#inFlight.slice()) exchange.terminate();

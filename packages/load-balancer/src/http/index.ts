@@ -6,13 +6,13 @@
  * ```ts
  * import { createServer } from "node:http";
  * import { createLoadBalancer } from "@quorate/load-balancer";
- * import { createProxyHandler } from "@quorate/load-balancer/http";
+ * import { createProxyHandler, drainProxy } from "@quorate/load-balancer/http";
  *
  * const balancer = createLoadBalancer({ endpoints: [{ id: "a", host: "10.0.0.1", port: 8080 }] });
  * const proxy = createProxyHandler(balancer, { affinity: { cookie: "session-server" } });
  * const server = createServer();
  * proxy.attach(server);
- * server.listen(0, "127.0.0.1", () => void proxy.drain(server));
+ * server.listen(0, "127.0.0.1", () => void drainProxy(proxy, server));
  * ```
  *
  * @packageDocumentation
@@ -24,7 +24,7 @@ export type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";
 export type { ForwardingOptions, ProxyHandlerOptions } from "./options.ts";
 export {
   createProxyHandler,
-  type DrainableProxy,
+  drainProxy,
   type ReverseProxy,
   type ProxyHandler,
   type ProxyHandlerDependencies,

@@ -117,8 +117,9 @@ export interface ProxyHandlerOptions extends Pick<
   /** Timeout for a whole request and response, in ms. Upgrades are exempt. @default none */
   readonly totalTimeoutMs?: number;
   /**
-   * Time in ms that `close` waits for requests, event streams and tunnels. `drain` waits this long
-   * for clients to leave, and then this long again for requests in flight.
+   * Time in ms that `close` waits for requests, event streams and tunnels. `drainProxy` waits this long
+   * for clients to leave, and then this long again for requests in flight. With 0, they end
+   * everything immediately, without a warning.
    *
    * @default 5000
    */

@@ -38,28 +38,12 @@ export interface ProxyHandler {
   close(): Promise<void>;
 }
 
-/** A proxy handler that works with `await using`. */
+/** The handler that `createProxyHandler` returns. Works with `await using`. */
 export interface ReverseProxy extends ProxyHandler, AsyncDisposable {
   /** Same as `close`. */
   stop(): Promise<void>;
   /** Returns the metrics of the balancer, which include its other users. */
   metrics?(): BalancerMetrics;
-}
-
-/** The handler that `createProxyHandler` returns. */
-export interface DrainableProxy extends ReverseProxy {
-  /**
-   * Shuts down a `node:http` or `node:https` server and then the proxy, without resetting
-   * connections that clients are reusing. Call it instead of `server.close()` and `close()`.
-   *
-   * The server stops listening, and all its routes respond with `Connection: close`. After
-   * `drainTimeoutMs`, idle connections, tunnels and event streams are closed. Requests in flight
-   * then get `drainTimeoutMs` again, and are cut with the warning `QUORATE_DRAIN_INCOMPLETE`.
-   * Resolves as soon as no connection is left. For several servers, make the calls concurrently.
-   *
-   * @throws {LoadBalancerError} `invalid-option`, as a rejection.
-   */
-  drain(server: DrainedServer): Promise<void>;
 }
 
 const BALANCER = is.object("a LoadBalancer", ["pick", "onChange"]);
@@ -68,6 +52,8 @@ const DRAINED_SERVER = is.object("an HTTP/1.1 server", ["close", "closeIdleConne
 const DEPENDENCY_RULES: OptionRules<ProxyHandlerDependencies> = {
   clock: is.clock(),
 };
+
+const forwarders = new WeakMap<object, Forwarder>();
 
 /**
  * Creates a reverse proxy for a balancer's endpoints.
@@ -82,7 +68,7 @@ export function createProxyHandler(
   balancer: LoadBalancer,
   options: ProxyHandlerOptions = {},
   dependencies: ProxyHandlerDependencies = {},
-): DrainableProxy {
+): ReverseProxy {
   validate.argument("balancer", balancer, BALANCER);
   const { clock } = validate.options("createProxyHandler", dependencies, DEPENDENCY_RULES);
   const handler = (request: IncomingMessage, response: ServerResponse): unknown =>
@@ -110,13 +96,32 @@ export function createProxyHandler(
     };
   };
   const close = (): Promise<void> => forwarder.close();
-  const drain = async (server: DrainedServer): Promise<void> => {
-    validate.argument("server", server, DRAINED_SERVER);
-    await forwarder.drain(server);
-  };
-  const lifecycle = { drain, close, stop: close, [Symbol.asyncDispose]: close };
+  forwarders.set(handler, forwarder);
+  const lifecycle = { close, stop: close, [Symbol.asyncDispose]: close };
   const metrics = (): BalancerMetrics => balancer.metrics();
   return Object.assign(handler, { upgrade, checkContinue, attach, metrics }, lifecycle);
+}
+
+/**
+ * Shuts down a `node:http` or `node:https` server and then the proxy, without resetting connections
+ * that clients are reusing. Call it instead of `server.close()` and `proxy.close()`.
+ *
+ * The server stops listening, and all its routes respond with `Connection: close`. After
+ * `drainTimeoutMs`, idle connections, tunnels and event streams are closed. Requests in flight then
+ * get `drainTimeoutMs` again, and are cut with the warning `QUORATE_DRAIN_INCOMPLETE`. Resolves as
+ * soon as no connection is left. For several servers, make the calls concurrently.
+ *
+ * @param proxy The handler that `createProxyHandler` returned, and not a wrapper around it.
+ * @throws {LoadBalancerError} `invalid-option`, as a rejection.
+ */
+export async function drainProxy(proxy: ProxyHandler, server: DrainedServer): Promise<void> {
+  const forwarder = forwarders.get(proxy);
+  if (!forwarder) {
+    const message = "proxy must be the handler that createProxyHandler returned, not a wrapper";
+    throw new LoadBalancerError("invalid-option", message);
+  }
+  validate.argument("server", server, DRAINED_SERVER);
+  await forwarder.drain(server);
 }
 
 /** Fastify reports a plugin's rejected promise to the caller, but does not catch an exception. */

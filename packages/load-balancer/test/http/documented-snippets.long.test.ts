@@ -10,6 +10,7 @@ import { request } from "undici";
 import { describe, expect, it, onTestFinished } from "vitest";
 import {
   createProxyHandler,
+  drainProxy,
   fastifyProxy,
   type ProxyHandlerOptions,
   type ReverseProxy,
@@ -32,6 +33,7 @@ async function runSnippet<T>(marker: string, result: string, extra: object = {})
     express,
     fastify,
     NestFactory,
+    drainProxy,
     fastifyProxy,
     routeUpgrades,
     createProxyHandler: (balancer: LoadBalancer, options?: ProxyHandlerOptions) =>

@@ -10,7 +10,12 @@ import express from "express";
 import fastify from "fastify";
 import { request } from "undici";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { createProxyHandler, type DrainableProxy, fastifyProxy } from "../../src/http/index.ts";
+import {
+  createProxyHandler,
+  drainProxy,
+  type ReverseProxy,
+  fastifyProxy,
+} from "../../src/http/index.ts";
 import { eventually, listen, proxiedServer, SWITCHED, UPGRADE } from "./proxied.ts";
 
 const LIMIT_MS = 1_000;
@@ -24,7 +29,7 @@ beforeEach(() => {
 });
 
 /** A proxy whose endpoint holds `/held` until the test ends it, and never ends `/events`. */
-async function start() {
+async function start(drainTimeoutMs = LIMIT_MS) {
   const clock = new VirtualClock();
   const held: ServerResponse[] = [];
   const endpoint: RequestListener = ({ url }, response) => {
@@ -32,7 +37,7 @@ async function start() {
     else if (url !== "/events") response.end("done");
     else response.setHeader("content-type", "text/event-stream").write("data: 1\n\n");
   };
-  const started = await proxiedServer(endpoint, { drainTimeoutMs: LIMIT_MS }, { clock });
+  const started = await proxiedServer(endpoint, { drainTimeoutMs }, { clock });
   return { ...started, clock, held };
 }
 
@@ -61,7 +66,7 @@ async function idle(socket: Socket | number): Promise<Socket> {
 
 const LAST_RESPONSE = /^HTTP\/1.1 200 .*connection: close/is;
 
-type Host = (proxy: DrainableProxy) => Promise<{ server: Server; ca?: string }>;
+type Host = (proxy: ReverseProxy) => Promise<{ server: Server; ca?: string }>;
 
 const HOSTS: Record<string, Host> = {
   "node:http": async (proxy) => ({ server: createServer(proxy) }),
@@ -95,7 +100,7 @@ describe.each(Object.entries(HOSTS))("drain under %s", (_, host) => {
     let closeEvents = 0;
     server.on("close", () => closeEvents++);
 
-    const drained = proxy.drain(server);
+    const drained = drainProxy(proxy, server);
     expect(server.listening).toBe(false);
     await clock.advance(ms);
     expect(await send(socket, path, method)).toMatch(LAST_RESPONSE);
@@ -107,15 +112,15 @@ describe.each(Object.entries(HOSTS))("drain under %s", (_, host) => {
 describe("drain", () => {
   it("resolves without waiting if there is no connection, also a second time", async () => {
     const { proxy, front } = await start();
-    await proxy.drain(front.server);
-    await expect(proxy.drain(front.server)).resolves.toBeUndefined();
+    await drainProxy(proxy, front.server);
+    await expect(drainProxy(proxy, front.server)).resolves.toBeUndefined();
   });
 
   it("asks the client of a request in flight to leave", async () => {
     const { proxy, front, held } = await start();
     const response = send(await idle(front.port), "/held");
     await eventually(() => held.length === 1);
-    const drained = proxy.drain(front.server);
+    const drained = drainProxy(proxy, front.server);
     held[0]!.end("done");
     expect(await response).toMatch(LAST_RESPONSE);
     await drained;
@@ -124,7 +129,7 @@ describe("drain", () => {
   it("gives a request that arrives just before the limit the whole limit again", async () => {
     const { proxy, front, held, clock } = await start();
     const socket = await idle(front.port);
-    const drained = proxy.drain(front.server);
+    const drained = drainProxy(proxy, front.server);
     await clock.advance(LIMIT_MS - 1);
     const response = send(socket, "/held");
     await eventually(() => held.length === 1);
@@ -147,7 +152,7 @@ describe("drain", () => {
     await once(tunnel, "data");
     const closed = [once(tunnel, "close"), once(await idle(front.port), "close")];
 
-    const drained = proxy.drain(front.server);
+    const drained = drainProxy(proxy, front.server);
     await clock.advance(LIMIT_MS - 1);
     tunnel.write("still open");
     expect(String(await once(tunnel, "data"))).toBe("still open");
@@ -156,22 +161,26 @@ describe("drain", () => {
     expect([await events, warnings]).toEqual(["data: 1\n\n", []]);
   });
 
-  it("cuts what remains after twice the limit, and names it and the option", async () => {
-    const { proxy, front, held, clock } = await start();
-    const unfinished = await idle(front.port);
-    unfinished.on("error", () => {}).write("GET / HT");
-    const stuck = request(`${front.url}/held`);
-    await eventually(() => held.length === 1);
-    const drained = proxy.drain(front.server);
-    const closed = once(front.server, "close");
-    await clock.advance(2 * LIMIT_MS);
-    await Promise.all([drained, closed]);
-    expect((await stuck).statusCode).toBe(504);
-    expect(warnings).toEqual([
-      "QUORATE_DRAIN_INCOMPLETE: the proxy cut unfinished work (proxied requests: 1, " +
-        "open connections: 2); drainTimeoutMs, which is 1000, can extend the wait",
-    ]);
-  });
+  it.each([1, 3])(
+    "cuts what remains on %i servers after twice the limit, and names it and the option",
+    async (servers) => {
+      const { proxy, front, held, clock } = await start();
+      const all = [createServer(proxy), createServer(proxy), front.server].slice(-servers);
+      const unfinished = await idle(servers === 1 ? front.port : await listen(all.at(-2)!));
+      unfinished.on("error", () => {}).write("GET / HT");
+      const stuck = request(`${front.url}/held`);
+      await eventually(() => held.length === 1);
+      const drained = Promise.all(all.map((server) => drainProxy(proxy, server)));
+      const closed = once(front.server, "close");
+      await clock.advance(2 * LIMIT_MS);
+      await Promise.all([drained, closed]);
+      expect((await stuck).statusCode).toBe(504);
+      expect(warnings).toEqual([
+        "QUORATE_DRAIN_INCOMPLETE: the proxy cut unfinished work (proxied requests: 1, " +
+          "open connections: 2); drainTimeoutMs, which is 1000, can extend the wait",
+      ]);
+    },
+  );
 
   it("serves a second server's clients and tunnels after the first server is empty", async () => {
     const { proxy, front, upstream } = await start();
@@ -184,7 +193,7 @@ describe("drain", () => {
     const tunnel = connect(front.port, "127.0.0.1");
     tunnel.write(UPGRADE);
     await once(tunnel, "data");
-    const drained = Promise.all([proxy.drain(other), proxy.drain(front.server)]);
+    const drained = Promise.all([drainProxy(proxy, other), drainProxy(proxy, front.server)]);
     const closed = once(other, "close");
     expect(await send(socket)).toMatch(LAST_RESPONSE);
     await closed;
@@ -200,7 +209,7 @@ describe("drain", () => {
     const second = createProxyHandler(fake.balancer);
     const server = createServer(express().use("/second", second).use(proxy));
     const socket = await idle(await listen(server));
-    const drained = Promise.all([proxy.drain(server), second.drain(server)]);
+    const drained = Promise.all([drainProxy(proxy, server), drainProxy(second, server)]);
     expect(await send(socket, "/second")).toMatch(LAST_RESPONSE);
     await drained;
   });
@@ -208,21 +217,37 @@ describe("drain", () => {
   it("does not start to redirect ambiguous paths", async () => {
     const { proxy, front } = await start();
     const socket = await idle(front.port);
-    const drained = proxy.drain(front.server);
+    const drained = drainProxy(proxy, front.server);
     expect(await send(socket, "/a//b")).toMatch(LAST_RESPONSE);
     await drained;
   });
 
+  it("rejects a handler that createProxyHandler did not return", async () => {
+    const { proxy, front } = await start();
+    const wrapper: ReturnType<typeof createProxyHandler> = new Proxy<ReverseProxy>(proxy, {});
+    await expect(drainProxy(wrapper, front.server)).rejects.toMatchObject({
+      code: "invalid-option",
+      message: expect.stringContaining("createProxyHandler"),
+    });
+    expect(front.server.listening).toBe(true);
+  });
+
   it("rejects an application in place of its server", async () => {
     const { proxy } = await start();
-    await expect(proxy.drain(fastify() as never)).rejects.toMatchObject({ code: "invalid-option" });
+    await expect(drainProxy(proxy, fastify() as never)).rejects.toMatchObject({
+      code: "invalid-option",
+    });
   });
 });
 
-it("close names the requests that it cuts, and the option", async () => {
-  const { proxy, front, held, clock } = await start();
+it.each([
+  ["names the requests that it cuts, and the option", LIMIT_MS, 1],
+  ["does not warn with drainTimeoutMs: 0", 0, 0],
+])("close %s", async (_, limitMs, count) => {
+  const { proxy, front, held, clock } = await start(limitMs);
   const stuck = request(`${front.url}/held`);
   await eventually(() => held.length === 1);
-  await Promise.all([proxy.close(), clock.advance(LIMIT_MS), stuck]);
-  expect(warnings).toEqual([expect.stringMatching(/\(proxied requests: 1\); drainTimeoutMs/)]);
+  await Promise.all([proxy.close(), clock.advance(limitMs), stuck]);
+  const warning = expect.stringMatching(/\(proxied requests: 1\); drainTimeoutMs/);
+  expect(warnings).toEqual(Array.from({ length: count }, () => warning));
 });

@@ -5,7 +5,7 @@ import type { Duplex } from "node:stream";
 import { onTestFinished } from "vitest";
 import {
   createProxyHandler,
-  type DrainableProxy,
+  type ReverseProxy,
   type ProxyHandlerDependencies,
   type ProxyHandlerOptions,
 } from "../../src/http/index.ts";
@@ -21,7 +21,7 @@ export const SWITCHED =
 /** A running proxy. Like all servers that this file starts, it is closed after the test. */
 export interface Proxied {
   readonly fake: FakeBalancer;
-  readonly proxy: DrainableProxy;
+  readonly proxy: ReverseProxy;
   readonly front: { readonly server: Server; readonly port: number; readonly url: string };
   /** Status and message of each `onError` call. */
   readonly errors: readonly [number, string][];

@@ -1,6 +1,6 @@
 import { createServer } from "node:http";
 import { createLoadBalancer } from "@quorate/load-balancer";
-import { createProxyHandler } from "@quorate/load-balancer/http";
+import { createProxyHandler, drainProxy } from "@quorate/load-balancer/http";
 import { ports, ready, serverAddress } from "./drill.mjs";
 
 const balancer = createLoadBalancer({ endpoints: [`http://${serverAddress}`] });
@@ -10,6 +10,6 @@ proxy.attach(front);
 front.listen({ host: "127.0.0.1", port: ports[0], reusePort: true }, ready);
 
 process.once("SIGTERM", async () => {
-  await proxy.drain(front);
+  await drainProxy(proxy, front);
   await balancer.stop();
 });
