@@ -232,6 +232,21 @@ it.each([
   await expect(stopped).resolves.toBeUndefined();
 });
 
+it.each([0, 500])("serves busy clients after an upload that ends %i ms into a stop", async (ms) => {
+  const { port, stop, clock, clients } = await startWithClients();
+  const upload = await startUpload(port, "/f", 4);
+  const stopped = stop();
+  await clock.advance(ms);
+  upload.socket.write("soup");
+  expect(await text(upload.socket)).toContain("201 Created");
+  for (const { socket } of clients) {
+    await clock.advance(99);
+    socket.write(QUICK);
+    expect(await text(socket)).toMatch(/200 OK.*Connection: close/s);
+  }
+  await stopped;
+});
+
 it("closes idle connections after one second of a stop, although an upload continues", async () => {
   const { port, stop, clock, clients } = await startWithClients();
   const upload = await startUpload(port, "/f", 4);

@@ -2,7 +2,12 @@ import { setLogger } from "@quorate/runtime";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { virtualQueue } from "./worker-fixtures.ts";
 
-describe.each(["a client", "a node"])("stop() of %s with a subscriber", (kind) => {
+describe.each([
+  ["a client", "a subscriber", false],
+  ["a node", "a subscriber", false],
+  ["a client", "a subscriber whose signal has aborted", true],
+  ["a node", "a subscriber whose signal has aborted", true],
+])("stop() of %s with %s", (kind, _, isLeaving) => {
   /** The subscriber holds the first two of four messages. */
   async function holdingBatch(options = {}) {
     const world = await virtualQueue();
@@ -10,8 +15,13 @@ describe.each(["a client", "a node"])("stop() of %s with a subscriber", (kind) =
     await world.publish([1, 2, 3, 4]);
     const app = await world.connect();
     const queue = kind === "a node" ? world.queue : app.client;
-    const batches = queue.topic("t").subscribe({ ...app.defaults, maxMessages: 2, ...options });
+    const leaving = new AbortController();
+    const settings = { ...app.defaults, maxMessages: 2, signal: leaving.signal, ...options };
+    const batches = queue.topic("t").subscribe(settings);
     const { value: batch } = await run(batches.next());
+    if (isLeaving) leaving.abort();
+    await clock.advance(10);
+    expect(batch.signal.aborted).toBe(isLeaving);
     /** Resolves with the virtual time that the stop took. */
     const stop = async () => {
       const startMs = clock.now();
@@ -86,7 +96,7 @@ describe.each(["a client", "a node"])("stop() of %s with a subscriber", (kind) =
 });
 
 it("a stopping client waits for the retry of a commit whose outcome is unknown", async () => {
-  const { connect, publish, run, lag } = await virtualQueue();
+  const { connect, publish, run, lag, clock } = await virtualQueue();
   await publish([1]);
   const app = await connect();
   const batches = app.client.topic("t").subscribe({ group: "g", drainTimeoutMs: 5_000 });
@@ -95,6 +105,7 @@ it("a stopping client waits for the retry of a commit whose outcome is unknown",
   app.isCutOff = true;
   expect(await run(batch.commit())).toEqual({ kind: "unknown" });
   app.isCutOff = false;
+  await clock.advance(2_000);
   expect(await run(batch.commit())).toEqual({ kind: "committed" });
   await run(stopped);
   expect(await lag()).toBe(0);

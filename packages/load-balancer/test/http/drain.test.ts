@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { connect, type Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { setLogger } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
@@ -140,6 +141,29 @@ describe("drain", () => {
     expect(warnings).toEqual([]);
   });
 
+  it.each([
+    ["a keep-alive download that ends", { "content-length": 4 }],
+    ["an event stream that starts", { "content-type": "text/event-stream" }],
+  ])("does not warn of %s after the first limit", async (what, headers) => {
+    const { proxy, front, held, clock } = await start();
+    const response = request(`${front.url}/held`);
+    await eventually(() => held.length === 1);
+    const respond = () => (held[0]!.writeHead(200, headers).write("do"), response);
+    const isDownload = what.includes("download");
+    if (isDownload) await respond();
+    const drained = drainProxy(proxy, front.server);
+    await clock.advance(LIMIT_MS);
+    if (!isDownload) await respond();
+    const body = (await response).body.text();
+    if (isDownload) {
+      held[0]!.end("ne");
+      expect(await body).toBe("done");
+    }
+    await clock.advance(LIMIT_MS);
+    await Promise.all([drained, body]);
+    expect(warnings).toEqual([]);
+  });
+
   it("closes idle connections, tunnels and event streams at the limit, without a warning", async () => {
     const { proxy, front, upstream, clock } = await start();
     upstream.server.on("upgrade", (_, socket) => {
@@ -182,27 +206,36 @@ describe("drain", () => {
     },
   );
 
-  it("serves a second server's clients and tunnels after the first server is empty", async () => {
-    const { proxy, front, upstream } = await start();
-    upstream.server.on("upgrade", (_, socket) => {
-      socket.on("error", () => {}).write(SWITCHED);
-      socket.pipe(socket);
-    });
-    const other = createServer(proxy);
-    const socket = await idle(await listen(other));
-    const tunnel = connect(front.port, "127.0.0.1");
-    tunnel.write(UPGRADE);
-    await once(tunnel, "data");
-    const drained = Promise.all([drainProxy(proxy, other), drainProxy(proxy, front.server)]);
-    const closed = once(other, "close");
-    expect(await send(socket)).toMatch(LAST_RESPONSE);
-    await closed;
-    const echo = once(tunnel, "data");
-    tunnel.write("still open");
-    expect(String(await echo)).toBe("still open");
-    tunnel.end();
-    await drained;
-  });
+  it.each(["first", "last"])(
+    "serves another server's clients and tunnels after the server that was passed %s is empty",
+    async (order) => {
+      const { proxy, front, upstream, clock } = await start();
+      upstream.server.on("upgrade", (_, socket) => {
+        socket.on("error", () => {}).write(SWITCHED);
+        socket.pipe(socket);
+      });
+      const other = createServer(proxy);
+      const socket = await idle(await listen(other));
+      const tunnel = connect(front.port, "127.0.0.1");
+      tunnel.write(UPGRADE);
+      await once(tunnel, "data");
+      const later = await idle(front.port);
+      const servers = order === "first" ? [other, front.server] : [front.server, other];
+      const drained = Promise.all(servers.map((server) => drainProxy(proxy, server)));
+      const closed = once(other, "close");
+      expect(await send(socket)).toMatch(LAST_RESPONSE);
+      await closed;
+      await clock.advance(LIMIT_MS - 1);
+      await setImmediate();
+      expect(await send(later)).toMatch(LAST_RESPONSE);
+      const echo = once(tunnel, "data");
+      tunnel.write("still open");
+      expect(String(await echo)).toBe("still open");
+      await clock.advance(1);
+      await drained;
+      expect(warnings).toEqual([]);
+    },
+  );
 
   it("serves through a second proxy on the same server", async () => {
     const { proxy, fake } = await start();

@@ -333,33 +333,36 @@ describe("a job on a cluster", () => {
       expect(machines.output.parts).toEqual(SORTED);
     }));
 
-  test("a stopping worker serves map output until a master knows, and tries each master", () =>
-    withMachines(async (machines) => {
-      const master = await machines.master("m1", toyPlan([[1]], 1));
-      const reducer = await machines.transport("reducer");
-      const { runTask, started } = untilAborted();
-      const maps = toyTasks(machines.output);
-      const leaves: [master: string, isServing: boolean][] = [];
-      const worker: Worker = await machines.worker(
-        "w1",
-        (task, environment) => (task.work.kind === "map" ? maps : runTask)(task, environment),
-        (transport) => {
-          const request = transport.request.bind(transport);
-          transport.request = async (to, protocol, bytes, options) => {
-            if (!JSON.parse(new TextDecoder().decode(bytes)).leaves)
-              return request(to, protocol, bytes, options);
-            leaves.push([to, await givesFirstMap(reducer, worker.id, { job: "job", step: 0 })]);
-            if (leaves.length === 1) throw new TransportError("unreachable", "it was replaced");
-            return request("m1", protocol, bytes);
-          };
-          return transport;
-        },
-      );
-      await started;
-      await worker.stop();
-      expect(Object.fromEntries(leaves)).toEqual({ m1: true, m2: true });
-      expect(master.state.workers).toEqual([]);
-    }));
+  test.each(["m1", "m2"])(
+    "a stopping worker of %s serves map output until a master knows, and tries each master",
+    (name) =>
+      withMachines(async (machines) => {
+        const master = await machines.master(name, toyPlan([[1]], 1));
+        const reducer = await machines.transport("reducer");
+        const { runTask, started } = untilAborted();
+        const maps = toyTasks(machines.output);
+        const leaves: [master: string, isServing: boolean][] = [];
+        const worker: Worker = await machines.worker(
+          "w1",
+          (task, environment) => (task.work.kind === "map" ? maps : runTask)(task, environment),
+          (transport) => {
+            const request = transport.request.bind(transport);
+            transport.request = async (to, protocol, bytes, options) => {
+              if (!JSON.parse(new TextDecoder().decode(bytes)).leaves)
+                return request(to, protocol, bytes, options);
+              leaves.push([to, await givesFirstMap(reducer, worker.id, { job: "job", step: 0 })]);
+              if (to === name) throw new TransportError("unreachable", "it was replaced");
+              return request(name, protocol, bytes);
+            };
+            return transport;
+          },
+        );
+        await started;
+        await worker.stop();
+        expect(Object.fromEntries(leaves)).toEqual({ m1: true, m2: true });
+        expect(master.state.workers).toEqual([]);
+      }),
+  );
 
   test("a stopping worker does not wait for one silent master before it notifies the next", () =>
     withMachines(async (machines) => {

@@ -1,4 +1,5 @@
 import type { Consensus } from "@quorate/replication/member";
+import { pause } from "@quorate/runtime";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { A, createLab, type Node, soupOf } from "./lab.ts";
 
@@ -18,6 +19,13 @@ export function stopCases(consensus: Consensus): void {
       const lab = createLab(consensus, options);
       const nodes = await lab.startAll();
       const node = nodes.find((one) => one.status().isLeader === (role === "leader"))!;
+      // A backup's file takes longer than the rest of a stop.
+      const disk = lab.disks.get(node.address)!;
+      const open = disk.open.bind(disk);
+      disk.open = async (path, ...rest) => {
+        if (path.includes("backup")) await pause(lab.clock, 500);
+        return open(path, ...rest);
+      };
       return { ...lab, nodes, node };
     }
 
@@ -30,6 +38,24 @@ export function stopCases(consensus: Consensus): void {
         { reason: { code: "stopped" } },
       ]);
       expect(clock.now() - startMs).toBeLessThan(2_000);
+    });
+
+    test.each(Object.entries(READS))("resolves after %s, even if others fail", async (_, read) => {
+      const { node, done } = await start();
+      const aborted = new AbortController();
+      const failing = Promise.allSettled([
+        node.read(soupOf, { signal: aborted.signal }),
+        node.read(() => aborted.signal.throwIfAborted()),
+      ]);
+      const ended: string[] = [];
+      const calls = [
+        read(node).then(() => ended.push("call")),
+        node.stop().then(() => ended.push("stop")),
+      ];
+      aborted.abort();
+      await done(Promise.all(calls));
+      expect(ended).toEqual(["call", "stop"]);
+      expect(await failing).toMatchObject([{ status: "rejected" }, { status: "rejected" }]);
     });
 
     test("names its limit in the errors of the calls that it cuts", async () => {
