@@ -306,7 +306,15 @@ describe("stop", () => {
     const { clock, connect, publish, sleep, run, queue } = await virtualQueue();
     await publish(["quick", "cooperative", "hung", "unstarted"]);
     const events = [];
-    const options = { concurrency: 3, attempts: 1, graceMs: 1_000, stopTimeoutMs: 3_000 };
+    const warnings = [];
+    const onWarning = ({ message }) => warnings.push(message);
+    const options = {
+      concurrency: 3,
+      attempts: 1,
+      graceMs: 1_000,
+      stopTimeoutMs: 3_000,
+      onWarning,
+    };
     const worker = (await connect()).work(options, async ({ value, signal }) => {
       if (value === "hung") await never();
       await (value === "cooperative" ? untilAborted(signal) : sleep(600)).finally(() =>
@@ -318,6 +326,10 @@ describe("stop", () => {
     expect(events).toEqual([
       ["quick", false],
       ["cooperative", true],
+    ]);
+    expect(warnings).toEqual([
+      expect.stringMatching(/\(2\).*graceMs, which is 1000/),
+      expect.stringContaining("stopTimeoutMs"),
     ]);
     expect(await run(queue.groups())).toMatchObject([{ members: 0, lag: 3 }]);
 

@@ -143,7 +143,13 @@ export class JobRunner {
 
   /** Aborts the signals of the running jobs, and starts none of the others. */
   abortAll(): void {
+    const { settings, topic, warn } = this.#context;
     this.#returnUnstarted();
+    if (settings.graceMs > 0 && this.#runs.size > 0) {
+      const cut = `stop() aborts jobs of "${topic}" (${this.#runs.size}), which may run again`;
+      const message = `${cut}; graceMs, which is ${settings.graceMs}, can extend the wait`;
+      warn("QUORATE_DRAIN_INCOMPLETE", new Error(message));
+    }
     for (const run of this.#runs) run.abort();
   }
 
@@ -192,7 +198,7 @@ export class JobRunner {
     const name = `job ${context.topic}/${fields.partition}/${offset}`;
     if (outcome.kind === "abandoned") {
       const problem =
-        "was still running when the worker stopped; it was abandoned and will run again";
+        "was still running when the worker stopped, after stopTimeoutMs; it was abandoned and will run again";
       const warning = new Error(`${name} ${problem}`);
       inScopeOf(operation, () => context.warn("QUORATE_JOB_ABANDONED", warning, fields));
     }

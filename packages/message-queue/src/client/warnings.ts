@@ -3,6 +3,7 @@ import { describeFailure } from "./job-failure.ts";
 
 /** The level at which each warning of a worker or subscriber is logged. */
 const LEVELS = {
+  QUORATE_DRAIN_INCOMPLETE: "warn",
   QUORATE_JOB_ABANDONED: "warn",
   QUORATE_JOB_DEAD_LETTERED: "error",
   QUORATE_JOB_INTERRUPTED: "warn",
