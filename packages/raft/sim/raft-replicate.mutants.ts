@@ -64,8 +64,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "replicate() sends a new action to members that do not have it",
       file: "packages/replication/src/replicate/peers.ts",
-      original: "this.#missingActions.set(node, missingActions);",
-      planted: "",
+      original: "names.push(...missingActions);",
+      planted: ";",
     },
     {
       bug: "replicate() repeats a call whose state was installed",

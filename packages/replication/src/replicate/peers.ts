@@ -57,11 +57,7 @@ export class Peers {
   readonly #parts: Parts;
   readonly #peers = new Map<string, Peer>();
   /** By member. Retained while it is silent, because it may return with the same code. */
-  readonly #missingActions = new Map<string, readonly string[]>();
-  /** Also retained while they are silent. */
-  readonly #withoutTimers = new Set<string>();
-  /** The last profile of each member, also retained. */
-  readonly #profiles = new Map<string, Profile>();
+  readonly #profiles = new Map<string, Profile & { readonly missingActions: readonly string[] }>();
   readonly #source: number;
   readonly #actions: readonly string[];
   #ownMigrationMs = 0;
@@ -190,12 +186,15 @@ export class Peers {
 
   /** The actions whose calls would put another member out of sync. */
   get missingActions(): string[] {
-    return [...this.#missingActions.values()].flat();
+    const names: string[] = [];
+    for (const { missingActions } of this.#profiles.values()) names.push(...missingActions);
+    return names;
   }
 
   /** A member whose release of Quorate has no timers, if any is known. */
   get memberWithoutTimers(): string | undefined {
-    return this.#withoutTimers.values().next().value;
+    for (const [node, { hasTimers }] of this.#profiles) if (!hasTimers) return node;
+    return undefined;
   }
 
   pollIfDue(): void {
@@ -241,20 +240,14 @@ export class Peers {
     const present = new Set(profile.actions);
     const isComparable = profile.version === program.version && profile.actions !== undefined;
     const missingActions = isComparable ? this.#actions.filter((name) => !present.has(name)) : [];
-    this.#missingActions.set(node, missingActions);
-    this.#profiles.set(node, profile);
-    if (profile.hasTimers) this.#withoutTimers.delete(node);
-    else this.#withoutTimers.add(node);
+    this.#profiles.set(node, { ...profile, missingActions });
     this.#peers.set(node, { version: profile.version, offset, lastContactMs: clock.now() });
   }
 
   #prune(): void {
     const members = this.#others;
-    for (const node of this.#missingActions.keys()) {
-      if (members.includes(node)) continue;
-      this.#missingActions.delete(node);
-      this.#profiles.delete(node);
-      this.#withoutTimers.delete(node);
+    for (const node of this.#profiles.keys()) {
+      if (!members.includes(node)) this.#profiles.delete(node);
     }
     for (const [node, { lastContactMs }] of this.#peers) {
       if (this.#parts.clock.now() - lastContactMs > SILENCE_MS) this.#peers.delete(node);
