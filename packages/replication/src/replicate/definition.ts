@@ -38,6 +38,9 @@ export interface TimerContext extends ActionContext {
 /**
  * Functions that change the state. Each receives the state and then the caller's arguments. An
  * action must be synchronous, and may depend only on the state, its arguments and `this`.
+ *
+ * The caller receives a deep copy of the result. `Map.set` and `Set.add` return the whole
+ * collection, so put braces around such a call: `(state, id) => { state.ids.add(id); }`.
  */
 export type Actions<State, Context = ActionContext> = Record<
   string,

@@ -11,6 +11,8 @@ export interface CallResult extends Hashes {
   readonly value: unknown;
   /** Whether its changes were undone. A result that cannot be copied also counts as thrown. */
   readonly isRolledBack?: true;
+  /** Whether `value` is the copy of a Map or Set of the state that `set` or `add` may have returned. */
+  readonly mayBeResultOfWrite?: true;
 }
 
 let isActionRunning = false;
@@ -52,7 +54,8 @@ export function runAction(
   if (!wantsResult) return result;
   try {
     const { value, digest, effect } = result;
-    return { threw: false, value: transaction.detach(value), digest, effect };
+    const copied = { threw: false, value: transaction.detach(value), digest, effect };
+    return transaction.mayBeResultOfWrite(value) ? { ...copied, mayBeResultOfWrite: true } : copied;
   } catch (cause) {
     const message = "the action was applied, but its result could not be copied";
     const error = new ReplicationError("outcome-unknown", message, { cause });

@@ -2,7 +2,7 @@ import { type Random, seededRandom } from "@quorate/runtime";
 import { ReplicationError } from "../replication-error.ts";
 import type { Program, TimerContext } from "./definition.ts";
 import type { Call } from "./entry.ts";
-import { type CallResult, runAction } from "./run-action.ts";
+import { type CallResult, requireSynchronous, runAction } from "./run-action.ts";
 import { mix } from "./state/digest.ts";
 import { NO_EFFECT, withTimerHash } from "./state/effect.ts";
 import { UNCHANGED } from "./state/transaction.ts";
@@ -14,6 +14,7 @@ import {
   TimerChanges,
   type Timers,
 } from "./timers.ts";
+import { warnAboutReturnedCollection } from "./warnings.ts";
 
 /** What the calls of one batch run on. */
 export interface BatchScope {
@@ -61,7 +62,15 @@ export function runCall(scope: BatchScope, call: Call, position: number): CallRe
     action
       ? action.call(context, view, ...args)
       : TIMER_COMMANDS.get(call[0])?.(context, scope.timers, args[0] as string);
-  const result = runAction(scope.state, run, scope.wantsResults || !!timer, scope.onTouch);
+  // A timer has no caller, so only its error is copied.
+  const runTimer = timer && ((view: object) => void requireSynchronous(run(view), "an action"));
+  const result = runAction(
+    scope.state,
+    runTimer ?? run,
+    scope.wantsResults || !!timer,
+    scope.onTouch,
+  );
+  if (result.mayBeResultOfWrite) warnAboutReturnedCollection(call[0], action!, result.value);
   if (timer && result.isRolledBack) {
     scope.timers.failed.add(timer, copier!.bytes, scope.timeMs, result.value);
   }

@@ -1,11 +1,18 @@
-/** Warnings about a replica that does not fit this node's code. */
+/** Warnings about this node's code, and about a replica that does not fit it. */
 import { emitWarning } from "@quorate/runtime";
+import { describeValue } from "@quorate/runtime/options";
 import type { Program } from "./definition.ts";
 import { describeDivergence } from "./divergence.ts";
 import { missingKeys } from "./migration.ts";
 import type { Peers } from "./peers.ts";
 import type { Replica } from "./replica.ts";
+import type { Collection } from "./state/collection-view.ts";
 import { describeMemberWithoutTimers, describeOrphan, type Timers } from "./timers.ts";
+
+/** A returned collection of this size is reported even if the action seems to return it on purpose. */
+const LARGE_COLLECTION = 1_000;
+/** Shared by the nodes of a process, so that a test cluster warns once. */
+const reportedActions = new WeakSet<object>();
 
 /** Reports calls of this node's own version that it has replayed with another effect. */
 export function warnAboutReplay(address: string, program: Program, replica: Replica): void {
@@ -32,6 +39,23 @@ export function warnAboutInitialState(): void {
     "QUORATE_STATE_DIFFERS",
     "this node's state option is ignored, because the cluster was created with a different one; " +
       "pass the same state to every node, and load data with restore() or an action",
+  );
+}
+
+/** Only the source text distinguishes `return cart.add(item)` from `cart.add(item); return cart`. */
+export function warnAboutReturnedCollection(name: string, action: object, result: unknown): void {
+  if (reportedActions.has(action)) return;
+  const source = Function.prototype.toString.call(action);
+  const isAccidental = /\.(set|add)\(/.test(source) && !/\breturn +[\w$]+\s*[;}\n]/.test(source);
+  if (!isAccidental && (result as Collection).size < LARGE_COLLECTION) return;
+  reportedActions.add(action);
+  const [kind, method] = result instanceof Map ? ["Map", "set"] : ["Set", "add"];
+  emitWarning(
+    "QUORATE_RETURNED_COLLECTION",
+    `the action ${describeValue(name)} returns a whole ${kind} of the state, as ${method}() does, ` +
+      "so each call copies all its entries; write the action with braces and without return, " +
+      `or return new ${kind}(...) if the caller needs them`,
+    { action: name },
   );
 }
 

@@ -33,7 +33,7 @@ export interface Hashes {
  *
  * The function receives a view of the root, and a view of each object that it reaches from there.
  * Views track their changes, so the cost of committing, hashing and rolling back depends on what
- * the function touches, not on the size of the state.
+ * the function touches, not on the size of the state. `detach` copies all that its value contains.
  *
  * Objects that the function creates are not tracked. They are validated and copied at the commit,
  * so `(state.lists[key] ??= []).push(item)` works, and the state shares nothing with the program.
@@ -46,6 +46,7 @@ export class Transaction implements DraftScope {
   readonly #onTouch: ((object: object) => void) | undefined;
   #created: Set<unknown> | undefined;
   #isOpen = true;
+  #wasLastAccessWrite = false;
 
   /** @param onTouch Called with each object of the state before the action can change it. */
   constructor(state: object, onTouch?: (object: object) => void) {
@@ -58,6 +59,15 @@ export class Transaction implements DraftScope {
     if (!isObject(value)) return value;
     const contentsOf = (object: object): object => this.#draftOf.get(object)?.current() ?? object;
     return new ValueCopier({ contentsOf, lenient: true }).copy(value, "the result");
+  }
+
+  /** Whether `value` is a Map or Set of the state, with no value read since the last write. */
+  mayBeResultOfWrite(value: unknown): boolean {
+    return (
+      this.#wasLastAccessWrite &&
+      isObject(value) &&
+      this.#draftOf.get(value) instanceof CollectionDraft
+    );
   }
 
   /**
@@ -87,6 +97,7 @@ export class Transaction implements DraftScope {
   }
 
   expose(value: unknown, parent: Draft, key: unknown, origin?: number): unknown {
+    this.#wasLastAccessWrite = false;
     if (!isObject(value) || this.#created?.has(value)) return value;
     const known = this.#draftOf.get(value);
     if (known) return known.view;
@@ -104,6 +115,7 @@ export class Transaction implements DraftScope {
   }
 
   unwrap(value: unknown): unknown {
+    this.#wasLastAccessWrite = true;
     if (!isObject(value)) return value;
     const draft = this.#draftOf.get(value);
     if (draft) return draft.base;
