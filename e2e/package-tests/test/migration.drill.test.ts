@@ -1,0 +1,171 @@
+import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { ROOT } from "@quorate/packaging/workspace";
+import { freePort } from "@quorate/servers";
+import { expect, onTestFinished, test } from "vitest";
+import { AGAINST } from "./restarts/deployment.ts";
+import { bundleBoth, startProcess } from "./two-releases.ts";
+
+/** At least 100, the number of rooms that the client posts to. */
+const ROOMS = Number(process.env["QUORATE_ROOMS"] ?? 200_000);
+/** A state that takes over a dozen entries of the log. */
+const FEW_ROOMS = 5_000;
+const ALL = [0, 1, 2];
+const EVENTUALLY = { timeout: 300_000, interval: 100 };
+const CALLS_PER_STEP = 100;
+
+/** Three nodes of `programs/migration.mjs`, with their data in `scratch`, which is removed. */
+async function createCluster(scratch: string) {
+  onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
+  const peers = await Promise.all(ALL.map(async () => `127.0.0.1:${await freePort()}`));
+  const directoryOf = (at: number) => join(scratch, `node-${at}`);
+  const nodes = [];
+  const expectStatus = (at: number, status: object) =>
+    expect.poll(() => nodes[at].call("inspect"), EVENTUALLY).toMatchObject(status);
+  return {
+    nodes,
+    directoryOf,
+    expectStatus,
+    onAll: (name: string) => Promise.all(nodes.map((node) => node.call(name))),
+    connect: (program: string) => startProcess(join(scratch, program), { nodes: peers }),
+    start: async (at: number, program: string, version: number) => {
+      const place = { peers, listen: peers[at], directory: directoryOf(at) };
+      nodes[at] = await startProcess(join(scratch, program), { ...place, version });
+      await expectStatus(at, { isCaughtUp: true });
+    },
+    /** Returns the costs of the process, including those of its stop. */
+    stop: async (at: number) => {
+      await nodes[at].call("stop");
+      const costs = await nodes[at].call("takeCosts");
+      await nodes[at].stop();
+      return costs;
+    },
+  };
+}
+
+function expectEachCallOnce([state, ...others], { acknowledged, failures }, rooms: number): void {
+  expect.soft([...new Set(failures)].slice(0, 5), `${failures.length} failed calls`).toEqual([]);
+  expect(others.map(({ hash }) => hash)).toEqual([state.hash, state.hash]);
+  expect(state).toMatchObject({ rooms, migratedRooms: rooms });
+  const posts = new Set(state.posts);
+  expect(state.posts.length - posts.size, "repeated calls").toBe(0);
+  expect(
+    acknowledged.filter((id) => !posts.has(id)),
+    "lost calls",
+  ).toEqual([]);
+}
+
+function largestFileBytes(directory: string): number {
+  const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
+  return Math.max(...names.map((name) => statSync(join(directory, name)).size));
+}
+
+const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(1)} MB`;
+const largest = (rows: Record<string, number>[], name: string) =>
+  Math.max(...rows.map((row) => row[name]));
+
+test(
+  `a rolling migration of ${ROOMS} rooms under load fails no call, and applies each once`,
+  { timeout: 1_200_000 },
+  async () => {
+    const program = "migration.mjs";
+    const scratch = mkdtempSync(join(tmpdir(), "quorate-migration-"));
+    const { nodes, directoryOf, expectStatus, onAll, connect, start, stop } =
+      await createCluster(scratch);
+    cpSync(join(import.meta.dirname, "programs", program), join(scratch, program));
+    const modules = resolve(ROOT, AGAINST ?? ".", "e2e/package-tests/node_modules");
+    symlinkSync(modules, join(scratch, "node_modules"));
+
+    await Promise.all(ALL.map((at) => start(at, program, 1)));
+    await nodes[0].call("fill", ROOMS);
+    // New processes, whose peak RSS does not include the filling.
+    await Promise.all(ALL.map(stop));
+    const snapshotBytes = largestFileBytes(join(directoryOf(0), "snapshots"));
+    await Promise.all(ALL.map((at) => start(at, program, 1)));
+    for (const at of ALL) await expectStatus(at, { isReady: true });
+    const idle = await onAll("idleMemory");
+    await onAll("takeCosts");
+
+    const client = await connect(program);
+    await client.call("awaitCalls", CALLS_PER_STEP);
+    const leader = (await onAll("inspect")).findIndex(({ isLeader }) => isLeader);
+    const startedMs = performance.now();
+    const before = [];
+    for (const at of [1, 2, 3].map((step) => (leader + step) % 3)) {
+      before[at] = await stop(at);
+      await start(at, program, 2);
+    }
+    for (const at of ALL) await expectStatus(at, { isReady: true, version: 2 });
+    const durationMs = performance.now() - startedMs;
+    await client.call("awaitCalls", CALLS_PER_STEP);
+    const report = await client.call("finish");
+    const after = await onAll("takeCosts");
+
+    const costs = [...before, ...after];
+    const logBytes = Math.max(...ALL.map((at) => before[at].logBytes + after[at].logBytes));
+    const peak = (name: string) => {
+      const [peakBytes, idleBytes] = [largest(costs, name), largest(idle, name)];
+      const ratio = (peakBytes / idleBytes).toFixed(2);
+      return `${megabytes(peakBytes)}, ${ratio} times the idle ${megabytes(idleBytes)}`;
+    };
+    console.table({
+      snapshot: megabytes(snapshotBytes),
+      deployment: `${Math.round(durationMs)} ms`,
+      "written to a node's log": megabytes(logBytes),
+      "acknowledged calls": report.acknowledged.length,
+      "failed calls": report.failures.length,
+      "longest wait of a call": `${Math.round(report.longestWaitMs)} ms`,
+      "longest block of the event loop": `${Math.round(largest(costs, "blockMs"))} ms`,
+      "longest block in CPU time": `${Math.round(largest(costs, "blockCpuMs"))} ms`,
+      "peak RSS": peak("rssBytes"),
+      "peak heap, with garbage": peak("heapBytes"),
+    });
+    const states = [];
+    for (const node of nodes) states.push(await node.call("read"));
+    expectEachCallOnce(states, report, ROOMS);
+  },
+);
+
+test.for([
+  ["old", "new"],
+  ["new", "old"],
+])(
+  "beside release 0.1.0, a migration and a repair by %s nodes reach the %s node",
+  { timeout: 600_000 },
+  async ([source, receiver]) => {
+    const { nodes, expectStatus, onAll, connect, start, stop } = await createCluster(
+      await bundleBoth("migration.mjs", "2fda61ce"),
+    );
+    const programs = [source, source, receiver].map((release) => `${release}.mjs`);
+    const upgrade = async (at: number) => {
+      await stop(at);
+      await start(at, programs[at], 2);
+    };
+    const expectCopyOnReceiver = async (copy: () => Promise<void>) => {
+      await nodes[2].call("takeCosts");
+      await copy();
+      await client.call("awaitCalls", CALLS_PER_STEP);
+      await expectStatus(2, { isCaughtUp: true, version: 2 });
+      expect((await nodes[2].call("takeCosts")).logBytes).toBeGreaterThan(500 * FEW_ROOMS);
+    };
+    await Promise.all(ALL.map((at) => start(at, programs[at], 1)));
+    await nodes[0].call("fill", FEW_ROOMS);
+    const client = await connect(programs[2]);
+    await client.call("awaitCalls", CALLS_PER_STEP);
+
+    // The receiver still has version 1, so it cannot be the node that migrates.
+    await upgrade(0);
+    await expectCopyOnReceiver(() => upgrade(1));
+    await upgrade(2);
+    await expectStatus(2, { isReady: true });
+    // The repair would hide a difference that the migration has left.
+    const { migratedRooms } = await nodes[2].call("read");
+    expect(migratedRooms).toBe(FEW_ROOMS);
+    await expectCopyOnReceiver(() => nodes[0].call("repair"));
+
+    const report = await client.call("finish");
+    expectEachCallOnce(await onAll("read"), report, FEW_ROOMS);
+    for (const at of ALL) await expectStatus(at, { problems: [], warnings: [] });
+  },
+);
