@@ -1,7 +1,9 @@
+import type { Clock } from "@quorate/runtime";
 import { describeValue, messageOf } from "@quorate/runtime/options";
 import { ReplicationError } from "../replication-error.ts";
 import { copyState, type Program } from "./definition.ts";
 import { requireSynchronous } from "./run-action.ts";
+import { isStorableState } from "./state/in-slices.ts";
 import { kindOf } from "./state/value-kind.ts";
 import { setUpTimers } from "./timer-control.ts";
 import { describeOrphan, type ScheduledCall } from "./timers.ts";
@@ -13,20 +15,31 @@ export interface VersionedState {
 }
 
 /**
- * Returns the state in the program's version, and leaves the given one unchanged.
+ * Returns the state in the program's version. If the program has `migrate`, the given state must be
+ * a copy, because that function may change it.
  *
+ * @param took Called with the time for which the program's functions have blocked the process.
  * @throws {ReplicationError} `version-mismatch`.
  */
-export function migrate(
+export async function migrate(
   program: Program,
   { state, version, timers: stored }: VersionedState,
   nowMs: number,
-): VersionedState {
+  clock: Clock,
+  took?: (durationMs: number) => void,
+): Promise<VersionedState> {
   if (version === program.version) return { state, version, timers: stored };
   try {
     if (version > program.version) throw new Error("the state is newer than this node's code");
+    const startedMs = clock.now();
     const result = convert(program, state, version);
+    const convertedMs = clock.now() - startedMs;
+    // The copy throws an error that names the value.
+    if (program.migrate && !(await isStorableState(clock, result)))
+      copyState(result, "the result of migrate");
+    const checkedMs = clock.now();
     const timers = setUpTimers(program, result, stored, version, nowMs);
+    took?.(convertedMs + clock.now() - checkedMs);
     const orphan = timers.find(({ action, failure }) => !failure && !program.actions.has(action));
     if (orphan) throw new Error(describeOrphan(orphan));
     return { state: result, version: program.version, timers };
@@ -37,10 +50,8 @@ export function migrate(
 }
 
 function convert(program: Program, state: object, version: number): object {
-  if (program.migrate) {
-    const migrated = program.migrate(copyState(state, "the state"), version);
-    return copyState(requireSynchronous(migrated, "migrate"), "the result of migrate");
-  }
+  if (program.migrate)
+    return requireSynchronous(program.migrate(state, version), "migrate") as object;
   const missing =
     kindOf(state) === kindOf(program.state) ? missingKeys(program, state) : "the type";
   if (!missing) return state;

@@ -3,7 +3,7 @@
  *
  * Every replica runs every call and hashes the changes that it makes. Checkpoints in the log carry
  * those digests, and a replica that computed another digest is out of sync: it stops serving until
- * a transfer replaces its state. The first checkpoint of a range is the only one that counts, so
+ * another replica's state replaces its own. The first checkpoint of a range is the only one that counts, so
  * its author is always in sync and can be the source of that transfer.
  *
  * A call of another version is deferred until a checkpoint can confirm its effect, so that the state
@@ -29,13 +29,14 @@ import {
 import { copyCall } from "./pending-calls.ts";
 import type { CallResult } from "./run-action.ts";
 import { type BatchScope, runCall, timerOf } from "./run-call.ts";
-import { decodeImage, encodeImage } from "./state-image.ts";
+import { decodeImage, encodeImage, type StateImage } from "./state-image.ts";
 import { isSameEffect } from "./state/effect.ts";
-import { encodeState, StateDecoder } from "./state/state-codec.ts";
+import { encodeState } from "./state/state-codec.ts";
 import { UNCHANGED } from "./state/transaction.ts";
 import { FrozenState } from "./state/frozen-state.ts";
 import { TIMER_COMMANDS } from "./timer-control.ts";
 import { type ScheduledCall, Timers } from "./timers.ts";
+import { TransferDecoder } from "./transfer-decoder.ts";
 
 /** A transfer in progress. Batches are skipped until it is installed or aborted. */
 export interface Transfer {
@@ -141,6 +142,8 @@ export class Replica implements StateMachine {
   snapshotBytes = 0;
   /** The log index of the last snapshot that this replica restored. */
   restoredIndex = 0;
+  /** Called before each entry is applied. It must copy the command to retain it. */
+  onEntry: ((entry: Committed) => void) | undefined;
   readonly #program: Program;
   readonly #observer: ReplicaObserver;
   #state: object = {};
@@ -155,6 +158,7 @@ export class Replica implements StateMachine {
     verified: 0,
     transfer: undefined,
   };
+  #incoming = new TransferDecoder();
   #verification: Verification = { calls: [], divergence: undefined };
   /** Whether any unverified call is foreign. */
   #hasForeignCalls = false;
@@ -334,7 +338,9 @@ export class Replica implements StateMachine {
   }
 
   apply(entries: readonly Committed[]): Uint8Array[] {
-    for (const { index, command } of entries) {
+    for (const committed of entries) {
+      const { index, command } = committed;
+      this.onEntry?.(committed);
       this.#progress.index = index;
       const entry = decodeEntry(command);
       if (entry.kind === "batch") this.#applyBatch(entry, index);
@@ -366,11 +372,16 @@ export class Replica implements StateMachine {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const { header, state, timers } = await decodeImage("snapshot", chunks);
+    this.load(await decodeImage("snapshot", chunks));
+  }
+
+  /** Replaces everything with the contents of a snapshot. */
+  load({ header, state, timers }: StateImage): void {
     const [progress, verification] = header as [Progress, Verification];
     this.#state = state;
     this.#timers = new Timers(this.#program, timers);
     this.#progress = progress;
+    this.#incoming = new TransferDecoder();
     this.#deferred = [];
     this.#lostCall = undefined;
     this.#setVerification(verification);
@@ -513,13 +524,16 @@ export class Replica implements StateMachine {
       return;
     } else if (entry.kind === "abort") {
       progress.transfer = undefined;
+      this.#incoming = new TransferDecoder();
     } else if (entry.kind === "part") {
       if (transfer.isHeld || entry.part !== transfer.parts) return;
       transfer.parts++;
       (transfer.frames[entry.frame] ??= []).push(entry.bytes);
+      this.#incoming.advance(transfer.frames, entry.frame);
     } else if (!transfer.isHeld && entry.parts === transfer.parts) {
       if (entry.keepsState) this.#renumber(transfer, entry);
       else this.#install(transfer, entry);
+      this.#incoming = new TransferDecoder();
       const held = { id: entry.id, isHeld: true, parts: 0, frames: [] };
       progress.transfer = entry.hold ? held : undefined;
     }
@@ -527,8 +541,8 @@ export class Replica implements StateMachine {
 
   /** Every call has been verified. A replica that is out of sync remains so. */
   #renumber({ frames }: Transfer, { id, version, timersFrom }: Install): void {
-    if (timersFrom !== undefined)
-      this.#timers = new Timers(this.#program, decodeFrames(frames) as ScheduledCall[]);
+    const [timers] = this.#incoming.finish(frames, timersFrom === undefined ? 0 : 1);
+    if (timers) this.#timers = new Timers(this.#program, timers as ScheduledCall[]);
     this.#progress.version = version;
     this.#observer.replaced(id);
     this.#observer.changed(this.index, []);
@@ -538,8 +552,8 @@ export class Replica implements StateMachine {
     { frames }: Transfer,
     { id, version, isRestored, changedBy = [], timeMs, timersFrom }: Install,
   ): void {
-    this.#state = decodeFrames(frames.slice(0, timersFrom));
-    const timers = timersFrom === undefined ? [] : decodeFrames(frames.slice(timersFrom));
+    const [state, timers = []] = this.#incoming.finish(frames, timersFrom === undefined ? 1 : 2);
+    this.#state = state!;
     this.#timers = new Timers(this.#program, timers as ScheduledCall[]);
     if (this.version === 0 && version === this.#program.version) {
       const own = Buffer.concat([...encodeState(this.#program.state)]);
@@ -564,8 +578,7 @@ function sumOf(sequences: Progress["sequences"]): number {
   return [...sequences.values()].reduce((sum, sequence) => sum + sequence, 0);
 }
 
-function decodeFrames(frames: Transfer["frames"]): object {
-  const decoder = new StateDecoder();
-  for (const parts of frames) decoder.add(Buffer.concat(parts));
-  return decoder.finish();
+/** Returns the log index and the version of the state in a snapshot. */
+export function progressOf({ header }: StateImage): Pick<Progress, "index" | "version"> {
+  return (header as [Progress])[0];
 }

@@ -406,7 +406,8 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
 
   async #restore(path: string): Promise<void> {
     const { program, fileSystem, clock, timeoutMs } = this.#settings;
-    const backup = migrate(program, await readBackup(fileSystem, path), this.#running.peers.timeMs);
+    const { timeMs } = this.#running.peers;
+    const backup = await migrate(program, await readBackup(fileSystem, path), timeMs, clock);
     await this.#running.sync.restore(backup, clock.now() + timeoutMs);
   }
 

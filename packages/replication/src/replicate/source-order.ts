@@ -19,7 +19,10 @@ export class SourceOrder {
 
   offered(member: string, nowMs: number): void {
     this.#deadlineMs ??= nowMs + this.#timeoutMs;
-    if (nowMs < this.#deadlineMs) return;
+    if (nowMs >= this.#deadlineMs) this.failed(member);
+  }
+
+  failed(member: string): void {
     this.#failed = [...this.#failed.filter((other) => other !== member), member];
     this.resetDeadline();
   }

@@ -1,11 +1,12 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, pause } from "@quorate/runtime";
+import { ReplicationError } from "../replication-error.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { CHECKPOINT_WAIT_MS } from "./checkpoints.ts";
 import { encodeEntry, type Entry, type InstallEffects, SMALL_ENTRY_BYTES } from "./entry.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica, Transfer } from "./replica.ts";
-import { encodeState } from "./state/state-codec.ts";
+import { encodeInSlices } from "./state/in-slices.ts";
 import type { ScheduledCall } from "./timers.ts";
 
 /** The state that a transfer installs on all replicas. */
@@ -26,6 +27,14 @@ interface Parts {
   readonly clock: Clock;
 }
 
+type Choose = () => StateToSend | undefined | Promise<StateToSend | undefined>;
+
+/** A state in the form in which it is sent. */
+interface EncodedState extends InstallEffects {
+  readonly parts: { readonly frame: number; readonly bytes: Uint8Array }[];
+  readonly timersFrom?: number;
+}
+
 interface Sending {
   readonly id: string;
   isInstalled: boolean;
@@ -42,6 +51,8 @@ const MAX_ABORT_ATTEMPTS = 3;
 export const STALLED_TRANSFER_MS = 10_000;
 const KEEP_ALIVE_MS = STALLED_TRANSFER_MS / 4;
 const RETRY_MS = 50;
+/** Parts are proposed in rounds. Each has as many as should take this long, within the limits. */
+const ROUND = { durationMs: 1_000, maxGrowth: 4, maxParts: 32 };
 
 /** Replaces the state of all replicas through the log, one transfer at a time. */
 export class StateSender {
@@ -68,7 +79,7 @@ export class StateSender {
    *
    * @param pauseMs For a migration, the time for which `choose` may block this process.
    */
-  async send(choose: () => StateToSend | undefined, pauseMs?: number): Promise<TransferOutcome> {
+  async send(choose: Choose, pauseMs?: number): Promise<TransferOutcome> {
     if (this.#sending || this.#isClosed || this.#parts.readiness.isStopped) return "not-installed";
     const id = `${this.#parts.caller}/${++this.#transfers}`;
     const sending: Sending = { id, isInstalled: false, hasSkippedEntries: false };
@@ -84,11 +95,8 @@ export class StateSender {
       });
       if (pauseMs !== undefined) await this.#awaitForeignCalls(id);
       const isVerified = await this.#verifyCalls(id);
-      const chosen = isVerified && this.#isOpen(id) ? choose() : undefined;
-      // A release without timers would stop at an installation that has some.
-      const isUnderstood = chosen?.timers.length === 0 || !this.#parts.peers.memberWithoutTimers;
-      const mayBeInstalled =
-        chosen !== undefined && isUnderstood && (await this.#sendParts(id, chosen));
+      const chosen = isVerified ? await this.#keepOpen(id, this.#encode(id, choose)) : undefined;
+      const mayBeInstalled = chosen !== undefined && (await this.#sendParts(id, chosen));
       for (let attempt = 0; attempt < MAX_ABORT_ATTEMPTS && this.#isOpen(id); attempt++) {
         await this.#commit({ kind: "abort", id });
       }
@@ -122,7 +130,7 @@ export class StateSender {
   async abortIfAbandoned(stalledMs: number = STALLED_TRANSFER_MS): Promise<void> {
     const { clock, caller } = this.#parts;
     const { transfer } = this.#replica;
-    const step = transfer ? `${transfer.id}/${transfer.parts}` : "";
+    const step = this.#step;
     if (step !== this.#lastProgress.step) this.#lastProgress = { step, sinceMs: clock.now() };
     if (!transfer) return;
     const { id, isHeld } = transfer;
@@ -130,17 +138,70 @@ export class StateSender {
     if (id !== this.#lastBegin.id) this.#lastBegin = { id, atMs: clock.now() };
     const silentMs = clock.now() - this.#lastProgress.sinceMs;
     if (isOwnLeftover || !this.#mayBeMigrating(transfer)) {
-      if (isOwnLeftover || silentMs >= stalledMs) await this.#commit({ kind: "abort", id });
-    } else if (silentMs >= KEEP_ALIVE_MS) {
-      // An empty part counts as progress on members of every release.
-      await this.#commit({
-        kind: "part",
-        id,
-        part: transfer.parts,
-        frame: 0,
-        bytes: new Uint8Array(0),
-      });
+      const isStalled = isOwnLeftover || (silentMs >= stalledMs && (await this.#isStillAt(step)));
+      if (isStalled) await this.#commit({ kind: "abort", id });
+    } else if (silentMs >= KEEP_ALIVE_MS) await this.#keepAlive(transfer);
+  }
+
+  /** Changes with each part of a transfer. */
+  get #step(): string {
+    const { transfer } = this.#replica;
+    return transfer ? `${transfer.id}/${transfer.parts}` : "";
+  }
+
+  /** Catches up first, because a replica that lags cannot judge the progress of a transfer. */
+  async #isStillAt(step: string): Promise<boolean> {
+    try {
+      await this.#parts.log.read(() => {}, { timeoutMs: KEEP_ALIVE_MS });
+      return this.#step === step;
+    } catch (error) {
+      if (error instanceof ReplicationError) return false;
+      throw error;
     }
+  }
+
+  /** An empty part counts as progress on members of every release. */
+  async #keepAlive({ id, parts }: Transfer): Promise<void> {
+    await this.#commit({ kind: "part", id, part: parts, frame: 0, bytes: new Uint8Array(0) });
+  }
+
+  /** Keeps the other members from aborting the transfer while its contents are being prepared. */
+  async #keepOpen<T>(id: string, preparing: Promise<T>): Promise<T> {
+    const work = { isDone: false };
+    const done = Promise.allSettled([preparing]).then(() => (work.isDone = true));
+    for (;;) {
+      await pause(this.#parts.clock, KEEP_ALIVE_MS, [], done);
+      if (work.isDone || !this.#isOpen(id)) return preparing;
+      await this.#keepAlive(this.#replica.transfer!);
+    }
+  }
+
+  /**
+   * Encodes everything before the first part is sent. The chosen state can then be collected before
+   * this node's replica builds its copy from the parts.
+   */
+  async #encode(id: string, choose: Choose): Promise<EncodedState | undefined> {
+    const { clock, peers, readiness } = this.#parts;
+    const chosen = this.#isOpen(id) ? await choose() : undefined;
+    // A release without timers would stop at an installation that has some.
+    if (!chosen || (chosen.timers.length > 0 && peers.memberWithoutTimers)) return undefined;
+    const { state, timers, keepsTimers, ...effects } = chosen;
+    const hasTimers = effects.keepsState ? !keepsTimers : timers.length > 0;
+    const parts: EncodedState["parts"] = [];
+    let frame = 0;
+    let timersFrom: number | undefined;
+    for (const value of [...(effects.keepsState ? [] : [state]), ...(hasTimers ? [timers] : [])]) {
+      if (value === timers) timersFrom = frame;
+      for await (const encoded of encodeInSlices(clock, value)) {
+        // After an abort, batches change the state that is being encoded.
+        if (!this.#isOpen(id) || readiness.isStopped) return undefined;
+        for (let at = 0; at < encoded.length; at += PART_BYTES) {
+          parts.push({ frame, bytes: encoded.subarray(at, at + PART_BYTES) });
+        }
+        frame++;
+      }
+    }
+    return { ...effects, parts, ...(timersFrom !== undefined && { timersFrom }) };
   }
 
   #mayBeMigrating(transfer: Transfer): boolean {
@@ -186,53 +247,42 @@ export class StateSender {
   }
 
   /** Resolves to whether it got as far as proposing the installation. */
-  async #sendParts(
-    id: string,
-    { state, timers, keepsTimers, ...effects }: StateToSend,
-  ): Promise<boolean> {
+  async #sendParts(id: string, { parts, ...install }: EncodedState): Promise<boolean> {
+    const { clock } = this.#parts;
     const replica = this.#replica;
-    /** Unknown until a part has been applied, because empty parts of other members may precede it. */
-    let nextPart: number | undefined;
-    let frame = 0;
-    const sendPart = async (bytes: Uint8Array): Promise<boolean> => {
-      if (nextPart !== undefined) {
-        const isSent = await this.#commit(
-          { kind: "part", id, part: nextPart, frame, bytes },
-          false,
-        );
-        if (isSent) nextPart++;
-        return isSent;
-      }
-      if (!hasContents(replica.transfer!)) {
-        await this.#commit({ kind: "part", id, part: replica.transfer!.parts, frame, bytes });
-      }
-      if (this.#isOpen(id) && hasContents(replica.transfer!)) nextPart = replica.transfer!.parts;
-      return nextPart !== undefined;
+    /** The number of `parts[0]`. Empty parts of other members can precede the very first. */
+    let next: number | undefined;
+    let window = 1;
+    const sendRound = async (): Promise<boolean> => {
+      const startedMs = clock.now();
+      const removeApplied = (): number => {
+        const { transfer } = replica;
+        if (!transfer || !this.#isOpen(id) || !hasContents(transfer)) return 0;
+        next ??= transfer.parts - 1;
+        const { length } = parts.splice(0, transfer.parts - next);
+        next += length;
+        return length;
+      };
+      if (removeApplied() > 0) return true;
+      const first = next ?? replica.transfer!.parts;
+      const round = parts.slice(0, next === undefined ? 1 : Math.floor(window));
+      // Replicas skip a part that is out of order, so the next round resumes from their count.
+      await Promise.all(
+        round.map((part, at) => this.#commit({ kind: "part", id, part: first + at, ...part })),
+      );
+      const applied = removeApplied();
+      const growth = Math.min(ROUND.maxGrowth, ROUND.durationMs / (clock.now() - startedMs));
+      const size = applied < round.length ? applied : window;
+      window = Math.max(1, Math.min(ROUND.maxParts, size * growth));
+      return applied > 0;
     };
-    let timersFrom: number | undefined;
-    function* frames(): Generator<Uint8Array> {
-      if (!effects.keepsState) yield* encodeState(state);
-      if (effects.keepsState ? keepsTimers : timers.length === 0) return;
-      timersFrom = frame;
-      yield* encodeState(timers);
-    }
-    for (const encoded of frames()) {
-      for (let at = 0; at < encoded.length; at += PART_BYTES) {
-        const bytes = encoded.subarray(at, at + PART_BYTES);
-        const isSent = await this.#repeat(id, () => sendPart(bytes));
-        // After an abort, batches change the state that is being encoded.
-        if (!isSent || !this.#isOpen(id)) return false;
-      }
-      frame++;
-    }
+    while (parts.length > 0) if (!(await this.#repeat(id, sendRound))) return false;
     await this.#repeat(id, async () => {
-      const parts = nextPart ?? replica.transfer!.parts;
       await this.#commit({
         kind: "install",
         id,
-        parts,
-        ...effects,
-        ...(timersFrom !== undefined && { timersFrom }),
+        parts: next ?? replica.transfer!.parts,
+        ...install,
       });
       return !this.#isOpen(id);
     });
@@ -245,18 +295,18 @@ export class StateSender {
   }
 
   /** Resolves to whether the entry is committed. */
-  async #commit(entry: Entry, waitsUntilApplied: boolean = true): Promise<boolean> {
+  async #commit(entry: Entry): Promise<boolean> {
     const { log, readiness, clock } = this.#parts;
     const encoded = encodeEntry(entry);
     const patience = encoded.length > SMALL_ENTRY_BYTES && { timeoutMs: this.#stepTimeoutMs };
     const outcome = await log.propose(encoded, { forward: true, ...patience });
     if (outcome.kind !== "committed") return false;
-    const isDone = (): boolean => !waitsUntilApplied || this.#replica.index >= outcome.index;
+    const isDone = (): boolean => this.#replica.index >= outcome.index;
     await readiness.until(isDone, clock.now() + APPLY_TIMEOUT_MS);
     return true;
   }
 }
 
-function hasContents({ frames }: Transfer): boolean {
+export function hasContents({ frames }: Transfer): boolean {
   return frames[0]?.some((bytes) => bytes.length > 0) ?? false;
 }

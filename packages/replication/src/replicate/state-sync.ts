@@ -1,6 +1,6 @@
 /**
  * Brings a replica to a state that it can serve: installs the initial state, migrates an older
- * one, and repairs one that is out of sync. Each of these is a transfer through the log.
+ * one, and repairs one that is out of sync.
  */
 import { type Clock, emitFailure, pause } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
@@ -12,9 +12,11 @@ import type { Program } from "./definition.ts";
 import { initialState, migrate, type VersionedState } from "./migration.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
-import type { Replica } from "./replica.ts";
+import { progressOf, type Replica } from "./replica.ts";
 import { SourceOrder } from "./source-order.ts";
 import { STALLED_TRANSFER_MS, type StateSender, type StateToSend } from "./state-sender.ts";
+import { StateStream } from "./state-stream.ts";
+import { copyInSlices } from "./state/in-slices.ts";
 import type { StopRecordFile } from "./stop-record.ts";
 import {
   membersWithAllServedCalls,
@@ -38,11 +40,11 @@ interface Parts {
 }
 
 /**
- * The request is 1 to hold batches afterwards, else 0. The response is a `SOURCE`, followed by a
- * `ReplicaReport` as JSON.
+ * The request has two flags: to hold batches after a transfer, and to download the state instead,
+ * which earlier releases ignore. The response is a `SOURCE`, followed by a `ReplicaReport` as JSON.
  */
 const REPAIR_PROTOCOL = "quorate.replicate/repair";
-const SOURCE = { untrusted: 0, trusted: 1, unavailable: 2 };
+const SOURCE = { untrusted: 0, trusted: 1, unavailable: 2, downloadable: 3 };
 export const REQUEST_TIMEOUT_MS = 1_000;
 /** Interval between rounds of requests to the other members. */
 const POLL_INTERVAL_MS = 200;
@@ -51,11 +53,22 @@ const POLL_INTERVAL_MS = 200;
  * because repairs suspend actions.
  */
 const REST_FACTOR = 4;
+/** After this many, a replica requests a transfer through the log. */
+const MAX_FAILED_DOWNLOADS = 2;
+
+/** The result of a search for a source. It is empty if a member sends its state through the log. */
+interface Search {
+  /** A member whose state can be downloaded. */
+  readonly source?: string;
+  /** Present if no member has a trusted state. */
+  readonly survey?: Survey;
+}
 
 export class StateSync {
   readonly stop: Unsubscribe;
   readonly #parts: Parts;
   readonly #replica: Replica;
+  readonly #stream: StateStream;
   readonly #sources = new SourceOrder(REQUEST_TIMEOUT_MS);
   #nextPollMs = 0;
   #nextRepairMs = 0;
@@ -68,14 +81,25 @@ export class StateSync {
   #wasAskedForRepair = false;
   /** Whether this replica was still untrusted after it had suspended calls for a new version. */
   #needsSource = false;
+  /** Downloads that have failed since the state was last replaced. */
+  #failedDownloads = 0;
+  #trial: Promise<void> | undefined;
 
   constructor(parts: Parts) {
     const { transport, log } = parts;
     this.#parts = parts;
     this.#replica = log.machine;
-    this.stop = transport.onRequest(REPAIR_PROTOCOL, (_from, [hold]) =>
-      Buffer.concat([Uint8Array.of(this.#serve(hold === 1)), this.#encodeReport()]),
+    this.#stream = new StateStream(parts);
+    const unsubscribe = transport.onRequest(REPAIR_PROTOCOL, (_from, [hold, downloads]) =>
+      Buffer.concat([
+        Uint8Array.of(this.#serve(hold === 1, downloads === 1)),
+        this.#encodeReport(),
+      ]),
     );
+    this.stop = () => {
+      unsubscribe();
+      this.#stream.stop();
+    };
   }
 
   /** Takes the next step, if any is needed. Call it periodically once the replica has caught up. */
@@ -83,7 +107,7 @@ export class StateSync {
     const { program, readiness, peers, sender, clock } = this.#parts;
     const replica = this.#replica;
     await sender.abortIfAbandoned();
-    if (sender.isSending || replica.transfer?.isHeld === false) return;
+    if (sender.isSending || (replica.transfer?.isHeld === false && !this.#isLeftBehind)) return;
     if (replica.version === 0) {
       const initial = initialState(program, peers.timeMs);
       return void (await sender.send(() => (replica.version === 0 ? initial : undefined)));
@@ -92,8 +116,9 @@ export class StateSync {
     if (replica.version > program.version || clock.now() < this.#nextPollMs) return;
     this.#nextPollMs = clock.now() + POLL_INTERVAL_MS;
     const isOlder = replica.version < program.version;
-    if (isOlder && !peers.isMajorityUpgraded) {
-      this.#tryMigration();
+    if (this.#isLeftBehind) await this.#requestRepair(false);
+    else if (isOlder && !peers.isMajorityUpgraded) {
+      await this.#tryOwnState();
       if (readiness.needsTrialMigration) await this.#requestRepair(false);
     } else if (isOlder && (replica.isTrusted || this.#mayAvoidCopy)) {
       await sender.send(() => this.#nextVersion(), peers.migrationPauseMs);
@@ -117,8 +142,10 @@ export class StateSync {
   replaced(): void {
     this.#lastCopyMs = this.#parts.clock.now();
     this.#maxFailedRestMs = STALLED_TRANSFER_MS;
+    this.#failedDownloads = 0;
     this.#sources.resetDeadline();
-    this.#tryMigration();
+    // Under load, the state is intact only until the next checkpoint.
+    this.#tryOwnState().catch((error: unknown) => this.#parts.readiness.stop(error as Error));
   }
 
   /** A copy does not cure different code, so each further one waits twice as long. */
@@ -132,38 +159,63 @@ export class StateSync {
   }
 
   get #mayAvoidCopy(): boolean {
-    return !this.#parts.program.migrate && !this.#replica.divergence && !this.#needsSource;
+    return !this.#replica.divergence && !this.#needsSource;
   }
 
-  #nextVersion(): StateToSend | undefined {
+  /** Whether another member is changing only the version, which will not repair this replica. */
+  get #isLeftBehind(): boolean {
+    const { program } = this.#parts;
+    const { transfer, divergence, version } = this.#replica;
+    if (transfer?.pauseMs === undefined || !divergence || !this.#prefersDownload) return false;
+    return version < program.version && !program.migrate;
+  }
+
+  /**
+   * Whether a difference in code explains why this replica needs a state. An action that is not
+   * deterministic would put it out of sync again as soon as it replayed the calls after a download.
+   */
+  get #prefersDownload(): boolean {
+    const { peers, program } = this.#parts;
+    const { divergence, version } = this.#replica;
+    const isExplained = version < program.version || divergence?.isForeign || peers.hasOtherSource;
+    return isExplained && this.#failedDownloads < MAX_FAILED_DOWNLOADS;
+  }
+
+  /** @param source The member to download the state from, if this replica's is not trusted. */
+  async #nextVersion(source?: string): Promise<StateToSend | undefined> {
     const { program, peers } = this.#parts;
-    const { isTrusted, unverifiedCalls } = this.#replica;
+    const replica = this.#replica;
+    if (source !== undefined && !replica.isTrusted) {
+      if (program.migrate) return this.#migrated(await this.#download(source));
+      await this.#adopt(source);
+    }
+    const { isTrusted, unverifiedCalls } = replica;
     this.#needsSource = !isTrusted;
-    const migrated = this.#migrated();
+    const migrated = await this.#migrated(await this.#ownState(0));
     const keepsState = !program.migrate && peers.canAllKeepState && unverifiedCalls === 0;
     return migrated && keepsState ? { ...migrated, keepsState } : migrated;
   }
 
-  /**
-   * Runs the migration and discards its result, so that the first upgraded node finds a failure.
-   * Under load, a state that was replaced is trusted only until the next batch.
-   */
-  #tryMigration(): void {
+  /** Runs the trial on this replica's state, without the calls that it has deferred. */
+  async #tryOwnState(): Promise<void> {
     const { readiness } = this.#parts;
     if (!readiness.needsTrialMigration) return;
-    if (this.#fitsUnchanged() || this.#migrated()) readiness.trialMigrationPassed();
+    this.#trial ??= Promise.all([this.#fitsUnchanged(), this.#ownState(Infinity)])
+      .then(([fits, own]) => (fits ? readiness.trialMigrationPassed() : this.#tryMigration(own)))
+      .finally(() => (this.#trial = undefined));
+    await this.#trial;
   }
 
-  /** Without `migrate`, a trial needs a trusted state only to confirm a failure. */
-  #fitsUnchanged(): boolean {
-    const { program, peers } = this.#parts;
+  /** Without `migrate`, a trial needs an intact state only to confirm a failure. */
+  async #fitsUnchanged(): Promise<boolean> {
+    const { program, peers, clock } = this.#parts;
     if (program.migrate) return false;
-    try {
-      migrate(program, this.#own(false), peers.timeMs);
-      return true;
-    } catch {
-      return false;
-    }
+    return migrate(program, this.#own(false), peers.timeMs, clock).then(Boolean, () => false);
+  }
+
+  /** Runs the migration and discards its result, so that the first upgraded node finds a failure. */
+  async #tryMigration(old: VersionedState | undefined): Promise<void> {
+    if (await this.#migrated(old)) this.#parts.readiness.trialMigrationPassed();
   }
 
   /**
@@ -177,7 +229,7 @@ export class StateSync {
     const { sender, peers, readiness } = this.#parts;
     const replica = this.#replica;
     await peers.poll();
-    const survey = replica.isTrusted ? undefined : await this.#findSource(false);
+    const survey = replica.isTrusted ? undefined : (await this.#findSource(false, false)).survey;
     // Without a survey, a trusted member is sending its state.
     if (!survey) await readiness.until(() => replica.isTrusted, deadlineMs);
     const newer = survey && !replica.isTrusted && memberWithNewerState(survey, replica.intactIndex);
@@ -233,19 +285,52 @@ export class StateSync {
     return { state, version, timers: timers.all(), hold };
   }
 
-  /** @param discardedIndex The log index up to which deferred calls are left out. */
-  #migrated(discardedIndex: number = 0): StateToSend | undefined {
-    const { program, readiness, peers, clock } = this.#parts;
-    const { state, version, timers } = this.#replica;
-    if (!this.#replica.isTrustedWithout(discardedIndex) || version >= program.version) {
-      return undefined;
-    }
+  /**
+   * Returns the state for `migrate`, if it is intact.
+   *
+   * @param discardedIndex The log index up to which deferred calls are left out.
+   */
+  async #ownState(discardedIndex: number): Promise<VersionedState | undefined> {
+    const { program, clock } = this.#parts;
+    if (!this.#replica.isTrustedWithout(discardedIndex)) return undefined;
+    const { state, frozen, version, timers, release } = this.#replica.freeze();
     try {
-      const startedMs = clock.now();
-      const stored = timers.all();
-      const migrated = migrate(program, { state, version, timers: stored }, peers.timeMs);
-      peers.migrationTook(clock.now() - startedMs);
-      return { ...migrated, keepsTimers: migrated.timers === stored };
+      return {
+        version,
+        timers,
+        state: program.migrate ? await copyInSlices(clock, state, frozen) : state,
+      };
+    } finally {
+      release();
+    }
+  }
+
+  async #download(source: string): Promise<VersionedState | undefined> {
+    const image = await this.#stream.download(source);
+    if (!image) this.#downloadFailed(source);
+    return (
+      image && { state: image.state, timers: image.timers, version: progressOf(image).version }
+    );
+  }
+
+  async #adopt(source: string): Promise<boolean> {
+    const isAdopted = await this.#stream.adopt(source);
+    if (!isAdopted && !this.#replica.isTrusted) this.#downloadFailed(source);
+    return isAdopted;
+  }
+
+  #downloadFailed(source: string): void {
+    this.#failedDownloads++;
+    this.#sources.failed(source);
+  }
+
+  async #migrated(old: VersionedState | undefined): Promise<StateToSend | undefined> {
+    const { program, readiness, peers, clock } = this.#parts;
+    if (!old || old.version >= program.version || readiness.isStopped) return undefined;
+    try {
+      const took = (durationMs: number): void => peers.migrationTook(durationMs);
+      const migrated = await migrate(program, old, peers.timeMs, clock, took);
+      return { ...migrated, keepsTimers: migrated.timers === old.timers };
     } catch (error) {
       emitFailure("QUORATE_MIGRATION_FAILED", (error as ReplicationError).message, { err: error });
       readiness.migrationFailed(error as ReplicationError);
@@ -256,35 +341,53 @@ export class StateSync {
   async #requestRepair(hold: boolean): Promise<void> {
     const { log, readiness, sender, peers } = this.#parts;
     const { index } = this.#replica;
-    const survey = await this.#findSource(hold);
+    const { survey, source } = await this.#findSource(hold, this.#prefersDownload);
     const migrators = survey ? membersWithAllServedCalls(survey) : [];
     readiness.searchedForSource(survey && migrators.length === 0 ? { index, survey } : undefined);
-    if (migrators.includes(log.status().nodeId))
-      await sender.send(() => this.#migrated(index), peers.migrationPauseMs);
+    if (source !== undefined) await this.#useSource(source);
+    else if (migrators.includes(log.status().nodeId)) {
+      const choose = async (): Promise<StateToSend | undefined> =>
+        this.#migrated(await this.#ownState(index));
+      await sender.send(choose, peers.migrationPauseMs);
+    }
   }
 
-  /** Asks the members for their state. Resolves to undefined if one of them offers it. */
-  async #findSource(hold: boolean): Promise<Survey | undefined> {
+  async #useSource(source: string): Promise<void> {
+    const { program, readiness, sender, peers, clock } = this.#parts;
+    const startedMs = clock.now();
+    if (this.#replica.version >= program.version || this.#isLeftBehind) {
+      if (!(await this.#adopt(source))) return;
+      // A download costs its source as much as a snapshot.
+      this.#nextPollMs = clock.now() + REST_FACTOR * (clock.now() - startedMs);
+    } else if (peers.isMajorityUpgraded) {
+      await sender.send(() => this.#nextVersion(source), peers.migrationPauseMs);
+    } else if (readiness.needsTrialMigration)
+      await this.#tryMigration(await this.#download(source));
+  }
+
+  /** Asks the members for their state, until one of them offers it. */
+  async #findSource(hold: boolean, downloads: boolean): Promise<Search> {
     const { log, transport, clock } = this.#parts;
     const { voters, learners } = log.status();
     const unreachable: string[] = [];
     const reports = new Map<string, ReplicaReport | undefined>();
     for (const node of this.#sources.arrange([...voters, ...learners])) {
       const response = await transport
-        .request(node, REPAIR_PROTOCOL, Uint8Array.of(Number(hold)), {
+        .request(node, REPAIR_PROTOCOL, Uint8Array.of(Number(hold), Number(downloads)), {
           timeoutMs: REQUEST_TIMEOUT_MS,
         })
         .catch(() => undefined);
       const report = response && (parseObject(response.subarray(1)) as ReplicaReport | undefined);
+      if (response?.[0] === SOURCE.downloadable) return { source: node };
       if (response?.[0] === SOURCE.trusted) {
         if (report?.isResting) this.#sources.resetDeadline();
         else this.#sources.offered(node, clock.now());
-        return undefined;
+        return {};
       }
       if (response?.[0] !== SOURCE.untrusted) unreachable.push(node);
       reports.set(node, report);
     }
-    return { unreachable, reports };
+    return { survey: { unreachable, reports } };
   }
 
   #encodeReport(): Uint8Array {
@@ -300,12 +403,13 @@ export class StateSync {
     return Buffer.from(JSON.stringify(report));
   }
 
-  #serve(hold: boolean): number {
+  #serve(hold: boolean, downloads: boolean): number {
     const { clock, readiness, sender } = this.#parts;
     const replica = this.#replica;
     this.#wasAskedForRepair = true;
     if (!readiness.isCaughtUp || readiness.isStopping) return SOURCE.unavailable;
     if (!replica.isTrusted) return SOURCE.untrusted;
+    if (downloads) return SOURCE.downloadable;
     const startedMs = clock.now();
     if (!sender.isSending && !replica.transfer && startedMs >= this.#nextRepairMs) {
       this.sendTrustedState(hold).then(

@@ -49,6 +49,7 @@ class CanaryRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
   readonly #consensus: Consensus;
   readonly #alwaysConfirms: boolean;
+  readonly #showsEdit: boolean;
   /** The nodes that start with the edited constant. */
   readonly #edited = new Set<string>();
   /** The nodes that are under load. */
@@ -62,6 +63,7 @@ class CanaryRun implements SwarmRun<Instance> {
   constructor(context: SwarmContext<Instance>, consensus: Consensus) {
     this.#context = context;
     this.#consensus = consensus;
+    this.#showsEdit = context.random.fork("source").next() < 0.5;
     this.#alwaysConfirms = context.random.next() < 0.3;
   }
 
@@ -80,7 +82,10 @@ class CanaryRun implements SwarmRun<Instance> {
         listen: addressOf(name),
         peers: swarm.names.map(addressOf),
         state: { charges: [] },
-        actions: withFixedSource(charging(this.#edited.has(name) ? 2 : 1)),
+        actions: withFixedSource(
+          charging(this.#edited.has(name) ? 2 : 1),
+          this.#edited.has(name) && this.#showsEdit,
+        ),
         confirmResults: this.#alwaysConfirms ? "always" : undefined,
       },
       { clock, random, fileSystem, createTransport: () => withAddresses(transport) },

@@ -14,6 +14,7 @@ import { restartCases } from "./restart-cases.ts";
 import { sourceCases } from "./source-cases.ts";
 import { stopCases } from "./stop-cases.ts";
 import { timerCases } from "./timer-cases.ts";
+import { transferCases } from "./transfer-cases.ts";
 
 /** Declares the tests of `replicate()` on one algorithm. */
 export function replicateCases(consensus: Consensus): void {
@@ -31,6 +32,9 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("rolling deployments", () => {
     deploymentCases(consensus);
+  });
+  describe("a copy of the state", () => {
+    transferCases(consensus);
   });
   stopCases(consensus);
   describe("a new version after all nodes have stopped", () => {

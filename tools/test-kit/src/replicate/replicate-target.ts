@@ -95,9 +95,14 @@ function notingPeers(
   transport: Transport,
   knownPeers: Set<string>,
   survey: SurveyWatch,
+  onDownload: () => void,
 ): Transport {
   return {
     ...transport,
+    openStream(to, protocol, ...rest) {
+      if (protocol === "quorate.replicate/state") onDownload();
+      return transport.openStream(to, protocol, ...rest);
+    },
     async request(to, protocol, ...rest) {
       const response = await transport.request(to, protocol, ...rest);
       if (protocol === "quorate.replicate/version") knownPeers.add(to);
@@ -123,6 +128,7 @@ class ReplicateRun implements SwarmRun<Instance> {
   readonly #deployment: "none" | "action" | "edit" | "version";
   readonly #migrates: boolean;
   readonly #alwaysConfirms: boolean;
+  readonly #showsEdit: boolean;
   /**
    * Edited code refuses some IDs above this. By default, only the results that follow the restart
    * of the first node are confirmed.
@@ -163,6 +169,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     const isEdit = code.next() < 0.25;
     this.#migrates = code.next() < 0.7;
     this.#alwaysConfirms = isEdit && code.next() < 0.4;
+    this.#showsEdit = random.fork("source").next() < 0.5;
     this.#editedFromId = this.#alwaysConfirms ? 0 : Infinity;
     this.#stopsAll = !isEdit && deployment !== "action" && random.fork("stops-all").next() < 0.4;
     this.#isPatient = this.#stopsAll && code.next() < 0.7;
@@ -196,7 +203,13 @@ class ReplicateRun implements SwarmRun<Instance> {
     const clock = this.#clockOf(environment);
     const knownPeers = new Set<string>();
     const survey = new SurveyWatch();
-    const transport = notingPeers(withAddresses(environment.transport), knownPeers, survey);
+    const downloaded = (): void => this.#context.cover("downloads");
+    const transport = notingPeers(
+      withAddresses(environment.transport),
+      knownPeers,
+      survey,
+      downloaded,
+    );
     const version = this.#version;
     const isDeployed = this.#isDeployed;
     const isEdited = isDeployed && this.#deployment === "edit";
@@ -213,7 +226,10 @@ class ReplicateRun implements SwarmRun<Instance> {
         log: { snapshotAfterBytes: this.#snapshotAfterBytes, catchUpEntries: 10 },
         timeoutMs: 4_000,
         state: initialState(version),
-        actions: withFixedSource(actionsOn(name, version, isDeployed && !isEdited, refuses)),
+        actions: withFixedSource(
+          actionsOn(name, version, isDeployed && !isEdited, refuses),
+          isEdited && this.#showsEdit,
+        ),
         confirmResults: this.#alwaysConfirms ? "always" : undefined,
         version,
         migrate: !this.#migrates
@@ -589,6 +605,7 @@ export function replicateTarget(name: string, consensus: Consensus): SimulationT
       "unknown outcomes",
       "divergences",
       "migrations",
+      "downloads",
       "manual repairs",
       "stops of all nodes",
       "reads during a stop",

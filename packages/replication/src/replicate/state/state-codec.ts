@@ -112,10 +112,13 @@ export class StateDecoder {
     }
   }
 
+  get isComplete(): boolean {
+    return this.#filling > 0 && this.#filling === this.#objects.length;
+  }
+
   /** @throws {ReplicationError} `corrupt` if frames are missing. */
   finish(): object {
-    const [root] = this.#objects;
-    if (root && this.#filling === this.#objects.length) return root;
+    if (this.isComplete) return this.#objects[0]!;
     throw new ReplicationError("corrupt", "the serialized state is incomplete");
   }
 

@@ -1,0 +1,55 @@
+/** Work on a whole state, done in slices so that it does not block the node. */
+import { type Clock, pause } from "@quorate/runtime";
+import { copyContents, type FrozenState } from "./frozen-state.ts";
+import { encodeState, StateDecoder } from "./state-codec.ts";
+import { isObject, isScalar, kindOf } from "./value-kind.ts";
+
+/** Each is about 20 ms of work. */
+const SLICE = { bytes: 1024 * 1024, values: 100_000 };
+
+/** Same as `encodeState`. The state must not change meanwhile, unless it is frozen. */
+export async function* encodeInSlices(
+  clock: Clock,
+  state: object,
+  frozen?: FrozenState,
+): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
+  for (const frame of encodeState(state, frozen)) {
+    yield frame;
+    if ((bytes += frame.length) < SLICE.bytes) continue;
+    bytes = 0;
+    await pause(clock, 0);
+  }
+}
+
+export async function copyInSlices(
+  clock: Clock,
+  state: object,
+  frozen: FrozenState,
+): Promise<object> {
+  const decoder = new StateDecoder();
+  for await (const frame of encodeInSlices(clock, state, frozen)) decoder.add(frame);
+  return decoder.finish();
+}
+
+/** Whether `copyState` would accept the value. Unlike that, it copies nothing and names no cause. */
+export async function isStorableState(clock: Clock, state: unknown): Promise<boolean> {
+  if (!isObject(state) || ["date", "bytes"].includes(kindOf(state) ?? "")) return false;
+  const objects = new Set([state]);
+  let count = 0;
+  for (const object of objects) {
+    const kind = kindOf(object);
+    const hasGetter = (key: string): boolean => !!Object.getOwnPropertyDescriptor(object, key)?.get;
+    if (!kind || (kind === "object" && Object.keys(object).some(hasGetter))) return false;
+    const { keys = [], values } = copyContents(object);
+    if (!(kind === "set" ? values : keys).every(isScalar)) return false;
+    for (const value of values) {
+      if (isObject(value)) objects.add(value);
+      else if (!isScalar(value)) return false;
+    }
+    if ((count += values.length + 1) < SLICE.values) continue;
+    count = 0;
+    await pause(clock, 0);
+  }
+  return true;
+}

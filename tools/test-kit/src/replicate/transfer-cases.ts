@@ -1,0 +1,249 @@
+import type { Consensus } from "@quorate/replication/member";
+import { pause } from "@quorate/runtime";
+import { expect, test } from "vitest";
+import { createLab, type Node, type Options } from "./lab.ts";
+
+const FILE_BYTES = 200_000;
+const STREAM = "quorate.replicate/state";
+
+interface Proposal {
+  readonly node: string;
+  readonly kind: string;
+  readonly bytes: number;
+}
+
+/** Each sale of a release earns its `price`. */
+function shop(price: number, more: Options = {}): Options {
+  const buy = (state: any): void => void (state.revenue += price);
+  const store = (state: any, id: number): void => {
+    state.files.set(id, new Uint8Array(FILE_BYTES).fill(id));
+  };
+  return {
+    state: { files: new Map(), revenue: 0 },
+    actions: { buy: Object.assign(buy, { toString: () => `buy for ${price}` }), run: store },
+    timeoutMs: 60_000,
+    ...more,
+  };
+}
+
+const MIGRATES: Options = { version: 2, migrate: (old: any) => ({ ...old, isMigrated: true }) };
+
+/** Starts three nodes with `files` files, and records the steps of transfers that they propose. */
+async function startShop(consensus: Consensus, files: number) {
+  const proposals: Proposal[] = [];
+  const hooks: { beforePart?: (number: number) => Promise<"lost" | void> | "lost" | void } = {};
+  let parts = 0;
+  const createNode: Consensus["createNode"] = (options, dependencies) => {
+    const node = consensus.createNode(options, dependencies);
+    const propose = node.propose.bind(node);
+    node.propose = async (command, ...rest) => {
+      const head = Buffer.from(command.subarray(0, 40));
+      const kind = ["begin", "part", "abort"].find((name) => head.includes(name));
+      if (!kind || !rest[0]?.forward) return propose(command, ...rest);
+      proposals.push({ node: node.status().nodeId, kind, bytes: command.length });
+      const fate = command.length > FILE_BYTES ? await hooks.beforePart?.(++parts) : undefined;
+      return fate === "lost" ? { kind: "unknown", reason: "timeout" } : propose(command, ...rest);
+    };
+    return node;
+  };
+  const lab = createLab({ ...consensus, createNode });
+  const nodes = await lab.startAll(shop(1));
+  const leader = nodes.find((node) => node.status().isLeader)!;
+  for (let id = 0; id < files; id++) await lab.done(leader.actions.run(id));
+  await lab.clock.advance(1_000);
+  proposals.length = 0;
+
+  const load = { revenue: 0, isOver: false };
+  const loops: Promise<void>[] = [];
+  const sell = async (node: Node, price: number): Promise<void> => {
+    while (!load.isOver && node.health().isAlive) {
+      await node.actions.buy().then(
+        () => (load.revenue += price),
+        (error) => expect(["unavailable", "version-mismatch", "stopped"]).toContain(error.code),
+      );
+      await pause(lab.clock, 5);
+    }
+  };
+  return {
+    ...lab,
+    proposals,
+    hooks,
+    leader,
+    followers: nodes.filter((node) => node !== leader),
+    /** The number of times that the state has gone through the log. */
+    copies: (): number =>
+      Math.round(proposals.reduce((sum, { bytes }) => sum + bytes, 0) / (files * FILE_BYTES)),
+    sell: (node: Node, price: number): void => void loops.push(sell(node, price)),
+    /** Ends the load, and expects every sale and file on each of the nodes. */
+    async expectState(all: readonly Node[]): Promise<void> {
+      load.isOver = true;
+      await lab.done(Promise.all(loops));
+      const summary = ({ revenue, files: stored }: any): unknown => ({
+        revenue,
+        files: [...stored].filter(([id, bytes]) => bytes.at(-1) === id).length,
+      });
+      for (const node of all) {
+        expect(await lab.done(node.read(summary))).toEqual({ revenue: load.revenue, files });
+      }
+    },
+  };
+}
+
+export function transferCases(consensus: Consensus): void {
+  test.each([
+    { change: "a migration and another effect", price: 2, options: MIGRATES, copies: 1 },
+    { change: "a migration", price: 1, options: MIGRATES, copies: 1 },
+    { change: "another effect", price: 2, options: { version: 2 }, copies: 0 },
+  ])(
+    "a version with $change sends $copies copies through the log, and its first node none",
+    async ({ price, options, copies }) => {
+      const lab = await startShop(consensus, 8);
+      lab.sell(lab.leader, 1);
+      const upgraded: Node[] = [];
+      for (const { address } of [...lab.followers, lab.leader]) {
+        upgraded.push(await lab.start(address, shop(price, options)));
+        lab.sell(upgraded.at(-1)!, price);
+        await lab.clock.advance(2_000);
+        expect(upgraded.map((node) => node.health().isCaughtUp)).not.toContain(false);
+        expect(lab.proposals.length > 0).toBe(upgraded.length > 1);
+      }
+      await lab.expectState(upgraded);
+      expect(lab.copies()).toBe(copies);
+    },
+  );
+
+  test("a downloaded state survives a crash of all nodes", async () => {
+    const lab = await startShop(consensus, 2);
+    const options = shop(2, { version: 2, snapshotAfterIdleMs: 1e9 });
+    const upgraded: Node[] = [];
+    lab.sell(lab.leader, 1);
+    for (const { address } of lab.followers) {
+      upgraded.push(await lab.start(address, options));
+      await lab.clock.advance(1_000);
+    }
+    await lab.expectState(upgraded);
+    const addresses = [...upgraded, lab.leader].map(({ address }) => address);
+    for (const address of addresses) await lab.kill(address);
+    const restarted: Node[] = [];
+    for (const address of addresses) restarted.push(await lab.start(address, options));
+    await lab.expectState(restarted);
+  });
+
+  test("an edited follower never suspends the others, and catches up with their calls", async () => {
+    const lab = await startShop(consensus, 8);
+    lab.sell(lab.leader, 1);
+    const edited = await lab.start(lab.followers[0]!.address, shop(2));
+    await lab.clock.advance(5_000);
+    await lab.expectState([lab.leader, edited]);
+    expect(edited.metrics().divergences).toBeGreaterThan(1);
+    expect(lab.proposals).toEqual([]);
+  });
+
+  test("a replica that cannot download the state gets it through the log", async () => {
+    const lab = await startShop(consensus, 2);
+    const transport = lab.network.transport.bind(lab.network);
+    lab.network.transport = (name) => {
+      const created = transport(name);
+      const openStream = created.openStream.bind(created);
+      created.openStream = (to, protocol, ...rest) =>
+        protocol === STREAM
+          ? Promise.reject(new Error("refused"))
+          : openStream(to, protocol, ...rest);
+      return created;
+    };
+    lab.sell(lab.leader, 1);
+    const upgraded: Node[] = [];
+    for (const { address } of lab.followers) {
+      upgraded.push(await lab.start(address, shop(2, MIGRATES)));
+      await lab.clock.advance(2_000);
+    }
+    await lab.expectState(upgraded);
+    expect(lab.copies()).toBeGreaterThan(1);
+  });
+
+  test("a node that is not a member cannot download the state", async () => {
+    const { network, leader, done } = await startShop(consensus, 0);
+    await using client = network.transport("client");
+    await client.start();
+    const download = async (): Promise<void> => {
+      const stream = await client.openStream(leader.address, STREAM);
+      await stream.write(Buffer.from(JSON.stringify({ ...leader.status(), index: 0 })));
+      await stream.end();
+      for await (const _ of stream);
+    };
+    await expect(done(download())).rejects.toThrow("not a member");
+  });
+
+  test.each([
+    { delayMs: 100, widest: 32 },
+    { delayMs: 2_000, widest: 1 },
+  ])("up to $widest parts are in flight if each takes $delayMs ms", async ({ delayMs, widest }) => {
+    const lab = await startShop(consensus, widest > 1 ? 60 : 4);
+    const inFlight = { now: 0, most: 0 };
+    lab.hooks.beforePart = async () => {
+      inFlight.most = Math.max(inFlight.most, ++inFlight.now);
+      await pause(lab.clock, delayMs);
+      inFlight.now--;
+    };
+    await lab.done(lab.followers[0]!.repair());
+    expect([inFlight.most, lab.copies()]).toEqual([widest, 1]);
+    await lab.expectState(lab.followers);
+  });
+
+  test("a copy resumes after parts that were lost or overtaken", async () => {
+    const lab = await startShop(consensus, 20);
+    lab.hooks.beforePart = (number) =>
+      number % 7 === 0 ? "lost" : pause(lab.clock, number % 5 === 0 ? 30 : 0);
+    await lab.done(lab.followers[0]!.repair());
+    expect(lab.proposals.filter(({ kind }) => kind === "begin")).toHaveLength(1);
+    await lab.expectState([lab.leader, ...lab.followers]);
+  });
+
+  test("a member that returns during a long copy does not abort it", async () => {
+    const lab = await startShop(consensus, 12);
+    const absent = lab.followers[0]!.address;
+    lab.hooks.beforePart = (number) => {
+      if (number === 2) lab.isolate(absent);
+      if (number === 9) lab.heal();
+      return pause(lab.clock, 2_000);
+    };
+    await lab.done(lab.leader.repair());
+    expect(lab.proposals.filter(({ kind }) => kind === "abort")).toEqual([]);
+    await lab.expectState(lab.followers);
+  });
+
+  test.each([
+    ["a function", { list: [() => {}] }, "the result of migrate.list[0] is a function"],
+    ["an instance", { at: new URL("http://a") }, "an instance of URL"],
+    ["an object as a key", { map: new Map([[{}, 1]]) }, "cannot have an object"],
+    ["an object in a Set", { set: new Set([[]]) }, "cannot have an object"],
+    [
+      "a getter",
+      {
+        get total() {
+          return 1;
+        },
+      },
+      "is a getter",
+    ],
+    ["a Date", new Date(0), "must be an object"],
+    ["nothing", undefined, "must be an object"],
+  ])("a migration that returns %s fails its trial with the cause", async (_, result, cause) => {
+    const lab = await startShop(consensus, 0);
+    const options = shop(1, { version: 2, migrate: () => result });
+    const node = await lab.start(lab.followers[0]!.address, options);
+    await lab.clock.advance(1_000);
+    expect(node.explain()[0]).toContain(cause);
+  });
+
+  test("a trial that changes its argument leaves the state as it is", async () => {
+    const lab = await startShop(consensus, 8);
+    const migrate = (old: any): unknown => Object.assign(old, { revenue: old.revenue + 100 });
+    const upgraded: Node[] = [];
+    for (const { address } of lab.followers) {
+      upgraded.push(await lab.start(address, shop(1, { version: 2, migrate })));
+      await lab.clock.advance(1_000);
+    }
+    expect(await lab.done(upgraded[0]!.read((state) => state.revenue))).toBe(100);
+  });
+}
