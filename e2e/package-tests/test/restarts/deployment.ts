@@ -16,7 +16,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ROOT } from "@quorate/packaging/workspace";
 
 /** A built checkout of release 0.1.0, whose packages replace those of this one. */
-export const AGAINST = process.env["QUORATE_AGAINST"];
+const AGAINST = process.env["QUORATE_AGAINST"];
 /** Kubernetes' default time between SIGTERM and SIGKILL. */
 const GRACE_PERIOD_MS = 30_000;
 /** Longer than the default leases and claims, and shorter than those of `programs/drill.mjs`. */
@@ -88,26 +88,31 @@ export class Instance {
 
 /** A temporary directory with a copy of the programs, their processes, and their events. */
 export class Deployment implements AsyncDisposable {
-  readonly directory = mkdtempSync(join(tmpdir(), "quorate-restarts-"));
   /** Variables for all processes that start from now on. */
   readonly environment: Record<string, string | number> = {};
   readonly instances: Instance[] = [];
+  readonly #root = mkdtempSync(join(tmpdir(), "quorate-restarts-"));
+  readonly #directory = join(this.#root, "programs");
   readonly #events: Event[] = [];
-  readonly #journal = openSync(join(this.directory, "events"), "a+");
+  readonly #journal = openSync(join(this.#root, "events"), "a+");
   #partialLine = "";
 
   constructor() {
     const copy = (name: string) =>
-      cpSync(join(import.meta.dirname, name), this.directory, { recursive: true });
+      cpSync(join(import.meta.dirname, name), this.#directory, { recursive: true });
     copy("programs");
-    writeFileSync(join(this.directory, "service.mts"), SERVICE);
+    writeFileSync(join(this.#directory, "service.mts"), SERVICE);
+    // These replace the programs whose shutdown the documents of that release taught differently.
     if (AGAINST) copy("programs-0.1.0");
     const modules = resolve(ROOT, AGAINST ?? ".", "e2e/package-tests/node_modules");
-    symlinkSync(modules, join(this.directory, "node_modules"));
+    symlinkSync(modules, join(this.#root, "node_modules"));
   }
 
   spawn(program: string, environment: Environment = {}): Instance {
-    const instance = new Instance(program, this.directory, { ...this.environment, ...environment });
+    const instance = new Instance(program, this.#directory, {
+      ...this.environment,
+      ...environment,
+    });
     this.instances.push(instance);
     return instance;
   }
@@ -141,6 +146,6 @@ export class Deployment implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.instances.map((instance) => instance.kill()));
     closeSync(this.#journal);
-    rmSync(this.directory, { recursive: true });
+    rmSync(this.#root, { recursive: true });
   }
 }

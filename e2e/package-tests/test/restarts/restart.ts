@@ -18,6 +18,8 @@ interface Span {
 export interface Outcome {
   /** Longest time in which no process finished any work of one kind. */
   readonly pauseMs: number;
+  /** Longest time from the submission of a message or job to its end. */
+  readonly waitMs: number;
   /** Longest time from SIGTERM to the exit. */
   readonly stopMs: number;
   readonly done: number;
@@ -40,6 +42,7 @@ export async function runRow(row: Row, order: Order, deployment: Deployment): Pr
   const turnedAway = new Set<Instance>();
   const members = row.members ?? 1;
   const environmentOf = (start: number) => ({
+    START: start,
     INDEX: start % (row.members ?? 2),
     ...row.environment?.(ports),
   });
@@ -128,8 +131,16 @@ function outcomeOf(
       span,
     ),
   );
+  const endedAtMs = new Map(
+    [...deployment.events("failed"), ...done].map(({ id, atMs }) => [id, atMs]),
+  );
+  const waits = deployment
+    .events("submitted")
+    .filter(({ atMs }) => atMs > span.fromMs)
+    .map(({ id, atMs }) => (endedAtMs.get(id) ?? span.toMs) - atMs);
   return {
     pauseMs: Math.max(0, ...pauses),
+    waitMs: waits.reduce((most, ms) => Math.max(most, ms), 0),
     stopMs: Math.max(...instances.map(({ stopMs }) => stopMs)),
     done: done.length,
     faults: {

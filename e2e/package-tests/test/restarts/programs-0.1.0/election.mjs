@@ -1,7 +1,7 @@
 import { createLocks } from "@quorate/distributed-lock";
-import { neverExpiring, ready } from "./drill.mjs";
-import { lead } from "./lead.mjs";
-import { pool, store } from "./lock-store.mjs";
+import { neverExpiring, ready } from "../programs/drill.mjs";
+import { lead } from "../programs/lead.mjs";
+import { pool, store } from "../programs/lock-store.mjs";
 
 const locks = createLocks(store, neverExpiring("ttlMs"));
 const election = locks.election("dispatcher");

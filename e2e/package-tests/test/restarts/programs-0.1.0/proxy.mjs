@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import { createLoadBalancer } from "@quorate/load-balancer";
 import { createProxyHandler } from "@quorate/load-balancer/http";
-import { ports, ready, serverAddress } from "./drill.mjs";
+import { ports, ready, serverAddress } from "../programs/drill.mjs";
 
 const balancer = createLoadBalancer({ endpoints: [`http://${serverAddress}`] });
 const proxy = createProxyHandler(balancer);

@@ -1,8 +1,8 @@
 import { createPipeline, runPipeline } from "@quorate/stream";
 import { postgresChanges, postgresCheckpoints, postgresSink } from "@quorate/stream/postgres";
 import pg from "pg";
-import { ready, record } from "./drill.mjs";
-import { watchTakeover } from "./takeover.mjs";
+import { ready, record } from "../programs/drill.mjs";
+import { watchTakeover } from "../programs/takeover.mjs";
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 pool.on("error", console.error);

@@ -1,5 +1,5 @@
 import { connectMessageQueue } from "@quorate/message-queue";
-import { neverExpiring, ready, record, serverAddress, work } from "./drill.mjs";
+import { neverExpiring, ready, record, serverAddress, work } from "../programs/drill.mjs";
 
 const queue = connectMessageQueue({ nodes: [serverAddress] });
 const limits = neverExpiring("sessionTimeoutMs", "rebalanceTimeoutMs");

@@ -23,7 +23,7 @@ export function neverExpiring(...options) {
 /** Reports an `Event` of `../deployment.ts`. */
 export function record(kind, id, message) {
   const event = { kind, id, message, pid: process.pid, atMs: Date.now() };
-  appendFileSync(new URL("events", import.meta.url), `${JSON.stringify(event)}\n`);
+  appendFileSync(new URL("../events", import.meta.url), `${JSON.stringify(event)}\n`);
 }
 
 // Neither `process.exit` nor an uncaught error emits this event.
@@ -32,7 +32,8 @@ if (isMainThread) process.once("beforeExit", () => record("ended"));
 /** Work that takes a moment, and must happen once. */
 export async function work(id, signal) {
   record("started", id);
-  await sleep(20, undefined, { signal });
+  // An order takes longer than the interval between orders, so that one is always in flight.
+  await sleep(id.startsWith("order:") ? 80 : 20, undefined, { signal });
 }
 
 export function committed(outcome) {

@@ -10,7 +10,10 @@ const kitchen = await replicate({
   log: neverExpiring("electionTimeoutMs"),
 });
 await until(() => kitchen.health().isCaughtUp);
-load([...callsOf(kitchen), () => kitchen.read((state) => state.size)]);
+const [action, query] = callsOf(kitchen);
+const reads = [query, () => kitchen.read((state) => state.size)];
+// Every other process only reads, because reads also finish while a stop waits for an action.
+load(process.env.START % 2 === 0 ? [action, ...reads] : reads);
 ready();
 
 process.once("SIGTERM", () => void kitchen.stop());

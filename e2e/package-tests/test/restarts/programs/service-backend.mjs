@@ -2,8 +2,8 @@ import { createServer } from "node:http";
 import { ports, ready, record, work } from "./drill.mjs";
 
 createServer(async ({ url, headers }, response) => {
-  const key = headers["idempotency-key"];
-  await work(key ?? url);
+  const key = String(headers["idempotency-key"] ?? url);
+  await work(key);
   if (url === "/charge") record("done", key.replace("/charge", ""));
   if (url === "/sweep") record("done", `sweep:${key}`);
   if (url === "/cancel") record("failed", key, "the saga was compensated");
