@@ -1,9 +1,9 @@
 import { createServer } from "node:http";
 import { ports, ready, record, work } from "./drill.mjs";
 
-createServer(async ({ url, headers }, response) => {
+createServer(async ({ url = "", headers }, response) => {
   const key = String(headers["idempotency-key"] ?? url);
-  await work(key);
+  await work(`${url}/${key}`);
   if (url === "/charge") record("done", key.replace("/charge", ""));
   if (url === "/sweep") record("done", `sweep:${key}`);
   if (url === "/cancel") record("failed", key, "the saga was compensated");
