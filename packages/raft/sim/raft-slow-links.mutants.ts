@@ -18,7 +18,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "other traffic keeps a stopped leader in office",
-      file: "packages/replication/src/driver/election-timer.ts",
+      file: "packages/replication/src/core/silence.ts",
       original: "this.#excusedMs = silentMs;",
       planted: "",
     },

@@ -7,6 +7,7 @@ export { Delivery } from "./core/delivery.ts";
 export { EntryList } from "./core/entry-list.ts";
 export { FollowerSet, type Tracked } from "./core/follower-set.ts";
 export { MAX_REPEATED_BYTES } from "./core/progress.ts";
+export { Silence } from "./core/silence.ts";
 export { Transfer } from "./core/transfer.ts";
 export { algorithmMismatch, diagnoseLog } from "./driver/log-algorithm.ts";
 export { explainLosses } from "./driver/lost-entries.ts";

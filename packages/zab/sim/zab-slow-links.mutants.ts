@@ -12,7 +12,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "other traffic keeps a stopped leader in office",
-      file: "packages/zab/src/core/follower.ts",
+      file: "packages/replication/src/core/silence.ts",
       original: "this.#excusedMs = silentMs;",
       planted: "",
     },

@@ -1,3 +1,4 @@
+import { Silence } from "../core/silence.ts";
 import type { Succession } from "../core/succession.ts";
 
 /**
@@ -9,9 +10,7 @@ export class ElectionTimer {
   readonly #electionTimeoutMs: number;
   readonly #succession: Pick<Succession, "afterTimeoutMs"> | undefined;
   #timeoutMs: number;
-  #elapsedMs = 0;
-  /** The time since the leader's last message that `arriving` has taken off the timer. */
-  #excusedMs = 0;
+  readonly #silence: Silence;
 
   /** `timeoutMs` is the election timeout plus a random delay, for a node without a turn. */
   constructor(
@@ -22,6 +21,7 @@ export class ElectionTimer {
     this.#succession = succession;
     this.#electionTimeoutMs = electionTimeoutMs;
     this.#timeoutMs = timeoutMs;
+    this.#silence = new Silence(electionTimeoutMs);
   }
 
   /**
@@ -29,34 +29,26 @@ export class ElectionTimer {
    * justified.
    */
   get isFresh(): boolean {
-    return this.#elapsedMs < this.#electionTimeoutMs;
+    return this.#silence.ms < this.#electionTimeoutMs;
   }
 
   get isOver(): boolean {
-    return !this.isFresh && this.#elapsedMs >= this.#expiryMs;
+    return !this.isFresh && this.#silence.ms >= this.#expiryMs;
   }
 
   /** Records contact with the leader. */
   heard(): void {
-    this.#elapsedMs = 0;
-    this.#excusedMs = 0;
+    this.#silence.end();
   }
 
-  /**
-   * Counts a frame that has been arriving for `forMs` as contact, if it started within an election
-   * timeout of the leader's last message. Returns whether it did.
-   */
+  /** Returns whether a frame that has been arriving for `forMs` counts as contact. */
   arriving(forMs: number): boolean {
-    const silentMs = this.#excusedMs + this.#elapsedMs;
-    if (silentMs - forMs >= this.#electionTimeoutMs) return false;
-    this.#excusedMs = silentMs;
-    this.#elapsedMs = 0;
-    return true;
+    return this.#silence.excuse(forMs);
   }
 
   /** Restarts the timer with a newly randomized timeout. */
   reset(timeoutMs: number): void {
-    this.#elapsedMs = 0;
+    this.#silence.ms = 0;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -65,10 +57,10 @@ export class ElectionTimer {
    * expire, so that nodes that finish restoring together do not start elections together.
    */
   tick(elapsedMs: number, isRestoring: boolean): void {
-    this.#elapsedMs += elapsedMs;
+    this.#silence.ms += elapsedMs;
     if (!isRestoring) return;
     const readyMs = 0.75 * this.#expiryMs + 0.25 * this.#electionTimeoutMs;
-    this.#elapsedMs = Math.min(this.#elapsedMs, readyMs);
+    this.#silence.ms = Math.min(this.#silence.ms, readyMs);
   }
 
   get #expiryMs(): number {

@@ -1,6 +1,7 @@
 import { type Clock, integerBetween, type Random, type Timer } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { ByteWriter } from "../core/byte-writer.ts";
+import { Silence } from "../core/silence.ts";
 import { startTicking } from "./start-ticking.ts";
 import { trySend } from "./try-send.ts";
 
@@ -16,9 +17,7 @@ export type SilenceListener = (silentMs: number) => void;
 
 interface Watched {
   readonly listeners: Set<SilenceListener>;
-  silentMs: number;
-  /** The time since the last heartbeat that an arriving frame has taken off `silentMs`. */
-  excusedMs: number;
+  readonly silence: Silence;
   /** Whether a heartbeat has arrived since the last tick. */
   isHeard: boolean;
   /** The incarnation ID in the peer's last heartbeat. */
@@ -79,14 +78,12 @@ export class FailureDetector {
   watch(peer: string, listener: SilenceListener): Unsubscribe {
     const watched = this.#watched.get(peer) ?? {
       listeners: new Set(),
-      silentMs: 0,
-      excusedMs: 0,
+      silence: new Silence(this.#suspectAfterMs),
       isHeard: false,
       incarnation: undefined,
     };
     this.#watched.set(peer, watched);
-    watched.silentMs = 0;
-    watched.excusedMs = 0;
+    watched.silence.end();
     watched.listeners.add(listener);
     return () => void watched.listeners.delete(listener);
   }
@@ -107,17 +104,14 @@ export class FailureDetector {
       if (watched.listeners.size === 0) continue;
       if (!watched.isHeard) trySend(this.#transport, peer, PROTOCOL, new Uint8Array(0));
       watched.isHeard = false;
-      watched.silentMs += elapsedMs;
-      if (watched.silentMs >= this.#suspectAfterMs) notifyAll(watched, watched.silentMs);
+      watched.silence.ms += elapsedMs;
+      if (watched.silence.ms >= this.#suspectAfterMs) notifyAll(watched, watched.silence.ms);
     }
   }
 
   /** A frame that started before the peer was suspected stands in for its heartbeats and probes. */
   #onArriving(from: string, forMs: number): void {
-    const watched = this.#watched.get(from);
-    if (!watched || watched.excusedMs + watched.silentMs - forMs >= this.#suspectAfterMs) return;
-    watched.excusedMs += watched.silentMs;
-    watched.silentMs = 0;
+    if (!this.#watched.get(from)?.silence.excuse(forMs)) return;
     this.#subscribers.set(from, HEARTBEATS_PER_PROBE);
   }
 
@@ -125,8 +119,7 @@ export class FailureDetector {
   #onHeartbeat(from: string, incarnation: bigint): void {
     const watched = this.#watched.get(from);
     if (!watched) return;
-    watched.silentMs = 0;
-    watched.excusedMs = 0;
+    watched.silence.end();
     watched.isHeard = true;
     const hasRestarted = watched.incarnation !== undefined && watched.incarnation !== incarnation;
     watched.incarnation = incarnation;

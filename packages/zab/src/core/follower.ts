@@ -1,4 +1,5 @@
 import { invariant } from "@quorate/replication/driver";
+import { Silence } from "@quorate/replication/internal";
 import type { LeaderMessage, NewLeader, Proposal, TakeOver, Truncate, Zxid } from "./message.ts";
 import type { Peer } from "./peer.ts";
 
@@ -8,16 +9,13 @@ const GRACE_HEARTBEATS = 0.2;
 /** The follower's side of phases 1 to 3, and the state of a node that waits for a leader. */
 export class Follower {
   readonly #peer: Peer;
-  /** The time until this node starts an election. */
-  #remainingMs: number;
-  /** The time since the leader's last message that `arriving` has added to it. */
-  #excusedMs = 0;
+  readonly #silence: Silence;
   /** The last index at which a gap was reported. The proposals in flight would all reveal it. */
   #gapAfter: number | undefined;
 
   constructor(peer: Peer) {
     this.#peer = peer;
-    this.#remainingMs = this.#timeoutMs;
+    this.#silence = new Silence(this.#timeoutMs);
   }
 
   get hasLiveLeader(): boolean {
@@ -29,32 +27,31 @@ export class Follower {
     return this.#remainingMs <= 0;
   }
 
+  /** The time until this node starts an election. */
+  get #remainingMs(): number {
+    return this.#timeoutMs - this.#silence.ms;
+  }
+
   get #timeoutMs(): number {
     const { electionTimeoutMs, heartbeatMs } = this.#peer.options;
     return electionTimeoutMs + GRACE_HEARTBEATS * heartbeatMs;
   }
 
   timeOutIn(ms: number): void {
-    this.#remainingMs = ms;
+    this.#silence.ms = this.#timeoutMs - ms;
   }
 
   tick(elapsedMs: number): boolean {
-    this.#remainingMs -= elapsedMs;
+    this.#silence.ms += elapsedMs;
     return this.hasTimedOut;
   }
 
-  /**
-   * Counts a frame as contact, if it started within a timeout of the leader's last message. The
-   * pings wait behind it, so this node replies unasked, to no read round.
-   */
+  /** The leader's pings wait behind its frame, so this node replies unasked, to no read round. */
   arriving(from: string, forMs: number): void {
     const { leader, promisedTo, outbox, term: epoch } = this.#peer;
     // A leader's first message after NEWEPOCH can be a large proposal.
     if (from !== (leader ?? promisedTo) || this.hasTimedOut) return;
-    const silentMs = this.#excusedMs + this.#timeoutMs - this.#remainingMs;
-    if (silentMs - forMs >= this.#timeoutMs) return;
-    this.#excusedMs = silentMs;
-    this.#remainingMs = this.#timeoutMs;
+    if (!this.#silence.excuse(forMs)) return;
     outbox.send(from, { type: "pong", epoch, round: 0 });
   }
 
@@ -62,8 +59,7 @@ export class Follower {
     const peer = this.#peer;
     invariant((peer.leader ?? from) === from, `${from} and ${peer.leader} lead the same epoch`);
     peer.leader = from;
-    this.#remainingMs = this.#timeoutMs;
-    this.#excusedMs = 0;
+    this.#silence.end();
     switch (message.type) {
       case "truncate":
         return this.#truncate(from, message);
