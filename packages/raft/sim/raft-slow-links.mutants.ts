@@ -13,19 +13,19 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the quorum check ignores an arriving frame",
       file: "packages/replication/src/core/follower-set.ts",
-      original: "progress.active = true;",
+      original: "progress.excused();",
       planted: "",
     },
     {
       bug: "other traffic keeps a stopped leader in office",
-      file: "packages/replication/src/driver/election-timer.ts",
+      file: "packages/replication/src/core/silence.ts",
       original: "this.#excusedMs = silentMs;",
       planted: "",
     },
     {
       bug: "a large probe is repeated at each heartbeat",
       file: "packages/replication/src/core/progress.ts",
-      original: "if (this.#isProbeLarge) return isStalled;",
+      original: "this.#isProbeLarge ||= bytes > MAX_REPEATED_BYTES;",
       planted: "",
     },
     {
