@@ -16,6 +16,12 @@ const mutants: MutantsOfTarget = {
       original: "if (isFree()) return sync.sendTrustedState(false);",
       planted: "if (isFree()) return;",
     },
+    {
+      bug: "replicate() forgets the calls that were applied during a download",
+      file: "packages/replication/src/replicate/state-stream.ts",
+      original: "replica.apply(applied.filter((entry) => entry.index > index));",
+      planted: "",
+    },
   ],
 };
 

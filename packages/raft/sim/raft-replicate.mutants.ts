@@ -19,6 +19,18 @@ const mutants: MutantsOfTarget = {
       planted: "if (version !== progress.version) return;",
     },
     {
+      bug: "replicate() runs a migration's trial on the live state",
+      file: "packages/replication/src/replicate/state-sync.ts",
+      original: "state: program.migrate ? await copyInSlices(clock, state, frozen) : state,",
+      planted: "state,",
+    },
+    {
+      bug: "replicate() decodes a transfer on top of the frames of an aborted one",
+      file: REPLICA,
+      original: "progress.transfer = undefined;\n      this.#incoming = new TransferDecoder();",
+      planted: "progress.transfer = undefined;",
+    },
+    {
       bug: "replicate() ignores a checkpoint that differs",
       file: REPLICA,
       original: "if (!first) return;",

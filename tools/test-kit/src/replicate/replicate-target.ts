@@ -236,7 +236,7 @@ class ReplicateRun implements SwarmRun<Instance> {
           ? undefined
           : (state: State) => {
               hasRunMigration = true;
-              return { ...state, migrations: state.migrations + 1 };
+              return Object.assign(state, { migrations: state.migrations + 1 });
             },
       },
       { clock, random, fileSystem, createTransport: () => transport },
