@@ -112,6 +112,20 @@ function notingPeers(
   };
 }
 
+/** Calls `dies` before each installation of a transfer, and drops the entry if it returns true. */
+function dyingBeforeInstall(consensus: Consensus, dies: () => boolean): Consensus {
+  const createNode: Consensus["createNode"] = (options, dependencies) => {
+    const node = consensus.createNode(options, dependencies);
+    const propose = node.propose.bind(node);
+    node.propose = (command, ...rest) =>
+      Buffer.from(command.subarray(0, 40)).includes("install") && dies()
+        ? new Promise(() => {})
+        : propose(command, ...rest);
+    return node;
+  };
+  return { ...consensus, createNode };
+}
+
 const CALLERS_PER_NODE = 3;
 const HOUR_MS = 3_600_000;
 const MAX_TIME_ERROR_MS = 15_000;
@@ -151,6 +165,8 @@ class ReplicateRun implements SwarmRun<Instance> {
   /** A manual repair accepts calls as other code has replayed them. */
   #wasRepaired = false;
   readonly #rejected = new Set<number>();
+  /** Whether the next node that is about to install a transfer after a call crashes instead. */
+  #killsSender: boolean;
   #acknowledgedLength = 0;
   #lastId = 0;
   #isDeployed = false;
@@ -173,6 +189,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     this.#editedFromId = this.#alwaysConfirms ? 0 : Infinity;
     this.#stopsAll = !isEdit && deployment !== "action" && random.fork("stops-all").next() < 0.4;
     this.#isPatient = this.#stopsAll && code.next() < 0.7;
+    this.#killsSender = !this.#stopsAll && random.fork("sender").next() < 0.5;
     this.#deployment = this.#stopsAll ? "version" : isEdit ? "edit" : deployment;
     const noiseRate =
       isEdit || this.#deployment === "action" ? 0 : pick(random, [0, 0, 0.01, 0.05]);
@@ -217,8 +234,15 @@ class ReplicateRun implements SwarmRun<Instance> {
     const followsCalls = this.#acknowledged.size > 0;
     let hasRunMigration = !this.#migrates;
     if (!isDeployed) this.#stoppedCleanly.delete(name);
+    const dies = (): boolean => {
+      if (!this.#killsSender || this.#acknowledged.size === 0) return false;
+      this.#killsSender = false;
+      this.#context.cover("senders killed before the installation");
+      this.#context.world.clock.setTimer(0, () => this.#context.replace(name, () => true));
+      return true;
+    };
     const node = await replicateWith(
-      this.#consensus,
+      dyingBeforeInstall(this.#consensus, dies),
       {
         directory: "/data",
         listen: addressOf(name),
@@ -606,6 +630,7 @@ export function replicateTarget(name: string, consensus: Consensus): SimulationT
       "divergences",
       "migrations",
       "downloads",
+      "senders killed before the installation",
       "manual repairs",
       "stops of all nodes",
       "reads during a stop",
