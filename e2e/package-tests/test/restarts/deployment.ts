@@ -16,7 +16,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ROOT } from "@quorate/packaging/workspace";
 
 /** A built checkout of release 0.1.0, whose packages replace those of this one. */
-const AGAINST = process.env["QUORATE_AGAINST"];
+export const AGAINST = process.env["QUORATE_AGAINST"];
 /** Kubernetes' default time between SIGTERM and SIGKILL. */
 const GRACE_PERIOD_MS = 30_000;
 /** Longer than the default leases and claims, and shorter than those of `programs/drill.mjs`. */
