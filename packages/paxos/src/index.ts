@@ -17,6 +17,7 @@ export type {
   ActionContext,
   ActionEvent,
   Actions,
+  EventContext,
   Replicated,
   ReplicatedClient,
   ReplicateOptions,
@@ -26,6 +27,8 @@ export type {
   TimerControl,
   TimerInfo,
   TimerSetup,
+  Topics,
+  TopicUpdate,
 } from "@quorate/replication/replicate";
 export { PaxosError, type PaxosErrorCode } from "./paxos-error.ts";
 export { AcceptCount } from "./core/accept-count.ts";

@@ -1,8 +1,9 @@
 import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
+  type ContextOf,
   type TestCluster,
-  type TimerContext,
+  type TopicsOf,
   type Replicated,
   replicateInMemoryWith,
   type ReplicateOptions,
@@ -20,22 +21,30 @@ import { raftConsensus } from "./consensus.ts";
  */
 export function replicate<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State, ContextOf<Event>>,
   Q extends object = object,
+  Event = never,
 >(
-  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
+  options: ReplicateOptions<State, A, NetworkAddress> & {
+    readonly queries?: Q | undefined;
+    readonly events?: Event;
+  },
   dependencies?: MemberDependencies,
-): Promise<Replicated<State, A, Q>> {
+): Promise<Replicated<State, A, Q> & TopicsOf<Event, Q>> {
   return replicateWith(raftConsensus, options, dependencies);
 }
 
 /** Starts three Raft nodes with an in-memory network and disks, for tests of your actions. */
 export function replicateInMemory<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State, ContextOf<Event>>,
   Q extends object = object,
+  Event = never,
 >(
-  options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
-): Promise<TestCluster<State, A, Q>> {
+  options: TestClusterOptions<State, A> & {
+    readonly queries?: Q | undefined;
+    readonly events?: Event;
+  },
+): Promise<TestCluster<State, A, Q, Event>> {
   return replicateInMemoryWith(raftConsensus, options);
 }

@@ -18,6 +18,7 @@ export type {
   ActionContext,
   ActionEvent,
   Actions,
+  EventContext,
   Replicated,
   ReplicatedClient,
   ReplicateOptions,
@@ -27,6 +28,8 @@ export type {
   TimerControl,
   TimerInfo,
   TimerSetup,
+  Topics,
+  TopicUpdate,
 } from "@quorate/replication/replicate";
 export type { Message as ZabMessage } from "./core/message.ts";
 export { ZabCore } from "./core/zab-core.ts";

@@ -1,4 +1,5 @@
 import type { Actions } from "./definition.ts";
+import type { History, HistoryBatch } from "./history.ts";
 
 /** An action that was applied without throwing. */
 export type AppliedAction<A = Actions<never>> = {
@@ -25,60 +26,8 @@ export interface ActionGap {
 /** What a listener of `onChange` gets with the option `eachAction`. */
 export type ActionEvent<A = Actions<never>> = AppliedAction<A> | ActionGap;
 
-/** The actions of one log entry. */
-export interface AppliedBatch {
-  readonly index: number;
-  readonly actions: readonly AppliedAction[];
-  /** Estimated size in memory. */
-  readonly bytes: number;
-}
-
-/** A reader that falls further behind than this gets a gap. */
-const MAX_HISTORY_BYTES = 16 * 1024 * 1024;
-
-/** The most recent actions of a replica. */
-export class ActionHistory {
-  #batches: AppliedBatch[] = [];
-  #bytes = 0;
-  /** The history is complete after this log index. */
-  #startIndex = 0;
-
-  /** The index of the last action or gap. */
-  get lastIndex(): number {
-    return this.#batches.at(-1)?.index ?? this.#startIndex;
-  }
-
-  add(batch: AppliedBatch): void {
-    this.#batches.push(batch);
-    this.#bytes += batch.bytes;
-    if (this.#bytes <= MAX_HISTORY_BYTES) return;
-    let dropped = 0;
-    // Dropping a quarter at once keeps the cost of moving the rest low.
-    while (this.#bytes > 0.75 * MAX_HISTORY_BYTES) this.#bytes -= this.#batches[dropped++]!.bytes;
-    this.#startIndex = this.#batches.splice(0, dropped).at(-1)!.index;
-  }
-
-  /** Records that the actions up to `index` are unknown. */
-  reset(index: number): void {
-    this.#batches = [];
-    this.#bytes = 0;
-    this.#startIndex = index;
-  }
-
-  /**
-   * Returns the actions after `index` in whole batches, until they exceed `maxBytes`. Returns
-   * undefined if some of them are unknown.
-   */
-  after(index: number, maxBytes: number = Infinity): AppliedAction[] | undefined {
-    if (index < this.#startIndex) return undefined;
-    const first = this.#batches.findLastIndex((batch) => batch.index <= index) + 1;
-    let end = first;
-    for (let bytes = 0; end < this.#batches.length && bytes < maxBytes; end++) {
-      bytes += this.#batches[end]!.bytes;
-    }
-    return this.#batches.slice(first, end).flatMap(({ actions }) => actions);
-  }
-}
+export type AppliedBatch = HistoryBatch<AppliedAction>;
+export type ActionHistory = History<AppliedAction>;
 
 /** Whether a listener of these actions, or else of all, gets the event. A gap may hide any action. */
 export function isChosen(event: ActionEvent, actions: ReadonlySet<string> | undefined): boolean {

@@ -1,7 +1,13 @@
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import { validate } from "../replication-error.ts";
-import { type ActionEvent, ActionHistory, type AppliedBatch, deliver } from "./action-history.ts";
+import {
+  type ActionEvent,
+  type ActionHistory,
+  type AppliedBatch,
+  deliver,
+} from "./action-history.ts";
+import { History } from "./history.ts";
 import { deepCopy } from "./state/value-copier.ts";
 
 interface Subscription {
@@ -33,7 +39,7 @@ export function wantsEachAction(
 
 /** Passes a node's recent actions to its own listeners. */
 export class ActionListeners {
-  readonly history: ActionHistory = new ActionHistory();
+  readonly history: ActionHistory = new History();
   readonly #parts: Parts;
   readonly #subscriptions = new Set<Subscription>();
   #isScheduled = false;

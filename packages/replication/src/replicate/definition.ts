@@ -5,6 +5,7 @@ import { validate } from "../replication-error.ts";
 import { ValueCopier } from "./state/value-copier.ts";
 import { isObject, kindOf } from "./state/value-kind.ts";
 import type { TimerSetup } from "./timer-control.ts";
+import type { ContextOf, EventContext } from "./topics/topics.ts";
 
 /** The value of `this` in an action. Every replica gets the same values from it. */
 export interface ActionContext {
@@ -53,7 +54,7 @@ export type Queries<State> = Record<string, (state: State, ...args: any[]) => un
 /** The actions as a caller sees them: without the state parameter, and asynchronous. */
 export type ActionCalls<A> = {
   readonly [Name in keyof A]: A[Name] extends (
-    this: TimerContext,
+    this: EventContext<unknown>,
     state: never,
     ...args: infer Args
   ) => infer Result
@@ -62,7 +63,7 @@ export type ActionCalls<A> = {
 };
 
 /** The state and the code that changes it. Every node of a cluster is given the same definition. */
-export interface Definition<State extends object, A extends Actions<State, TimerContext>> {
+export interface Definition<State extends object, A extends Actions<State, EventContext<any>>> {
   /**
    * The state of a new cluster: an object, array, Map or Set. It is copied, and is ignored once the
    * cluster has a state. A new cluster adopts that of an arbitrary node, and a node with a
@@ -73,6 +74,11 @@ export interface Definition<State extends object, A extends Actions<State, Timer
   readonly actions: A;
   /** The reads that nodes and clients can make by name. */
   readonly queries?: Queries<NoInfer<State>> | object | undefined;
+  /**
+   * Declares the type of the events that actions pass to `this.emit`, as in `events: {} as ChatEvent`,
+   * and gives nodes and clients `subscribe`. The value is not used.
+   */
+  readonly events?: unknown;
   /**
    * The version of the state's shape and of the actions' rules. Increase it when either changes.
    *
@@ -99,21 +105,28 @@ export interface Definition<State extends object, A extends Actions<State, Timer
  */
 export function defineState<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State, ContextOf<Event>>,
   Q extends Queries<State> = Record<never, never>, // oxlint-disable-line typescript/no-generated-empty-object-type -- no queries
+  Event = never,
 >(
-  definition: Definition<State, A> & { readonly queries?: Q },
-): Omit<Definition<State, A>, "queries"> & { readonly queries?: Q } & GivenQueries<Q> {
-  return definition as typeof definition & GivenQueries<Q>;
+  definition: Definition<State, A> & { readonly queries?: Q; readonly events?: Event },
+): Omit<Definition<State, A>, "queries" | "events"> & {
+  readonly queries?: Q;
+} & GivenQueries<Q> &
+  GivenEvents<Event> {
+  return definition as typeof definition & GivenQueries<Q> & GivenEvents<Event>;
 }
+
+type GivenEvents<Event> = [Event] extends [never] ? unknown : { readonly events: Event };
 
 type GivenQueries<Q> = [keyof Q] extends [never] ? unknown : { readonly queries: Q };
 
 /** A validated definition with its defaults, without the user's types. */
 export interface Program {
   readonly state: object;
-  readonly actions: ReadonlyMap<string, Actions<object, TimerContext>[string]>;
+  readonly actions: ReadonlyMap<string, Actions<object, EventContext<unknown>>[string]>;
   readonly queries: ReadonlyMap<string, Queries<object>[string]>;
+  readonly hasEvents: boolean;
   readonly version: number;
   readonly migrate: ((state: object, fromVersion: number) => unknown) | undefined;
   readonly setUpTimers:
@@ -125,6 +138,7 @@ export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>>> 
   state: required(critical(is.anything, ["initialState", "initial"])),
   actions: required(critical(is.object("an object of functions"), ["methods", "reducers"])),
   queries: is.anything,
+  events: is.anything,
   version: critical(is.integer({ min: 1 })),
   migrate: critical(is.function, ["migration", "migrations"]),
   setUpTimers: is.function,
@@ -132,13 +146,14 @@ export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>>> 
 
 /** @throws {ReplicationError} `invalid-option`, `not-storable`. */
 export function toProgram<State extends object>(
-  definition: Definition<State, Actions<State, TimerContext>>,
+  definition: Definition<State, Actions<State, EventContext<any>>>,
 ): Program {
   const { state, actions, queries = {}, version = 1, migrate, setUpTimers } = definition;
   return {
     actions: functionsByName("actions", actions) as Program["actions"],
     queries: functionsByName("queries", queries) as Program["queries"],
     state: copyState(state, "state"),
+    hasEvents: definition.events !== undefined,
     version,
     migrate,
     setUpTimers: setUpTimers as Program["setUpTimers"],

@@ -25,6 +25,14 @@ export {
 export { type ReplicateOptions, replicateWith } from "./replicate.ts";
 export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
 export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";
+export type {
+  ContextOf,
+  EventContext,
+  SubscribeOptions,
+  Topics,
+  TopicsOf,
+  TopicUpdate,
+} from "./topics/topics.ts";
 export { deepCopy } from "./state/value-copier.ts";
 export {
   replicateInMemoryWith,

@@ -71,7 +71,7 @@ export class Reads {
   }
 }
 
-function outcomeOf<Result>(use: () => Result): Outcome<Result> {
+export function outcomeOf<Result>(use: () => Result): Outcome<Result> {
   try {
     return { result: use() };
   } catch (error) {

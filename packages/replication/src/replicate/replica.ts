@@ -36,6 +36,7 @@ import { UNCHANGED } from "./state/transaction.ts";
 import { FrozenState } from "./state/frozen-state.ts";
 import { TIMER_COMMANDS } from "./timer-control.ts";
 import { type ScheduledCall, Timers } from "./timers.ts";
+import type { TopicEvent } from "./topics/emitted-events.ts";
 import { TransferDecoder } from "./transfer-decoder.ts";
 
 /** A transfer in progress. Batches are skipped until it is installed or aborted. */
@@ -115,6 +116,8 @@ export interface ReplicaObserver {
   wantsActions(): boolean;
   /** Called with the actions of a batch that did not throw, while the replica is in sync. */
   ran(batch: AppliedBatch): void;
+  /** Called with the events of a batch, if it has any, while the replica is in sync. */
+  emitted?(events: readonly TopicEvent[]): void;
   /** Called with the actions that changed the state, or with none if the state was replaced. */
   changed(index: number, actions: readonly string[]): void;
   diverged(divergence: Divergence): void;
@@ -432,9 +435,10 @@ export class Replica implements StateMachine {
     };
     const ran =
       !isForeign && observer.wantsActions()
-        ? { index, actions: [] as AppliedAction[], bytes: 0 }
+        ? { index, items: [] as AppliedAction[], bytes: 0 }
         : undefined;
     const changedBy: string[] = [];
+    let events: TopicEvent[] | undefined;
     const results = batch.calls.map((given, position) => {
       const [name, , timer] = given;
       const isAction = this.#program.actions.has(name);
@@ -450,8 +454,10 @@ export class Replica implements StateMachine {
       if (isForeign && (result.threw || !isKnown)) this.#failedCalls.add(call);
       const hasChanged = digest !== UNCHANGED;
       if (hasChanged) changedBy.push(name);
+      if (result.events)
+        for (const event of result.events) (events ??= []).push({ index, ...event });
       if (ran && copy && isAction && !result.isRolledBack) {
-        ran.actions.push({
+        ran.items.push({
           kind: "action",
           index,
           action: name,
@@ -465,7 +471,8 @@ export class Replica implements StateMachine {
     });
     if (this.divergence) return;
     if (scope.wantsResults) observer.applied(batch, results);
-    if (ran && ran.actions.length > 0) observer.ran(ran);
+    if (ran && ran.items.length > 0) observer.ran(ran);
+    if (events && !isForeign) observer.emitted?.(events);
     if (changedBy.length > 0) observer.changed(index, changedBy);
   }
 

@@ -18,17 +18,17 @@ import {
   type Definition,
   DEFINITION_RULES,
   synchronousFunctionsOf,
-  type TimerContext,
   toProgram,
 } from "./definition.ts";
 import type { Replicated } from "./replicated.ts";
 import { ReplicatedNode } from "./replicated-node.ts";
 import { PART_BYTES } from "./state-sender.ts";
+import type { ContextOf, EventContext, TopicsOf } from "./topics/topics.ts";
 
 /** The definition of the state, and where this node stores it and finds its cluster. */
 export interface ReplicateOptions<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State, EventContext<any>>,
   Address extends NetworkAddress = any,
 >
   extends Definition<State, A>, MemberOptions<Address> {
@@ -83,13 +83,17 @@ const MIN_COMMAND_BYTES = 2 * PART_BYTES;
  */
 export async function replicateWith<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State, ContextOf<Event>>,
   Q extends object = object,
+  Event = never,
 >(
   consensus: Consensus,
-  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
+  options: ReplicateOptions<State, A, NetworkAddress> & {
+    readonly queries?: Q | undefined;
+    readonly events?: Event;
+  },
   dependencies?: MemberDependencies,
-): Promise<Replicated<State, A, Q>> {
+): Promise<Replicated<State, A, Q> & TopicsOf<Event, Q>> {
   const [checked, injected] = validate.withDependencies(
     "replicate",
     options,
@@ -97,7 +101,8 @@ export async function replicateWith<
     dependencies,
     MEMBER_DEPENDENCY_RULES,
   );
-  const { state, actions, queries, version, migrate, setUpTimers, ...nodeOptions } = checked;
+  const { state, actions, queries, events, version, migrate, setUpTimers, ...nodeOptions } =
+    checked;
   const {
     timeoutMs = 10_000,
     serveClients = false,
@@ -112,6 +117,7 @@ export async function replicateWith<
     state,
     actions,
     queries: served,
+    events,
     version,
     migrate,
     ...(setUpTimers && { setUpTimers }),
@@ -139,7 +145,7 @@ export async function replicateWith<
     random,
     fileSystem,
   };
-  const node = new ReplicatedNode<State, A, Q>(settings);
+  const node = new ReplicatedNode(settings) as ReplicatedNode<State, A, Q> & TopicsOf<Event, Q>;
   return outsideTraces(() =>
     node.start((machine) =>
       startMember({ ...memberOptions, log }, { ...injected, consensus, machine }),

@@ -13,6 +13,7 @@ import { describeMetrics } from "@quorate/runtime/metrics";
 import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import { WAIT_RULES } from "../call-arguments.ts";
 import { randomName } from "../core/random-id.ts";
+import { requireThat } from "../driver/node-options.ts";
 import type { Member, MemberHealth, RemoveOptions } from "../member/member.ts";
 import type { WaitOptions } from "../replicated-log.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
@@ -47,6 +48,9 @@ import { StateSync } from "./state-sync.ts";
 import { type StopRecord, StopRecordFile } from "./stop-record.ts";
 import type { ScheduledCall } from "./timers.ts";
 import { createTimerControl, type TimerControl } from "./timer-control.ts";
+import { TopicFeed } from "./topics/topic-feed.ts";
+import { TopicHub } from "./topics/topic-hub.ts";
+import { localSource } from "./topics/topic-sources.ts";
 import { Upkeep } from "./upkeep.ts";
 import {
   explainTimers,
@@ -84,6 +88,7 @@ interface Running {
   readonly upkeep: Upkeep;
   readonly firing: TimerFiring;
   readonly server: ClientServer | undefined;
+  readonly topics: TopicFeed | undefined;
 }
 
 type StartMember = (machine: Replica) => Promise<Member<Replica>>;
@@ -111,6 +116,8 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     index: () => this.#replica.index,
     whenReadable: (callback) => this.#whenReadable(callback),
   });
+  /** Undefined if the definition has no events. */
+  readonly #hub: TopicHub | undefined;
   readonly #clientResults = new ClientResults();
   readonly #errorListeners = new Listeners<[ReplicationError]>();
   /** Actions for which a warning was emitted, so that a busy action warns only once. */
@@ -126,6 +133,9 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     initialState(program, clock.wallTime()); // Throws if `setUpTimers` does.
     this.#caller = randomName(random);
     this.#stopFile = new StopRecordFile(settings.fileSystem, settings.directory);
+    const index = (): number => this.#replica.index;
+    const clusterId = (): string | undefined => this.#running.member.log.status().clusterId;
+    this.#hub = program.hasEvents ? new TopicHub({ clock, index, clusterId }) : undefined;
     this.#replica = new Replica(program, {
       caller: this.#caller,
       applying: (sequence) => this.#running.calls.applying(sequence),
@@ -140,12 +150,14 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
       },
       wantsActions: () => clientLimits !== undefined || this.#actionListeners.size > 0,
       ran: (batch) => this.#actionListeners.applied(batch),
-      changed: (index, actions) => this.#changed(index, actions),
+      emitted: (events) => this.#hub?.emitted(events),
+      changed: (...change) => this.#changed(...change),
       diverged: (divergence) => this.#diverged(divergence),
       // The log replays entries before `start` has finished.
       codeMayDiffer: () => this.#running?.checkpoints.noticed(),
       replaced: (transferId) => {
         this.#actionListeners.replaced();
+        this.#hub?.replaced();
         this.#running?.sender.replaced(transferId);
         this.#running?.sync.replaced();
       },
@@ -224,6 +236,14 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     };
     const timers = new TimerFiring({ ...shared, calls });
     const upkeep = new Upkeep({ ...shared, sync, timers, beforeServing, snapshotAfterIdleMs });
+    const hub = this.#hub;
+    const onStopped = (): void => topics?.stop();
+    const topics: TopicFeed | undefined =
+      hub &&
+      new TopicFeed(
+        localSource({ ...shared, program, replica: this.#replica, hub, reads, onStopped }),
+        clock,
+      );
     const server =
       limits &&
       new ClientServer({
@@ -233,6 +253,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
         transport,
         results: this.#clientResults,
         history: this.#actionListeners.history,
+        hub,
         catchUp: (readMs) => reads.latest(() => {}, { timeoutMs: readMs }),
       });
     this.#running = {
@@ -246,6 +267,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
       handover: new Handover({ ...shared, transport, sender, sync }),
       upkeep,
       server,
+      topics,
       firing: timers,
     };
     member.onError((error) => this.#failed(error));
@@ -301,6 +323,13 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     return wantsEachAction(listener, options)
       ? this.#actionListeners.subscribe(listener as (event: ActionEvent) => void)
       : this.#changeListeners.add(listener as (change: StateChange) => void);
+  }
+
+  subscribe(...given: Parameters<TopicFeed["subscribe"]>): () => void {
+    const { topics } = this.#running;
+    requireThat(topics !== undefined, "subscribe() needs the property events in the definition");
+    this.#readiness.requireRunning();
+    return topics!.subscribe(...given);
   }
 
   onLeader(listener: (leader: string | undefined) => void): () => void {
@@ -444,14 +473,17 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   }
 
   async #stop(): Promise<void> {
-    const { member, calls, peers, sync, handover, upkeep, server } = this.#running;
+    const { member, calls, peers, sync, handover, upkeep, server, topics } = this.#running;
     this.#readiness.beginStop();
+    this.#hub?.wakeAll();
     const isDrained = await this.#drain();
     await handover.run();
     const record = this.#stopRecord();
     this.#readiness.stop(
       isDrained ? undefined : new Error(`stop() waits at most ${DRAIN_MS} ms for pending calls`),
     );
+    topics?.stop();
+    this.#hub?.close();
     await upkeep.snapshot();
     if (record) await this.#stopFile.write(record);
     server?.stop();

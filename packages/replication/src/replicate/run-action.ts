@@ -4,6 +4,7 @@ import { NO_EFFECT } from "./state/effect.ts";
 import { QueryScope } from "./state/query-scope.ts";
 import { type Hashes, Transaction, UNCHANGED } from "./state/transaction.ts";
 import { isObject } from "./state/value-kind.ts";
+import type { EmittedEvent } from "./topics/emitted-events.ts";
 
 /** How a call ended on this replica. `value` is the action's result, or whatever it threw. */
 export interface CallResult extends Hashes {
@@ -13,6 +14,8 @@ export interface CallResult extends Hashes {
   readonly isRolledBack?: true;
   /** Whether `value` is the copy of a Map or Set of the state that `set` or `add` may have returned. */
   readonly mayBeResultOfWrite?: true;
+  /** What the action has emitted, unless it was rolled back. */
+  readonly events?: readonly EmittedEvent[];
 }
 
 let isActionRunning = false;

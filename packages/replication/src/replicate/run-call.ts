@@ -1,6 +1,7 @@
 import { type Random, seededRandom } from "@quorate/runtime";
+import { requireThat } from "../driver/node-options.ts";
 import { ReplicationError } from "../replication-error.ts";
-import type { Program, TimerContext } from "./definition.ts";
+import type { Program } from "./definition.ts";
 import type { Call } from "./entry.ts";
 import { type CallResult, requireSynchronous, runAction } from "./run-action.ts";
 import { mix } from "./state/digest.ts";
@@ -14,6 +15,8 @@ import {
   TimerChanges,
   type Timers,
 } from "./timers.ts";
+import { EmittedEvents } from "./topics/emitted-events.ts";
+import type { EventContext } from "./topics/topics.ts";
 import { warnAboutReturnedCollection } from "./warnings.ts";
 
 /** What the calls of one batch run on. */
@@ -74,26 +77,34 @@ export function runCall(scope: BatchScope, call: Call, position: number): CallRe
   if (timer && result.isRolledBack) {
     scope.timers.failed.add(timer, copier!.bytes, scope.timeMs, result.value);
   }
-  const changes = finish();
+  const { changes, emitted } = finish();
   const scheduled = result.isRolledBack ? 0 : (changes?.commit() ?? 0);
   // A discard always counts as a change, because replicas may have different failed timers.
   const removed = call[0] === DISCARD ? args[0] : timer?.name;
   const hash = removed === undefined ? scheduled : mix(scheduled, removed);
-  if (hash === 0) return result;
+  const events = emitted && !result.isRolledBack && { events: emitted.all };
+  if (hash === 0) return events ? { ...result, ...events } : result;
   return {
     ...result,
+    ...events,
     digest: mix(result.digest, hash),
     effect: withTimerHash(result.effect, hash),
   };
+}
+
+/** What an action has done through `this`. */
+interface ContextEffects {
+  changes?: TimerChanges;
+  emitted?: EmittedEvents;
 }
 
 function createContext(
   { program, timers, timeMs: now, seed, memberWithoutTimers }: BatchScope,
   position: number,
   isTimer: boolean,
-): { context: TimerContext; finish: () => TimerChanges | undefined } {
+): { context: EventContext<unknown>; finish: () => ContextEffects } {
   let stream: Random | undefined;
-  let changes: TimerChanges | undefined;
+  const effects: ContextEffects = {};
   let isFinished = false;
   const random = (): number => (stream ??= seededRandom(`${seed}/${position}`)).next();
   const digit = (placeholder: string): string => {
@@ -101,13 +112,13 @@ function createContext(
     return Math.floor(value).toString(16);
   };
   const changeTimers = (): TimerChanges => {
-    if (!isFinished) return (changes ??= new TimerChanges(timers, program));
+    if (!isFinished) return (effects.changes ??= new TimerChanges(timers, program));
     throw new ReplicationError(
       "invalid-option",
       "timers cannot change after the action has returned",
     );
   };
-  const context: TimerContext = {
+  const context: EventContext<unknown> = {
     now,
     random,
     randomUUID: () => "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, digit),
@@ -119,10 +130,15 @@ function createContext(
       changeTimers().schedule(name, at, action, args);
     },
     cancel: (name) => changeTimers().cancel(name),
+    emit(topic, event) {
+      requireThat(program.hasEvents, "this.emit() needs the property events in the definition");
+      requireThat(!isFinished, "an event cannot be emitted after the action has returned");
+      (effects.emitted ??= new EmittedEvents()).add(topic, event);
+    },
   };
-  const finish = (): TimerChanges | undefined => {
+  const finish = (): ContextEffects => {
     isFinished = true;
-    return changes;
+    return effects;
   };
   return { context, finish };
 }

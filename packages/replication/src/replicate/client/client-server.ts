@@ -13,6 +13,7 @@ import type { Readiness } from "../readiness.ts";
 import type { Replica } from "../replica.ts";
 import { runQuery } from "../run-action.ts";
 import { decodeValue } from "../state/state-codec.ts";
+import type { TopicHub } from "../topics/topic-hub.ts";
 import { type ClientResults, MAX_RESULT_BYTES } from "./client-results.ts";
 import {
   ATTEMPT_MS,
@@ -24,9 +25,11 @@ import {
   encode,
   encodeDetailed,
   encodeResult,
+  type EventsRequest,
   type QueryRequest,
   type Reply,
   type Request,
+  type WakeRequest,
 } from "./protocol.ts";
 import { QueryTurns } from "./query-turns.ts";
 import { SERVED, ServedCalls } from "./served-calls.ts";
@@ -66,6 +69,8 @@ interface Parts {
   readonly checkpoints: Checkpoints;
   readonly results: ClientResults;
   readonly history: ActionHistory;
+  /** Undefined if the definition has no events. */
+  readonly hub: TopicHub | undefined;
   readonly clock: Clock;
   /** Resolves when the state has every acknowledged call. */
   readonly catchUp: (timeoutMs: number) => Promise<void>;
@@ -113,14 +118,16 @@ export class ClientServer {
       return retry("overloaded", `it already has ${maxClients} clients (maxClients)`);
     }
     this.#clients.add(from);
+    const request = decodeValue(bytes) as Request;
+    if (request.kind === "events" || request.kind === "wake")
+      return this.#events(from, request, signal);
     if (bytes.length > maxRequestBytes) {
       const message = `the request takes ${bytes.length} bytes, and maxRequestBytes is ${maxRequestBytes}`;
       return { kind: "rejected", problem: { code: "too-large", message } };
     }
-    const request = decodeValue(bytes) as Request;
     if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request, signal);
     // Queries share their read barriers and their turns.
-    if (request.kind === "query")
+    if (request.kind === "query" || request.kind === "indexed-query")
       return (
         this.#obstacle() ??
         this.#parts.readiness.track(outsideTraces(() => this.#query(from, request, signal)))
@@ -228,7 +235,7 @@ export class ClientServer {
 
   async #query(
     from: string,
-    { query: name, args }: QueryRequest,
+    { kind, query: name, args }: QueryRequest,
     signal: AbortSignal,
   ): Promise<Reply> {
     const { program, log, readiness, catchUp, checkpoints } = this.#parts;
@@ -243,7 +250,9 @@ export class ClientServer {
       if (!readiness.isReadable) throw readiness.unavailable("cannot read the state");
       const result = resultOf(() => runQuery(log.machine.state, (view) => query(view, ...args)));
       confirmation = checkpoints.confirmWhileConnected(signal);
-      if (result.length <= MAX_RESULT_BYTES) return { kind: "results", results: [result] };
+      const place = kind === "indexed-query" && { index: log.machine.index };
+      if (result.length <= MAX_RESULT_BYTES)
+        return { kind: "results", results: [result], ...place };
       const message = `the result takes ${result.length} bytes, and the limit is ${MAX_RESULT_BYTES}`;
       return { kind: "rejected", problem: { code: "too-large", message } };
     };
@@ -256,6 +265,28 @@ export class ClientServer {
       if (error.code !== "not-storable") return retry("unavailable", error.message);
       return { kind: "rejected", problem: { code: error.code, message: error.message } };
     }
+  }
+
+  async #events(
+    from: string,
+    request: EventsRequest | WakeRequest,
+    signal: AbortSignal,
+  ): Promise<Reply> {
+    const { hub, checkpoints, readiness } = this.#parts;
+    if (request.kind === "wake") {
+      hub?.wake(from);
+      return { kind: "no-session" };
+    }
+    if (!hub) {
+      const problem = { code: "unavailable", message: "the definition has no events" } as const;
+      return { kind: "retry", problem, mayBeApplied: false, isPermanent: true };
+    }
+    const earlier = this.#obstacle();
+    if (earlier) return earlier;
+    const take = await hub.wait(from, request, signal);
+    const reply = this.#obstacle() ?? take();
+    const isTrue = reply.kind !== "events" || (await checkpoints.confirmWhileConnected(signal));
+    return isTrue ? reply : retry("unavailable", readiness.describe());
   }
 
   /** Other actions move the cursor, but do not end the wait. */

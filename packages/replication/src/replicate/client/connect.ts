@@ -30,11 +30,18 @@ import { CALL_METRICS } from "../metric-tables.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { ActionEvent } from "../action-history.ts";
 import { requireOutsideAction } from "../run-action.ts";
+import { TopicFeed } from "../topics/topic-feed.ts";
+import { remoteSource } from "../topics/topic-sources.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { ClientCalls } from "./client-calls.ts";
 import { NodeLink } from "./node-link.ts";
 import { CLIENT_PREFIX } from "./protocol.ts";
-import type { ClientDefinition, ListenerOptions, ReplicatedClient } from "./replicated-client.ts";
+import type {
+  ClientDefinition,
+  ClientTopics,
+  ListenerOptions,
+  ReplicatedClient,
+} from "./replicated-client.ts";
 
 /** Options for `connect`. */
 export interface ConnectOptions {
@@ -88,7 +95,7 @@ const BINDERS = new WeakMap<object, (signal?: AbortSignal) => object>();
 export async function connect<D extends ClientDefinition>(
   options: ConnectOptions,
   dependencies?: ConnectDependencies,
-): Promise<ReplicatedClient<D>> {
+): Promise<ReplicatedClient<D> & ClientTopics<D>> {
   const [checked, injected] = validate.withDependencies(
     "connect",
     options,
@@ -122,7 +129,7 @@ export async function connect<D extends ClientDefinition>(
     clock,
     background,
     random,
-  }) as ReplicatedClient<D>;
+  }) as ReplicatedClient<D> as ReplicatedClient<D> & ClientTopics<D>;
 }
 
 /**
@@ -158,7 +165,7 @@ function createClient({
   clock,
   background,
   random,
-}: Parts): ReplicatedClient<ClientDefinition> {
+}: Parts): ReplicatedClient<ClientDefinition> & Pick<TopicFeed, "subscribe"> {
   const stopping = new AbortController();
   // Each query that waits for a retry adds a listener.
   setMaxListeners(0, stopping.signal);
@@ -170,6 +177,7 @@ function createClient({
     clock,
   });
   const feed = new ChangeFeed(link, clock);
+  const topics = new TopicFeed(remoteSource(link), clock);
   const cleanup = new CleanupStack();
   cleanup.add(() => transport.stop());
   cleanup.add(() => members.stop());
@@ -179,6 +187,7 @@ function createClient({
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     feed.stop();
+    topics.stop();
     return (stopped ??= keepingAlive(clock, () => cleanup.run()));
   };
   const stoppedError = (): Error => new ReplicationError("stopped", "the client was stopped");
@@ -208,6 +217,10 @@ function createClient({
         else if (event.hasChanged) notify({ index, actions: [event.action] });
       };
       return feed.subscribe(options.eachAction ? notify : summarize, options);
+    },
+    subscribe(topic, listener, options) {
+      if (stopped) throw stoppedError();
+      return topics.subscribe(topic, listener, options);
     },
     metrics: () =>
       describeMetrics(calls.metrics(), (writer, metrics) => {

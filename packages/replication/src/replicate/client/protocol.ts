@@ -4,6 +4,7 @@ import type { ActionEvent } from "../action-history.ts";
 import type { Call } from "../entry.ts";
 import { encodeState } from "../state/state-codec.ts";
 import { ValueCopier } from "../state/value-copier.ts";
+import type { TopicEvent } from "../topics/emitted-events.ts";
 import {
   detailError,
   type ErrorOrigin,
@@ -34,7 +35,8 @@ export interface CallsRequest {
 }
 
 export interface QueryRequest {
-  readonly kind: "query";
+  /** The reply to an `indexed-query` has the log index of the state. Release 0.1.0 serves none. */
+  readonly kind: "query" | "indexed-query";
   readonly query: string;
   readonly args: readonly unknown[];
 }
@@ -49,11 +51,44 @@ export interface ChangesRequest {
   readonly isImmediate?: true;
 }
 
-export type Request = CallsRequest | QueryRequest | ChangesRequest;
+/** Waits for the events of a feed's topics. */
+export interface EventsRequest {
+  readonly kind: "events";
+  /** Counts the feed's requests. */
+  readonly sequence: number;
+  /** Whether `added` has all topics. Otherwise, the node must have served the previous request. */
+  readonly isComplete: boolean;
+  readonly after: Cursor | undefined;
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+  /** The node replies without waiting for an event. */
+  readonly isImmediate: boolean;
+}
+
+/** Ends the wait of an `EventsRequest`, so that the next one can add topics. Its reply is not used. */
+export interface WakeRequest {
+  readonly kind: "wake";
+}
+
+export type Request = CallsRequest | QueryRequest | ChangesRequest | EventsRequest | WakeRequest;
+
+export interface EventsPage {
+  readonly kind: "events";
+  readonly events: readonly TopicEvent[];
+  /** Whether the events up to `upTo` are unknown. */
+  readonly isGap: boolean;
+  /** The log index after which the node sends the events of the added topics. */
+  readonly addedAfter: number;
+  readonly upTo: Cursor;
+}
+
+/** After `no-session`, the next request must be complete. */
+export type EventsReply = EventsPage | { readonly kind: "no-session" };
 
 export type Reply =
   /** One encoded `SentResult` for each call, or for the query. */
-  | { readonly kind: "results"; readonly results: readonly Uint8Array[] }
+  | { readonly kind: "results"; readonly results: readonly Uint8Array[]; readonly index?: number }
+  | EventsReply
   | { readonly kind: "changes"; readonly events: readonly ActionEvent[]; readonly upTo: Cursor }
   /** Another attempt, on any node, may succeed. */
   | {

@@ -1,0 +1,143 @@
+/**
+ * Joins the events of a feed with the results of the subscriptions' queries. A query starts once
+ * the feed has every later event of its topic, and is linearizable, so its index is no earlier than
+ * that. Events wait for the result, and those that it includes are dropped.
+ */
+import { deliver } from "../action-history.ts";
+import type { Call } from "../entry.ts";
+import { deepCopy } from "../state/value-copier.ts";
+import type { TopicEvent } from "./emitted-events.ts";
+import type { SubscribeOptions, TopicUpdate } from "./topics.ts";
+
+export interface Subscription extends SubscribeOptions {
+  readonly topic: string;
+  readonly listener: (update: TopicUpdate<unknown, unknown>) => void;
+  readonly query: Call | undefined;
+  /** The index of its last gap, or Infinity while it needs one. */
+  gapIndex: number;
+}
+
+/** Retries until the signal aborts, and then resolves to undefined. Rejects as the query does. */
+export type IndexedQuery = (
+  query: Call,
+  signal: AbortSignal,
+) => Promise<{ readonly index: number; readonly result: unknown } | undefined>;
+
+interface RunningQuery {
+  readonly cancellation: AbortController;
+  readonly events: TopicEvent[];
+  bytes: number;
+}
+
+/** Further queries wait, as after a gap in all subscriptions. */
+const MAX_RUNNING_QUERIES = 64;
+/** A query is repeated if this much of its topic arrives before its result. */
+const MAX_HELD_BYTES = 16 * 1024 * 1024;
+
+export class Subscriptions {
+  readonly byTopic: Map<string, Set<Subscription>> = new Map();
+  readonly #query: IndexedQuery;
+  readonly #onEmptyTopic: (topic: string) => void;
+  readonly #waiting = new Set<Subscription>();
+  readonly #running = new Map<Subscription, RunningQuery>();
+  #size = 0;
+
+  constructor(query: IndexedQuery, onEmptyTopic: (topic: string) => void) {
+    this.#query = query;
+    this.#onEmptyTopic = onEmptyTopic;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Returns a copy, to which listeners add nothing. */
+  all(): Subscription[] {
+    return [...this.byTopic.values()].flatMap((subscriptions) => [...subscriptions]);
+  }
+
+  has(subscription: Subscription): boolean {
+    return this.byTopic.get(subscription.topic)?.has(subscription) ?? false;
+  }
+
+  add(subscription: Subscription): void {
+    const { topic } = subscription;
+    this.byTopic.set(topic, (this.byTopic.get(topic) ?? new Set<Subscription>()).add(subscription));
+    this.#size++;
+  }
+
+  remove(subscription: Subscription): void {
+    const { topic } = subscription;
+    const others = this.byTopic.get(topic);
+    if (!others?.delete(subscription)) return;
+    this.#size--;
+    this.#cancelQuery(subscription);
+    if (others.size > 0) return;
+    this.byTopic.delete(topic);
+    this.#onEmptyTopic(topic);
+  }
+
+  /** Gives it a gap. The feed must have every event of its topic after `index`. */
+  start(subscription: Subscription, index: number): void {
+    if (!this.has(subscription)) return;
+    if (!subscription.query) return this.#gap(subscription, index, undefined);
+    subscription.gapIndex = Infinity;
+    this.#cancelQuery(subscription);
+    this.#waiting.add(subscription);
+    this.#runQueries();
+  }
+
+  fail(subscription: Subscription, error: unknown): void {
+    if (!this.has(subscription)) return;
+    this.remove(subscription);
+    deliver(subscription.listener, { kind: "error", error });
+  }
+
+  received(event: TopicEvent): void {
+    for (const subscription of this.byTopic.get(event.topic) ?? []) {
+      const running = subscription.gapIndex === Infinity && this.#running.get(subscription);
+      if (!running) this.#deliver(subscription, event);
+      else if ((running.bytes += event.bytes) <= MAX_HELD_BYTES) running.events.push(event);
+      else this.start(subscription, event.index);
+    }
+  }
+
+  #gap(subscription: Subscription, index: number, result: unknown): void {
+    subscription.gapIndex = index;
+    deliver(subscription.listener, { kind: "gap", index, result });
+  }
+
+  #deliver({ gapIndex, listener }: Subscription, { index, value }: TopicEvent): void {
+    if (index > gapIndex) deliver(listener, { kind: "event", index, event: deepCopy(value) });
+  }
+
+  #cancelQuery(subscription: Subscription): void {
+    this.#waiting.delete(subscription);
+    this.#running.get(subscription)?.cancellation.abort();
+    this.#running.delete(subscription);
+  }
+
+  #runQueries(): void {
+    for (const subscription of this.#waiting) {
+      if (this.#running.size >= MAX_RUNNING_QUERIES) return;
+      this.#waiting.delete(subscription);
+      void this.#run(subscription).then(() => this.#runQueries());
+    }
+  }
+
+  async #run(subscription: Subscription): Promise<void> {
+    const running: RunningQuery = { cancellation: new AbortController(), events: [], bytes: 0 };
+    const { signal } = running.cancellation;
+    this.#running.set(subscription, running);
+    try {
+      const outcome = await this.#query(subscription.query!, signal);
+      if (!outcome || signal.aborted) return;
+      this.#running.delete(subscription);
+      this.#gap(subscription, outcome.index, outcome.result);
+      for (const event of running.events)
+        if (this.has(subscription)) this.#deliver(subscription, event);
+    } catch (error) {
+      if (!signal.aborted) this.fail(subscription, error);
+    }
+  }
+}

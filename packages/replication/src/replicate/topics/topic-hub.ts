@@ -1,0 +1,177 @@
+/**
+ * Queues a node's events for the feeds that follow their topics. A session only saves work: a feed
+ * can open another on any node from its topics and its cursor, and does so after every failure.
+ */
+import type { Clock, Timer } from "@quorate/runtime";
+import { Waiters } from "../../waiters.ts";
+import { ATTEMPT_MS, type EventsReply, type EventsRequest } from "../client/protocol.ts";
+import { History } from "../history.ts";
+import type { TopicEvent } from "./emitted-events.ts";
+
+interface Parts {
+  readonly clock: Clock;
+  /** The index of the replica's last entry. */
+  readonly index: () => number;
+  readonly clusterId: () => string | undefined;
+}
+
+interface Session {
+  readonly topics: Set<string>;
+  readonly waiters: Waiters;
+  /** The events of `topics` after `index`, or undefined if some of them are unknown. */
+  queue: TopicEvent[] | undefined;
+  /** The log index up to which the feed has been served. Another node may have done that. */
+  index: number;
+  /** That of the last request. */
+  sequence: number;
+  isWoken: boolean;
+  expiry?: Timer;
+}
+
+/** A reply ends with the batch that takes it past this size. */
+const PAGE_BYTES = 1024 * 1024;
+/** A larger page becomes a gap, because it might exceed the transport's limit for a message. */
+const MAX_PAGE_BYTES = 8 * 1024 * 1024;
+/** A session without a request for this long is closed, as when its feed has moved to another node. */
+const SESSION_MS = 10_000;
+
+export class TopicHub {
+  readonly #parts: Parts;
+  readonly #history = new History<TopicEvent>();
+  readonly #sessions = new Map<string, Session>();
+  readonly #sessionsOf = new Map<string, Set<Session>>();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Adds the events of one batch. */
+  emitted(events: readonly TopicEvent[]): void {
+    const history = this.#history;
+    const { startIndex } = history;
+    const bytes = events.reduce((sum, event) => sum + event.bytes, 0);
+    history.add({ index: events[0]!.index, items: events, bytes });
+    for (const event of events) {
+      for (const session of this.#sessionsOf.get(event.topic) ?? []) {
+        if (event.index > session.index && session.queue?.push(event) === 1)
+          session.waiters.notify();
+      }
+    }
+    if (history.startIndex === startIndex) return;
+    // No queue keeps an event that the history has dropped, so its limit covers all of them.
+    for (const session of this.#sessions.values()) {
+      if ((session.queue?.[0]?.index ?? Infinity) <= history.startIndex) session.queue = undefined;
+    }
+  }
+
+  /** Reports that the state was replaced as a whole. */
+  replaced(): void {
+    const index = this.#parts.index();
+    this.#history.reset(index);
+    for (const session of this.#sessions.values()) {
+      session.queue = session.queue && session.index >= index ? [] : undefined;
+      session.waiters.notify();
+    }
+  }
+
+  /** Ends the wait of the feed's current request, or else of its next. */
+  wake(feed: string): void {
+    const session = this.#sessions.get(feed);
+    if (!session) return;
+    session.isWoken = true;
+    session.waiters.notify();
+  }
+
+  wakeAll(): void {
+    for (const feed of this.#sessions.keys()) this.wake(feed);
+  }
+
+  /** Closes all sessions. Their waiting requests end. */
+  close(): void {
+    for (const feed of this.#sessions.keys()) this.#close(feed);
+  }
+
+  /**
+   * Waits for events. The result takes them from the queue, and must be called while the state is
+   * readable.
+   */
+  async wait(
+    feed: string,
+    request: EventsRequest,
+    signal?: AbortSignal,
+  ): Promise<() => EventsReply> {
+    const { clock, index } = this.#parts;
+    const { sequence, added, removed, isImmediate } = request;
+    const session = request.isComplete ? this.#open(feed, request) : this.#sessions.get(feed);
+    if (session?.sequence !== sequence - 1) return () => ({ kind: "no-session" });
+    session.sequence = sequence;
+    session.expiry?.cancel();
+    session.expiry = clock.setTimer(SESSION_MS, () => this.#close(feed));
+    for (const topic of removed) this.#unfollow(session, topic);
+    for (const topic of added) this.#follow(session, topic);
+    const addedAfter = Math.max(session.index, index());
+    const hasNews = (): boolean => isImmediate || session.isWoken || session.queue?.length !== 0;
+    await session.waiters.until(hasNews, clock.now() + ATTEMPT_MS, signal);
+    session.isWoken = false;
+    return () =>
+      this.#sessions.get(feed) === session
+        ? this.#take(session, addedAfter)
+        : { kind: "no-session" };
+  }
+
+  #open(feed: string, { added, after, sequence }: EventsRequest): Session {
+    this.#close(feed);
+    // A cluster that replaces another one reuses its indices.
+    const index = after && after.clusterId === this.#parts.clusterId() ? after.index : -1;
+    const topics = new Set(added);
+    const session: Session = {
+      topics,
+      waiters: new Waiters(this.#parts.clock),
+      queue: this.#history.after(index)?.filter(({ topic }) => topics.has(topic)),
+      index,
+      sequence: sequence - 1,
+      isWoken: false,
+    };
+    this.#sessions.set(feed, session);
+    return session;
+  }
+
+  #take(session: Session, addedAfter: number): EventsReply {
+    const queue = session.queue ?? [];
+    let [count, bytes] = [0, 0];
+    for (const event of queue) {
+      if (bytes >= PAGE_BYTES && event.index !== queue[count - 1]!.index) break;
+      bytes += event.bytes;
+      count++;
+    }
+    const isGap = !session.queue || bytes > MAX_PAGE_BYTES;
+    const events = isGap ? [] : queue.splice(0, count);
+    session.queue = isGap ? [] : queue;
+    session.index =
+      session.queue.length > 0
+        ? events.at(-1)!.index
+        : Math.max(session.index, this.#parts.index());
+    const upTo = { clusterId: this.#parts.clusterId(), index: session.index };
+    return { kind: "events", events, isGap, addedAfter, upTo };
+  }
+
+  #follow(session: Session, topic: string): void {
+    session.topics.add(topic);
+    this.#sessionsOf.set(topic, (this.#sessionsOf.get(topic) ?? new Set<Session>()).add(session));
+  }
+
+  #unfollow(session: Session, topic: string): void {
+    session.topics.delete(topic);
+    const sessions = this.#sessionsOf.get(topic);
+    if (sessions?.delete(session) && sessions.size === 0) this.#sessionsOf.delete(topic);
+  }
+
+  #close(feed: string): void {
+    const session = this.#sessions.get(feed);
+    if (!session) return;
+    this.wake(feed);
+    session.expiry?.cancel();
+    for (const topic of session.topics) this.#unfollow(session, topic);
+    this.#sessions.delete(feed);
+  }
+}

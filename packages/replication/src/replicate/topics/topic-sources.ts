@@ -1,0 +1,99 @@
+/** Connects a `TopicFeed` to the nodes of a client, or to the node that it runs on. */
+import { type Clock, pause } from "@quorate/runtime";
+import { describeValue } from "@quorate/runtime/options";
+import { ReplicationError } from "../../replication-error.ts";
+import type { Checkpoints } from "../checkpoints.ts";
+import type { NodeLink } from "../client/node-link.ts";
+import { ATTEMPT_MS, encode, type Reply, type SentResult, unwrap } from "../client/protocol.ts";
+import type { Program } from "../definition.ts";
+import type { Readiness } from "../readiness.ts";
+import { outcomeOf, type Reads } from "../reads.ts";
+import type { Replica } from "../replica.ts";
+import { runQuery } from "../run-action.ts";
+import { decodeValue } from "../state/state-codec.ts";
+import { deepCopy } from "../state/value-copier.ts";
+import type { TopicSource } from "./topic-feed.ts";
+import type { TopicHub } from "./topic-hub.ts";
+
+export function remoteSource(link: NodeLink): TopicSource {
+  return {
+    send: (request) => link.send(encode(request), Infinity),
+    retries: () => link.retries(),
+    problem: (failures) => (failures >= link.nodeCount ? link.problem.message : undefined),
+    async query([name, args], signal) {
+      const requests = new AbortController();
+      signal.addEventListener("abort", () => requests.abort(), { once: true });
+      let final: Reply | undefined;
+      const request = encode({ kind: "indexed-query", query: name, args });
+      await link.query(request, requests.signal, (reply) => {
+        if (reply.kind === "retry" || requests.signal.aborted) return;
+        final = reply;
+        requests.abort();
+      });
+      if (final?.kind === "rejected")
+        throw new ReplicationError(final.problem.code, final.problem.message);
+      if (final?.kind !== "results") return undefined;
+      const sent = decodeValue(final.results[0]!) as SentResult;
+      return { index: final.index!, result: unwrap(sent, { kind: "query", name }) };
+    },
+  };
+}
+
+interface NodeParts {
+  readonly program: Program;
+  readonly replica: Replica;
+  readonly hub: TopicHub;
+  readonly readiness: Readiness;
+  readonly checkpoints: Checkpoints;
+  readonly reads: Reads;
+  readonly clock: Clock;
+  /** Called if the node has stopped, and must end all subscriptions. */
+  readonly onStopped: () => void;
+}
+
+/** No client has this name. */
+const OWN_FEED = "";
+const RETRY_MS = 100;
+
+export function localSource(parts: NodeParts): TopicSource {
+  const { program, replica, hub, readiness, checkpoints, reads, clock } = parts;
+  const wait = async (): Promise<void> => {
+    if (!readiness.isStopped) await pause(clock, RETRY_MS);
+    if (readiness.isStopped) parts.onStopped();
+  };
+  return {
+    retries: () => wait,
+    problem: () => (readiness.isStopped ? undefined : readiness.describe()),
+    async send(request) {
+      if (request.kind === "wake") {
+        hub.wake(OWN_FEED);
+        return { kind: "no-session" };
+      }
+      await readiness.until(() => readiness.isReadable, clock.now() + ATTEMPT_MS);
+      const take = readiness.isReadable && (await hub.wait(OWN_FEED, request));
+      const reply = take && readiness.isReadable && take();
+      if (reply && (await checkpoints.confirm(clock.now() + ATTEMPT_MS))) return reply;
+      const problem = { code: "unavailable", message: readiness.describe() } as const;
+      return { kind: "retry", problem, mayBeApplied: false };
+    },
+    async query([name, args], signal) {
+      const query = program.queries.get(name);
+      if (!query)
+        throw new ReplicationError(
+          "unavailable",
+          `the definition has no query ${describeValue(name)}`,
+        );
+      const run = (view: object): unknown => query(view, ...deepCopy(args));
+      const read = () => ({
+        index: replica.index,
+        ...outcomeOf(() => runQuery(replica.state, run)),
+      });
+      for (; !signal.aborted; await wait()) {
+        const outcome = await reads.confirmed(read, { signal }).catch(() => undefined);
+        if (outcome && "error" in outcome) throw outcome.error;
+        if (outcome) return outcome;
+      }
+      return undefined;
+    },
+  };
+}
