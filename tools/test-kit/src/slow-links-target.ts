@@ -1,7 +1,7 @@
 /**
  * Simulates calls that take up to four election timeouts to cross a link. Depending on the seed, the
  * leader, the followers or a client make them, and the leader is killed or frozen while they are in
- * transit. Some runs transfer a large state instead.
+ * transit. Some runs transfer a large state instead, or sustain a load while one member or all are slow.
  * A run limits the leader changes, the traffic and the time until the cluster serves.
  */
 import type { Consensus } from "@quorate/replication/member";
@@ -36,6 +36,11 @@ const SCENARIOS = [
   "frame beyond the limit",
   "saturated links",
   "client of a muted follower",
+  "slow links from the leader",
+  "slow links to the leader",
+  "slow leader",
+  "slow follower",
+  "sustained load",
 ] as const;
 type Scenario = (typeof SCENARIOS)[number];
 
@@ -49,6 +54,9 @@ const SHORT_TIMEOUT_MS = 250;
 /** Bound on the heartbeats, polls and probes that a leader sends to a member whose replies are late. */
 export const OVERHEAD_BYTES_PER_SECOND = 3_000;
 const OTHER_PROTOCOL = "other";
+
+/** The time for which arriving frames keep a leader in office, before any back-off. */
+const PATIENCE_MS = 30 * TIMEOUT_MS;
 
 const STATE_BYTES = 600_000;
 
@@ -81,6 +89,8 @@ class SlowLinksRun {
   readonly #bytes = new Map<string, number>();
   #leaders: readonly Host[] = [];
   #elections = 0;
+  /** The calls of `#keepWriting` that have succeeded. */
+  #written = 0;
   #timing = {};
   /** The node whose group sends nothing, although its transport works. */
   #muted: string | undefined;
@@ -168,9 +178,88 @@ class SlowLinksRun {
         return this.#replaceLeader(followers, (4 * SHORT_TIMEOUT_MS) / TIMEOUT_MS);
       case "saturated links":
         return this.#restartBehindBacklog(leader, followers);
+      case "slow links from the leader":
+        return this.#serveWithout(leader, ["from"], pick(world.random, this.#hosts));
+      case "slow links to the leader":
+        return this.#serveWithout(leader, ["to"], ...followers);
+      case "slow leader":
+        return this.#serveWithout(leader, ["from", "to"], pick(world.random, this.#hosts));
+      case "slow follower":
+        return this.#serveWithout(followers[0]!, ["from", "to"], leader, followers[0]!);
+      case "sustained load":
+        return this.#sustainLoad(pick(world.random, [[leader], [followers[0]!], followers]));
       default:
         return this.#failOver(scenario, leader, followers);
     }
+  }
+
+  /**
+   * Only the links of one member are slow, and the `writers` overload them. The other members must
+   * serve promptly: throughout if it is a follower, and after one election if it is the leader.
+   */
+  async #serveWithout(slow: Host, ways: readonly string[], ...writers: Host[]): Promise<void> {
+    const { clock, network, random } = this.#world;
+    const fast = this.#hosts.filter((host) => host !== slow);
+    const isLeader = this.#leaders.includes(slow);
+    this.#limitLinks(undefined);
+    for (const { name } of fast) {
+      if (ways.includes("from")) network.slow(slow.name, name, BYTES_PER_SECOND);
+      if (ways.includes("to")) network.slow(name, slow.name, BYTES_PER_SECOND);
+    }
+    const payload = new Uint8Array(pick(random, [150_000, 240_000, 400_000, 1_000_000]));
+    for (const writer of writers) this.#keepWriting(writer, payload);
+    // A forwarded call crosses the slow links in turn, so each is idle for half the time.
+    const isForwarded = ways.length > 1 && !writers.includes(slow);
+    const endMs = clock.now() + (isForwarded ? 3 : 1.5) * PATIENCE_MS;
+    while (isLeader && this.#elections === 0) {
+      if (clock.now() > endMs) throw new Error("a slow leader was not replaced");
+      await this.#pass(TIMEOUT_MS);
+    }
+    if (isLeader) await this.#pass(2 * TIMEOUT_MS);
+    for (let second = 0; second < (isLeader ? 15 : 45); second++) {
+      await this.#serve(fast, 0, 1);
+      await this.#pass(TIMEOUT_MS);
+    }
+    if (this.#leaders.includes(slow)) throw new Error("the slow member is the leader");
+    if (this.#elections > Number(isLeader)) throw new Error(`${this.#elections} leader changes`);
+  }
+
+  /**
+   * All links are slow, so no leader is better than another. Failovers must become rare, and the
+   * links must stay busy. A follower's call crosses two in turn, and so gets half of the bandwidth.
+   */
+  async #sustainLoad(writers: readonly Host[]): Promise<void> {
+    const durationMs = 7 * PATIENCE_MS;
+    for (const writer of writers) this.#keepWriting(writer, this.#payload);
+    let failoverAtMs = -Infinity;
+    for (let ms = 0; ms < durationMs; ms += TIMEOUT_MS) {
+      const elections = this.#elections;
+      await this.#pass(TIMEOUT_MS);
+      // One failover may take several elections, because the votes wait behind frames.
+      if (this.#elections === elections || ms - failoverAtMs < PATIENCE_MS) continue;
+      if (ms < PATIENCE_MS || ms - failoverAtMs < 4 * PATIENCE_MS)
+        throw new Error(`a leader was replaced early, after ${ms} ms of load`);
+      failoverAtMs = ms;
+    }
+    const share = (this.#written * this.#transferMs) / durationMs;
+    if (share < 0.4) throw new Error(`the calls got ${share.toFixed(2)} of a link's bandwidth`);
+  }
+
+  /** Keeps up to two large calls in flight, at a third more than the rate of a slow link. */
+  #keepWriting(host: Host, payload: Uint8Array): void {
+    const { clock } = this.#world;
+    const write = (): void => {
+      const nextMs = clock.now() + (1_500 * payload.length) / BYTES_PER_SECOND;
+      void host
+        .instance!.node.actions.upload(payload)
+        .then(
+          () => this.#written++,
+          () => {},
+        )
+        .then(() => clock.setTimer(Math.max(0, nextMs - clock.now()), write));
+    };
+    write();
+    write();
   }
 
   /** The leader must have lasted until now, and another must serve within this many timeouts. */
@@ -198,7 +287,7 @@ class SlowLinksRun {
   }
 
   /** Limits the links between the members. Those of a client stay fast. */
-  #limitLinks(bytesPerSecond: number): void {
+  #limitLinks(bytesPerSecond: number | undefined): void {
     for (const from of this.#hosts) {
       for (const to of this.#hosts)
         if (from !== to) this.#world.network.slow(from.name, to.name, bytesPerSecond);
