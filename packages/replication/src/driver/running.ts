@@ -1,5 +1,6 @@
 import type { Random } from "@quorate/runtime";
 import type { Unsubscribe } from "@quorate/transport";
+import { Patience } from "../core/patience.ts";
 import type { SessionedStateMachine } from "../sessioned-state-machine.ts";
 import type { Admission } from "../identity/admission.ts";
 import type { DriverDependencies } from "./algorithm.ts";
@@ -21,12 +22,6 @@ import { Newcomers, type ReplicaStatus } from "./snapshot/newcomers.ts";
 import { SnapshotKeeper, type SnapshotTold } from "./snapshot/snapshot-keeper.ts";
 import { requireSameHistory, type StateOrigin } from "./state-origin.ts";
 import { watchLeaderExit } from "./watch-leader-exit.ts";
-
-/**
- * A frame is contact for at most this many election timeouts. After that, a majority with better
- * links may replace the leader.
- */
-const MAX_ARRIVAL_TIMEOUTS = 30;
 
 /** The parts of a node that exist once its storage has been loaded. */
 export interface Running<Message, Write, Proof, Core extends ConsensusCore<Message, Write, Proof>> {
@@ -211,6 +206,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     isTransferring: () => core.isTransferring === true,
     isQuiescent: () => core.quiescentWith !== undefined,
   });
+  const patience = new Patience(electionTimeoutMs);
   return {
     core,
     engine,
@@ -225,8 +221,9 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     upgrade,
     unwatchLeaderExit: watchLeaderExit(transport, engine),
     unwatchArrivals: transport.onArriving?.((from, forMs) => {
-      if (forMs > MAX_ARRIVAL_TIMEOUTS * electionTimeoutMs || core.quiescentWith) return;
-      if (trusts(from)) engine.input(() => core.arriving?.(from, forMs));
+      if (core.quiescentWith || !trusts(from)) return;
+      if (!patience.admit(from, forMs, core.server.term, clock.now())) return;
+      engine.input(() => core.arriving?.(from, forMs));
     }),
   };
 }

@@ -16,13 +16,22 @@ interface Candidacy extends Recency {
 export class Election {
   readonly #peer: Peer;
   readonly #isInitiator: boolean;
+  readonly #givesWay: boolean;
   readonly #heard = new Map<string, { readonly notification: Notification; ageMs: number }>();
   #vote: string | undefined;
   #elapsedMs = 0;
   #sinceBroadcastMs = 0;
 
-  /** @param first The notification that started this node's election, unless its timer did. */
-  constructor(peer: Peer, first?: { readonly from: string; readonly notification: Notification }) {
+  /**
+   * @param givesWay Whether this node leaves the first election timeout to the other candidates.
+   * @param first The notification that started this node's election, unless its timer did.
+   */
+  constructor(
+    peer: Peer,
+    givesWay: boolean,
+    first?: { readonly from: string; readonly notification: Notification },
+  ) {
+    this.#givesWay = givesWay;
     this.#peer = peer;
     this.#isInitiator = first === undefined;
     if (first) this.receive(first.from, first.notification);
@@ -66,7 +75,7 @@ export class Election {
    */
   get #isCandidate(): boolean {
     const { mayLead, history, options } = this.#peer;
-    if (!mayLead || this.#elapsedMs < options.electionTimeoutMs) return mayLead;
+    if (!mayLead || this.#elapsedMs < options.electionTimeoutMs) return mayLead && !this.#givesWay;
     return this.#hasQuorum((other) => other.hearsYou && isAtLeastAsRecent(history, other));
   }
 

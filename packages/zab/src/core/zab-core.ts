@@ -53,6 +53,8 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
   #phase: Phase;
   readonly #delivery: Delivery<Outgoing<FreeMessage, PromisingMessage>>;
   #hasDurableMachine = false;
+  /** The last epoch in which a frame took an election timeout to reach this node as its leader. */
+  #slowEpoch: number | undefined;
 
   constructor(options: CoreOptions, stored: StoredHistory, random: Random) {
     this.server = new Peer(options, stored, random);
@@ -88,6 +90,8 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
   }
 
   arriving(from: string, forMs: number): void {
+    const { term, options } = this.server;
+    if (this.leadership && forMs >= options.electionTimeoutMs) this.#slowEpoch = term;
     this.leadership?.followerSet.arriving(from, forMs);
     if (this.#phase instanceof Follower) this.#phase.arriving(from, forMs);
   }
@@ -284,7 +288,7 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     const hasResigned = isCurrent && from === peer.leader;
     const awaitsLeader = !isCurrent && peer.leader === undefined && peer.promisedTo !== undefined;
     if (!hasResigned && (phase.hasLiveLeader || awaitsLeader)) return;
-    this.#enter(new Election(peer, { from, notification }));
+    this.#enter(new Election(peer, false, { from, notification }));
   }
 
   /** Phase 1. Each epoch is promised to the first node that proposes it, and to no other. */
@@ -308,7 +312,8 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     } else if (phase instanceof Discovery && phase.isComplete) {
       this.#phase = new Leader(peer, phase.reports);
     } else if (hasFailed(phase)) {
-      this.#enter(new Election(peer));
+      // As the initiator, a leader with slow links would win again.
+      this.#enter(new Election(peer, phase instanceof Leader && peer.term === this.#slowEpoch));
       this.#advance(); // A sole voter wins at once.
     }
     return this.#phase !== phase;
