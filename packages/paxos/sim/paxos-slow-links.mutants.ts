@@ -22,6 +22,18 @@ const mutants: MutantsOfTarget = {
       original: "inquiryOffset: 2 ** 24,",
       planted: "",
     },
+    {
+      bug: "the allowance applies to each frame instead of their total",
+      file: "packages/replication/src/core/patience.ts",
+      original: "debtMs += busyMs;",
+      planted: "debtMs = forMs;",
+    },
+    {
+      bug: "the allowance does not back off when all links are slow",
+      file: "packages/replication/src/core/patience.ts",
+      original: "this.#hasRunOut ||= !isAdmitted;",
+      planted: "",
+    },
   ],
 };
 

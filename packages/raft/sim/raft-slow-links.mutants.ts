@@ -7,7 +7,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "an arriving frame is no contact",
       file: "packages/replication/src/driver/running.ts",
-      original: "if (trusts(from)) engine.input(() => core.arriving?.(from, forMs));",
+      original: "engine.input(() => core.arriving?.(from, forMs));",
       planted: "",
     },
     {
@@ -66,9 +66,27 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a frame counts as contact for any length of time",
-      file: "packages/replication/src/driver/running.ts",
-      original: "forMs > MAX_ARRIVAL_TIMEOUTS * electionTimeoutMs",
-      planted: "false",
+      file: "packages/replication/src/core/patience.ts",
+      original: "return isAdmitted;",
+      planted: "return true;",
+    },
+    {
+      bug: "the allowance applies to each frame instead of their total",
+      file: "packages/replication/src/core/patience.ts",
+      original: "debtMs += busyMs;",
+      planted: "debtMs = forMs;",
+    },
+    {
+      bug: "the allowance does not back off when all links are slow",
+      file: "packages/replication/src/core/patience.ts",
+      original: "this.#hasRunOut ||= !isAdmitted;",
+      planted: "",
+    },
+    {
+      bug: "a debt drains as fast as it grows",
+      file: "packages/replication/src/core/patience.ts",
+      original: "const DRAIN_RATE = 0.1;",
+      planted: "const DRAIN_RATE = 1;",
     },
   ],
 };

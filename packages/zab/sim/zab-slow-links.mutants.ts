@@ -16,6 +16,24 @@ const mutants: MutantsOfTarget = {
       original: "this.#excusedMs = silentMs;",
       planted: "",
     },
+    {
+      bug: "the allowance applies to each frame instead of their total",
+      file: "packages/replication/src/core/patience.ts",
+      original: "debtMs += busyMs;",
+      planted: "debtMs = forMs;",
+    },
+    {
+      bug: "the allowance does not back off when all links are slow",
+      file: "packages/replication/src/core/patience.ts",
+      original: "this.#hasRunOut ||= !isAdmitted;",
+      planted: "",
+    },
+    {
+      bug: "a leader that was deposed for its slow links runs again at once",
+      file: "packages/zab/src/core/election.ts",
+      original: "mayLead && !this.#givesWay",
+      planted: "mayLead",
+    },
   ],
 };
 
