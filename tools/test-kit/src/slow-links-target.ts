@@ -198,7 +198,7 @@ class SlowLinksRun {
    * serve promptly: throughout if it is a follower, and after one election if it is the leader.
    */
   async #serveWithout(slow: Host, ways: readonly string[], ...writers: Host[]): Promise<void> {
-    const { clock, network, random } = this.#world;
+    const { network, random } = this.#world;
     const fast = this.#hosts.filter((host) => host !== slow);
     const isLeader = this.#leaders.includes(slow);
     this.#limitLinks(undefined);
@@ -210,18 +210,22 @@ class SlowLinksRun {
     for (const writer of writers) this.#keepWriting(writer, payload);
     // A forwarded call crosses the slow links in turn, so each is idle for half the time.
     const isForwarded = ways.length > 1 && !writers.includes(slow);
-    const endMs = clock.now() + (isForwarded ? 3 : 1.5) * PATIENCE_MS;
-    while (isLeader && this.#elections === 0) {
-      if (clock.now() > endMs) throw new Error("a slow leader was not replaced");
-      await this.#pass(TIMEOUT_MS);
-    }
-    if (isLeader) await this.#pass(2 * TIMEOUT_MS);
+    if (isLeader) await this.#awaitElection((isForwarded ? 3 : 1.5) * PATIENCE_MS);
     for (let second = 0; second < (isLeader ? 15 : 45); second++) {
       await this.#serve(fast, 0, 1);
       await this.#pass(TIMEOUT_MS);
     }
     if (this.#leaders.includes(slow)) throw new Error("the slow member is the leader");
     if (this.#elections > Number(isLeader)) throw new Error(`${this.#elections} leader changes`);
+  }
+
+  /** Waits for a new leader, and then for the others to follow it. */
+  async #awaitElection(withinMs: number): Promise<void> {
+    for (let ms = 0; this.#elections === 0; ms += TIMEOUT_MS) {
+      if (ms > withinMs) throw new Error("a slow leader was not replaced");
+      await this.#pass(TIMEOUT_MS);
+    }
+    await this.#pass(2 * TIMEOUT_MS);
   }
 
   /**
