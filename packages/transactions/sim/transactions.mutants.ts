@@ -204,8 +204,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "stop() waits without a deadline",
       file: `${SRC}/transactions.ts`,
-      original: "await pause(clock, callTimeoutMs, [], drained);",
-      planted: "await drained;",
+      original: "await pause(\n      clock,\n      callTimeoutMs,",
+      planted: "await pause(\n      clock,\n      Infinity,",
     },
     {
       bug: "recovery continues after stop()",

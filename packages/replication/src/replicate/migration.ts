@@ -32,11 +32,11 @@ export async function migrate(
   try {
     if (version > program.version) throw new Error("the state is newer than this node's code");
     const startedMs = clock.now();
-    const result = convert(program, state, version);
+    let result = convert(program, state, version);
     const convertedMs = clock.now() - startedMs;
-    // The copy throws an error that names the value.
-    if (program.migrate && !(await isStorableState(clock, result)))
-      copyState(result, "the result of migrate");
+    // The copy throws an error that names the value. `setUpTimers` cannot view a frozen object.
+    if (program.migrate && !(await isStorableState(clock, result, !program.setUpTimers)))
+      result = copyState(result, "the result of migrate");
     const checkedMs = clock.now();
     const timers = setUpTimers(program, result, stored, version, nowMs);
     took?.(convertedMs + clock.now() - checkedMs);

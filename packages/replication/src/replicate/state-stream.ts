@@ -20,6 +20,7 @@ interface Parts {
 const PROTOCOL = "quorate.replicate/state";
 /** Entries that may be applied during a download. Their replay blocks the node. */
 const MAX_REPLAYED_BYTES = 8 * 1024 * 1024;
+const SAMPLE_BYTES = 2 * 1024 * 1024;
 
 interface Request {
   readonly clusterId: string | undefined;
@@ -40,16 +41,31 @@ export class StateStream {
   }
 
   /** Returns the state of `source` at this replica's index or later, or undefined on a failure. */
-  async download(source: string): Promise<StateImage | undefined> {
+  async download(source: string, isWanted?: () => boolean): Promise<StateImage | undefined> {
+    // The caller falls back on a transfer through the log.
+    return decodeImage("snapshot", this.#chunks(source, isWanted)).catch(() => undefined);
+  }
+
+  /** Takes as long as the start of a download does. */
+  async sample(source: string): Promise<void> {
+    let bytes = 0;
+    try {
+      for await (const chunk of this.#chunks(source, () => bytes < SAMPLE_BYTES))
+        bytes += chunk.length;
+    } catch {
+      // The download that follows counts the failure.
+    }
+  }
+
+  async *#chunks(source: string, isWanted = (): boolean => true): AsyncIterable<Uint8Array> {
     const { log, transport } = this.#parts;
     const request: Request = { clusterId: log.status().clusterId, index: this.#replica.index };
-    try {
-      const stream = await transport.openStream(source, PROTOCOL);
-      await stream.write(Buffer.from(JSON.stringify(request)));
-      await stream.end();
-      return await decodeImage("snapshot", this.#watched(stream, stream));
-    } catch {
-      return undefined; // The caller falls back on a transfer through the log.
+    const stream = await transport.openStream(source, PROTOCOL);
+    await stream.write(Buffer.from(JSON.stringify(request)));
+    await stream.end();
+    for await (const chunk of this.#watched(stream, stream)) {
+      if (!isWanted()) return stream.reset("the rest of the state is not needed");
+      yield chunk;
     }
   }
 
@@ -65,7 +81,7 @@ export class StateStream {
       if (bytes <= MAX_REPLAYED_BYTES)
         applied.push({ ...entry, command: Buffer.from(entry.command) });
     };
-    const image = await this.download(source);
+    const image = await this.download(source, () => bytes <= MAX_REPLAYED_BYTES);
     const index = image ? progressOf(image).index : 0;
     await readiness.until(() => replica.index >= index, clock.now() + STALLED_TRANSFER_MS);
     replica.onEntry = undefined;

@@ -360,6 +360,9 @@ export class StateSync {
       // A download costs its source as much as a snapshot.
       this.#nextPollMs = clock.now() + REST_FACTOR * (clock.now() - startedMs);
     } else if (peers.isMajorityUpgraded) {
+      // Calls wait for this download, so the member with the fastest link should begin first.
+      await this.#stream.sample(source);
+      if (this.#replica.transfer || this.#replica.version >= program.version) return;
       await sender.send(() => this.#nextVersion(source), peers.migrationPauseMs);
     } else if (readiness.needsTrialMigration)
       await this.#tryMigration(await this.#download(source));

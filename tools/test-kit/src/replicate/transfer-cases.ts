@@ -1,5 +1,6 @@
 import type { Consensus } from "@quorate/replication/member";
 import { pause } from "@quorate/runtime";
+import type { Transport } from "@quorate/transport";
 import { expect, test } from "vitest";
 import { createLab, type Node, type Options } from "./lab.ts";
 
@@ -10,6 +11,37 @@ interface Proposal {
   readonly node: string;
   readonly kind: string;
   readonly bytes: number;
+}
+
+interface Hooks {
+  beforePart?: (number: number) => Promise<"lost" | void> | "lost" | void;
+  /** Refuses the download if it throws. */
+  beforeDownload?: () => void;
+  /** Is called on the receiver for each chunk of a download. */
+  beforeChunk?: (node: string, bytes: number) => Promise<void> | void;
+}
+
+function withDownloadHooks(transport: Transport, node: string, hooks: Hooks): Transport {
+  const openStream = transport.openStream.bind(transport);
+  transport.openStream = async (to, protocol, ...rest) => {
+    if (protocol !== STREAM) return openStream(to, protocol, ...rest);
+    hooks.beforeDownload?.();
+    const stream = await openStream(to, protocol, ...rest);
+    const chunks = stream[Symbol.asyncIterator].bind(stream);
+    stream[Symbol.asyncIterator] = async function* () {
+      for await (const chunk of { [Symbol.asyncIterator]: chunks }) {
+        await hooks.beforeChunk?.(node, chunk.length);
+        yield chunk;
+      }
+    };
+    return stream;
+  };
+  return transport;
+}
+
+function withResolvers(): { promise: Promise<void>; resolve: () => void } {
+  let resolve!: () => void;
+  return { promise: new Promise((done) => (resolve = done)), resolve };
 }
 
 /** Each sale of a release earns its `price`. */
@@ -31,7 +63,7 @@ const MIGRATES: Options = { version: 2, migrate: (old: any) => ({ ...old, isMigr
 /** Starts three nodes with `files` files, and records the steps of transfers that they propose. */
 async function startShop(consensus: Consensus, files: number) {
   const proposals: Proposal[] = [];
-  const hooks: { beforePart?: (number: number) => Promise<"lost" | void> | "lost" | void } = {};
+  const hooks: Hooks = {};
   let parts = 0;
   const createNode: Consensus["createNode"] = (options, dependencies) => {
     const node = consensus.createNode(options, dependencies);
@@ -47,18 +79,24 @@ async function startShop(consensus: Consensus, files: number) {
     return node;
   };
   const lab = createLab({ ...consensus, createNode });
+  const createTransport = lab.network.transport.bind(lab.network);
+  lab.network.transport = (name) => withDownloadHooks(createTransport(name), name, hooks);
   const nodes = await lab.startAll(shop(1));
   const leader = nodes.find((node) => node.status().isLeader)!;
   for (let id = 0; id < files; id++) await lab.done(leader.actions.run(id));
   await lab.clock.advance(1_000);
   proposals.length = 0;
 
-  const load = { revenue: 0, isOver: false };
+  const load = { revenue: 0, isOver: false, lastSaleMs: lab.clock.now(), longestPauseMs: 0 };
   const loops: Promise<void>[] = [];
   const sell = async (node: Node, price: number): Promise<void> => {
     while (!load.isOver && node.health().isAlive) {
       await node.actions.buy().then(
-        () => (load.revenue += price),
+        () => {
+          load.revenue += price;
+          load.longestPauseMs = Math.max(load.longestPauseMs, lab.clock.now() - load.lastSaleMs);
+          load.lastSaleMs = lab.clock.now();
+        },
         (error) => expect(["unavailable", "version-mismatch", "stopped"]).toContain(error.code),
       );
       await pause(lab.clock, 5);
@@ -68,6 +106,7 @@ async function startShop(consensus: Consensus, files: number) {
     ...lab,
     proposals,
     hooks,
+    load,
     leader,
     followers: nodes.filter((node) => node !== leader),
     /** The number of times that the state has gone through the log. */
@@ -141,15 +180,8 @@ export function transferCases(consensus: Consensus): void {
 
   test("a replica that cannot download the state gets it through the log", async () => {
     const lab = await startShop(consensus, 2);
-    const transport = lab.network.transport.bind(lab.network);
-    lab.network.transport = (name) => {
-      const created = transport(name);
-      const openStream = created.openStream.bind(created);
-      created.openStream = (to, protocol, ...rest) =>
-        protocol === STREAM
-          ? Promise.reject(new Error("refused"))
-          : openStream(to, protocol, ...rest);
-      return created;
+    lab.hooks.beforeDownload = () => {
+      throw new Error("refused");
     };
     lab.sell(lab.leader, 1);
     const upgraded: Node[] = [];
@@ -159,6 +191,121 @@ export function transferCases(consensus: Consensus): void {
     }
     await lab.expectState(upgraded);
     expect(lab.copies()).toBeGreaterThan(1);
+  });
+
+  test("occasional failures of downloads never add up to a copy through the log", async () => {
+    const lab = await startShop(consensus, 2);
+    let downloads = 0;
+    lab.hooks.beforeDownload = () => {
+      if (++downloads % 2 === 1) throw new Error("refused");
+    };
+    lab.sell(lab.leader, 1);
+    const edited = await lab.start(lab.followers[0]!.address, shop(2));
+    await lab.clock.advance(8_000);
+    await lab.expectState([lab.leader, edited]);
+    expect(downloads).toBeGreaterThan(4);
+    expect(lab.proposals).toEqual([]);
+  });
+
+  test("a download that the log outruns ends early, and loses no call", async () => {
+    const lab = await startShop(consensus, 8);
+    const edited = await lab.start(lab.followers[0]!.address, shop(2));
+    const chunks: number[] = [];
+    const { promise: isOutrun, resolve: outrun } = withResolvers();
+    lab.hooks.beforeDownload = () => void chunks.push(0);
+    lab.hooks.beforeChunk = async () => {
+      chunks[chunks.length - 1]!++;
+      await isOutrun;
+    };
+    await lab.done(lab.leader.actions.buy());
+    lab.load.revenue++;
+    while (!chunks[0]) await lab.clock.advance(50);
+    for (let call = 0; call < 9; call++)
+      await lab.done(lab.leader.actions.run(0, new Uint8Array(1e6)));
+    await lab.done(lab.leader.actions.buy());
+    lab.load.revenue++;
+    await lab.clock.advance(100);
+    outrun();
+    await lab.expectState([edited, lab.leader]);
+    expect(chunks[0]).toBeLessThan(chunks[1]!);
+  });
+
+  test.for([
+    [0, MIGRATES],
+    [1, MIGRATES],
+    [0, { version: 2 }],
+    [1, { version: 2 }],
+  ] as const)(
+    "a slow link to upgraded follower %i does not prolong the pause",
+    async ([at, options]) => {
+      const lab = await startShop(consensus, 30);
+      lab.sell(lab.leader, 1);
+      const upgraded: Node[] = [];
+      for (const { address } of lab.followers) {
+        upgraded.push(await lab.start(address, shop(2, options)));
+        lab.sell(upgraded.at(-1)!, 2);
+        lab.hooks.beforeChunk = (node, bytes) =>
+          node === lab.followers[at]!.address ? pause(lab.clock, bytes / 1_000) : undefined;
+        await lab.clock.advance(8_000);
+      }
+      await lab.expectState(upgraded);
+      expect(lab.load.longestPauseMs).toBeLessThan(2_000);
+    },
+  );
+
+  test("a node that restarts during a copy completes it from its snapshot", async () => {
+    const lab = await startShop(consensus, 8);
+    const { promise: hasRestarted, resolve: restarted } = withResolvers();
+    let parts = 0;
+    lab.hooks.beforePart = (number) => ((parts = number) > 5 ? hasRestarted : undefined);
+    const repair = lab.leader.repair();
+    while (parts <= 5) await lab.clock.advance(50);
+    await lab.clock.advance(100);
+    const follower = await lab.start(lab.followers[0]!.address, shop(1));
+    restarted();
+    await lab.done(repair);
+    await lab.expectState([follower]);
+    expect(lab.errors).toEqual([]);
+  });
+
+  test("nothing of an abandoned copy remains in the next", async () => {
+    const lab = await startShop(consensus, 8);
+    const [sender, other] = lab.followers as [Node, Node];
+    let parts = 0;
+    lab.hooks.beforePart = (number) => ((parts = number) > 5 ? "lost" : undefined);
+    sender.repair().catch(() => {});
+    while (parts <= 5) await lab.clock.advance(50);
+    await lab.kill(sender.address);
+    delete lab.hooks.beforePart;
+    await lab.done(other.actions.buy());
+    lab.load.revenue++;
+    await lab.done(other.repair());
+    await lab.expectState([lab.leader, other]);
+  });
+
+  test("a version without migrate can cancel the last timer", async () => {
+    const lab = createLab(consensus);
+    const setUpTimers: Options["setUpTimers"] = (timers, _state, fromVersion) =>
+      fromVersion === 0
+        ? timers.schedule("sale", timers.now + 1e9, "buy")
+        : void timers.cancel("sale");
+    await lab.startAll(shop(1, { setUpTimers }));
+    for (const node of await lab.startAll(shop(1, { version: 2, setUpTimers })))
+      expect(await lab.done(node.timers.list())).toEqual([]);
+  });
+
+  test("setUpTimers can read the frozen objects that a migration returns", async () => {
+    const lab = await startShop(consensus, 0);
+    const settings = Object.freeze({ sales: Object.freeze([{ atMs: 1e15 }]) });
+    const [node] = await lab.startAll(
+      shop(1, {
+        version: 2,
+        migrate: (old) => ({ ...old, settings }),
+        setUpTimers: (timers, state) =>
+          timers.schedule("sale", state.settings?.sales[0].atMs ?? 1e14, "buy"),
+      }),
+    );
+    expect(await lab.done(node.timers.list())).toMatchObject([{ atMs: 1e15 }]);
   });
 
   test("a node that is not a member cannot download the state", async () => {

@@ -33,7 +33,11 @@ export async function copyInSlices(
 }
 
 /** Whether `copyState` would accept the value. Unlike that, it copies nothing and names no cause. */
-export async function isStorableState(clock: Clock, state: unknown): Promise<boolean> {
+export async function isStorableState(
+  clock: Clock,
+  state: unknown,
+  mayBeFrozen: boolean,
+): Promise<boolean> {
   if (!isObject(state) || ["date", "bytes"].includes(kindOf(state) ?? "")) return false;
   const objects = new Set([state]);
   let count = 0;
@@ -41,6 +45,7 @@ export async function isStorableState(clock: Clock, state: unknown): Promise<boo
     const kind = kindOf(object);
     const hasGetter = (key: string): boolean => !!Object.getOwnPropertyDescriptor(object, key)?.get;
     if (!kind || (kind === "object" && Object.keys(object).some(hasGetter))) return false;
+    if (!mayBeFrozen && !Object.isExtensible(object)) return false;
     const { keys = [], values } = copyContents(object);
     if (!(kind === "set" ? values : keys).every(isScalar)) return false;
     for (const value of values) {
