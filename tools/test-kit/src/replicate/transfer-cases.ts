@@ -21,7 +21,7 @@ interface Hooks {
   beforeChunk?: (node: string, bytes: number) => Promise<void> | void;
 }
 
-function withDownloadHooks(transport: Transport, node: string, hooks: Hooks): Transport {
+function withDownloadHooks<T extends Transport>(transport: T, node: string, hooks: Hooks): T {
   const openStream = transport.openStream.bind(transport);
   transport.openStream = async (to, protocol, ...rest) => {
     if (protocol !== STREAM) return openStream(to, protocol, ...rest);
