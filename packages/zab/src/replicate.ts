@@ -2,6 +2,7 @@ import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
   type ContextOf,
+  type EventsOption,
   type TestCluster,
   type Replicated,
   replicateInMemoryWith,
@@ -27,8 +28,7 @@ export function replicate<
 >(
   options: ReplicateOptions<State, A, NetworkAddress> & {
     readonly queries?: Q | undefined;
-    readonly events?: Event;
-  },
+  } & EventsOption<Event>,
   dependencies?: MemberDependencies,
 ): Promise<Replicated<State, A, Q> & TopicsOf<Event, Q>> {
   return replicateWith(zabConsensus, options, dependencies);
@@ -43,8 +43,7 @@ export function replicateInMemory<
 >(
   options: TestClusterOptions<State, A> & {
     readonly queries?: Q | undefined;
-    readonly events?: Event;
-  },
+  } & EventsOption<Event>,
 ): Promise<TestCluster<State, A, Q, Event>> {
   return replicateInMemoryWith(zabConsensus, options);
 }

@@ -5,7 +5,7 @@ import { validate } from "../replication-error.ts";
 import { ValueCopier } from "./state/value-copier.ts";
 import { isObject, kindOf } from "./state/value-kind.ts";
 import type { TimerSetup } from "./timer-control.ts";
-import type { ContextOf, EventContext } from "./topics/topics.ts";
+import type { ContextOf, EventContext, EventsOption } from "./topics/topics.ts";
 
 /** The value of `this` in an action. Every replica gets the same values from it. */
 export interface ActionContext {
@@ -75,11 +75,6 @@ export interface Definition<State extends object, A extends Actions<State, Event
   /** The reads that nodes and clients can make by name. */
   readonly queries?: Queries<NoInfer<State>> | object | undefined;
   /**
-   * Declares the type of the events that actions pass to `this.emit`, as in `events: {} as ChatEvent`,
-   * and gives nodes and clients `subscribe`. The value is not used.
-   */
-  readonly events?: unknown;
-  /**
    * The version of the state's shape and of the actions' rules. Increase it when either changes.
    *
    * @default 1
@@ -109,8 +104,8 @@ export function defineState<
   Q extends Queries<State> = Record<never, never>, // oxlint-disable-line typescript/no-generated-empty-object-type -- no queries
   Event = never,
 >(
-  definition: Definition<State, A> & { readonly queries?: Q; readonly events?: Event },
-): Omit<Definition<State, A>, "queries" | "events"> & {
+  definition: Definition<State, A> & { readonly queries?: Q } & EventsOption<Event>,
+): Omit<Definition<State, A>, "queries"> & {
   readonly queries?: Q;
 } & GivenQueries<Q> &
   GivenEvents<Event> {
@@ -134,7 +129,7 @@ export interface Program {
     | undefined;
 }
 
-export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>>> = {
+export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>> & EventsOption> = {
   state: required(critical(is.anything, ["initialState", "initial"])),
   actions: required(critical(is.object("an object of functions"), ["methods", "reducers"])),
   queries: is.anything,
@@ -146,7 +141,7 @@ export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>>> 
 
 /** @throws {ReplicationError} `invalid-option`, `not-storable`. */
 export function toProgram<State extends object>(
-  definition: Definition<State, Actions<State, EventContext<any>>>,
+  definition: Definition<State, Actions<State, EventContext<any>>> & EventsOption,
 ): Program {
   const { state, actions, queries = {}, version = 1, migrate, setUpTimers } = definition;
   return {

@@ -28,6 +28,7 @@ export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";
 export type {
   ContextOf,
   EventContext,
+  EventsOption,
   SubscribeOptions,
   Topics,
   TopicsOf,

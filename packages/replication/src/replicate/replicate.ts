@@ -23,7 +23,7 @@ import {
 import type { Replicated } from "./replicated.ts";
 import { ReplicatedNode } from "./replicated-node.ts";
 import { PART_BYTES } from "./state-sender.ts";
-import type { ContextOf, EventContext, TopicsOf } from "./topics/topics.ts";
+import type { ContextOf, EventContext, EventsOption, TopicsOf } from "./topics/topics.ts";
 
 /** The definition of the state, and where this node stores it and finds its cluster. */
 export interface ReplicateOptions<
@@ -64,15 +64,16 @@ export interface ReplicateOptions<
   readonly snapshotAfterIdleMs?: number | undefined;
 }
 
-const RULES: OptionRules<ReplicateOptions<object, Actions<object>, NetworkAddress>> = {
-  ...MEMBER_OPTION_RULES,
-  ...DEFINITION_RULES,
-  timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
-  serveClients: is.either(is.boolean, CLIENT_LIMITS_RULE),
-  readLocalBeforeReady: is.boolean,
-  confirmResults: is.oneOf("after-restarts", "always"),
-  snapshotAfterIdleMs: is.either(is.number({ min: 0 }), is.oneOf(Infinity)),
-};
+const RULES: OptionRules<ReplicateOptions<object, Actions<object>, NetworkAddress> & EventsOption> =
+  {
+    ...MEMBER_OPTION_RULES,
+    ...DEFINITION_RULES,
+    timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
+    serveClients: is.either(is.boolean, CLIENT_LIMITS_RULE),
+    readLocalBeforeReady: is.boolean,
+    confirmResults: is.oneOf("after-restarts", "always"),
+    snapshotAfterIdleMs: is.either(is.number({ min: 0 }), is.oneOf(Infinity)),
+  };
 const MIN_COMMAND_BYTES = 2 * PART_BYTES;
 
 /**
@@ -90,8 +91,7 @@ export async function replicateWith<
   consensus: Consensus,
   options: ReplicateOptions<State, A, NetworkAddress> & {
     readonly queries?: Q | undefined;
-    readonly events?: Event;
-  },
+  } & EventsOption<Event>,
   dependencies?: MemberDependencies,
 ): Promise<Replicated<State, A, Q> & TopicsOf<Event, Q>> {
   const [checked, injected] = validate.withDependencies(

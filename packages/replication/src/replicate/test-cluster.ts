@@ -20,7 +20,7 @@ import type { QueryCalls, Replicated } from "./replicated.ts";
 import type { ReplicatedNode } from "./replicated-node.ts";
 import { encodeState } from "./state/state-codec.ts";
 import { TestClock } from "./test-clock.ts";
-import type { ContextOf, EventContext, TopicsOf } from "./topics/topics.ts";
+import type { ContextOf, EventContext, EventsOption, TopicsOf } from "./topics/topics.ts";
 
 /** Three nodes in one process, with an in-memory network and in-memory disks. */
 export interface TestCluster<State, A, Q = any, Event = never> extends AsyncDisposable {
@@ -65,7 +65,7 @@ export interface TestClusterOptions<
   readonly timeoutMs?: number | undefined;
 }
 
-const RULES: OptionRules<TestClusterOptions<object, Actions<object>>> = {
+const RULES: OptionRules<TestClusterOptions<object, Actions<object>> & EventsOption> = {
   ...DEFINITION_RULES,
   timeoutMs: is.anything,
 };
@@ -92,8 +92,7 @@ export async function replicateInMemoryWith<
   consensus: Consensus,
   options: TestClusterOptions<State, A> & {
     readonly queries?: Q | undefined;
-    readonly events?: Event;
-  },
+  } & EventsOption<Event>,
 ): Promise<TestCluster<State, A, Q, Event>> {
   type Node = Replicated<State, A, Q> & TopicsOf<Event, Q>;
   const definition = validate.options("replicateInMemory", options, RULES);

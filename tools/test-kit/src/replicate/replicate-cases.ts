@@ -14,6 +14,7 @@ import { restartCases } from "./restart-cases.ts";
 import { sourceCases } from "./source-cases.ts";
 import { stopCases } from "./stop-cases.ts";
 import { timerCases } from "./timer-cases.ts";
+import { topicCases } from "./topic-cases.ts";
 import { transferCases } from "./transfer-cases.ts";
 
 /** Declares the tests of `replicate()` on one algorithm. */
@@ -57,6 +58,9 @@ export function replicateCases(consensus: Consensus): void {
   describe("listeners of each action", () => {
     listenerCases(consensus);
     listenerOptionCases(consensus);
+  });
+  describe("topics", () => {
+    topicCases(consensus);
   });
   describe("local reads", () => {
     localReadCases(consensus);

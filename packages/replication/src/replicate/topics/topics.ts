@@ -1,5 +1,14 @@
 import type { TimerContext } from "../definition.ts";
 
+/** The part of a definition that turns on topics. */
+export interface EventsOption<Event = unknown> {
+  /**
+   * Declares the type of the events that actions pass to `this.emit`, as in `events: {} as ChatEvent`,
+   * and gives nodes and clients `subscribe`. The value is not used.
+   */
+  readonly events?: Event;
+}
+
 /** The value of `this` in an action of a definition that has `events`. */
 export interface EventContext<Event> extends TimerContext {
   /**
