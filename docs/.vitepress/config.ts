@@ -115,6 +115,7 @@ export default defineConfig({
         text: "Guides",
         items: [
           { text: "Book seats with replicated state", link: "/book-seats" },
+          { text: "Run an auction with rooms", link: "/run-an-auction" },
           { text: "Runtimes and bundlers", link: "/runtimes" },
           { text: "Architecture", link: "/architecture" },
           { text: "Kubernetes and Compose", link: "/deploy" },
