@@ -35,6 +35,7 @@ it(
         expect(printed, terminal.transcript).toEqual(step.output);
       }
     }
-    CHECK;
+    const types = await checkStrictTypes(app.folder);
+    expect(types.exitCode, types.report).toBe(0);
   },
 );

@@ -62,10 +62,10 @@ client.subscribe("a", () => {}, { query: "rooms" });
 await replicate({
   directory: "data",
   state: {},
-  events: 0 as number,
+  events: {} as { ticks: number },
   actions: {
     tick() {
-      expectTypeOf(this).toEqualTypeOf<EventContext<number>>();
+      expectTypeOf(this).toEqualTypeOf<EventContext<{ ticks: number }>>();
     },
   },
 });
