@@ -256,10 +256,10 @@ export function transferCases(consensus: Consensus): void {
   test("a node that restarts during a copy completes it from its snapshot", async () => {
     const lab = await startShop(consensus, 8);
     const { promise: hasRestarted, resolve: restarted } = withResolvers();
-    let parts = 0;
-    lab.hooks.beforePart = (number) => ((parts = number) > 5 ? hasRestarted : undefined);
+    const sent = { parts: 0 };
+    lab.hooks.beforePart = (number) => ((sent.parts = number) > 5 ? hasRestarted : undefined);
     const repair = lab.leader.repair();
-    while (parts <= 5) await lab.clock.advance(50);
+    while (sent.parts <= 5) await lab.clock.advance(50);
     await lab.clock.advance(100);
     const follower = await lab.start(lab.followers[0]!.address, shop(1));
     restarted();
@@ -271,10 +271,10 @@ export function transferCases(consensus: Consensus): void {
   test("nothing of an abandoned copy remains in the next", async () => {
     const lab = await startShop(consensus, 8);
     const [sender, other] = lab.followers as [Node, Node];
-    let parts = 0;
-    lab.hooks.beforePart = (number) => ((parts = number) > 5 ? "lost" : undefined);
+    const sent = { parts: 0 };
+    lab.hooks.beforePart = (number) => ((sent.parts = number) > 5 ? "lost" : undefined);
     sender.repair().catch(() => {});
-    while (parts <= 5) await lab.clock.advance(50);
+    while (sent.parts <= 5) await lab.clock.advance(50);
     await lab.kill(sender.address);
     delete lab.hooks.beforePart;
     await lab.done(other.actions.buy());
