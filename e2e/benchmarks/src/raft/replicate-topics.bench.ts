@@ -48,7 +48,7 @@ const byAction: Watch = (client, rooms, seen) => {
 async function cpuMicroseconds(nodes: readonly ChildProcess[]): Promise<number> {
   for (const node of nodes) node.send("cpu");
   const replies = await Promise.all(nodes.map((node) => once(node, "message")));
-  const usages = [...(replies.flat() as NodeJS.CpuUsage[]), process.cpuUsage()];
+  const usages = [...replies.map(([usage]) => usage as NodeJS.CpuUsage), process.cpuUsage()];
   return usages.reduce((sum, { user, system }) => sum + user + system, 0);
 }
 
