@@ -257,6 +257,8 @@ export class Readiness {
     if (!this.#isCaughtUp) return "this node has not yet caught up with a majority of the voters";
     if (replica.version === 0) return "the initial state is being installed";
     if (this.#noSource) return this.#describeNoSource(this.#noSource);
+    if (this.#isOlder && replica.transfer?.pauseMs !== undefined)
+      return `calls wait while the state is migrated from version ${replica.version} to ${program.version}`;
     if (this.#isOlder) {
       return (
         `the state has version ${replica.version}, and is migrated once a majority of the voters ` +

@@ -283,6 +283,27 @@ export function transferCases(consensus: Consensus): void {
     await lab.expectState([lab.leader, other]);
   });
 
+  test("a later release that fails its trial does not complete an earlier one's majority", async () => {
+    const lab = await startShop(consensus, 0);
+    const [canary, broken] = lab.followers as [Node, Node];
+    await lab.start(canary.address, shop(1, MIGRATES));
+    await lab.start(broken.address, shop(1, { version: 3, migrate: () => undefined }));
+    await lab.clock.advance(3_000);
+    expect(lab.leader.status()).toMatchObject({ isReady: true, version: 1 });
+  });
+
+  test("during a migration, an upgraded node does not refer callers to the old ones", async () => {
+    const lab = await startShop(consensus, 4);
+    lab.hooks.beforePart = () => pause(lab.clock, 1_000);
+    const upgraded: Node[] = [];
+    for (const { address } of lab.followers)
+      upgraded.push(await lab.start(address, shop(1, MIGRATES)));
+    await lab.clock.advance(1_000);
+    expect(upgraded[0]!.explain()).toEqual([
+      "calls wait while the state is migrated from version 1 to 2",
+    ]);
+  });
+
   test("a version without migrate can cancel the last timer", async () => {
     const lab = createLab(consensus);
     const setUpTimers: Options["setUpTimers"] = (timers, _state, fromVersion) =>
