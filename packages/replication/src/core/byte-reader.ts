@@ -3,6 +3,12 @@ import { ReplicationError } from "../replication-error.ts";
 const DECODER = new TextDecoder();
 /** Up to this length, a loop over ASCII takes a quarter of the time of a `TextDecoder`. */
 const SHORT_BYTES = 32;
+/** Short texts by a hash of their bytes. V8 finds a property faster by a string that it has seen. */
+const RECENT_TEXTS: string[] = Array.from({ length: 1_024 }, () => "");
+/** An array of each short length. A string that is built by appending has to be flattened later. */
+const CODES: readonly number[][] = Array.from({ length: SHORT_BYTES + 1 }, (_, length) =>
+  Array.from({ length }, () => 0),
+);
 /** Converts floats. A `DataView` per reader would cost more than reading a small message. */
 const FLOAT = new DataView(new ArrayBuffer(8));
 
@@ -88,15 +94,8 @@ export class ByteReader {
 
   #text(length: number): string {
     const start = this.#advance(length);
-    const end = start + length;
-    if (length > SHORT_BYTES) return DECODER.decode(this.#bytes.subarray(start, end));
-    let text = "";
-    for (let at = start; at < end; at++) {
-      const byte = this.#bytes[at]!;
-      if (byte >= 0x80) return DECODER.decode(this.#bytes.subarray(start, end));
-      text += String.fromCharCode(byte);
-    }
-    return text;
+    const text = length <= SHORT_BYTES ? shortAscii(this.#bytes, start, length) : undefined;
+    return text ?? DECODER.decode(this.#bytes.subarray(start, start + length));
   }
 
   #advance(length: number): number {
@@ -105,6 +104,22 @@ export class ByteReader {
     if (this.#at <= this.#bytes.length) return at;
     throw this.#failure(`expected ${this.#at} bytes, but found only ${this.#bytes.length}`);
   }
+}
+
+/** Returns undefined if a byte is not ASCII. */
+function shortAscii(bytes: Uint8Array, start: number, length: number): string | undefined {
+  const codes = CODES[length]!;
+  let hash = 0;
+  for (let at = 0; at < length; at++) {
+    const byte = bytes[start + at]!;
+    if (byte >= 0x80) return undefined;
+    codes[at] = byte;
+    hash = (31 * hash + byte) & (RECENT_TEXTS.length - 1);
+  }
+  const recent = RECENT_TEXTS[hash]!;
+  let isSame = recent.length === length;
+  for (let at = 0; isSame && at < length; at++) isSame = recent.charCodeAt(at) === codes[at];
+  return isSame ? recent : (RECENT_TEXTS[hash] = String.fromCharCode(...codes));
 }
 
 function int32At(bytes: Uint8Array, at: number): number {

@@ -122,14 +122,15 @@ export class ByteWriter {
 
 /** Returns the number of bytes written. Characters that do not fit before `end` are omitted. */
 function encodeText(value: string, into: Uint8Array, start: number, end: number): number {
-  if (value.length <= SHORT_CHARACTERS && isAscii(value)) {
-    for (let at = 0; at < value.length; at++) into[start + at] = value.charCodeAt(at);
-    return value.length;
+  const { length } = value;
+  if (length <= SHORT_CHARACTERS) {
+    let allBits = 0;
+    for (let at = 0; at < length; at++) {
+      const code = value.charCodeAt(at);
+      into[start + at] = code;
+      allBits |= code;
+    }
+    if (allBits < 0x80) return length;
   }
   return ENCODER.encodeInto(value, into.subarray(start, end)).written;
-}
-
-function isAscii(value: string): boolean {
-  for (let at = 0; at < value.length; at++) if (value.charCodeAt(at) >= 0x80) return false;
-  return true;
 }

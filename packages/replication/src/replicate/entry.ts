@@ -1,5 +1,5 @@
 import { ReplicationError } from "../replication-error.ts";
-import { decodeValue, encodeState } from "./state/state-codec.ts";
+import { decodeValue, encodeValue } from "./state/state-codec.ts";
 
 /**
  * The name of an action and its arguments. A call of a timer gets those from the timer, and instead
@@ -98,7 +98,7 @@ const FORMAT = 0xa1;
 const KINDS: readonly unknown[] = ["batch", "checkpoint", "begin", "part", "install", "abort"];
 
 export function encodeEntry(entry: Entry): Uint8Array {
-  return Buffer.concat([Uint8Array.of(FORMAT), ...encodeState(entry)]);
+  return encodeValue(entry, FORMAT);
 }
 
 /** @throws {ReplicationError} `corrupt`. */

@@ -2,7 +2,7 @@
 import type { ReplicationErrorCode } from "../../replication-error.ts";
 import type { ActionEvent } from "../action-history.ts";
 import type { Call } from "../entry.ts";
-import { encodeState } from "../state/state-codec.ts";
+import { encodeValue } from "../state/state-codec.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 import type { TopicEvent } from "../topics/emitted-events.ts";
 import {
@@ -114,12 +114,17 @@ export type SentResult =
   | ({ readonly kind: "error" } & SentError);
 
 export function encode(message: Request | Reply | SentResult): Uint8Array {
-  return Buffer.concat([...encodeState(message)]);
+  return encodeValue(message);
 }
 
-/** @throws {ReplicationError} `not-storable`. */
+/** A returned value must be a copy, as from `runQuery`. @throws {ReplicationError} `not-storable`. */
 export function encodeResult(threw: boolean, value: unknown): Uint8Array {
   if (threw && isError(value)) return encode({ kind: "error", ...summarizeError(value) });
+  try {
+    if (!threw) return encode({ kind: "returned", value });
+  } catch {
+    // The copier's error names the part that cannot be stored.
+  }
   const copy = new ValueCopier().copy(value, threw ? "the thrown value" : "the result");
   return encode({ kind: threw ? "thrown" : "returned", value: copy });
 }

@@ -34,16 +34,38 @@ const NEEDS_UTF16 = /[\ud800-\udfff\ufeff]/;
 const FRAME_BYTES = 192 * 1024;
 /** The same for a frozen state, whose calls run only between frames. */
 const FROZEN_FRAME_BYTES = 64 * 1024;
+/** Where `encodeValue` writes, because allocating a buffer costs more than encoding a small value. */
+const SCRATCH = new Uint8Array(FRAME_BYTES);
 
 /** Without `frozen`, the state must not change until the iteration has finished. */
-export function* encodeState(state: object, frozen?: FrozenState): Generator<Uint8Array> {
+export function encodeState(state: object, frozen?: FrozenState): Generator<Uint8Array> {
+  return framesOf(state, new ByteWriter(), frozen);
+}
+
+/**
+ * Returns the concatenated frames of a value that has no getters or proxies.
+ *
+ * @throws {ReplicationError} `not-storable`, without the place that `ValueCopier` would name.
+ */
+export function encodeValue(value: object, firstByte?: number): Uint8Array {
+  const writer = new ByteWriter(SCRATCH);
+  if (firstByte !== undefined) writer.byte(firstByte);
+  return Buffer.concat([...framesOf(value, writer, undefined)]);
+}
+
+function* framesOf(
+  state: object,
+  writer: ByteWriter,
+  frozen: FrozenState | undefined,
+): Generator<Uint8Array> {
   const frameBytes = frozen ? FROZEN_FRAME_BYTES : FRAME_BYTES;
   const ids = new Map<object, number>();
-  let writer = new ByteWriter();
   writeValue(writer, state, ids, frozen);
   for (const object of ids.keys()) {
     const { keys, values } = frozen ? frozen.contentsOf(object) : copyContents(object);
+    const members = object instanceof Set ? values : keys;
     for (let at = 0; at < values.length; at++) {
+      if (members && isObject(members[at])) throw notStorable();
       if (keys) writeValue(writer, keys[at], ids, frozen);
       writeValue(writer, values[at], ids, frozen);
       if (writer.length < frameBytes) continue;
@@ -73,17 +95,23 @@ function writeValue(
   else if (typeof value === "string") {
     if (NEEDS_UTF16.test(value)) writer.byte(TAG.utf16).bytes(Buffer.from(value, "utf16le"));
     else writer.byte(TAG.utf8).text(value);
-  } else if (!isObject(value)) writer.byte(CONSTANTS.indexOf(value));
+  } else if (typeof value === "function" || typeof value === "symbol") throw notStorable();
+  else if (!isObject(value)) writer.byte(CONSTANTS.indexOf(value));
   else if (ids.has(value)) writer.byte(TAG.reference).number(ids.get(value)!);
   else {
     ids.set(value, ids.size);
-    const kind = kindOf(value)!;
+    const kind = kindOf(value);
+    if (!kind) throw notStorable();
     if (Object.getPrototypeOf(value) === null) writer.byte(TAG.objectWithoutPrototype);
-    else writer.byte(Buffer.isBuffer(value) ? TAG.buffer : TAG[kind]);
+    else writer.byte(kind === "bytes" && Buffer.isBuffer(value) ? TAG.buffer : TAG[kind]);
     const leaf = frozen?.leafOf(value) ?? value;
     if (kind === "date") writer.number((leaf as Date).getTime());
     else if (kind === "bytes") writer.bytes(leaf as Uint8Array);
   }
+}
+
+function notStorable(): ReplicationError {
+  return new ReplicationError("not-storable", "a value cannot be serialized");
 }
 
 /** Rebuilds a state from the frames of `encodeState`. The result shares no memory with them. */

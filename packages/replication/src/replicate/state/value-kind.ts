@@ -10,6 +10,8 @@ export type ValueKind = "object" | "array" | "map" | "set" | "date" | "bytes";
 export function kindOf(value: object): ValueKind | undefined {
   const prototype = Object.getPrototypeOf(value) as object | null;
   if (prototype === Object.prototype || prototype === null) return "object";
+  if (prototype === Array.prototype && Array.isArray(value)) return "array";
+  if (prototype === Map.prototype && types.isMap(value)) return "map";
   switch (prototype.constructor?.name) {
     case undefined: {
       // Fastify and some parsers create dictionaries whose prototype is an empty dictionary.
