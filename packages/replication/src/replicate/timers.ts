@@ -148,7 +148,7 @@ export class TimerChanges {
     if (isNew && this.#timers.size + this.#growth >= MAX_TIMERS) {
       throw new ReplicationError("overloaded", `${MAX_TIMERS} timers are already pending`);
     }
-    const copier = new ValueCopier();
+    const copier = new ValueCopier({ hashes: true });
     const args = copier.copy(given, `the arguments of the timer ${describeValue(name)}`);
     const hash = [name, atMs, action].reduce(mix, copier.digest);
     this.#changes.set(name, [{ name, atMs, action, args }, hash]);

@@ -157,7 +157,7 @@ class HashedWrites implements Writes {
 
   adopt(value: unknown, key: unknown): unknown {
     this.record(key);
-    this.#copier ??= new ValueCopier({ keep: (object) => this.#existing(object) });
+    this.#copier ??= new ValueCopier({ hashes: true, keep: (object) => this.#existing(object) });
     const copy = this.#copier.copy(
       value,
       () => `the value written to ${JSON.stringify(String(key))}`,

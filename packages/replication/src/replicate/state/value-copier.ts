@@ -17,6 +17,8 @@ export interface CopyRules {
   readonly contentsOf?: (value: object) => object;
   /** Passes values that cannot be stored through by reference, instead of throwing. */
   readonly lenient?: boolean;
+  /** Computes `digest`. */
+  readonly hashes?: boolean;
 }
 
 /** A container whose copy has been created but not yet filled. */
@@ -38,7 +40,7 @@ const VALUE_OVERHEAD_BYTES = 10;
 export class ValueCopier {
   /** Estimated serialized size of everything copied so far. */
   bytes = 0;
-  /** Hash of everything copied so far. */
+  /** Hash of everything copied so far, if the rules ask for it. */
   digest = 0;
   readonly #rules: CopyRules;
   #copies: Map<object, object> | undefined;
@@ -103,7 +105,8 @@ export class ValueCopier {
           const problem = "is a getter, which cannot be replicated; compute the value in a query";
           throw new ReplicationError("not-storable", `${pathOf(container, key)} ${problem}`);
         }
-        setProperty(copy, key, this.#start(Reflect.get(source, key), container, key));
+        const value = (source as Record<string, unknown>)[key];
+        setProperty(copy, key, this.#start(value, container, key));
       }
     }
   }
@@ -117,7 +120,7 @@ export class ValueCopier {
 
   #count(value: unknown): unknown {
     if (this.#rules.lenient) return value;
-    this.digest = mix(this.digest, value);
+    if (this.#rules.hashes) this.digest = mix(this.digest, value);
     this.bytes += VALUE_OVERHEAD_BYTES;
     if (typeof value === "string") this.bytes += 2 * value.length;
     else if (typeof value === "bigint") this.bytes += value.toString(16).length;
