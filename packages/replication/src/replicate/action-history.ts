@@ -1,4 +1,5 @@
 import type { Actions } from "./definition.ts";
+import { type Batch, decodeEntry } from "./entry.ts";
 import type { History, HistoryBatch } from "./history.ts";
 
 /** An action that was applied without throwing. */
@@ -26,8 +27,57 @@ export interface ActionGap {
 /** What a listener of `onChange` gets with the option `eachAction`. */
 export type ActionEvent<A = Actions<never>> = AppliedAction<A> | ActionGap;
 
-export type AppliedBatch = HistoryBatch<AppliedAction>;
 export type ActionHistory = History<AppliedAction>;
+
+/** Estimated memory of an action in the history, without its arguments. */
+const ACTION_BYTES = 200;
+
+interface AppliedCall {
+  /** Its number in the batch. */
+  readonly position: number;
+  readonly hasChanged: boolean;
+  /** The arguments of a timer are not in the log entry. */
+  readonly timerArgs: unknown[] | undefined;
+}
+
+/** The actions of one log entry. Most are never read, so their arguments stay encoded. */
+export class AppliedBatch implements HistoryBatch<AppliedAction> {
+  readonly index: number;
+  bytes: number;
+  readonly #entry: Uint8Array;
+  readonly #calls: AppliedCall[] = [];
+  /** Readers share one decoding. It is weak, because `bytes` does not include it. */
+  #decoded: WeakRef<readonly AppliedAction[]> | undefined;
+
+  constructor(index: number, entry: Uint8Array) {
+    this.index = index;
+    // A view would keep its whole buffer alive.
+    this.#entry = new Uint8Array(entry);
+    this.bytes = entry.length;
+  }
+
+  get isEmpty(): boolean {
+    return this.#calls.length === 0;
+  }
+
+  get items(): readonly AppliedAction[] {
+    const known = this.#decoded?.deref();
+    if (known) return known;
+    const { index } = this;
+    const { calls } = decodeEntry(this.#entry) as Batch;
+    const items = this.#calls.map(({ position, hasChanged, timerArgs }): AppliedAction => {
+      const [action, args, timer] = calls[position]!;
+      return { kind: "action", index, action, args: timerArgs ?? args, hasChanged, timer };
+    });
+    this.#decoded = new WeakRef(items);
+    return items;
+  }
+
+  add(call: AppliedCall, timerBytes: number): void {
+    this.#calls.push(call);
+    this.bytes += ACTION_BYTES + timerBytes;
+  }
+}
 
 /** Whether a listener of these actions, or else of all, gets the event. A gap may hide any action. */
 export function isChosen(event: ActionEvent, actions: ReadonlySet<string> | undefined): boolean {

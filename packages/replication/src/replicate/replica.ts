@@ -13,7 +13,7 @@
  * replicas.
  */
 import type { Committed, StateMachine } from "../state-machine.ts";
-import type { AppliedAction, AppliedBatch } from "./action-history.ts";
+import { AppliedBatch } from "./action-history.ts";
 import { copyState, type Program } from "./definition.ts";
 import type { Divergence } from "./divergence.ts";
 import {
@@ -134,8 +134,6 @@ export interface ReplicaObserver {
 /** A retry could be applied twice only if this many other clients or runs of nodes made calls in between. */
 const MAX_CALLERS = 10_000;
 const MAX_CHECKPOINT_CALLS = 10_000;
-/** Estimated memory of an `AppliedAction` without its arguments. */
-const ACTION_BYTES = 200;
 const NO_RESULT = new Uint8Array(0);
 
 export class Replica implements StateMachine {
@@ -346,7 +344,7 @@ export class Replica implements StateMachine {
       this.onEntry?.(committed);
       this.#progress.index = index;
       const entry = decodeEntry(command);
-      if (entry.kind === "batch") this.#applyBatch(entry, index);
+      if (entry.kind === "batch") this.#applyBatch(entry, index, command);
       else if (entry.kind === "checkpoint") this.#verify(entry);
       else this.#applyTransfer(entry);
     }
@@ -396,7 +394,7 @@ export class Replica implements StateMachine {
     this.#observer.advanced();
   }
 
-  #applyBatch(batch: Batch, index: number): void {
+  #applyBatch(batch: Batch, index: number, command: Uint8Array): void {
     const progress = this.#progress;
     const { caller, sequence, version } = batch;
     if (progress.transfer || version !== progress.version) return;
@@ -413,11 +411,12 @@ export class Replica implements StateMachine {
 
     const accepted = { batch, index, timeMs: progress.timeMs };
     const isForeign = version !== this.#program.version;
-    if (!isForeign) this.#run(accepted, false);
+    if (!isForeign) this.#run(accepted, false, command);
     else if (batch.calls.length > 0) this.#deferred.push(accepted);
   }
 
-  #run({ batch, index, timeMs }: AcceptedBatch, isForeign: boolean): void {
+  /** @param command The batch's log entry, if its actions belong in the history. */
+  #run({ batch, index, timeMs }: AcceptedBatch, isForeign: boolean, command?: Uint8Array): void {
     const { caller, sequence } = batch;
     const observer = this.#observer;
     if (caller === observer.caller) observer.applying(sequence);
@@ -433,10 +432,7 @@ export class Replica implements StateMachine {
       wantsResults: !isForeign && observer.wantsResultsOf(caller),
       onTouch: this.#frozen.size > 0 ? this.#preserve : undefined,
     };
-    const ran =
-      !isForeign && observer.wantsActions()
-        ? { index, items: [] as AppliedAction[], bytes: 0 }
-        : undefined;
+    const ran = command && observer.wantsActions() ? new AppliedBatch(index, command) : undefined;
     const changedBy: string[] = [];
     let events: TopicEvent[] | undefined;
     const results = batch.calls.map((given, position) => {
@@ -444,9 +440,9 @@ export class Replica implements StateMachine {
       const isAction = this.#program.actions.has(name);
       const isKnown = isAction || TIMER_COMMANDS.has(name);
       if (!isKnown) this.#diverge({ kind: "unknown-action", action: name, index });
-      const args = ran && (timer === undefined ? given[1] : timerOf(scope, given)?.args);
+      const timerArgs = ran && timerOf(scope, given)?.args;
       // The action may change its arguments.
-      const copy = args && copyCall(name, args);
+      const copy = timerArgs && copyCall(name, timerArgs);
       const result = runCall(scope, given, position);
       const { digest, effect } = result;
       const call = { action: name, index, digest, effect, isForeign };
@@ -456,22 +452,14 @@ export class Replica implements StateMachine {
       if (hasChanged) changedBy.push(name);
       if (result.events)
         for (const event of result.events) (events ??= []).push({ index, ...event });
-      if (ran && copy && isAction && !result.isRolledBack) {
-        ran.items.push({
-          kind: "action",
-          index,
-          action: name,
-          args: copy.call[1],
-          hasChanged,
-          timer,
-        });
-        ran.bytes += copy.bytes + ACTION_BYTES;
-      }
+      const hasRun = isAction && (timer === undefined || copy !== undefined);
+      if (hasRun && !result.isRolledBack)
+        ran?.add({ position, hasChanged, timerArgs: copy?.call[1] }, copy?.bytes ?? 0);
       return result;
     });
     if (this.divergence) return;
     if (scope.wantsResults) observer.applied(batch, results);
-    if (ran && ran.items.length > 0) observer.ran(ran);
+    if (ran && !ran.isEmpty) observer.ran(ran);
     if (events && !isForeign) observer.emitted?.(events);
     if (changedBy.length > 0) observer.changed(index, changedBy);
   }

@@ -93,10 +93,13 @@ export class ChangeFeed {
       this.#problem = undefined;
       this.#cursor = reply.upTo;
       this.#chooseActions();
-      for (const subscription of Array.from(this.#subscriptions)) {
+      const subscriptions = Array.from(this.#subscriptions);
+      for (const subscription of subscriptions) {
         this.#reportConnection(subscription);
+        // A listener may change its events, so only the last one gets the originals.
+        const isLast = subscription === subscriptions.at(-1);
         if (!subscription.hasStarted) this.#start(subscription, reply.upTo.index);
-        else for (const event of reply.events) this.#deliver(subscription, event);
+        else for (const event of reply.events) this.#deliver(subscription, event, isLast);
       }
     }
     this.#cursor = undefined;
@@ -139,11 +142,12 @@ export class ChangeFeed {
   #start(subscription: Subscription, index: number): void {
     if (subscription.hasStarted) return;
     subscription.hasStarted = true;
-    this.#deliver(subscription, { kind: "gap", index });
+    this.#deliver(subscription, { kind: "gap", index }, true);
   }
 
-  #deliver(subscription: Subscription, event: ActionEvent): void {
+  #deliver(subscription: Subscription, event: ActionEvent, isItsOwn: boolean): void {
     if (!isChosen(event, subscription.actions)) return;
-    if (this.#subscriptions.has(subscription)) deliver(subscription.listener, deepCopy(event));
+    if (this.#subscriptions.has(subscription))
+      deliver(subscription.listener, isItsOwn ? event : deepCopy(event));
   }
 }
