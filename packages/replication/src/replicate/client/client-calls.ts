@@ -12,6 +12,8 @@ import { encode, type Problem, type SentResult, unwrap } from "./protocol.ts";
 
 /** The results of a batch share one reply, so this leaves at least 64 KiB for each. */
 const MAX_BATCH_CALLS = 125;
+/** Most controllers that are kept for later queries. */
+const MAX_SPARE_CONTROLLERS = 1_000;
 
 const QUERIES = new OperationChannel("replicate:query");
 
@@ -31,7 +33,7 @@ interface Pending {
   readonly onAbort: () => void;
   mayBeApplied: boolean;
   /** Cancels the requests of a query. */
-  requests?: AbortController;
+  requests?: AbortController | undefined;
   trace?: CallTrace;
 }
 
@@ -52,6 +54,8 @@ export class ClientCalls {
   readonly durations: DurationHistogram = new DurationHistogram();
   readonly #parts: Parts;
   readonly #pending = new Set<Pending>();
+  /** Creating and aborting a controller costs more than encoding a query and decoding its result. */
+  readonly #spareControllers: AbortController[] = [];
   #waiting: Pending[] = [];
   #pendingBytes = 0;
   #sequence = 0;
@@ -151,10 +155,16 @@ export class ClientCalls {
   #sendQuery(pending: Pending): Promise<void> {
     const [query, args] = pending.call;
     const request = encode({ kind: "query", query, args });
-    pending.requests = new AbortController();
-    return this.#parts.link.query(request, pending.requests.signal, (reply) => {
-      if (reply.kind === "results") this.#deliver(pending, reply.results[0]!);
+    const spares = this.#spareControllers;
+    const requests = (pending.requests = spares.pop() ?? new AbortController());
+    return this.#parts.link.query(request, requests.signal, (reply, isOtherOpen) => {
       if (reply.kind === "rejected") this.#fail(pending, reply.problem);
+      if (reply.kind !== "results") return false;
+      const isUnused = !isOtherOpen && !requests.signal.aborted;
+      if (isUnused) pending.requests = undefined;
+      if (isUnused && spares.length < MAX_SPARE_CONTROLLERS) spares.push(requests);
+      this.#deliver(pending, "query", reply.results[0]!);
+      return isUnused;
     });
   }
 
@@ -185,7 +195,8 @@ export class ClientCalls {
     do {
       const reply = await link.send(request, timeoutMs, undefined, traces);
       if (reply.kind === "results") {
-        for (const [at, pending] of batch.entries()) this.#deliver(pending, reply.results[at]!);
+        for (const [at, pending] of batch.entries())
+          this.#deliver(pending, "action", reply.results[at]!);
         return true;
       }
       mayBeApplied ||= reply.kind === "retry" && reply.mayBeApplied;
@@ -199,10 +210,9 @@ export class ClientCalls {
     return mayBeApplied;
   }
 
-  #deliver(pending: Pending, result: Uint8Array): void {
+  #deliver(pending: Pending, kind: "action" | "query", result: Uint8Array): void {
     if (!this.#settle(pending)) return;
     try {
-      const kind = pending.requests ? "query" : "action";
       pending.resolve(unwrap(decodeValue(result) as SentResult, { kind, name: pending.call[0] }));
     } catch (error) {
       pending.reject(error);

@@ -94,14 +94,19 @@ export class NodeLink {
   /**
    * Repeats a query until the signal aborts, and passes on each reply. A silent node may be busy
    * with this very query, so its request stays open while the next node is tried.
+   *
+   * @param onReply Can return true to end the repetition without aborting the signal, provided that
+   *   no other request is open.
    */
   async query(
     request: Uint8Array,
     signal: AbortSignal,
-    onReply: (reply: Reply) => void,
+    onReply: (reply: Reply, isOtherOpen: boolean) => boolean | void,
   ): Promise<void> {
     const asked = new Set<string>();
-    for (const wait = this.retries(); !signal.aborted; await wait()) {
+    let hasEnded = false;
+    const isOver = (): boolean => hasEnded || signal.aborted;
+    for (const wait = this.retries(); !isOver(); await wait()) {
       const all = this.#members.addresses;
       for (let left = all.length; left > 0 && asked.has(this.#currentNode()); left--) {
         this.leave(this.#node);
@@ -117,11 +122,11 @@ export class NodeLink {
         const options = { maxTimeoutMs: Infinity, signal, onSilence };
         void this.#sendTo(node, request, options).then((reply) => {
           asked.delete(node);
-          onReply(reply);
+          hasEnded = onReply(reply, asked.size > 0) === true;
           next();
         });
       });
-      if (signal.aborted) return;
+      if (isOver()) return;
     }
   }
 
