@@ -20,11 +20,15 @@ const PACKAGES = [
   "transactions",
 ];
 
-/** Bundles a program with the sources of the packages under `root`. */
+/**
+ * Bundles a program with the sources of the packages under `root`. It can import a private module
+ * as `@quorate/NAME/src/PATH`.
+ */
 async function bundle(program, root, outfile) {
   const resolve = ({ path }) => {
     const [, name, ...subpath] = path.split("/");
     const directory = join(root, "packages", name);
+    if (subpath[0] === "src") return { path: join(directory, ...subpath) };
     const { exports } = JSON.parse(readFileSync(join(directory, "package.json"), "utf8"));
     return { path: join(directory, exports[[".", ...subpath].join("/")]["@quorate/source"]) };
   };

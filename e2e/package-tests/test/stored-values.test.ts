@@ -1,0 +1,22 @@
+import { execFileSync } from "node:child_process";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { bundleBoth } from "./two-releases.ts";
+
+const RELEASE = "2fda61ce";
+const SEEDS = 500;
+
+test(`replicate() encodes, decodes, sizes and hashes values as ${RELEASE} does`, async () => {
+  const scratch = await bundleBoth("stored-values.mjs", RELEASE);
+  onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
+  const [released, current] = ["old.mjs", "new.mjs"].map((file) => {
+    const options = { encoding: "utf8", maxBuffer: Infinity } as const;
+    const output = execFileSync(process.execPath, [join(scratch, file), String(SEEDS)], options);
+    return output.trimEnd().split("\n");
+  });
+  expect(released).toHaveLength(SEEDS);
+  for (const [seed, line] of released.entries()) {
+    expect(JSON.parse(current[seed])).toEqual(JSON.parse(line));
+  }
+});
