@@ -102,7 +102,8 @@ function writeValue(
     ids.set(value, ids.size);
     const kind = kindOf(value);
     if (!kind) throw notStorable();
-    if (Object.getPrototypeOf(value) === null) writer.byte(TAG.objectWithoutPrototype);
+    if (kind === "object" && Object.getPrototypeOf(value) === null)
+      writer.byte(TAG.objectWithoutPrototype);
     else writer.byte(kind === "bytes" && Buffer.isBuffer(value) ? TAG.buffer : TAG[kind]);
     const leaf = frozen?.leafOf(value) ?? value;
     if (kind === "date") writer.number((leaf as Date).getTime());
