@@ -3,3 +3,4 @@ export { type Cancellation, sharedSignal, unlessAborted } from "./cancellation.t
 export { LruMap } from "./lru-map.ts";
 export { serialQueue } from "./serial-queue.ts";
 export { stopListening } from "./stop-listening.ts";
+export { renewed } from "./renewed.ts";

@@ -1,3 +1,4 @@
+import { renewed } from "@quorate/runtime/internal";
 import { is, messageOf } from "@quorate/runtime/options";
 import { inScopeOf, outsideTraces } from "@quorate/runtime/tracing";
 import { TransportError } from "../transport-error.ts";
@@ -29,7 +30,7 @@ export class IncomingRequests {
   readonly #link: Link;
   readonly #context: SessionContext;
   readonly #maxResponseBytes: number;
-  readonly #running = new Map<number, AbortController | undefined>();
+  #running = new Map<number, AbortController | undefined>();
   readonly #requests: Backlog<WaitingRequest>;
   readonly #responses: Backlog<{ readonly payload: Uint8Array }>;
   #nextTraces: Uint8Array | undefined;
@@ -157,7 +158,7 @@ export class IncomingRequests {
       return;
     }
     // The handler may have closed the connection. Its promise must still not reject unhandled.
-    if (!this.#closed) this.#running.set(id, controller);
+    if (!this.#closed) this.#running = renewed(this.#running, id).set(id, controller);
     drain.runningHandlers++;
     Promise.resolve(response).then(
       (bytes) => this.#finish(id, controller) && this.#respond(id, bytes),

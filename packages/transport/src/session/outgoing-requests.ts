@@ -1,3 +1,4 @@
+import { renewed } from "@quorate/runtime/internal";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId, RequestOptions } from "../transport.ts";
 import { Deadline } from "./deadlines.ts";
@@ -25,7 +26,7 @@ export class OutgoingRequests {
   readonly #peer: NodeId;
   readonly #link: Link;
   readonly #context: SessionContext;
-  readonly #pending = new Map<number, OutgoingRequest>();
+  #pending = new Map<number, OutgoingRequest>();
   #lastId = 0;
   #patientRequests = 0;
   #heardAtMs = -Infinity;
@@ -46,7 +47,7 @@ export class OutgoingRequests {
     return new Promise((resolve, reject) => {
       const id = this.#freeId();
       const request = new OutgoingRequest(this, id, timeoutMs, resolve, reject, signal);
-      this.#pending.set(id, request);
+      this.#pending = renewed(this.#pending, id).set(id, request);
       if (maxTimeoutMs === undefined) {
         this.#context.deadlines.add(request, timeoutMs);
       } else {

@@ -1,3 +1,4 @@
+import { renewed } from "@quorate/runtime/internal";
 import { STALL_MS } from "../stalls.ts";
 import type { ReadIndexListener } from "./read-index-service.ts";
 
@@ -21,7 +22,8 @@ interface Confirmed {
  */
 export class LinearizableReads {
   readonly #requestIndex: (listener: ReadIndexListener) => boolean;
-  readonly #reads = new Set<PendingRead>();
+  #reads = new Set<PendingRead>();
+  #added = 0;
   /** Reads to retry on the next tick, because no leader was known or it did not respond. */
   readonly #toRetry = new Set<PendingRead>();
   #confirmed: Confirmed[] = [];
@@ -45,7 +47,7 @@ export class LinearizableReads {
 
   add(read: PendingRead): void {
     this.#wasIdle ||= this.#reads.size === 0;
-    this.#reads.add(read);
+    this.#reads = renewed(this.#reads, ++this.#added).add(read);
     this.#request(read);
   }
 

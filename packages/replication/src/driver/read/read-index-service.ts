@@ -1,3 +1,4 @@
+import { renewed } from "@quorate/runtime/internal";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { ByteReader } from "../../core/byte-reader.ts";
@@ -25,7 +26,7 @@ export class ReadIndexService {
   readonly #lease: ReadLease | undefined;
   readonly #unsubscribe: Unsubscribe;
   /** Listeners that wait for the core, by read ID. */
-  readonly #waiting = new Map<number, ReadIndexListener>();
+  #waiting = new Map<number, ReadIndexListener>();
   /** The requests in flight to other nodes. */
   readonly #forwarded = new Set<{ readonly to: string; readonly listener: ReadIndexListener }>();
   #lastId = 0;
@@ -87,7 +88,7 @@ export class ReadIndexService {
     if (lease?.holds(term)) return listener(commitIndex);
     const asked = lease?.ask(term);
     const id = ++this.#lastId;
-    this.#waiting.set(id, (index) => {
+    this.#waiting = renewed(this.#waiting, id).set(id, (index) => {
       if (asked && index !== undefined) lease?.confirmed(asked);
       listener(index);
     });

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { type Cancellation, sharedSignal } from "@quorate/runtime/internal";
+import { type Cancellation, renewed, sharedSignal } from "@quorate/runtime/internal";
 import { DurationHistogram } from "@quorate/runtime/metrics";
 import { OperationChannel, outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
@@ -12,8 +12,6 @@ import { encode, type Problem, type SentResult, unwrap } from "./protocol.ts";
 
 /** The results of a batch share one reply, so this leaves at least 64 KiB for each. */
 const MAX_BATCH_CALLS = 125;
-/** Most controllers that are kept for later queries. */
-const MAX_SPARE_CONTROLLERS = 1_000;
 
 const QUERIES = new OperationChannel("replicate:query");
 
@@ -22,19 +20,23 @@ interface CallTrace {
   readonly timing: WriteTiming;
 }
 
-interface Pending {
-  readonly call: Call;
-  readonly bytes: number;
-  readonly startedMs: number;
-  readonly timer: Timer;
-  readonly resolve: (result: unknown) => void;
-  readonly reject: (error: unknown) => void;
-  readonly signal: Cancellation | undefined;
-  readonly onAbort: () => void;
-  mayBeApplied: boolean;
+/**
+ * Not an object literal, because after one burst of calls V8 would allocate all later ones in the
+ * old generation, where they keep their promises and results alive until a full collection.
+ */
+class Pending {
+  call!: Call;
+  bytes = 0;
+  startedMs = 0;
+  timer!: Timer;
+  resolve!: (result: unknown) => void;
+  reject!: (error: unknown) => void;
+  signal: Cancellation | undefined;
+  onAbort!: () => void;
+  mayBeApplied = false;
   /** Cancels the requests of a query. */
-  requests?: AbortController | undefined;
-  trace?: CallTrace;
+  requests: AbortController | undefined;
+  trace: CallTrace | undefined;
 }
 
 interface Parts {
@@ -53,9 +55,7 @@ export class ClientCalls {
   /** The time from each call until it settled. */
   readonly durations: DurationHistogram = new DurationHistogram();
   readonly #parts: Parts;
-  readonly #pending = new Set<Pending>();
-  /** Creating and aborting a controller costs more than encoding a query and decoding its result. */
-  readonly #spareControllers: AbortController[] = [];
+  #pending = new Set<Pending>();
   #waiting: Pending[] = [];
   #pendingBytes = 0;
   #sequence = 0;
@@ -134,18 +134,16 @@ export class ClientCalls {
         link.leave(node);
         this.#fail(pending, link.problem);
       });
-      const pending: Pending = {
-        call,
-        bytes,
-        startedMs: clock.now(),
-        timer,
-        resolve,
-        reject,
-        signal: signal && sharedSignal(signal),
-        onAbort: () => this.#abort(pending, signal?.reason),
-        mayBeApplied: false,
-      };
-      this.#pending.add(pending);
+      const pending = new Pending();
+      pending.call = call;
+      pending.bytes = bytes;
+      pending.startedMs = clock.now();
+      pending.timer = timer;
+      pending.resolve = resolve;
+      pending.reject = reject;
+      pending.signal = signal && sharedSignal(signal);
+      pending.onAbort = () => this.#abort(pending, signal?.reason);
+      this.#pending = renewed(this.#pending, this.#calls).add(pending);
       pending.signal?.addEventListener("abort", pending.onAbort);
       this.#pendingBytes += bytes;
       send(pending);
@@ -155,16 +153,14 @@ export class ClientCalls {
   #sendQuery(pending: Pending): Promise<void> {
     const [query, args] = pending.call;
     const request = encode({ kind: "query", query, args });
-    const spares = this.#spareControllers;
-    const requests = (pending.requests = spares.pop() ?? new AbortController());
-    return this.#parts.link.query(request, requests.signal, (reply, isOtherOpen) => {
+    pending.requests = new AbortController();
+    return this.#parts.link.query(request, pending.requests.signal, (reply, isOtherOpen) => {
       if (reply.kind === "rejected") this.#fail(pending, reply.problem);
       if (reply.kind !== "results") return false;
-      const isUnused = !isOtherOpen && !requests.signal.aborted;
-      if (isUnused) pending.requests = undefined;
-      if (isUnused && spares.length < MAX_SPARE_CONTROLLERS) spares.push(requests);
+      // Aborting a signal costs more than decoding a result.
+      if (!isOtherOpen) pending.requests = undefined;
       this.#deliver(pending, "query", reply.results[0]!);
-      return isUnused;
+      return !isOtherOpen;
     });
   }
 
