@@ -1,6 +1,5 @@
 const float = new Float64Array(1);
 const floatWords = new Int32Array(float.buffer);
-const STRING_WORD = "string".charCodeAt(1);
 
 /** Mixes a 32-bit word into a hash, with the round function of MurmurHash3. */
 export function mixWord(hash: number, word: number): number {
@@ -15,7 +14,6 @@ export function mixWord(hash: number, word: number): number {
  * function must never change.
  */
 export function mix(hash: number, value: unknown): number {
-  if (typeof value === "string") return mixText(mixWord(hash, STRING_WORD), value);
   if (typeof value === "number" && !Number.isNaN(value)) {
     float[0] = value;
     return mixWord(mixWord(hash, floatWords[0]!), floatWords[1]!);
@@ -26,11 +24,7 @@ export function mix(hash: number, value: unknown): number {
     for (const byte of value as Uint8Array) mixed = mixWord(mixed, byte);
     return mixed;
   }
-  return mixText(mixed, String(value));
-}
-
-function mixText(hash: number, text: string): number {
-  let mixed = hash;
+  const text = String(value);
   for (let at = 0; at < text.length; at++) mixed = mixWord(mixed, text.charCodeAt(at));
   return mixWord(mixed, text.length);
 }

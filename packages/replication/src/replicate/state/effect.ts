@@ -11,8 +11,6 @@ import type { Draft } from "./draft.ts";
 import { hasFewKeys, possiblyShared } from "./object-facts.ts";
 import { isObject, kindOf } from "./value-kind.ts";
 
-type Fields = Record<string, unknown>;
-
 /** The range of each half. Together they fit in a safe integer. */
 const HALF = 2 ** 26;
 const UNKNOWN = 0;
@@ -57,11 +55,11 @@ export class Effect {
 
   /** @param rank Counts the keys that were appended to a Map or a Set, from 1. */
   add(container: object, key: unknown, value: unknown, rank: number = 0): void {
-    this.#count(1, this.#find(container)!, key, value, rank);
+    this.#count(1, container, key, value, rank);
   }
 
   remove(container: object, key: unknown, value: unknown): void {
-    this.#count(-1, this.#find(container)!, key, value, 0);
+    this.#count(-1, container, key, value, 0);
   }
 
   /** Returns the hash, and records which objects have become shared. */
@@ -75,7 +73,8 @@ export class Effect {
     return (this.#byLabel >>> 6) * HALF + byPlace;
   }
 
-  #count(sign: 1 | -1, owner: Involved, key: unknown, value: unknown, rank: number): void {
+  #count(sign: 1 | -1, container: object, key: unknown, value: unknown, rank: number): void {
+    const owner = this.#find(container)!;
     const slot = mix(this.#placeOf(owner), key);
     let place: number;
     let label: number;
@@ -96,14 +95,13 @@ export class Effect {
 
   #addContents(object: object): void {
     const kind = kindOf(object);
-    const owner = this.#find(object)!;
     if (kind === "date" || kind === "bytes") this.add(object, kind, hashLeaf(object as Date));
     else if (kind === "object") {
-      for (const key of Object.keys(object)) this.#count(1, owner, key, (object as Fields)[key], 0);
+      for (const key of Object.keys(object)) this.add(object, key, Reflect.get(object, key));
     } else {
       let rank = 0;
       for (const [key, value] of (object as unknown[]).entries()) {
-        this.#count(1, owner, key, value, ++rank);
+        this.add(object, key, value, ++rank);
       }
     }
   }
@@ -136,7 +134,7 @@ function labelOf(object: object): number {
   let label = mix(0, kind);
   if (kind !== "object" || !hasFewKeys(object)) return label;
   for (const key of Object.keys(object)) {
-    const value = (object as Fields)[key];
+    const value: unknown = Reflect.get(object, key);
     if (isObject(value)) continue;
     const short = typeof value === "string" ? value.slice(0, MAX_LABEL_CHARACTERS) : value;
     label = (label + term(mix(0, key), mix(0, short), 0)) | 0;
