@@ -50,7 +50,9 @@ export function encodeState(state: object, frozen?: FrozenState): Generator<Uint
 export function encodeValue(value: object, firstByte?: number): Uint8Array {
   const writer = new ByteWriter(SCRATCH);
   if (firstByte !== undefined) writer.byte(firstByte);
-  return Buffer.concat([...framesOf(value, writer, undefined)]);
+  const frames: Uint8Array[] = [];
+  for (const frame of framesOf(value, writer, undefined)) frames.push(frame);
+  return Buffer.concat(frames);
 }
 
 function* framesOf(

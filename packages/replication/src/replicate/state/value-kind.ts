@@ -11,6 +11,7 @@ export function kindOf(value: object): ValueKind | undefined {
   const prototype = Object.getPrototypeOf(value) as object | null;
   if (prototype === Object.prototype || prototype === null) return "object";
   if (prototype === Array.prototype && Array.isArray(value)) return "array";
+  if (prototype === Buffer.prototype && types.isUint8Array(value)) return "bytes";
   if (prototype === Map.prototype && types.isMap(value)) return "map";
   switch (prototype.constructor?.name) {
     case undefined: {
