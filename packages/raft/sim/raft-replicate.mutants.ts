@@ -51,8 +51,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "replicate() gives up its state for a call that a stop of all nodes left in the log",
       file: REPLICA,
-      original: "if (!isForeign) this.#run(accepted, false);",
-      planted: "if (batch.calls) this.#run(accepted, isForeign);",
+      original: "if (!isForeign) this.#run(accepted, false, command);",
+      planted: "if (batch.calls) this.#run(accepted, isForeign, isForeign ? undefined : command);",
     },
     {
       bug: "replicate() discards the last calls of an old version after a crash",

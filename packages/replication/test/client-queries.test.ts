@@ -73,6 +73,24 @@ describe("a query that silences the node which runs it", () => {
     expect(asked.map(({ node }) => node)).toEqual(expected);
     expect(asked.every((each) => each.signal.aborted)).toBe(true);
   });
+
+  it("is not repeated if its result arrives between two attempts", async () => {
+    const clock = new VirtualClock();
+    let requests = 0;
+    const request = async (node, _protocol, _message, options) => {
+      requests++;
+      await pause(clock, options.timeoutMs);
+      options.onSilence(new Error("silent"));
+      await pause(clock, 1);
+      return encode({ kind: "results", results: [encodeResult(false, node)] });
+    };
+    const members = { addresses: ["a", "b"], view: { leader: "a" }, transport: { request } };
+    const link = new NodeLink(members, clock, seededRandom(1), signal);
+    const calls = new ClientCalls({ caller: "client/1", timeoutMs: 40_000, link, clock });
+    expect(await clock.until(calls.query("report", []))).toBe("a");
+    await clock.until(pause(clock, 10_000));
+    expect(requests).toBe(1);
+  });
 });
 
 describe.each(["query", "call"])("a %s on a node that is slow but alive", (method) => {
