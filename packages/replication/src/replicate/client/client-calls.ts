@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { type Cancellation, sharedSignal } from "@quorate/runtime/internal";
+import { type Cancellation, renewed, sharedSignal } from "@quorate/runtime/internal";
 import { DurationHistogram } from "@quorate/runtime/metrics";
 import { OperationChannel, outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
@@ -20,19 +20,23 @@ interface CallTrace {
   readonly timing: WriteTiming;
 }
 
-interface Pending {
-  readonly call: Call;
-  readonly bytes: number;
-  readonly startedMs: number;
-  readonly timer: Timer;
-  readonly resolve: (result: unknown) => void;
-  readonly reject: (error: unknown) => void;
-  readonly signal: Cancellation | undefined;
-  readonly onAbort: () => void;
-  mayBeApplied: boolean;
+/**
+ * Not an object literal, because after one burst of calls V8 would allocate all later ones in the
+ * old generation, where they keep their promises and results alive until a full collection.
+ */
+class Pending {
+  call!: Call;
+  bytes = 0;
+  startedMs = 0;
+  timer!: Timer;
+  resolve!: (result: unknown) => void;
+  reject!: (error: unknown) => void;
+  signal: Cancellation | undefined;
+  onAbort!: () => void;
+  mayBeApplied = false;
   /** Cancels the requests of a query. */
-  requests?: AbortController;
-  trace?: CallTrace;
+  requests: AbortController | undefined;
+  trace: CallTrace | undefined;
 }
 
 interface Parts {
@@ -51,7 +55,7 @@ export class ClientCalls {
   /** The time from each call until it settled. */
   readonly durations: DurationHistogram = new DurationHistogram();
   readonly #parts: Parts;
-  readonly #pending = new Set<Pending>();
+  #pending = new Set<Pending>();
   #waiting: Pending[] = [];
   #pendingBytes = 0;
   #sequence = 0;
@@ -130,18 +134,16 @@ export class ClientCalls {
         link.leave(node);
         this.#fail(pending, link.problem);
       });
-      const pending: Pending = {
-        call,
-        bytes,
-        startedMs: clock.now(),
-        timer,
-        resolve,
-        reject,
-        signal: signal && sharedSignal(signal),
-        onAbort: () => this.#abort(pending, signal?.reason),
-        mayBeApplied: false,
-      };
-      this.#pending.add(pending);
+      const pending = new Pending();
+      pending.call = call;
+      pending.bytes = bytes;
+      pending.startedMs = clock.now();
+      pending.timer = timer;
+      pending.resolve = resolve;
+      pending.reject = reject;
+      pending.signal = signal && sharedSignal(signal);
+      pending.onAbort = () => this.#abort(pending, signal?.reason);
+      this.#pending = renewed(this.#pending, this.#calls).add(pending);
       pending.signal?.addEventListener("abort", pending.onAbort);
       this.#pendingBytes += bytes;
       send(pending);
@@ -152,9 +154,13 @@ export class ClientCalls {
     const [query, args] = pending.call;
     const request = encode({ kind: "query", query, args });
     pending.requests = new AbortController();
-    return this.#parts.link.query(request, pending.requests.signal, (reply) => {
-      if (reply.kind === "results") this.#deliver(pending, reply.results[0]!);
+    return this.#parts.link.query(request, pending.requests.signal, (reply, isOtherOpen) => {
       if (reply.kind === "rejected") this.#fail(pending, reply.problem);
+      if (reply.kind !== "results") return false;
+      // Aborting a signal costs more than decoding a result.
+      if (!isOtherOpen) pending.requests = undefined;
+      this.#deliver(pending, "query", reply.results[0]!);
+      return !isOtherOpen;
     });
   }
 
@@ -185,7 +191,8 @@ export class ClientCalls {
     do {
       const reply = await link.send(request, timeoutMs, undefined, traces);
       if (reply.kind === "results") {
-        for (const [at, pending] of batch.entries()) this.#deliver(pending, reply.results[at]!);
+        for (const [at, pending] of batch.entries())
+          this.#deliver(pending, "action", reply.results[at]!);
         return true;
       }
       mayBeApplied ||= reply.kind === "retry" && reply.mayBeApplied;
@@ -199,10 +206,9 @@ export class ClientCalls {
     return mayBeApplied;
   }
 
-  #deliver(pending: Pending, result: Uint8Array): void {
+  #deliver(pending: Pending, kind: "action" | "query", result: Uint8Array): void {
     if (!this.#settle(pending)) return;
     try {
-      const kind = pending.requests ? "query" : "action";
       pending.resolve(unwrap(decodeValue(result) as SentResult, { kind, name: pending.call[0] }));
     } catch (error) {
       pending.reject(error);
