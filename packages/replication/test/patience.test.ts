@@ -55,7 +55,7 @@ describe("patience with arriving frames", () => {
       node.term = term;
       return node.receive("a");
     });
-    expect(totals).toEqual([30, 120, 480, 480]);
+    expect(totals).toEqual([30, 480, 7_680, 7_680]);
   });
 
   it("starts afresh, but does not grow, after a term in which it did not run out", () => {
@@ -66,7 +66,7 @@ describe("patience with arriving frames", () => {
   });
 
   it.each([
-    [990, 120],
+    [990, 480],
     [1_010, 30],
   ])("is, %d timeouts after it ran out, %d", (pause, expected) => {
     const node = new Receiver();

@@ -241,7 +241,7 @@ class SlowLinksRun {
       await this.#pass(TIMEOUT_MS);
       // One failover may take several elections, because the votes wait behind frames.
       if (this.#elections === elections || ms - failoverAtMs < PATIENCE_MS) continue;
-      if (ms < PATIENCE_MS || ms - failoverAtMs < 4 * PATIENCE_MS)
+      if (ms < PATIENCE_MS || failoverAtMs > -Infinity)
         throw new Error(`a leader was replaced early, after ${ms} ms of load`);
       failoverAtMs = ms;
     }

@@ -1,7 +1,7 @@
 /** The allowance, in election timeouts, before and after all back-off. */
 const MIN_ALLOWANCE_TIMEOUTS = 30;
-const MAX_ALLOWANCE_TIMEOUTS = 480;
-const BACK_OFF_FACTOR = 4;
+const MAX_ALLOWANCE_TIMEOUTS = 7_680;
+const BACK_OFF_FACTOR = 16;
 /** The back-off ends after this many election timeouts without a long frame. */
 const BACK_OFF_TIMEOUTS = 1_000;
 /** Well below 1, because a forwarded call leaves each direction of a link idle for half the time. */
