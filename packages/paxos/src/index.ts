@@ -11,6 +11,7 @@ export {
   deepCopy,
   defineState,
   openBackup,
+  subscribe,
   withSignal,
 } from "@quorate/replication/replicate";
 export type {
@@ -27,7 +28,6 @@ export type {
   TimerControl,
   TimerInfo,
   TimerSetup,
-  Topics,
   TopicUpdate,
 } from "@quorate/replication/replicate";
 export { PaxosError, type PaxosErrorCode } from "./paxos-error.ts";

@@ -1,10 +1,8 @@
 import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
-  type ContextOf,
-  type EventsOption,
   type TestCluster,
-  type TopicsOf,
+  type TimerContext,
   type Replicated,
   replicateInMemoryWith,
   type ReplicateOptions,
@@ -22,28 +20,22 @@ import { raftConsensus } from "./consensus.ts";
  */
 export function replicate<
   State extends object,
-  A extends Actions<State, ContextOf<Event>>,
+  A extends Actions<State, TimerContext>,
   Q extends object = object,
-  Event = never,
 >(
-  options: ReplicateOptions<State, A, NetworkAddress> & {
-    readonly queries?: Q | undefined;
-  } & EventsOption<Event>,
+  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-): Promise<Replicated<State, A, Q> & TopicsOf<Event, Q>> {
+): Promise<Replicated<State, A, Q>> {
   return replicateWith(raftConsensus, options, dependencies);
 }
 
 /** Starts three Raft nodes with an in-memory network and disks, for tests of your actions. */
 export function replicateInMemory<
   State extends object,
-  A extends Actions<State, ContextOf<Event>>,
+  A extends Actions<State, TimerContext>,
   Q extends object = object,
-  Event = never,
 >(
-  options: TestClusterOptions<State, A> & {
-    readonly queries?: Q | undefined;
-  } & EventsOption<Event>,
-): Promise<TestCluster<State, A, Q, Event>> {
+  options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
+): Promise<TestCluster<State, A, Q>> {
   return replicateInMemoryWith(raftConsensus, options);
 }

@@ -6,6 +6,7 @@ import {
   replicate,
   type ReplicatedClient,
   replicateInMemory,
+  subscribe,
   type TimerContext,
 } from "../src/index.ts";
 
@@ -34,7 +35,8 @@ const cluster = await replicateInMemory(chat);
 expectTypeOf(node.actions.post("a", "hello")).toEqualTypeOf<Promise<number>>();
 
 for (const source of [client, node, cluster.client, cluster.nodes[0], await cluster.restart(0)]) {
-  source.subscribe(
+  subscribe(
+    source,
     "a",
     (update) => {
       if (update.kind === "event") expectTypeOf(update.event).toEqualTypeOf<ChatEvent>();
@@ -43,31 +45,27 @@ for (const source of [client, node, cluster.client, cluster.nodes[0], await clus
     { query: "posts", args: ["a"] },
   );
 }
-client.subscribe(
+subscribe(
+  client,
   "a",
   (update) => update.kind === "gap" && expectTypeOf(update.result).toBeNumber(),
   {
     query: "count",
   },
 );
-client.subscribe(
+subscribe(
+  client,
   "a",
   (update) => update.kind === "gap" && expectTypeOf(update.result).toBeUndefined(),
 );
 // @ts-expect-error: the query needs its arguments.
-client.subscribe("a", () => {}, { query: "posts" });
+subscribe(client, "a", () => {}, { query: "posts" });
 // @ts-expect-error: the query must exist.
-client.subscribe("a", () => {}, { query: "rooms" });
+subscribe(client, "a", () => {}, { query: "rooms" });
 
-await replicate({
-  directory: "data",
-  state: {},
-  events: {} as { ticks: number },
-  actions: {
-    tick() {
-      expectTypeOf(this).toEqualTypeOf<EventContext<{ ticks: number }>>();
-    },
-  },
+const ticks = defineState({ state: {}, events: {} as { ticks: number }, actions: {} });
+subscribe(await replicate({ ...ticks, directory: "data" }), "a", (update) => {
+  if (update.kind === "event") expectTypeOf(update.event).toEqualTypeOf<{ ticks: number }>();
 });
 
 // A definition without events has the types that its program's fakes implement.
@@ -79,7 +77,11 @@ const plain = defineState({
     },
   },
 });
-expectTypeOf(await connect<typeof plain>({ nodes: "" })).toEqualTypeOf<
-  ReplicatedClient<typeof plain>
->();
-expectTypeOf(await replicate({ ...plain, directory: "data" })).not.toHaveProperty("subscribe");
+// @ts-expect-error: it has no topics.
+subscribe(await connect<typeof plain>({ nodes: "127.0.0.1:7001" }), "a", () => {});
+
+// Generic wrappers and fakes need no knowledge of topics.
+export function connectTo<D extends { actions: object }>(fake?: ReplicatedClient<D>) {
+  return fake ?? connect<D>({ nodes: "127.0.0.1:7001" });
+}
+export const fakeConnect: typeof connect = async () => ({}) as ReplicatedClient<any>;

@@ -12,6 +12,7 @@ export {
   deepCopy,
   defineState,
   openBackup,
+  subscribe,
   withSignal,
 } from "@quorate/replication/replicate";
 export type {
@@ -28,7 +29,6 @@ export type {
   TimerControl,
   TimerInfo,
   TimerSetup,
-  Topics,
   TopicUpdate,
 } from "@quorate/replication/replicate";
 export type { Message as ZabMessage } from "./core/message.ts";

@@ -1,15 +1,13 @@
 import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
-  type ContextOf,
-  type EventsOption,
   type TestCluster,
   type Replicated,
   replicateInMemoryWith,
   type ReplicateOptions,
   replicateWith,
   type TestClusterOptions,
-  type TopicsOf,
+  type TimerContext,
 } from "@quorate/replication/replicate";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { zabConsensus } from "./consensus.ts";
@@ -22,28 +20,22 @@ import { zabConsensus } from "./consensus.ts";
  */
 export function replicate<
   State extends object,
-  A extends Actions<State, ContextOf<Event>>,
+  A extends Actions<State, TimerContext>,
   Q extends object = object,
-  Event = never,
 >(
-  options: ReplicateOptions<State, A, NetworkAddress> & {
-    readonly queries?: Q | undefined;
-  } & EventsOption<Event>,
+  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-): Promise<Replicated<State, A, Q> & TopicsOf<Event, Q>> {
+): Promise<Replicated<State, A, Q>> {
   return replicateWith(zabConsensus, options, dependencies);
 }
 
 /** Starts three Zab nodes with an in-memory network and disks, for tests of your actions. */
 export function replicateInMemory<
   State extends object,
-  A extends Actions<State, ContextOf<Event>>,
+  A extends Actions<State, TimerContext>,
   Q extends object = object,
-  Event = never,
 >(
-  options: TestClusterOptions<State, A> & {
-    readonly queries?: Q | undefined;
-  } & EventsOption<Event>,
-): Promise<TestCluster<State, A, Q, Event>> {
+  options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
+): Promise<TestCluster<State, A, Q>> {
   return replicateInMemoryWith(zabConsensus, options);
 }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtemp } from "node:fs/promises";
 import { join } from "node:path";
 import { defineBench, isSelected, measured, type Sample } from "@quorate/bench";
-import { connect } from "@quorate/raft";
+import { connect, subscribe } from "@quorate/raft";
 import { freePort } from "@quorate/servers";
 import { ended } from "../cluster/process-cluster.ts";
 import type { chat } from "./room-state.ts";
@@ -22,7 +22,7 @@ const TEXT = "x".repeat(100);
 const byTopic: Watch = (client, rooms, seen) => {
   const watch = (room: string): Promise<() => void> =>
     new Promise((resolve) => {
-      const end = client.subscribe(room, ({ kind }) => (kind === "gap" ? resolve(end) : seen()), {
+      const end = subscribe(client, room, ({ kind }) => (kind === "gap" ? resolve(end) : seen()), {
         query: "count",
         args: [room],
       });

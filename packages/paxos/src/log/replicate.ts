@@ -1,10 +1,8 @@
 import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
-  type ContextOf,
-  type EventsOption,
   type TestCluster,
-  type TopicsOf,
+  type TimerContext,
   type Replicated,
   replicateInMemoryWith,
   type ReplicateOptions,
@@ -22,15 +20,12 @@ import { paxosConsensus } from "./consensus.ts";
  */
 export function replicate<
   State extends object,
-  A extends Actions<State, ContextOf<Event>>,
+  A extends Actions<State, TimerContext>,
   Q extends object = object,
-  Event = never,
 >(
-  options: ReplicateOptions<State, A, NetworkAddress> & {
-    readonly queries?: Q | undefined;
-  } & EventsOption<Event>,
+  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-): Promise<Replicated<State, A, Q> & TopicsOf<Event, Q>> {
+): Promise<Replicated<State, A, Q>> {
   return replicateWith(paxosConsensus, options, dependencies);
 }
 
@@ -39,13 +34,10 @@ export function replicate<
  */
 export function replicateInMemory<
   State extends object,
-  A extends Actions<State, ContextOf<Event>>,
+  A extends Actions<State, TimerContext>,
   Q extends object = object,
-  Event = never,
 >(
-  options: TestClusterOptions<State, A> & {
-    readonly queries?: Q | undefined;
-  } & EventsOption<Event>,
-): Promise<TestCluster<State, A, Q, Event>> {
+  options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
+): Promise<TestCluster<State, A, Q>> {
   return replicateInMemoryWith(paxosConsensus, options);
 }

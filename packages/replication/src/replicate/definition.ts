@@ -5,7 +5,7 @@ import { validate } from "../replication-error.ts";
 import { ValueCopier } from "./state/value-copier.ts";
 import { isObject, kindOf } from "./state/value-kind.ts";
 import type { TimerSetup } from "./timer-control.ts";
-import type { ContextOf, EventContext, EventsOption } from "./topics/topics.ts";
+import type { EventContext } from "./topics/topics.ts";
 
 /** The value of `this` in an action. Every replica gets the same values from it. */
 export interface ActionContext {
@@ -54,7 +54,7 @@ export type Queries<State> = Record<string, (state: State, ...args: any[]) => un
 /** The actions as a caller sees them: without the state parameter, and asynchronous. */
 export type ActionCalls<A> = {
   readonly [Name in keyof A]: A[Name] extends (
-    this: EventContext<unknown>,
+    this: TimerContext,
     state: never,
     ...args: infer Args
   ) => infer Result
@@ -100,19 +100,37 @@ export interface Definition<State extends object, A extends Actions<State, Event
  */
 export function defineState<
   State extends object,
-  A extends Actions<State, ContextOf<Event>>,
+  A extends Actions<State, [Event] extends [never] ? TimerContext : EventContext<Event>>,
   Q extends Queries<State> = Record<never, never>, // oxlint-disable-line typescript/no-generated-empty-object-type -- no queries
   Event = never,
 >(
   definition: Definition<State, A> & { readonly queries?: Q } & EventsOption<Event>,
-): Omit<Definition<State, A>, "queries"> & {
-  readonly queries?: Q;
-} & GivenQueries<Q> &
-  GivenEvents<Event> {
-  return definition as typeof definition & GivenQueries<Q> & GivenEvents<Event>;
+): [Event] extends [never]
+  ? Omit<Definition<State, A>, "queries"> & { readonly queries?: Q } & GivenQueries<Q>
+  : DefinitionWithEvents<State, A, Q, Event> {
+  return definition as never;
 }
 
-type GivenEvents<Event> = [Event] extends [never] ? unknown : { readonly events: Event };
+export interface EventsOption<Event = unknown> {
+  /**
+   * Declares the type of the events that actions pass to `this.emit` and that `subscribe` delivers,
+   * as in `events: {} as ChatEvent`. The value is not used.
+   */
+  readonly events?: Event;
+}
+
+/**
+ * Has the types that `replicate` and `connect` accept for any definition. The query `~events` exists
+ * only as a type, from which `subscribe` infers that of the events.
+ */
+type DefinitionWithEvents<State extends object, A, Q, Event> = Omit<
+  Definition<State, never>,
+  "actions" | "queries"
+> & {
+  readonly actions: { readonly [Name in keyof A]: OmitThisParameter<A[Name]> };
+  readonly queries: Q & { readonly "~events": () => Event };
+  readonly events: Event;
+};
 
 type GivenQueries<Q> = [keyof Q] extends [never] ? unknown : { readonly queries: Q };
 

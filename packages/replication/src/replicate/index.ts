@@ -25,15 +25,8 @@ export {
 export { type ReplicateOptions, replicateWith } from "./replicate.ts";
 export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
 export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";
-export type {
-  ContextOf,
-  EventContext,
-  EventsOption,
-  SubscribeOptions,
-  Topics,
-  TopicsOf,
-  TopicUpdate,
-} from "./topics/topics.ts";
+export { subscribe } from "./topics/subscribe.ts";
+export type { EventContext, SubscribeOptions, TopicUpdate } from "./topics/topics.ts";
 export { deepCopy } from "./state/value-copier.ts";
 export {
   replicateInMemoryWith,

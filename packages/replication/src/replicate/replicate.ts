@@ -17,18 +17,19 @@ import {
   type Actions,
   type Definition,
   DEFINITION_RULES,
+  type EventsOption,
   synchronousFunctionsOf,
+  type TimerContext,
   toProgram,
 } from "./definition.ts";
 import type { Replicated } from "./replicated.ts";
 import { ReplicatedNode } from "./replicated-node.ts";
 import { PART_BYTES } from "./state-sender.ts";
-import type { ContextOf, EventContext, EventsOption, TopicsOf } from "./topics/topics.ts";
 
 /** The definition of the state, and where this node stores it and finds its cluster. */
 export interface ReplicateOptions<
   State extends object,
-  A extends Actions<State, EventContext<any>>,
+  A extends Actions<State, TimerContext>,
   Address extends NetworkAddress = any,
 >
   extends Definition<State, A>, MemberOptions<Address> {
@@ -84,19 +85,16 @@ const MIN_COMMAND_BYTES = 2 * PART_BYTES;
  */
 export async function replicateWith<
   State extends object,
-  A extends Actions<State, ContextOf<Event>>,
+  A extends Actions<State, TimerContext>,
   Q extends object = object,
-  Event = never,
 >(
   consensus: Consensus,
-  options: ReplicateOptions<State, A, NetworkAddress> & {
-    readonly queries?: Q | undefined;
-  } & EventsOption<Event>,
+  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-): Promise<Replicated<State, A, Q> & TopicsOf<Event, Q>> {
+): Promise<Replicated<State, A, Q>> {
   const [checked, injected] = validate.withDependencies(
     "replicate",
-    options,
+    options as typeof options & EventsOption,
     RULES,
     dependencies,
     MEMBER_DEPENDENCY_RULES,
@@ -145,7 +143,7 @@ export async function replicateWith<
     random,
     fileSystem,
   };
-  const node = new ReplicatedNode(settings) as ReplicatedNode<State, A, Q> & TopicsOf<Event, Q>;
+  const node = new ReplicatedNode<State, A, Q>(settings);
   return outsideTraces(() =>
     node.start((machine) =>
       startMember({ ...memberOptions, log }, { ...injected, consensus, machine }),

@@ -13,7 +13,6 @@ import { describeMetrics } from "@quorate/runtime/metrics";
 import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import { WAIT_RULES } from "../call-arguments.ts";
 import { randomName } from "../core/random-id.ts";
-import { requireThat } from "../driver/node-options.ts";
 import type { Member, MemberHealth, RemoveOptions } from "../member/member.ts";
 import type { WaitOptions } from "../replicated-log.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
@@ -48,6 +47,7 @@ import { StateSync } from "./state-sync.ts";
 import { type StopRecord, StopRecordFile } from "./stop-record.ts";
 import type { ScheduledCall } from "./timers.ts";
 import { createTimerControl, type TimerControl } from "./timer-control.ts";
+import { SUBSCRIBERS } from "./topics/subscribe.ts";
 import { TopicFeed } from "./topics/topic-feed.ts";
 import { TopicHub } from "./topics/topic-hub.ts";
 import { localSource } from "./topics/topic-sources.ts";
@@ -239,11 +239,13 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     const hub = this.#hub;
     const onStopped = (): void => topics?.stop();
     const topics: TopicFeed | undefined =
-      hub &&
-      new TopicFeed(
-        localSource({ ...shared, program, replica: this.#replica, hub, reads, onStopped }),
-        clock,
-      );
+      hub && new TopicFeed(localSource({ ...shared, program, hub, reads, onStopped }), clock);
+    if (topics) {
+      SUBSCRIBERS.set(this.actions, (...given) => {
+        readiness.requireRunning();
+        return topics.subscribe(...given);
+      });
+    }
     const server =
       limits &&
       new ClientServer({
@@ -323,13 +325,6 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     return wantsEachAction(listener, options)
       ? this.#actionListeners.subscribe(listener as (event: ActionEvent) => void)
       : this.#changeListeners.add(listener as (change: StateChange) => void);
-  }
-
-  subscribe(...given: Parameters<TopicFeed["subscribe"]>): () => void {
-    const { topics } = this.#running;
-    requireThat(topics !== undefined, "subscribe() needs the property events in the definition");
-    this.#readiness.requireRunning();
-    return topics!.subscribe(...given);
   }
 
   onLeader(listener: (leader: string | undefined) => void): () => void {

@@ -10,6 +10,7 @@ import { connect } from "./client/connect.ts";
 import type { ReplicatedClient } from "./client/replicated-client.ts";
 import {
   type Actions,
+  type TimerContext,
   type Definition,
   DEFINITION_RULES,
   synchronousFunctionsOf,
@@ -20,22 +21,21 @@ import type { QueryCalls, Replicated } from "./replicated.ts";
 import type { ReplicatedNode } from "./replicated-node.ts";
 import { encodeState } from "./state/state-codec.ts";
 import { TestClock } from "./test-clock.ts";
-import type { ContextOf, EventContext, EventsOption, TopicsOf } from "./topics/topics.ts";
 
 /** Three nodes in one process, with an in-memory network and in-memory disks. */
-export interface TestCluster<State, A, Q = any, Event = never> extends AsyncDisposable {
+export interface TestCluster<State, A, Q = any> extends AsyncDisposable {
   /** `restart` replaces an element of this array. */
   readonly nodes: readonly [
-    Replicated<State, A, Q> & TopicsOf<Event, Q>,
-    Replicated<State, A, Q> & TopicsOf<Event, Q>,
-    Replicated<State, A, Q> & TopicsOf<Event, Q>,
+    Replicated<State, A, Q>,
+    Replicated<State, A, Q>,
+    Replicated<State, A, Q>,
   ];
   /** Disconnects the node at this position from the other two, and from the client. */
   isolate(position: number): void;
   /** Reconnects all nodes. */
   heal(): void;
   /** Stops the node at this position, if it runs, and starts it again from its disk. */
-  restart(position: number): Promise<Replicated<State, A, Q> & TopicsOf<Event, Q>>;
+  restart(position: number): Promise<Replicated<State, A, Q>>;
   /**
    * Compares the replicas, and stops all nodes.
    *
@@ -43,9 +43,7 @@ export interface TestCluster<State, A, Q = any, Event = never> extends AsyncDisp
    */
   stop(): Promise<void>;
   /** A client like that of `connect`. It stops with the cluster. */
-  readonly client: ReplicatedClient<{ actions: A & object }> & {
-    readonly queries: QueryCalls<Q>;
-  } & TopicsOf<Event, Q>;
+  readonly client: ReplicatedClient<{ actions: A & object }> & { readonly queries: QueryCalls<Q> };
   /**
    * Moves `this.now` forward, and resolves once every connected node has run the timers that are
    * due by then, including those that they schedule. Each sees its own time as `this.now`.
@@ -59,13 +57,13 @@ export interface TestCluster<State, A, Q = any, Event = never> extends AsyncDisp
 
 export interface TestClusterOptions<
   State extends object,
-  A extends Actions<State, EventContext<any>>,
+  A extends Actions<State, TimerContext>,
 > extends Definition<State, A> {
   /** Same as in `replicate`. */
   readonly timeoutMs?: number | undefined;
 }
 
-const RULES: OptionRules<TestClusterOptions<object, Actions<object>> & EventsOption> = {
+const RULES: OptionRules<TestClusterOptions<object, Actions<object>>> = {
   ...DEFINITION_RULES,
   timeoutMs: is.anything,
 };
@@ -85,16 +83,12 @@ const CATCH_UP_MS = 500;
  */
 export async function replicateInMemoryWith<
   State extends object,
-  A extends Actions<State, ContextOf<Event>>,
+  A extends Actions<State, TimerContext>,
   Q extends object = object,
-  Event = never,
 >(
   consensus: Consensus,
-  options: TestClusterOptions<State, A> & {
-    readonly queries?: Q | undefined;
-  } & EventsOption<Event>,
-): Promise<TestCluster<State, A, Q, Event>> {
-  type Node = Replicated<State, A, Q> & TopicsOf<Event, Q>;
+  options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
+): Promise<TestCluster<State, A, Q>> {
   const definition = validate.options("replicateInMemory", options, RULES);
   const { timeoutMs = 10_000 } = definition;
   const queries = synchronousFunctionsOf(definition.queries) as Q;
@@ -102,18 +96,18 @@ export async function replicateInMemoryWith<
   const network = createMemoryNetwork({}, { clock });
   const isolated = new Set<number>();
   const disks = ADDRESSES.map(() => new MemoryFileSystem());
-  const nodes: Node[] = [];
+  const nodes: Replicated<State, A, Q>[] = [];
   const replicas = new Map<number, Replica>();
   let client: ReplicatedClient<{ actions: A & object }> | undefined;
   const enqueue = serialQueue();
   let divergence: ReplicationError | undefined;
-  const start = async (position: number): Promise<Node> => {
+  const start = async (position: number): Promise<Replicated<State, A, Q>> => {
     const place = { directory: "/data", listen: ADDRESSES[position], peers: ADDRESSES };
     const createNode: Consensus["createNode"] = (settings, dependencies) => {
       if (dependencies.machine instanceof Replica) replicas.set(position, dependencies.machine);
       return consensus.createNode(settings, dependencies);
     };
-    nodes[position] = await replicateWith<State, A, Q, Event>(
+    nodes[position] = await replicateWith<State, A, Q>(
       { ...consensus, createNode },
       { ...definition, ...place, queries, serveClients: true, log: FAST_ELECTIONS },
       {
@@ -137,7 +131,7 @@ export async function replicateInMemoryWith<
     return [...replicas]
       .filter(([position]) => !isolated.has(position))
       .map(([position, replica]) => ({
-        node: nodes[position] as Replicated<State, A, Q> as ReplicatedNode<State, A, Q>,
+        node: nodes[position] as ReplicatedNode<State, A, Q>,
         replica,
       }));
   };
@@ -164,8 +158,8 @@ export async function replicateInMemoryWith<
     throw error;
   }
   return {
-    nodes: nodes as [Node, Node, Node],
-    client: client as TestCluster<State, A, Q, Event>["client"],
+    nodes: nodes as [Replicated<State, A, Q>, Replicated<State, A, Q>, Replicated<State, A, Q>],
+    client: client as TestCluster<State, A, Q>["client"],
     async advance(durationMs) {
       validate.argument("durationMs", durationMs, DURATION);
       const parts = { clock, members, timeoutMs, retryMs: FAST_ELECTIONS.heartbeatMs };

@@ -1,5 +1,10 @@
 /** A state with topics, and subscribers that check every update against it. */
-import { defineState, type Topics, type TopicUpdate } from "@quorate/replication/replicate";
+import {
+  defineState,
+  type ReplicatedClient,
+  subscribe,
+  type TopicUpdate,
+} from "@quorate/replication/replicate";
 
 interface Post {
   readonly room: string;
@@ -45,7 +50,7 @@ export function roomsWith(noise: () => string) {
 }
 
 export type Rooms = ReturnType<typeof roomsWith>;
-export type RoomTopics = Topics<Post, Rooms["queries"]>;
+export type RoomTopics = Pick<ReplicatedClient<Rooms>, "actions" | "queries">;
 
 /** The log index of each post that some subscriber has received as an event. */
 export class PostIndices {
@@ -96,8 +101,8 @@ export class Subscriber {
       }
     };
     this.#unsubscribe = hasQuery
-      ? source.subscribe(room, listener, { query: "posts", args: [room] })
-      : source.subscribe(room, listener);
+      ? subscribe(source, room, listener, { query: "posts", args: [room] })
+      : subscribe(source, room, listener);
   }
 
   unsubscribe(): void {

@@ -1,5 +1,5 @@
 import type { Consensus } from "@quorate/replication/member";
-import { replicateInMemoryWith, type Topics } from "@quorate/replication/replicate";
+import { defineState, replicateInMemoryWith, subscribe } from "@quorate/replication/replicate";
 import { describe, expect, test } from "vitest";
 import { A, B, C, createLab, type Options } from "./lab.ts";
 
@@ -32,16 +32,13 @@ async function startCounters(consensus: Consensus, where: string, options: Optio
   const nodes = await lab.startAll();
   const leader = nodes.find((node) => node.status().isLeader)!;
   const follower = nodes.find((node) => node !== leader)!;
-  const source = (where === "client" ? await lab.connect() : follower) as unknown as Topics<
-    any,
-    any
-  > & { stop(): Promise<void> };
+  const source = (where === "client" ? await lab.connect() : follower) as any;
   /** Returns the updates so far, without their indices. */
   const follow = (topic: string, given: object = { query: "count", args: [topic] }): unknown[] => {
     const updates: unknown[] = [];
     const listener = (update: any): number =>
       updates.push(update.kind === "gap" ? { gap: update.result } : (update.event ?? update.error));
-    source.subscribe(topic, listener, given);
+    subscribe(source, topic, listener, given);
     return updates;
   };
   const emit = async (...args: unknown[]): Promise<void> => {
@@ -90,6 +87,31 @@ export function topicCases(consensus: Consensus): void {
       expect(other).toEqual([{ gap: 0 }, 1]);
     });
 
+    test("a listener that throws is named once, and every listener gets the next event", async () => {
+      const { source, follow, emit, clock, warnings } = await startCounters(consensus, where);
+      let calls = 0;
+      subscribe(source, "a", () => {
+        throw new Error(`bug ${++calls}`);
+      });
+      const other = follow("a");
+      await clock.advance(100);
+      await emit("a");
+      expect([calls, other]).toEqual([2, [{ gap: 0 }, 1]]);
+      expect(warnings("QUORATE_TOPIC_LISTENER")).toEqual([
+        'a listener of the topic "a" threw: bug 1',
+      ]);
+    });
+
+    test("onConnection reports the loss of the majority", async () => {
+      const { follow, follower, kill, clock } = await startCounters(consensus, where);
+      const statuses: unknown[] = [];
+      follow("a", { onConnection: (status: unknown) => statuses.push(status) });
+      await clock.advance(100);
+      for (const address of [A, B, C]) if (address !== follower.address) await kill(address);
+      await clock.advance(15_000);
+      expect(statuses).toMatchObject([{ isConnected: false }]);
+    });
+
     test("a busy topic causes no gap in a quiet one", async () => {
       const { follow, emit, clock } = await startCounters(consensus, where);
       const quiet = follow("quiet");
@@ -109,16 +131,16 @@ export function topicCases(consensus: Consensus): void {
 
     test("subscriptions and topics are limited, and end with a stop", async () => {
       const { source, done } = await startCounters(consensus, where);
-      const subscribe = (topic: string) => source.subscribe(topic, () => {});
-      expect(() => subscribe("é".repeat(101))).toThrow("the topic takes 202 bytes");
-      for (let topic = 0; topic < 50_000; topic++) subscribe(`${topic}`);
-      expect(() => subscribe("new")).toThrow("50000 topics are already followed");
-      const ends = Array.from({ length: 50_000 }, () => subscribe("0"));
-      expect(() => subscribe("0")).toThrow("100000 subscriptions are already followed");
+      const add = (topic: string) => subscribe(source, topic, () => {});
+      expect(() => add("é".repeat(101))).toThrow("the topic takes 202 bytes");
+      for (let topic = 0; topic < 50_000; topic++) add(`${topic}`);
+      expect(() => add("new")).toThrow("50000 topics are already followed");
+      const ends = Array.from({ length: 50_000 }, () => add("0"));
+      expect(() => add("0")).toThrow("100000 subscriptions are already followed");
       ends[0]!();
-      subscribe("0");
+      add("0");
       await done(source.stop());
-      expect(() => subscribe("0")).toThrow(expect.objectContaining({ code: "stopped" }));
+      expect(() => add("0")).toThrow(expect.objectContaining({ code: "stopped" }));
     });
   });
 
@@ -161,12 +183,23 @@ export function topicCases(consensus: Consensus): void {
   test("the events of a topic no longer cross the connection after its last subscription", async () => {
     const { source, follow, emit, clock, replies } = await startCounters(consensus, "client");
     follow("a");
-    const unsubscribe = source.subscribe("b", () => {});
+    const unsubscribe = subscribe(source, "b", () => {});
     await clock.advance(100);
     unsubscribe();
     await emit("a");
     await emit("b", "secret");
     expect(replies.filter((reply) => Buffer.from(reply).includes("secret"))).toEqual([]);
+  });
+
+  test("a missing query ends its subscription although the client's other requests succeed", async () => {
+    const { follow, leader, clock } = await startCounters(consensus, "client");
+    follow("busy");
+    const updates = follow("a", { query: "missing" });
+    for (let call = 0; call < 400; call++) {
+      void leader.actions.run("busy");
+      await clock.advance(5);
+    }
+    expect(updates).toMatchObject([{ message: 'the definition has no query "missing"' }]);
   });
 
   test("onConnection reports an outage and its end, before the missed events", async () => {
@@ -205,9 +238,11 @@ export function topicCases(consensus: Consensus): void {
     const lab = await startCounters(consensus, "client", { events: undefined } as Options);
     const updates = lab.follow("a");
     await lab.clock.advance(500);
-    expect(updates).toMatchObject([{ message: "the definition has no events" }]);
+    expect(updates).toMatchObject([
+      { message: expect.stringContaining("the definition has no events") },
+    ]);
     await expect(lab.emit("a")).rejects.toThrow("needs the property events");
-    expect(() => (lab.leader as any).subscribe("a", () => {})).toThrow("needs the property events");
+    expect(() => subscribe(lab.leader, "a", () => {})).toThrow("whose definition has events");
   });
 
   test("a client's subscription waits for a node whose code declares events", async () => {
@@ -224,20 +259,23 @@ export function topicCases(consensus: Consensus): void {
   });
 
   test("a test cluster's subscriber gets the events of timers", async () => {
-    await using cluster = await replicateInMemoryWith(consensus, {
-      state: {},
-      events: {} as { readonly rings: number },
-      actions: {
-        set() {
-          this.schedule("alarm", this.now + 60_000, "ring");
+    await using cluster = await replicateInMemoryWith(
+      consensus,
+      defineState({
+        state: {},
+        events: {} as { readonly rings: number },
+        actions: {
+          set() {
+            this.schedule("alarm", this.now + 60_000, "ring");
+          },
+          ring() {
+            this.emit("alarms", { rings: 1 });
+          },
         },
-        ring() {
-          this.emit("alarms", { rings: 1 });
-        },
-      },
-    });
+      }),
+    );
     const updates: unknown[] = [];
-    cluster.client.subscribe("alarms", (update) => updates.push(update));
+    subscribe(cluster.client, "alarms", (update) => updates.push(update));
     await expect.poll(() => updates).toHaveLength(1);
     await cluster.client.actions.set();
     await cluster.advance(60_000);

@@ -25,6 +25,7 @@ import {
   encode,
   encodeDetailed,
   encodeResult,
+  EVENTS_PROTOCOL,
   type EventsRequest,
   type QueryRequest,
   type Reply,
@@ -94,7 +95,10 @@ export class ClientServer {
     this.#turns = new QueryTurns(parts.clock);
     this.#subscriptions = [
       transport.onRequest(CLIENT_PROTOCOL, async (from, bytes, signal) =>
-        encode(await this.#serve(from, bytes, signal)),
+        encode(this.#refusal(from) ?? (await this.#serve(from, bytes, signal))),
+      ),
+      transport.onRequest(EVENTS_PROTOCOL, async (from, bytes, signal) =>
+        encode(this.#refusal(from) ?? (await this.#events(from, bytes, signal))),
       ),
       transport.onPeer(({ peer, state }) => state === "down" && this.#clients.delete(peer)),
     ];
@@ -112,19 +116,23 @@ export class ClientServer {
     for (const unsubscribe of this.#subscriptions) unsubscribe();
   }
 
-  async #serve(from: string, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
-    const { maxClients = 1_000, maxRequestBytes = 1024 * 1024 } = this.#parts.limits;
+  /** Counts a client, unless there are too many. */
+  #refusal(from: string): Reply | undefined {
+    const { maxClients = 1_000 } = this.#parts.limits;
     if (!this.#clients.has(from) && this.#clients.size >= maxClients) {
       return retry("overloaded", `it already has ${maxClients} clients (maxClients)`);
     }
     this.#clients.add(from);
-    const request = decodeValue(bytes) as Request;
-    if (request.kind === "events" || request.kind === "wake")
-      return this.#events(from, request, signal);
+    return undefined;
+  }
+
+  async #serve(from: string, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
+    const { maxRequestBytes = 1024 * 1024 } = this.#parts.limits;
     if (bytes.length > maxRequestBytes) {
       const message = `the request takes ${bytes.length} bytes, and maxRequestBytes is ${maxRequestBytes}`;
       return { kind: "rejected", problem: { code: "too-large", message } };
     }
+    const request = decodeValue(bytes) as Request;
     if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request, signal);
     // Queries share their read barriers and their turns.
     if (request.kind === "query" || request.kind === "indexed-query")
@@ -267,18 +275,18 @@ export class ClientServer {
     }
   }
 
-  async #events(
-    from: string,
-    request: EventsRequest | WakeRequest,
-    signal: AbortSignal,
-  ): Promise<Reply> {
+  async #events(from: string, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
     const { hub, checkpoints, readiness } = this.#parts;
+    const request = decodeValue(bytes) as EventsRequest | WakeRequest;
     if (request.kind === "wake") {
       hub?.wake(from);
       return { kind: "no-session" };
     }
     if (!hub) {
-      const problem = { code: "unavailable", message: "the definition has no events" } as const;
+      const problem = {
+        code: "unavailable",
+        message: "the definition has no events; deploy them to the nodes before you subscribe",
+      } as const;
       return { kind: "retry", problem, mayBeApplied: false, isPermanent: true };
     }
     const earlier = this.#obstacle();

@@ -30,18 +30,14 @@ import { CALL_METRICS } from "../metric-tables.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { ActionEvent } from "../action-history.ts";
 import { requireOutsideAction } from "../run-action.ts";
+import { SUBSCRIBERS } from "../topics/subscribe.ts";
 import { TopicFeed } from "../topics/topic-feed.ts";
 import { remoteSource } from "../topics/topic-sources.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { ClientCalls } from "./client-calls.ts";
 import { NodeLink } from "./node-link.ts";
 import { CLIENT_PREFIX } from "./protocol.ts";
-import type {
-  ClientDefinition,
-  ClientTopics,
-  ListenerOptions,
-  ReplicatedClient,
-} from "./replicated-client.ts";
+import type { ClientDefinition, ListenerOptions, ReplicatedClient } from "./replicated-client.ts";
 
 /** Options for `connect`. */
 export interface ConnectOptions {
@@ -95,7 +91,7 @@ const BINDERS = new WeakMap<object, (signal?: AbortSignal) => object>();
 export async function connect<D extends ClientDefinition>(
   options: ConnectOptions,
   dependencies?: ConnectDependencies,
-): Promise<ReplicatedClient<D> & ClientTopics<D>> {
+): Promise<ReplicatedClient<D>> {
   const [checked, injected] = validate.withDependencies(
     "connect",
     options,
@@ -129,7 +125,7 @@ export async function connect<D extends ClientDefinition>(
     clock,
     background,
     random,
-  }) as ReplicatedClient<D> as ReplicatedClient<D> & ClientTopics<D>;
+  }) as ReplicatedClient<D>;
 }
 
 /**
@@ -165,7 +161,7 @@ function createClient({
   clock,
   background,
   random,
-}: Parts): ReplicatedClient<ClientDefinition> & Pick<TopicFeed, "subscribe"> {
+}: Parts): ReplicatedClient<ClientDefinition> {
   const stopping = new AbortController();
   // Each query that waits for a retry adds a listener.
   setMaxListeners(0, stopping.signal);
@@ -203,6 +199,10 @@ function createClient({
   });
   const unbound = callsWith();
   BINDERS.set(unbound.actions, callsWith);
+  SUBSCRIBERS.set(unbound.actions, (...given) => {
+    if (stopped) throw stoppedError();
+    return topics.subscribe(...given);
+  });
   return {
     ...unbound,
     onChange(listener: (event: never) => void, given?: ChangeOptions) {
@@ -217,10 +217,6 @@ function createClient({
         else if (event.hasChanged) notify({ index, actions: [event.action] });
       };
       return feed.subscribe(options.eachAction ? notify : summarize, options);
-    },
-    subscribe(topic, listener, options) {
-      if (stopped) throw stoppedError();
-      return topics.subscribe(topic, listener, options);
     },
     metrics: () =>
       describeMetrics(calls.metrics(), (writer, metrics) => {

@@ -4,7 +4,7 @@ import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { type RequestOptions, TransportError, withTraces } from "@quorate/transport";
 import type { MemberList } from "../../member/member-list.ts";
 import { decodeValue } from "../state/state-codec.ts";
-import { CLIENT_PROTOCOL, type Problem, type Reply } from "./protocol.ts";
+import { CLIENT_PROTOCOL, EVENTS_PROTOCOL, type Problem, type Reply } from "./protocol.ts";
 
 /** After these transport errors, the node has not seen the request. */
 const NOT_SENT = new Set(["unknown-peer", "unreachable", "refused", "overloaded", "no-handler"]);
@@ -91,6 +91,12 @@ export class NodeLink {
     );
   }
 
+  /** Same as `send`, for the request of a feed of topics. It also names the node. */
+  async sendForEvents(request: Uint8Array): Promise<[reply: Reply, node: string]> {
+    const node = this.#currentNode();
+    return [await this.#sendTo(node, request, { maxTimeoutMs: Infinity }, EVENTS_PROTOCOL), node];
+  }
+
   /**
    * Repeats a query until the signal aborts, and passes on each reply. A silent node may be busy
    * with this very query, so its request stays open while the next node is tried.
@@ -101,7 +107,7 @@ export class NodeLink {
   async query(
     request: Uint8Array,
     signal: AbortSignal,
-    onReply: (reply: Reply, isOtherOpen: boolean) => boolean | void,
+    onReply: (reply: Reply, isOtherOpen: boolean, node: string) => boolean | void,
   ): Promise<void> {
     const asked = new Set<string>();
     let hasEnded = false;
@@ -122,7 +128,7 @@ export class NodeLink {
         const options = { maxTimeoutMs: Infinity, signal, onSilence };
         void this.#sendTo(node, request, options).then((reply) => {
           asked.delete(node);
-          hasEnded = onReply(reply, asked.size > 0) === true;
+          hasEnded = onReply(reply, asked.size > 0, node) === true;
           next();
         });
       });
@@ -138,14 +144,17 @@ export class NodeLink {
     return (this.#node ??= addresses[0] ?? "");
   }
 
-  async #sendTo(node: string, request: Uint8Array, limits: RequestOptions): Promise<Reply> {
+  async #sendTo(
+    node: string,
+    request: Uint8Array,
+    limits: RequestOptions,
+    protocol: string = CLIENT_PROTOCOL,
+  ): Promise<Reply> {
     const { transport } = this.#members;
     let reply: Reply;
     try {
       const options = { timeoutMs: SILENCE_MS, ...limits };
-      reply = decodeValue(
-        await transport.request(node, CLIENT_PROTOCOL, request, options),
-      ) as Reply;
+      reply = decodeValue(await transport.request(node, protocol, request, options)) as Reply;
     } catch (error) {
       reply = replyFor(error);
     }

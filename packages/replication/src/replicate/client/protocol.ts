@@ -15,6 +15,8 @@ import {
 } from "./sent-error.ts";
 
 export const CLIENT_PROTOCOL = "quorate.replicate/client";
+/** For `EventsRequest` and `WakeRequest`, whose size is not limited by `maxRequestBytes`. */
+export const EVENTS_PROTOCOL = "quorate.replicate/events";
 /** Starts the `caller` of a client's batches. Those of nodes have no slash. */
 export const CLIENT_PREFIX = "client/";
 /** The longest time for which a request waits for the rest of the cluster, except a large batch. */
@@ -70,7 +72,7 @@ export interface WakeRequest {
   readonly kind: "wake";
 }
 
-export type Request = CallsRequest | QueryRequest | ChangesRequest | EventsRequest | WakeRequest;
+export type Request = CallsRequest | QueryRequest | ChangesRequest;
 
 export interface EventsPage {
   readonly kind: "events";
@@ -113,7 +115,9 @@ export type SentResult =
   | { readonly kind: "returned" | "thrown"; readonly value: unknown }
   | ({ readonly kind: "error" } & SentError);
 
-export function encode(message: Request | Reply | SentResult): Uint8Array {
+export function encode(
+  message: Request | EventsRequest | WakeRequest | Reply | SentResult,
+): Uint8Array {
   return encodeValue(message);
 }
 

@@ -3,18 +3,12 @@ import type { ActionEvent } from "../action-history.ts";
 import type { ActionCalls } from "../definition.ts";
 import type { CallMetrics } from "../pending-calls.ts";
 import type { StateChange } from "../replicated.ts";
-import type { Topics } from "../topics/topics.ts";
 
 /** The part of a definition's type that a client uses. */
 export interface ClientDefinition {
   readonly actions: object;
   readonly queries?: object | undefined;
 }
-
-/** Adds `subscribe` to a client whose definition has `events`. */
-export type ClientTopics<D extends ClientDefinition> = D extends { readonly events: infer Event }
-  ? Topics<Event, NonNullable<D["queries"]>>
-  : unknown;
 
 /** A process that uses a replicated state without being a member. */
 export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDisposable {

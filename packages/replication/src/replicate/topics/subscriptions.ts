@@ -3,18 +3,20 @@
  * the feed has every later event of its topic, and is linearizable, so its index is no earlier than
  * that. Events wait for the result, and those that it includes are dropped.
  */
-import { deliver } from "../action-history.ts";
+import { emitFailure } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { Call } from "../entry.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import type { TopicEvent } from "./emitted-events.ts";
 import type { SubscribeOptions, TopicUpdate } from "./topics.ts";
 
-export interface Subscription extends SubscribeOptions {
+export interface Subscription extends Pick<SubscribeOptions, "onConnection"> {
   readonly topic: string;
   readonly listener: (update: TopicUpdate<unknown, unknown>) => void;
   readonly query: Call | undefined;
   /** The index of its last gap, or Infinity while it needs one. */
   gapIndex: number;
+  hasThrown?: true;
 }
 
 /** Retries until the signal aborts, and then resolves to undefined. Rejects as the query does. */
@@ -90,7 +92,7 @@ export class Subscriptions {
   fail(subscription: Subscription, error: unknown): void {
     if (!this.has(subscription)) return;
     this.remove(subscription);
-    deliver(subscription.listener, { kind: "error", error });
+    notify(subscription, { kind: "error", error });
   }
 
   received(event: TopicEvent): void {
@@ -104,11 +106,12 @@ export class Subscriptions {
 
   #gap(subscription: Subscription, index: number, result: unknown): void {
     subscription.gapIndex = index;
-    deliver(subscription.listener, { kind: "gap", index, result });
+    notify(subscription, { kind: "gap", index, result });
   }
 
-  #deliver({ gapIndex, listener }: Subscription, { index, value }: TopicEvent): void {
-    if (index > gapIndex) deliver(listener, { kind: "event", index, event: deepCopy(value) });
+  #deliver(subscription: Subscription, { index, value }: TopicEvent): void {
+    if (index > subscription.gapIndex)
+      notify(subscription, { kind: "event", index, event: deepCopy(value) });
   }
 
   #cancelQuery(subscription: Subscription): void {
@@ -139,5 +142,18 @@ export class Subscriptions {
     } catch (error) {
       if (!signal.aborted) this.fail(subscription, error);
     }
+  }
+}
+
+/** One room's bug must not end a process that serves all of them. */
+function notify(subscription: Subscription, update: TopicUpdate<unknown, unknown>): void {
+  const { listener, topic } = subscription;
+  try {
+    listener(update);
+  } catch (error) {
+    if (subscription.hasThrown) return;
+    subscription.hasThrown = true;
+    const message = `a listener of the topic ${JSON.stringify(topic)} threw: ${messageOf(error)}`;
+    emitFailure("QUORATE_TOPIC_LISTENER", message, { err: error });
   }
 }

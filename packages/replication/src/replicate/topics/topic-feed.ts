@@ -21,12 +21,7 @@ export interface TopicSource {
   readonly problem: (failures: number) => string | undefined;
 }
 
-export interface QueryOptions extends SubscribeOptions {
-  readonly query?: string | undefined;
-  readonly args?: readonly unknown[] | undefined;
-}
-
-const RULES: OptionRules<QueryOptions> = {
+const RULES: OptionRules<SubscribeOptions> = {
   query: is.nonEmptyString,
   args: is.arrayOf(is.anything),
   onConnection: is.function,
@@ -62,7 +57,11 @@ export class TopicFeed {
     this.#subscriptions = new Subscriptions(source.query, (topic) => this.#emptied(topic));
   }
 
-  subscribe(topic: string, listener: Subscription["listener"], given?: QueryOptions): () => void {
+  subscribe(
+    topic: string,
+    listener: Subscription["listener"],
+    given?: SubscribeOptions,
+  ): () => void {
     requireTopic(topic);
     validate.argument("listener", listener, is.function);
     const { query: name, args, onConnection } = validate.options("subscribe", given, RULES);

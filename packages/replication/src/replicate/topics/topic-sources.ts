@@ -1,6 +1,7 @@
 /** Connects a `TopicFeed` to the nodes of a client, or to the node that it runs on. */
 import { type Clock, pause } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options";
+import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import type { Checkpoints } from "../checkpoints.ts";
 import type { NodeLink } from "../client/node-link.ts";
@@ -15,17 +16,41 @@ import { deepCopy } from "../state/value-copier.ts";
 import type { TopicSource } from "./topic-feed.ts";
 import type { TopicHub } from "./topic-hub.ts";
 
+/**
+ * Returns a function that turns a reply into a rejection once every node has refused one request
+ * for good. The link forgets refusals when any other request succeeds, and a subscription has no
+ * timeout.
+ */
+function countingRefusals(link: NodeLink): (reply: Reply, node: string) => Reply {
+  const refusing = new Set<string>();
+  return (reply, node) => {
+    if (reply.kind !== "retry") refusing.clear();
+    else if (!reply.isPermanent) refusing.delete(node);
+    else if (refusing.add(node).size >= link.nodeCount) {
+      refusing.clear();
+      return { kind: "rejected", problem: reply.problem };
+    }
+    return reply;
+  };
+}
+
 export function remoteSource(link: NodeLink): TopicSource {
+  const judge = countingRefusals(link);
   return {
-    send: (request) => link.send(encode(request), Infinity),
+    async send(request) {
+      const [reply, node] = await link.sendForEvents(encode(request));
+      return request.kind === "wake" ? reply : judge(reply, node);
+    },
     retries: () => link.retries(),
     problem: (failures) => (failures >= link.nodeCount ? link.problem.message : undefined),
     async query([name, args], signal) {
       const requests = new AbortController();
       signal.addEventListener("abort", () => requests.abort(), { once: true });
+      const judgeQuery = countingRefusals(link);
       let final: Reply | undefined;
       const request = encode({ kind: "indexed-query", query: name, args });
-      await link.query(request, requests.signal, (reply) => {
+      await link.query(request, requests.signal, (given, _isOtherOpen, node) => {
+        const reply = judgeQuery(given, node);
         if (reply.kind === "retry" || requests.signal.aborted) return;
         final = reply;
         requests.abort();
@@ -41,7 +66,7 @@ export function remoteSource(link: NodeLink): TopicSource {
 
 interface NodeParts {
   readonly program: Program;
-  readonly replica: Replica;
+  readonly log: ReplicatedLog<Replica>;
   readonly hub: TopicHub;
   readonly readiness: Readiness;
   readonly checkpoints: Checkpoints;
@@ -56,7 +81,9 @@ const OWN_FEED = "";
 const RETRY_MS = 100;
 
 export function localSource(parts: NodeParts): TopicSource {
-  const { program, replica, hub, readiness, checkpoints, reads, clock } = parts;
+  const { program, log, hub, readiness, checkpoints, reads, clock } = parts;
+  const replica = log.machine;
+  const canServe = (): boolean => readiness.isReadable && log.status().leader !== undefined;
   const wait = async (): Promise<void> => {
     if (!readiness.isStopped) await pause(clock, RETRY_MS);
     if (readiness.isStopped) parts.onStopped();
@@ -69,8 +96,8 @@ export function localSource(parts: NodeParts): TopicSource {
         hub.wake(OWN_FEED);
         return { kind: "no-session" };
       }
-      await readiness.until(() => readiness.isReadable, clock.now() + ATTEMPT_MS);
-      const take = readiness.isReadable && (await hub.wait(OWN_FEED, request));
+      await readiness.until(canServe, clock.now() + ATTEMPT_MS);
+      const take = canServe() && (await hub.wait(OWN_FEED, request));
       const reply = take && readiness.isReadable && take();
       if (reply && (await checkpoints.confirm(clock.now() + ATTEMPT_MS))) return reply;
       const problem = { code: "unavailable", message: readiness.describe() } as const;
