@@ -1891,7 +1891,7 @@ importers:
   packages/transport:
     dependencies:
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@quorate/bench':
