@@ -942,7 +942,7 @@ importers:
         specifier: workspace:^
         version: link:../replication
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^

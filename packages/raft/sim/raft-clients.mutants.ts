@@ -56,13 +56,13 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the action history reports no gap for the actions that a snapshot covered",
-      file: `${SOURCE}/action-history.ts`,
+      file: `${SOURCE}/history.ts`,
       original: "this.#startIndex = index;",
       planted: "",
     },
     {
       bug: "the action history repeats the last batch that a listener got",
-      file: `${SOURCE}/action-history.ts`,
+      file: `${SOURCE}/history.ts`,
       original: "batch.index <= index",
       planted: "batch.index < index",
     },
