@@ -22,6 +22,7 @@ import { Execution } from "./execution.ts";
 import { explain } from "./explain.ts";
 import type { AvoidanceEvent, HealthEvent } from "./health-event.ts";
 import { ActiveChecks } from "./health/active-checks.ts";
+import { IgnoredOptions } from "./ignored-options.ts";
 import type { AcquireOptions, Attempt, ExecuteOptions, LoadBalancer } from "./load-balancer.ts";
 import { LoadBalancerError, validate } from "./load-balancer-error.ts";
 import { OpenPick } from "./open-pick.ts";
@@ -59,6 +60,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   readonly #listeners = new Listeners<[event: HealthEvent]>();
   readonly #avoidanceListeners = new Listeners<[event: AvoidanceEvent]>();
   readonly #source: SnapshotIterator<EndpointInput> | undefined;
+  readonly #ignored: IgnoredOptions;
   readonly #streak = { slot: -1, picks: 0 };
   #picks = 0;
   #snapshot: readonly Endpoint[] = [];
@@ -75,6 +77,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
     const { endpoints, healthCheck } = options;
     const retryRandom = random.fork("retries");
     this.#options = options;
+    this.#ignored = new IgnoredOptions(options);
     this.clock = clock;
     this.#gate = new ConcurrencyGate(options, clock);
     this.#core = new BalancerCore(options, random.fork("core"), this.#emit, clock.now());
@@ -130,6 +133,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   update(inputs: readonly EndpointInput[]): void {
     const endpoints = checkEndpoints(inputs);
     this.#snapshot = endpoints;
+    this.#ignored.updated(endpoints);
     this.#core.update(endpoints, this.clock.now());
     if (this.#isStarted && !this.#isStopped) this.#checks?.watch(endpoints);
   }
@@ -266,6 +270,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   #open(context: PickContext | undefined, queueMs: number): OpenPick {
     const nowMs = this.clock.now();
     this.attempts.picked(nowMs);
+    if (context?.hashKey) this.#ignored.keyed(this.#core.policy.keyOwners !== undefined);
     let slot: number;
     try {
       slot = this.#core.pick(nowMs, context);

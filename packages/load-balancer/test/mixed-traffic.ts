@@ -53,6 +53,8 @@ export interface Experience {
   readonly standbyShare: number;
   /** The same in the last 10 s. */
   readonly finalStandbyShare: number;
+  /** How often a session has changed its server. */
+  readonly moves: number;
 }
 
 interface Request {
@@ -147,6 +149,7 @@ class Run {
   readonly #keyRandom: Random;
   #nowMs = 0;
   #failed = 0;
+  #moves = 0;
   #idleMs = 0;
 
   constructor(traffic: MixedTraffic, kind: PolicyName, random: Random) {
@@ -157,7 +160,8 @@ class Run {
     this.#keyRandom = random.fork("keys");
     this.#durationMs = traffic.durationMs ?? DURATION_MS;
     const options = { ...traffic.options, policy: { kind } };
-    this.#meanWorkMs = (1_000 * load * faults.filter((fault) => !fault).length) / requestsPerSecond;
+    const healthy = faults.filter((fault) => !fault).length || faults.length;
+    this.#meanWorkMs = (1_000 * load * healthy) / requestsPerSecond;
     this.#timeoutMs = TIMEOUT_FACTOR * this.#meanWorkMs;
     this.#cores = Array.from(
       { length: clients },
@@ -192,7 +196,7 @@ class Run {
     const sorted = Float64Array.from(this.#latencies).sort();
     const p99Ms = sorted[Math.floor(0.99 * sorted.length)]!;
     const served = this.#served.filter((_, server) => !this.#traffic.faults[server]);
-    const lowestShare = (Math.min(...served) * served.length) / served.reduce((a, b) => a + b);
+    const lowestShare = (Math.min(...served) * served.length) / served.reduce((a, b) => a + b, 0);
     return {
       failedShare: this.#failed / sorted.length,
       p99Ms,
@@ -200,6 +204,7 @@ class Run {
       lowestShare,
       standbyShare: this.#standbyShare(0),
       finalStandbyShare: this.#standbyShare(this.#durationMs - FINAL_MS),
+      moves: this.#moves,
     };
   }
 
@@ -278,7 +283,10 @@ class Run {
       this.#inFlight[server]!--;
       if (isStream) core.fleet.countStream(server, -1);
       core.finish(server, this.#nowMs, firstByteMs, result, false, startedAtMs, isRetry);
-      if (key < stickyShare * KEYS && isResponse(result)) this.#sessions.set(key, `${server}`);
+      if (key < stickyShare * KEYS && isResponse(result)) {
+        if ((this.#sessions.get(key) ?? `${server}`) !== `${server}`) this.#moves++;
+        this.#sessions.set(key, `${server}`);
+      }
       const isRetried = this.#traffic.idempotent && !isResponse(result) && result !== "cancelled";
       if (isRetried && request.attempts < MAX_ATTEMPTS && request.budget.withdraw(this.#nowMs)) {
         (request.tried ??= new Set()).add(`${server}`);

@@ -15,7 +15,7 @@ const FOLLOW_LOAD: readonly PolicyName[] = [
 ];
 
 /** Places for servers, starting with the preferred one. The local zone is `near`. */
-const LAYOUTS = [
+export const LAYOUTS = [
   [{ zone: "near" }, { zone: "far" }],
   [{ priority: 0 }, { priority: 1 }],
   [{ priority: 0 }, { priority: 1 }, { priority: 2 }],
@@ -88,4 +88,18 @@ export function judgePreferences(seed: number) {
     stays: hasFault ? undefined : ours.standbyShare > MAX_STANDBY_SHARE,
   };
   return { missed, ours, plain };
+}
+
+/**
+ * Compares a run in which every request has a session with the same run without sessions. In half
+ * of the seeds, the servers have no zones or priorities.
+ */
+export function judgeAffinity(seed: number) {
+  const { traffic: preferring, policy } = randomPreferences(seed);
+  const places = preferring.places!.map(({ weight }) => ({ weight: weight! }));
+  const traffic = seed % 2 === 0 ? preferring : { ...preferring, places };
+  const ours = simulateTraffic({ ...traffic, stickyShare: 1 }, policy, seed);
+  const plain = simulateTraffic({ ...traffic, stickyShare: 0 }, policy, seed);
+  const failsMore = ours.failedShare > plain.failedShare + FAILURE_TOLERANCE;
+  return { isMissed: isDetectable(traffic, policy) ? failsMore : undefined, policy, ours, plain };
 }

@@ -61,6 +61,8 @@ export class BalancerCore {
   #nowMs: number;
   /** Whether the lanes must be rebuilt before the next pick. */
   #dirty = false;
+  /** Whether a pick has had an affinity, under a policy that avoids endpoints. */
+  #hasSessions = false;
   #wakeAtMs = Infinity;
   /** The version of `avoidance` that listeners know. */
   #reportedVersion = 0;
@@ -83,13 +85,18 @@ export class BalancerCore {
       const unrestricted = this.policy.chooser();
       return this.avoidance?.restrict(unrestricted) ?? unrestricted;
     };
-    this.#lanes = new Lanes(chooser, new BufferedRandom(random.fork("lanes")), options);
+    this.#lanes = new Lanes(
+      chooser,
+      new BufferedRandom(random.fork("lanes")),
+      options,
+      this.policy.keyOwners,
+    );
     this.#retryTarget = new RetryTarget(this.#lanes, this.fleet, this.#members, this.avoidance);
     const { outlierDetection = {} } = options;
     if (outlierDetection !== false) {
       if (outlierDetection.maxEjectionPercent !== 0) {
         this.#streaks = new FailureStreaks(outlierDetection, this.avoidance, () => {
-          this.#dirty = true;
+          this.#dirty ||= this.#lanes.hasPreference;
         });
       }
       this.#outliers = new OutlierDetector(
@@ -110,7 +117,8 @@ export class BalancerCore {
   }
 
   /** Whether an endpoint has lost the preference of its zone or priority. */
-  readonly isFailing = (slot: number): boolean => this.#streaks?.isFailing(slot) === true;
+  readonly isFailing = (slot: number): boolean =>
+    this.#lanes.hasPreference && this.#streaks?.isFailing(slot) === true;
 
   /** Whether an endpoint's zone or priority gets no first attempts. */
   isStandby(slot: number): boolean {
@@ -148,7 +156,7 @@ export class BalancerCore {
     this.#refresh(nowMs);
     if (this.#lanes.isEmpty) throw this.#noCandidateError();
     let slot = this.#affinitySlot(context);
-    if (slot < 0) slot = this.#lanes.choose().pick(nowMs, context);
+    if (slot < 0) slot = this.#lanes.choose(context?.hashKey ?? undefined).pick(nowMs, context);
     if (context?.exclude?.size) {
       slot = this.#retryTarget.choose(slot, context.exclude, nowMs, context);
     }
@@ -192,7 +200,8 @@ export class BalancerCore {
     const isExcused =
       mayBeOwnFault && this.avoidance !== undefined && member.excuses++ < MAX_EXCUSES;
     if (!isExcused) this.avoidance?.finished(slot, nowMs, latencyMs, result, startedAtMs);
-    if (this.#lanes.hasPreference && !isRetry) this.#streaks?.finished(slot, nowMs, result);
+    if ((this.#lanes.hasPreference || this.#hasSessions) && !isRetry)
+      this.#streaks?.finished(slot, nowMs, result, startedAtMs);
     // An idle standby sees only the retries of a broken route. Where there is another standby, an
     // ejection must still move the retries there.
     const isStandbyRetry =
@@ -323,7 +332,8 @@ export class BalancerCore {
   #affinitySlot(context: PickContext | undefined): number {
     if (context?.affinity === undefined) return -1;
     const slot = this.fleet.slotOf(context.affinity);
-    if (slot < 0) return -1;
+    this.#hasSessions = this.avoidance !== undefined;
+    if (slot < 0 || this.#streaks?.losesSessions(slot)) return -1;
     const member = this.#members[slot] as Member;
     return member.endpoint.weight !== 0 && this.#isHealthy(slot, member) ? slot : -1;
   }
@@ -433,10 +443,11 @@ export class BalancerCore {
             {
               slot,
               drains: member.endpoint.weight === 0,
+              weight: weightAsCandidate(member.endpoint),
               priority: member.endpoint.priority ?? 0,
               zone: member.endpoint.zone,
               healthy: this.#isHealthy(slot, member),
-              failing: this.isFailing(slot),
+              failing: this.#streaks?.isFailing(slot) === true,
               usable: isUsable(member, this.#nowMs),
               reachable: !member.connectionFailed || this.ejectedUntilMs(slot) < 0,
             },

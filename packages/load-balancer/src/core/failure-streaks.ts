@@ -1,5 +1,10 @@
 import type { Avoidance } from "./avoidance.ts";
-import { BASE_EJECTION_MS, CHANCE_OF_STREAK, type OutlierOptions } from "./outlier-detector.ts";
+import {
+  BASE_EJECTION_MS,
+  BURST_MS,
+  CHANCE_OF_STREAK,
+  type OutlierOptions,
+} from "./outlier-detector.ts";
 import type { Result } from "./result.ts";
 import { SharedFailures } from "./shared-failures.ts";
 
@@ -10,8 +15,12 @@ const FEW_STREAKS = 10;
 
 interface Streak {
   length: number;
+  /** The start of its first request. */
+  readonly sinceMs: number;
   lastAtMs: number;
   isFailing: boolean;
+  /** Whether it has continued for `BURST_MS` while another endpoint has served. */
+  hasLasted: boolean;
 }
 
 /**
@@ -26,6 +35,8 @@ export class FailureStreaks {
   readonly #shared = new SharedFailures();
   /** The failures since the last success on any endpoint. */
   #jointLength = 0;
+  /** When the latest successful request started. */
+  #lastServedMs = -Infinity;
   /** The changes that `onChange` has not announced, and the failures since. */
   #unannounced = 0;
 
@@ -39,16 +50,23 @@ export class FailureStreaks {
     return this.#streaks.get(slot)?.isFailing === true;
   }
 
+  /** Whether the endpoint is avoided for more than a blip, or an outage that all endpoints share. */
+  losesSessions(slot: number): boolean {
+    const streak = this.#streaks.get(slot);
+    return streak !== undefined && streak.isFailing && streak.hasLasted && this.#isAvoided(slot);
+  }
+
   /** Records the outcome of a first attempt. Unavailability is left to ejection. */
-  finished(slot: number, nowMs: number, result: Result): void {
+  finished(slot: number, nowMs: number, result: Result, startedAtMs: number): void {
     // Only a comparison with the other endpoints shows whether these are the endpoint's fault.
     const isAmbiguous = result === "rejected" || result === "cancelled";
     if (result === "failure" || result === "throttled" || (isAmbiguous && this.#isAvoided(slot))) {
-      this.#failed(slot, nowMs);
+      this.#failed(slot, nowMs, startedAtMs);
     } else if (result === "success" || result === "rejected") {
       // Where 404 is a common response, a streak of them proves little.
       this.#shared.record(slot, result === "rejected");
       this.#jointLength = 0;
+      if (result === "success") this.#lastServedMs = Math.max(this.#lastServedMs, startedAtMs);
       this.#end(slot);
     }
   }
@@ -68,8 +86,15 @@ export class FailureStreaks {
     this.#end(slot);
   }
 
-  #failed(slot: number, nowMs: number): void {
-    const own = this.#streaks.get(slot) ?? { length: 0, lastAtMs: nowMs, isFailing: false };
+  #failed(slot: number, nowMs: number, startedAtMs: number): void {
+    const own = this.#streaks.get(slot) ?? {
+      length: 0,
+      sinceMs: startedAtMs,
+      lastAtMs: nowMs,
+      isFailing: false,
+      hasLasted: false,
+    };
+    own.hasLasted ||= Math.min(startedAtMs, this.#lastServedMs) - own.sinceMs >= BURST_MS;
     this.#streaks.set(slot, own);
     this.#shared.record(slot, true);
     own.length++;

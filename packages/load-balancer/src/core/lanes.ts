@@ -1,5 +1,7 @@
+import type { Key } from "@quorate/consistent-hashing";
 import type { Random } from "@quorate/runtime";
-import type { Chooser } from "./policy.ts";
+import { KeyedLanes, type Place, type PlacedLane } from "./keyed-lanes.ts";
+import type { Chooser, KeyOwners } from "./policy.ts";
 import { priorityLoads } from "./priority-loads.ts";
 
 /** The options that divide requests among priorities and zones. See `LoadBalancerOptions`. */
@@ -12,6 +14,7 @@ export interface LaneOptions {
 /** The state of an endpoint that determines whether it is a candidate. */
 export interface LaneMember {
   readonly slot: number;
+  readonly weight: number;
   readonly priority: number;
   readonly zone: string | undefined;
   readonly healthy: boolean;
@@ -23,10 +26,17 @@ export interface LaneMember {
   readonly reachable: boolean;
 }
 
-interface LanePlan {
+interface LanePlan extends PlacedLane {
   readonly name: string;
-  readonly slots: readonly number[];
-  readonly share: number;
+}
+
+interface Layout {
+  /** The lanes that have candidates, before failing endpoints have moved. */
+  readonly occupied: readonly LanePlan[];
+  readonly plans: readonly LanePlan[];
+  /** The plans that get requests. */
+  readonly active: readonly LanePlan[];
+  readonly panic: boolean;
 }
 
 interface Lane {
@@ -47,6 +57,8 @@ export class Lanes {
   readonly #random: Random;
   readonly #options: LaneOptions;
   readonly #choosers = new Map<string, Chooser>();
+  readonly #keyed: KeyedLanes | undefined;
+  #members: readonly LaneMember[] = [];
   #lanes: readonly Lane[] = [];
   /** The candidates that receive requests, followed by the standby groups in order of priority. */
   candidateGroups: readonly (readonly number[])[] = [];
@@ -60,7 +72,13 @@ export class Lanes {
   /** The failing endpoints before the last lane, for which their own or a later lane has a working one. */
   replaceable: ReadonlySet<number> = new Set();
 
-  constructor(createChooser: () => Chooser, random: Random, options: LaneOptions) {
+  constructor(
+    createChooser: () => Chooser,
+    random: Random,
+    options: LaneOptions,
+    keyOwners: (() => KeyOwners) | undefined,
+  ) {
+    this.#keyed = keyOwners && new KeyedLanes(keyOwners);
     this.#createChooser = createChooser;
     this.#random = random;
     this.#options = options;
@@ -70,37 +88,37 @@ export class Lanes {
     return this.#lanes.length === 0;
   }
 
-  /** Picks a lane at random, weighted by share. Must not be called while `isEmpty` is true. */
-  choose(): Chooser {
+  /**
+   * Picks a lane by the key if the policy hashes, and otherwise at random. Both are weighted by
+   * share. Must not be called while `isEmpty` is true.
+   */
+  choose(key: Key | undefined): Chooser {
     const lanes = this.#lanes;
     if (lanes.length === 1) return (lanes[0] as Lane).chooser;
+    if (this.#keyed && key !== undefined) return (lanes[this.#keyed.laneOf(key)] as Lane).chooser;
     const uniform = this.#random.next();
     for (const lane of lanes) if (uniform < lane.cumulativeShare) return lane.chooser;
     return (lanes.at(-1) as Lane).chooser;
   }
 
+  /** The slot that would get the key if only these endpoints were left, or -1 without hashing. */
+  ownerAmong(key: Key, isLeft: (slot: number) => boolean): number {
+    if (!this.#keyed) return -1;
+    const members = this.#members.map((member) =>
+      isLeft(member.slot) ? member : { ...member, healthy: false, usable: false },
+    );
+    return this.#keyed.slotAmong(this.#layOut(members).active, key);
+  }
+
   /** @param retryOnly Unhealthy endpoints that do not count toward any share. */
   rebuild(members: readonly LaneMember[], retryOnly: readonly LaneMember[]): void {
-    const { overprovisioningFactor = 1.4, panicThresholdPercent = 50 } = this.#options;
-    const priorities = [...new Set(members.map(({ priority }) => priority))].sort((a, b) => a - b);
-    const groups = priorities.map((priority) => members.filter((m) => m.priority === priority));
-    const health = groups.map((group) => ({
-      healthy: group.filter((member) => member.healthy).length,
-      total: group.length,
-    }));
-    const loads = priorityLoads(health, overprovisioningFactor, panicThresholdPercent);
-    this.panic = loads.some(({ panic, percent }) => panic && percent > 0);
-    this.hasPreference = priorities.length > 1 || this.#options.localZone !== undefined;
-    const byHealth = loads.flatMap(({ percent, panic }, at) =>
-      this.#splitByZone(groups[at] as readonly LaneMember[], panic).map((plan) => ({
-        name: `${priorities[at]}/${plan.name}`,
-        slots: plan.slots,
-        share: (plan.share * percent) / 100,
-      })),
-    );
-    const failing = new Set(slotsOf(members.filter((member) => member.failing)));
-    const occupied = byHealth.filter(({ slots }) => slots.length > 0);
-    const plans = spillOver(occupied, failing, overprovisioningFactor);
+    const { panicThresholdPercent = 50, localZone } = this.#options;
+    const { occupied, plans, active, panic } = this.#layOut(members);
+    this.#members = members;
+    this.panic = panic;
+    this.hasPreference =
+      localZone !== undefined || members.some(({ priority }) => priority !== members[0]!.priority);
+    const failing = failingSlots(members);
     const lastWorking = occupied.findLastIndex(({ slots }) =>
       slots.some((slot) => !failing.has(slot)),
     );
@@ -110,31 +128,68 @@ export class Lanes {
       .flatMap(({ slots }, at) => (at <= lastWorking ? slots : []));
     const replaceable = earlier.filter((slot) => failing.has(slot));
     this.replaceable = new Set(replaceable.length <= MAX_REPLACEABLE ? replaceable : []);
-    const active = plans.filter(({ slots, share }) => slots.length > 0 && share > 0);
     const standby = plans.filter(({ share }) => share === 0).map(({ slots }) => slots);
     this.candidateGroups = [active.flatMap(({ slots }) => slots), ...standby];
     const others = panicThresholdPercent > 0 ? [...members, ...retryOnly] : [];
     const usable = slotsOf(others.filter((member) => member.usable));
     this.retrySlots = [...new Set([...this.candidateGroups.flat(), ...usable])];
     this.#activate(active);
+    this.#keyed?.update(active);
+  }
+
+  #layOut(members: readonly LaneMember[]): Layout {
+    const { overprovisioningFactor = 1.4, panicThresholdPercent = 50 } = this.#options;
+    const priorities = [...new Set(members.map(({ priority }) => priority))].sort((a, b) => a - b);
+    const groups = priorities.map((priority) => members.filter((m) => m.priority === priority));
+    const health = groups.map((group) => ({
+      healthy: group.filter((member) => member.healthy).length,
+      total: group.length,
+    }));
+    const loads = priorityLoads(health, overprovisioningFactor, panicThresholdPercent);
+    const byHealth = loads.flatMap(({ percent, panic }, at) =>
+      this.#splitByZone(groups[at] as readonly LaneMember[], panic).map((plan) => ({
+        ...plan,
+        name: `${priorities[at]}/${plan.name}`,
+        share: (plan.share * percent) / 100,
+      })),
+    );
+    const occupied = byHealth.filter(({ slots }) => slots.length > 0);
+    const plans = spillOver(occupied, failingSlots(members), overprovisioningFactor);
+    const active = plans.filter(({ slots, share }) => slots.length > 0 && share > 0);
+    return {
+      occupied,
+      plans,
+      active,
+      panic: loads.some(({ panic, percent }) => panic && percent > 0),
+    };
   }
 
   /** The local zone gets all requests while factor × healthy / total is at least 1. */
   #splitByZone(group: readonly LaneMember[], panic: boolean): readonly LanePlan[] {
-    if (panic) return [{ name: "all", slots: slotsOf(panicCandidates(group)), share: 1 }];
     const { localZone, overprovisioningFactor = 1.4 } = this.#options;
     const isLocal = ({ zone }: LaneMember): boolean => zone !== undefined && zone === localZone;
-    const candidates = group.filter(({ healthy }) => healthy);
-    const local = candidates.filter(isLocal);
-    const others = candidates.filter((member) => !isLocal(member));
-    if (local.length === 0 || others.length === 0) {
-      return [{ name: "all", slots: slotsOf(candidates), share: 1 }];
-    }
-    const total = group.filter(isLocal).length;
-    const share = Math.min(1, (overprovisioningFactor * local.length) / total);
+    const placeOf = (part: number, members: readonly LaneMember[]): Place => ({
+      id: 3 * group[0]!.priority + part,
+      members,
+    });
+    if (panic)
+      return [
+        { name: "all", place: placeOf(0, group), slots: slotsOf(panicCandidates(group)), share: 1 },
+      ];
+    const [local, others] = [true, false].map((wanted) => {
+      const members = group.filter((member) => isLocal(member) === wanted);
+      const slots = slotsOf(members.filter(({ healthy }) => healthy));
+      return { place: placeOf(wanted ? 1 : 2, members), slots };
+    }) as [Omit<PlacedLane, "share">, Omit<PlacedLane, "share">];
+    if (local.slots.length === 0) return [{ name: "all", ...others, share: 1 }];
+    if (others.slots.length === 0) return [{ name: "all", ...local, share: 1 }];
+    const share = Math.min(
+      1,
+      (overprovisioningFactor * local.slots.length) / local.place.members.length,
+    );
     return [
-      { name: "local", slots: slotsOf(local), share },
-      { name: "others", slots: slotsOf(others), share: 1 - share },
+      { name: "local", ...local, share },
+      { name: "others", ...others, share: 1 - share },
     ];
   }
 
@@ -194,6 +249,10 @@ function panicCandidates(group: readonly LaneMember[]): readonly LaneMember[] {
   const usable = group.filter((member) => member.usable);
   const reachable = usable.filter((member) => member.reachable);
   return reachable.length > 0 ? reachable : usable;
+}
+
+function failingSlots(members: readonly LaneMember[]): ReadonlySet<number> {
+  return new Set(slotsOf(members.filter(({ failing }) => failing)));
 }
 
 function slotsOf(members: readonly LaneMember[]): number[] {

@@ -97,7 +97,7 @@ const UNAVAILABLE_EJECTION_MS = 1_000;
 /** Testing a host that drops packets costs a connect timeout, so it stays ejected longer. */
 const CONNECT_TIME_FACTOR = 10;
 /** Errors on several endpoints within this time may be one burst of bad requests. */
-const BURST_MS = 1_000;
+export const BURST_MS = 1_000;
 /** By chance, failures rarely exceed their expected number by this many deviations plus the slack. */
 const CHANCE_DEVIATIONS = 4;
 const CHANCE_SLACK = 5;

@@ -1,3 +1,4 @@
+import type { Key } from "@quorate/consistent-hashing";
 import type { Random } from "@quorate/runtime";
 import type { PickContext } from "../pick.ts";
 import type { Fleet } from "./fleet.ts";
@@ -19,6 +20,14 @@ export interface Chooser {
   pick(nowMs: number, context: PickContext | undefined): number;
 }
 
+/** The hash table of a policy that picks by key. Load does not affect it. */
+export interface KeyOwners {
+  update(candidates: Candidates): void;
+  ownerOf(key: Key): number;
+  /** Skips the candidates outside `slots`. Returns -1 if none is left. */
+  ownerAmong(key: Key, slots: ReadonlySet<number>): number;
+}
+
 /** Creates a policy for one client, with that client's own source of randomness. */
 export type MakePolicy = (fleet: Fleet, random: Random) => Policy;
 
@@ -33,6 +42,8 @@ export interface Policy {
    */
   readonly followsLoad?: boolean;
   chooser(): Chooser;
+  /** Present if the policy picks by `hashKey`. */
+  readonly keyOwners?: () => KeyOwners;
   /** Called when a slot is assigned to a new endpoint. Resets the slot's statistics. */
   joined?(slot: number, nowMs: number): void;
   started?(slot: number, nowMs: number): void;

@@ -32,17 +32,23 @@ export class RetryTarget {
   /**
    * Returns the first of these that exists. All but the last are outside `exclude`.
    *
-   * 1. An available endpoint that the policy picks, starting with `drawn`.
+   * 1. An available endpoint that the policy picks, starting with `drawn`. A key goes where it
+   *    would if all others were down.
    * 2. The least busy available candidate, from another zone or priority if necessary. One that
    *    is avoided counts as busier than all others.
    * 3. The endpoint that was found unavailable longest ago, even if it is ejected or unhealthy.
    * 4. `drawn` if it is available, otherwise the same as 3 without exclusions.
    */
   choose(drawn: number, exclude: ReadonlySet<string>, nowMs: number, context: PickContext): number {
+    const key = context.hashKey ?? undefined;
+    if (key !== undefined && !this.#isPromising(drawn, exclude)) {
+      const owner = this.#lanes.ownerAmong(key, (slot) => this.#isPromising(slot, exclude));
+      if (owner >= 0) return owner;
+    }
     let slot = drawn;
     for (let draw = 0; draw < MAX_DRAWS; draw++) {
       if (this.#isPromising(slot, exclude)) return slot;
-      slot = this.#lanes.choose().pick(nowMs, context);
+      slot = this.#lanes.choose(key).pick(nowMs, context);
     }
     for (const candidates of this.#lanes.candidateGroups) {
       const best = this.#leastBusy(candidates, exclude);

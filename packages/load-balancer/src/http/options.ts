@@ -2,6 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { emitWarning } from "@quorate/runtime";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { Pool } from "undici";
+import { warnOfIgnored } from "../ignored-options.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
 import type { BalanceOptions } from "../undici/options.ts";
@@ -168,6 +169,14 @@ const DEFAULTS: Defaults = {
   upgrades: ["websocket"],
 };
 
+/** The options of a pool that the proxy sets from its own. */
+const REPLACED_POOL_OPTIONS = {
+  connectTimeout: "connectTimeoutMs",
+  headersTimeout: "headersTimeoutMs",
+  bodyTimeout: "idleTimeoutMs",
+  maxHeaderSize: "maxResponseHeaderBytes",
+};
+
 const RULES: OptionRules<ProxyHandlerOptions> = {
   forwarding: is.options<ForwardingOptions>({
     trust: is.either(is.boolean, is.function),
@@ -212,6 +221,10 @@ export function resolveOptions(options: ProxyHandlerOptions): ProxySettings {
   const given = validate.options("createProxyHandler", options, RULES);
   const { forwarding = {}, upgrades = DEFAULTS.upgrades, affinity, onError } = given;
   const { trust = false, xForwarded = true, forwarded = false, via = "quorate" } = forwarding;
+  for (const [name, own] of Object.entries(REPLACED_POOL_OPTIONS)) {
+    if (Reflect.get(given.pool ?? {}, name) !== undefined)
+      warnOfIgnored(`pool.${name}`, "in the proxy", `set ${own}`);
+  }
   return {
     ...DEFAULTS,
     ...given,
@@ -228,6 +241,11 @@ function resolveAffinity(affinity: SessionAffinity): SessionAffinity {
   if (!entries.some(([key]) => key === "cookie" || key === "header")) {
     throw new LoadBalancerError("invalid-option", "affinity must have a cookie or a header");
   }
+  const { cookie, attributes, header } = Object.fromEntries(entries);
+  if (attributes && !cookie)
+    warnOfIgnored("affinity.attributes", "without affinity.cookie", "remove it");
+  if (cookie && header)
+    warnOfIgnored("affinity.cookie", "with affinity.header", "remove one of them");
   return Object.fromEntries(entries) as SessionAffinity;
 }
 

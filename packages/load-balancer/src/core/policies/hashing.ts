@@ -3,7 +3,7 @@ import type { Random } from "@quorate/runtime";
 import type { PickContext } from "../../pick.ts";
 import { type Endpoint, weightAsCandidate } from "../../endpoint.ts";
 import type { Fleet } from "../fleet.ts";
-import type { Candidates, Chooser, Policy } from "../policy.ts";
+import type { Candidates, Chooser, KeyOwners, Policy } from "../policy.ts";
 import { WeightedRandom } from "./random.ts";
 
 /**
@@ -34,15 +34,20 @@ export class Hashing implements Policy {
   }
 
   chooser(): Chooser {
-    const keyless = new WeightedRandom(this.#fleet, this.#random).chooser();
-    const locator = this.#makeLocator();
     return this.#loadFactor === Infinity
-      ? new HashingChooser(this.#fleet, locator, keyless)
-      : new BoundedChooser(this.#fleet, locator, keyless, this.#loadFactor);
+      ? this.keyOwners()
+      : new BoundedChooser(this.#fleet, this.#makeLocator(), this.#keyless(), this.#loadFactor);
+  }
+
+  readonly keyOwners = (): KeyOwners & Chooser =>
+    new HashingChooser(this.#fleet, this.#makeLocator(), this.#keyless());
+
+  #keyless(): Chooser {
+    return new WeightedRandom(this.#fleet, this.#random).chooser();
   }
 }
 
-class HashingChooser implements Chooser {
+class HashingChooser implements Chooser, KeyOwners {
   readonly fleet: Fleet;
   readonly locator: Locator;
   readonly slotOf = new Map<string, number>();
@@ -74,11 +79,16 @@ class HashingChooser implements Chooser {
 
   pick(nowMs: number, context: PickContext | undefined): number {
     const key = context?.hashKey ?? undefined;
-    return key === undefined ? this.#keyless.pick(nowMs, undefined) : this.slotFor(key);
+    return key === undefined ? this.#keyless.pick(nowMs, undefined) : this.ownerOf(key);
   }
 
-  protected slotFor(key: Key): number {
+  ownerOf(key: Key): number {
     return this.slotOf.get(this.locator.locate(key)) as number;
+  }
+
+  ownerAmong(key: Key, slots: ReadonlySet<number>): number {
+    const name = this.locator.locateWhere(key, (id) => slots.has(this.slotOf.get(id) as number));
+    return name === undefined ? -1 : (this.slotOf.get(name) as number);
   }
 }
 
@@ -104,7 +114,7 @@ class BoundedChooser extends HashingChooser {
     for (const { weight } of this.locator.nodes()) this.#totalWeight += weight;
   }
 
-  protected override slotFor(key: Key): number {
+  override ownerOf(key: Key): number {
     this.#limitPerWeight = (this.#loadFactor * (this.fleet.totalInFlight + 1)) / this.#totalWeight;
     // The limits add up to more than the requests in flight, so some endpoint has capacity.
     return this.slotOf.get(this.locator.locateWhere(key, this.#hasCapacity) as string) as number;

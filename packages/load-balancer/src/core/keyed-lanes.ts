@@ -1,0 +1,97 @@
+import { type Key, xxh32 } from "@quorate/consistent-hashing";
+import type { KeyOwners } from "./policy.ts";
+
+/** The endpoints of one priority, inside or outside the local zone, whether or not they work. */
+export interface Place {
+  /** The same in every process. */
+  readonly id: number;
+  readonly members: readonly { readonly slot: number; readonly weight: number }[];
+}
+
+export interface PlacedLane {
+  readonly place: Place;
+  readonly slots: readonly number[];
+  readonly share: number;
+}
+
+/** A lane's chances to take a key that the earlier lanes have left. */
+interface Claim {
+  readonly place: Place;
+  readonly slots: ReadonlySet<number>;
+  /** If the key's owner in the place is in the lane. */
+  readonly ifOwned: number;
+  readonly otherwise: number;
+}
+
+/** Keeps the choice of a lane independent of a key's position in the hash tables. */
+const FIRST_SEED = 0x9e3779b1;
+
+/**
+ * Divides keys among lanes by their shares. A lane first takes the keys that its endpoints would own
+ * if the whole place worked, so an outage moves the keys of the other endpoints only if it must.
+ */
+export class KeyedLanes {
+  readonly #createOwners: () => KeyOwners;
+  /** By the ID of a place. Health does not change these tables. */
+  readonly #owners = new Map<number, { readonly table: KeyOwners; version: number }>();
+  #version = 0;
+  #claims: readonly Claim[] = [];
+
+  constructor(createOwners: () => KeyOwners) {
+    this.#createOwners = createOwners;
+  }
+
+  update(lanes: readonly PlacedLane[]): void {
+    this.#version++;
+    this.#claims = claimsOf(lanes);
+  }
+
+  /** Returns the position of the key's lane among those of `update`. */
+  laneOf(key: Key): number {
+    return this.#positionIn(this.#claims, key);
+  }
+
+  /** Returns the slot that would get the key if these were the lanes, or -1. */
+  slotAmong(lanes: readonly PlacedLane[], key: Key): number {
+    const claims = claimsOf(lanes);
+    const claim = claims[this.#positionIn(claims, key)];
+    return claim ? this.#ownersOf(claim.place).ownerAmong(key, claim.slots) : -1;
+  }
+
+  #positionIn(claims: readonly Claim[], key: Key): number {
+    for (let at = 0; at < claims.length - 1; at++) {
+      const { place, slots, ifOwned, otherwise } = claims[at] as Claim;
+      const chance = slots.has(this.#ownersOf(place).ownerOf(key)) ? ifOwned : otherwise;
+      if (xxh32(key, FIRST_SEED + place.id) < chance * 2 ** 32) return at;
+    }
+    return claims.length - 1;
+  }
+
+  #ownersOf({ id, members }: Place): KeyOwners {
+    let owners = this.#owners.get(id);
+    if (!owners) this.#owners.set(id, (owners = { table: this.#createOwners(), version: 0 }));
+    if (owners.version !== this.#version) {
+      owners.table.update({
+        slots: Int32Array.from(members, ({ slot }) => slot),
+        count: members.length,
+      });
+      owners.version = this.#version;
+    }
+    return owners.table;
+  }
+}
+
+function claimsOf(lanes: readonly PlacedLane[]): readonly Claim[] {
+  return lanes.map(({ place, slots: given, share }, at) => {
+    const slots = new Set(given);
+    const wanted = share / lanes.slice(at).reduce((sum, lane) => sum + lane.share, 0);
+    const owned =
+      weightOf(place.members.filter(({ slot }) => slots.has(slot))) / weightOf(place.members);
+    const otherwise = wanted > owned ? (wanted - owned) / (1 - owned) : 0;
+    return { place, slots, ifOwned: wanted > owned ? 1 : wanted / owned, otherwise };
+  });
+}
+
+function weightOf(members: Place["members"]): number {
+  return members.reduce((sum, { weight }) => sum + weight, 0);
+}
