@@ -3,9 +3,9 @@ import type { Outcome } from "./outcome.ts";
 
 /** Properties of a request that influence which endpoint is picked. */
 export interface PickContext {
-  /** The key for `ring-hash`, `maglev` and `bounded-load`. Without it, they pick at random. */
+  /** The key for `ring-hash`, `maglev` and `bounded-load`. Without it, they pick at random. Other policies ignore it, with a warning. */
   readonly hashKey?: string | Uint8Array;
-  /** The endpoint ID of a sticky session. It is picked if it is healthy and not excluded. */
+  /** The endpoint ID of a sticky session. It is picked unless it is unhealthy, excluded, or avoided for lasting failures. */
   readonly affinity?: string;
   /** The priority for load shedding: a non-negative integer, where 0 is the most important. */
   readonly priority?: number;

@@ -10,7 +10,7 @@ import {
   randomTraffic,
   simulateTraffic,
 } from "./mixed-traffic.ts";
-import { judgePreferences } from "./preferences.ts";
+import { judgeAffinity, judgePreferences } from "./preferences.ts";
 
 const SEEDS = Number(process.env.MIXED_TRAFFIC_SEEDS ?? 50);
 const FIRST_SEED = Number(process.env.MIXED_TRAFFIC_FIRST_SEED ?? 1);
@@ -81,6 +81,20 @@ it("zones and priorities rarely cost availability, and keep their traffic while 
   const judged = runs.filter(({ missed }) => missed.failures !== undefined);
   const excess = judged.reduce((sum, run) => sum + run.ours.failedShare - run.plain.failedShare, 0);
   expect(excess / judged.length).toBeLessThan(FAILURE_TOLERANCE);
+}, 900_000);
+
+/** Sessions stay on a failing server for a second, and on a hung one until its first timeouts. */
+const AFFINITY_MISS_RATE = 0.03;
+
+it("sessions rarely cost availability, under any policy", () => {
+  const seeds = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at);
+  const runs = seeds.map((seed) => ({ seed, ...judgeAffinity(seed) }));
+  const expected =
+    AFFINITY_MISS_RATE * runs.filter(({ isMissed }) => isMissed !== undefined).length;
+  const misses = runs.filter(({ isMissed }) => isMissed).map(({ seed }) => seed);
+  expect(misses.length, `seeds ${misses.join(", ")}`).toBeLessThanOrEqual(
+    expected + 3 * Math.sqrt(expected),
+  );
 }, 900_000);
 
 const THREE_HEALTHY: MixedTraffic = {

@@ -176,11 +176,15 @@ export class Lanes {
       return [
         { name: "all", place: placeOf(0, group), slots: slotsOf(panicCandidates(group)), share: 1 },
       ];
-    const [local, others] = [true, false].map((wanted) => {
-      const members = group.filter((member) => isLocal(member) === wanted);
-      const slots = slotsOf(members.filter(({ healthy }) => healthy));
-      return { place: placeOf(wanted ? 1 : 2, members), slots };
-    }) as [Omit<PlacedLane, "share">, Omit<PlacedLane, "share">];
+    const partOf = (part: number, members: readonly LaneMember[]): Omit<PlacedLane, "share"> => ({
+      place: placeOf(part, members),
+      slots: slotsOf(members.filter(({ healthy }) => healthy)),
+    });
+    const local = partOf(1, group.filter(isLocal));
+    const others = partOf(
+      2,
+      group.filter((member) => !isLocal(member)),
+    );
     if (local.slots.length === 0) return [{ name: "all", ...others, share: 1 }];
     if (others.slots.length === 0) return [{ name: "all", ...local, share: 1 }];
     const share = Math.min(

@@ -16,7 +16,7 @@ import {
   writeHead,
 } from "./response-headers.ts";
 import type { CookieAffinity } from "./session-affinity.ts";
-import { hasStubSocket, onceClosed } from "./stub-socket.ts";
+import { hasStubSocket, isInjected, onceClosed } from "./hosts.ts";
 import { connectTunnel } from "./tunnel.ts";
 import type { UpgradeOffer } from "./upgrade.ts";
 
@@ -130,7 +130,7 @@ export class Exchange implements RawHandler {
     this.#forwardsTrailers =
       this.#options.acceptsTrailers && mayHaveTrailers(this.#request, raw, status);
     // Fastify's `inject` collects a plain body, which serverless-http would then parse as chunks.
-    if (!(this.#request instanceof IncomingMessage)) response.useChunkedEncodingByDefault = false;
+    if (isInjected(this.#request)) response.useChunkedEncodingByDefault = false;
     this.#writeHead(status, statusText, raw);
     this.#resume = resume;
     this.#flushesChunks =

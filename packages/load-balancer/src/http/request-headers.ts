@@ -1,7 +1,8 @@
-import { IncomingMessage, validateHeaderName, validateHeaderValue } from "node:http";
+import { type IncomingMessage, validateHeaderName, validateHeaderValue } from "node:http";
 import { RefusedRequest } from "./error-response.ts";
 import { addForwarding, type ClientClaims, isClaim } from "./forwarding.ts";
 import { connectionOptions, HOP_BY_HOP, withoutHeaders } from "./hop-by-hop.ts";
+import { isInjected, lacksRawHeaders } from "./hosts.ts";
 import type { ProxySettings } from "./options.ts";
 import { targetHost } from "./request-target.ts";
 import { headerValues } from "./response-headers.ts";
@@ -77,14 +78,13 @@ export function parseClientHead(request: IncomingMessage): ClientHead {
         break;
     }
   }
-  // A serverless adapter fills only `headers`.
-  const isAdapted = rawHeaders.length === 0;
+  const isAdapted = lacksRawHeaders(request);
   if (isAdapted) length = headers["content-length"]?.toString();
   const authority = targetHost(request) ?? (isAdapted ? headers.host : undefined);
   if (authority !== undefined) host = validHost(authority);
   const contentLength = parseLength(length, coding);
   // Fastify's `inject` announces no streamed body.
-  const mayStream = !(request instanceof IncomingMessage) && /^(POST|PUT|PATCH)$/.test(method);
+  const mayStream = isInjected(request) && /^(POST|PUT|PATCH)$/.test(method);
   const hasBody =
     contentLength === undefined ? coding !== undefined || mayStream : contentLength > 0;
   return { positions, host, hopByHop, hasBody, contentLength, acceptsTrailers };

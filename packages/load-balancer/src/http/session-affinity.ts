@@ -8,9 +8,9 @@ import type { PickContext } from "../pick.ts";
  * Sticky sessions, by cookie or by header.
  *
  * - `cookie`: the proxy sets this cookie to a digest of the endpoint's ID, so clients do not see
- *   the ID itself. If the endpoint becomes unhealthy, the session moves to another one.
+ *   the ID itself. If the endpoint becomes unhealthy or keeps failing, the session moves to another one.
  * - `header`: the header's value is the hash key for the ring hash, Maglev and bounded-load
- *   policies.
+ *   policies. Other policies ignore it, with a warning.
  */
 export type SessionAffinity =
   | {

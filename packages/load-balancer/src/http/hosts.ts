@@ -1,4 +1,15 @@
-import type { ServerResponse } from "node:http";
+/** Recognizes the hosts that call the proxy without a real connection. They can be combined. */
+import { IncomingMessage, type ServerResponse } from "node:http";
+
+/** Whether the request comes from Fastify's `inject`. */
+export function isInjected(request: object): boolean {
+  return !(request instanceof IncomingMessage);
+}
+
+/** Whether a serverless adapter has made the request, and filled only its `headers`. */
+export function lacksRawHeaders({ rawHeaders }: IncomingMessage): boolean {
+  return rawHeaders.length === 0;
+}
 
 /** Whether a serverless adapter collects this response, with a socket that is not a stream. */
 export function hasStubSocket({ socket }: ServerResponse): boolean {

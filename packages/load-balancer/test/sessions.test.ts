@@ -1,0 +1,36 @@
+import { expect, it } from "vitest";
+import { type MixedTraffic, simulateTraffic } from "./mixed-traffic.ts";
+
+/** 1,000 users with a session each, on six servers of which the first `broken` fail for a while. */
+function outage(broken: number, forMs: number, hasStandbys: boolean): MixedTraffic {
+  const servers = [0, 1, 2, 3, 4, 5];
+  return {
+    faults: servers.map((at) => (at < broken ? "other protocol" : undefined)),
+    places: servers.map((at) => ({ priority: hasStandbys && at >= 3 ? 1 : 0 })),
+    clients: 1,
+    requestsPerSecond: 200,
+    load: 0.3,
+    routes: {},
+    idempotent: false,
+    durationMs: 40_000,
+    faultsUntilMs: 10_000 + forMs,
+    stickyShare: 1,
+  };
+}
+
+it.each([true, false])(
+  "sessions leave servers that keep failing, once (standbys: %s)",
+  (standbys) => {
+    const { failedShare, moves } = simulateTraffic(outage(3, 20_000, standbys), "adaptive", 1);
+    expect(failedShare).toBeLessThan(0.05);
+    expect(moves).toBeLessThanOrEqual(standbys ? 1_000 : 600);
+  },
+);
+
+it.each([
+  ["three servers fail for 0.3 s", 3, 300],
+  ["all servers fail for 3 s", 6, 3_000],
+])("sessions stay if %s", (_, broken, forMs) => {
+  for (const standbys of [true, false])
+    expect(simulateTraffic(outage(broken, forMs, standbys), "adaptive", 1).moves).toBeLessThan(20);
+});
