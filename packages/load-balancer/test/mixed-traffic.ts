@@ -55,6 +55,7 @@ export interface Experience {
   readonly finalStandbyShare: number;
   /** How often a session has changed its server. */
   readonly moves: number;
+  readonly movedSessions: number;
 }
 
 interface Request {
@@ -149,7 +150,8 @@ class Run {
   readonly #keyRandom: Random;
   #nowMs = 0;
   #failed = 0;
-  #moves = 0;
+  /** The key of each session that has moved, once for each move. */
+  readonly #moves: number[] = [];
   #idleMs = 0;
 
   constructor(traffic: MixedTraffic, kind: PolicyName, random: Random) {
@@ -204,7 +206,8 @@ class Run {
       lowestShare,
       standbyShare: this.#standbyShare(0),
       finalStandbyShare: this.#standbyShare(this.#durationMs - FINAL_MS),
-      moves: this.#moves,
+      moves: this.#moves.length,
+      movedSessions: new Set(this.#moves).size,
     };
   }
 
@@ -284,7 +287,7 @@ class Run {
       if (isStream) core.fleet.countStream(server, -1);
       core.finish(server, this.#nowMs, firstByteMs, result, false, startedAtMs, isRetry);
       if (key < stickyShare * KEYS && isResponse(result)) {
-        if ((this.#sessions.get(key) ?? `${server}`) !== `${server}`) this.#moves++;
+        if ((this.#sessions.get(key) ?? `${server}`) !== `${server}`) this.#moves.push(key);
         this.#sessions.set(key, `${server}`);
       }
       const isRetried = this.#traffic.idempotent && !isResponse(result) && result !== "cancelled";

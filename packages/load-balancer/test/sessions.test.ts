@@ -21,9 +21,13 @@ function outage(broken: number, forMs: number, hasStandbys: boolean): MixedTraff
 it.each([true, false])(
   "sessions leave servers that keep failing, once (standbys: %s)",
   (standbys) => {
-    const { failedShare, moves } = simulateTraffic(outage(3, 20_000, standbys), "adaptive", 1);
+    const { failedShare, moves, movedSessions } = simulateTraffic(
+      outage(3, 20_000, standbys),
+      "adaptive",
+      1,
+    );
     expect(failedShare).toBeLessThan(0.05);
-    expect(moves).toBeLessThanOrEqual(standbys ? 1_000 : 600);
+    expect(moves).toBe(movedSessions);
   },
 );
 
