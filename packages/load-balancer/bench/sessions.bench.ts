@@ -116,7 +116,7 @@ export default defineBench(async (options) => {
         return { value: (await all)[at]![unit] };
       },
     ]);
-    const work = { case: `rolling restart, ${unit}`, unit, ours: ours![1] };
+    const work = { case: `users during restarts, ${unit}`, unit, ours: ours![1] };
     rows.push(
       await measured({ ...options, runs: 1 }, { ...work, peers: Object.fromEntries(peers) }),
     );

@@ -270,7 +270,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   #open(context: PickContext | undefined, queueMs: number): OpenPick {
     const nowMs = this.clock.now();
     this.attempts.picked(nowMs);
-    if (context?.hashKey) this.#ignored.keyed(this.#core.policy.keyOwners !== undefined);
+    if (context?.hashKey) this.#ignored.keyed(this.#core.policy.hashes === true);
     let slot: number;
     try {
       slot = this.#core.pick(nowMs, context);

@@ -4,7 +4,12 @@ import type { PolicyName } from "./core/policy-options.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { CheckedOptions } from "./options.ts";
 
-const UNWEIGHTED: readonly PolicyName[] = ["round-robin", "random"];
+/** The policies that ignore weights, each with the closest one that does not. */
+const WEIGHTED_FOR: Partial<Record<PolicyName, PolicyName>> = {
+  "round-robin": "weighted-round-robin",
+  random: "weighted-random",
+  prequal: "adaptive",
+};
 
 export function warnOfIgnored(option: string, reason: string, remedy: string): void {
   emitWarning("QUORATE_IGNORED_OPTION", `${option} has no effect ${reason}; ${remedy}`);
@@ -26,9 +31,12 @@ export class IgnoredOptions {
     const { limit, adaptive }: { limit?: number; adaptive?: object } = concurrency ?? {};
     if (limit !== undefined && adaptive)
       warnOfIgnored("concurrency.adaptive", "with concurrency.limit", "remove one of them");
-    if (hedge && retry?.maxAttempts === 1)
-      warnOfIgnored("hedge", "with retry.maxAttempts: 1", "allow at least two attempts");
-    if (slowStart && UNWEIGHTED.includes(policy.kind)) this.#warnOfUnweighted("slowStart");
+    const retrying = { hedge, "retry.backoffMs": retry?.backoffMs };
+    for (const [name, value] of Object.entries(
+      retry?.maxAttempts === 1 && !retry.maxFailovers ? retrying : {},
+    ))
+      if (value) warnOfIgnored(name, "with retry.maxAttempts: 1", "allow at least two attempts");
+    if (slowStart && WEIGHTED_FOR[policy.kind]) this.#warnOfUnweighted("slowStart");
     const { maxEjectionPercent, ...others } = outlierDetection || {};
     if (maxEjectionPercent === 0 && Object.values(others).some(Boolean))
       warnOfIgnored(
@@ -59,7 +67,7 @@ export class IgnoredOptions {
   }
 
   updated(endpoints: readonly Endpoint[]): void {
-    if (this.#hasSeenWeights || !UNWEIGHTED.includes(this.#options.policy.kind)) return;
+    if (this.#hasSeenWeights || !WEIGHTED_FOR[this.#options.policy.kind]) return;
     // Weight 0 drains an endpoint under every policy, and priorities are never compared by weight.
     const weights = new Map<number, number>();
     for (const { weight = 1, priority = 0 } of endpoints.filter((one) => one.weight !== 0)) {
@@ -71,6 +79,6 @@ export class IgnoredOptions {
 
   #warnOfUnweighted(option: string): void {
     const { kind } = this.#options.policy;
-    warnOfIgnored(option, `with the policy ${kind}`, `use "weighted-${kind}"`);
+    warnOfIgnored(option, `with the policy ${kind}`, `use "${WEIGHTED_FOR[kind]}"`);
   }
 }

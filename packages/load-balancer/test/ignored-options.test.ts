@@ -38,7 +38,9 @@ it.each([
   ["shedAbove", { shedAbove: [1, 0.5] }],
   ["concurrency.adaptive", { concurrency: { limit: 5, adaptive: {} } }],
   ["hedge", { hedge: {}, retry: { maxAttempts: 1 } }],
+  ["retry.backoffMs", { retry: { maxAttempts: 1, backoffMs: 5 } }],
   ["slowStart", { slowStart, policy: "random" }],
+  ["slowStart", { slowStart, policy: "prequal" }],
   ["slowStart", { slowStart, policy: "maglev" }, { hashKey: "room" }],
   ["an endpoint's weight", { endpoints: weighted, policy: "round-robin" }],
   [

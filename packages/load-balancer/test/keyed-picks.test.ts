@@ -30,8 +30,12 @@ function randomFleet(seed: number) {
 }
 
 /** One process's balancer. Each has the endpoints in another order, and other random numbers. */
-function startProcess(kind, { random, endpoints, down }: ReturnType<typeof randomFleet>) {
-  const options = { policy: { kind }, localZone: "near" };
+function startProcess(
+  kind,
+  { random, endpoints, down }: ReturnType<typeof randomFleet>,
+  more = {},
+) {
+  const options = { policy: { kind }, localZone: "near", ...more };
   const core = new BalancerCore(options, seededRandom(`${random.next()}`), () => {}, 0);
   core.update(shuffled(random, endpoints), 0);
   const setHealth = (id, isHealthy) => core.checked(core.fleet.slotOf(id), isHealthy, 0, "");
@@ -102,6 +106,57 @@ describe.each(["ring-hash", "maglev", "bounded-load"])("%s", { timeout: 1_000 * 
     }),
   );
 
+  it(
+    "a retry prefers a healthy server, and after an error one in the key's place",
+    forEachSeed((fleet, seed) => {
+      const { core, owners, retry } = startProcess(kind, fleet);
+      const healthy = fleet.endpoints
+        .filter(({ id }) => !fleet.down.includes(id))
+        .map(({ id }) => id);
+      const firsts = owners().slice(0, 40);
+      if (core.panic || healthy.length < 2) return;
+      for (const [at, owner] of firsts.entries()) {
+        const near = healthy.filter((id) => id !== owner && id[0] === owner[0]);
+        expect(near.length > 0 ? near : healthy, seed).toContain(retry(KEYS[at], owner));
+      }
+      const slot = core.fleet.slotOf(firsts[0]);
+      core.fleet.begin(slot);
+      core.finish(slot, 0, 0, "refused", false, 0);
+      for (const key of KEYS.slice(0, 40)) expect(healthy, seed).toContain(retry(key, firsts[0]));
+    }),
+  );
+
+  it(
+    "after a change of the endpoints, a process in slow start agrees with a new one",
+    forEachSeed((fleet, seed) => {
+      const down = [...fleet.down, fleet.victim];
+      const added = { ...fleet.endpoints[0], id: "0-new" };
+      const endpoints = [...fleet.endpoints, added];
+      const old = startProcess(kind, { ...fleet, down }, { slowStart: { windowMs: 1e6 } });
+      old.owners();
+      old.core.update(endpoints, 0);
+      expect(old.owners(), seed).toEqual(
+        startProcess(kind, { ...fleet, endpoints, down }).owners(),
+      );
+    }),
+  );
+
+  it("three places that each lack servers get their shares of the keys", () => {
+    const endpoints = [0, 1, 2].flatMap((priority) =>
+      [0, 1, 2, 3, 4].map((at) => ({
+        id: `${priority}-${at}`,
+        host: "simulated",
+        port: 1,
+        priority,
+      })),
+    );
+    const down = endpoints.filter(({ id }) => id[0] !== "2" && id[2] > "1").map(({ id }) => id);
+    down.push("0-1");
+    const owners = startProcess(kind, { ...randomFleet(1), endpoints, down }).owners();
+    for (const [priority, share] of [0.28, 0.56, 0.16].entries())
+      expect(shareOf(owners, (id) => id[0] === `${priority}`)).toBeCloseTo(share, 1);
+  });
+
   it("without a preference, keys go to their owners among the healthy servers", () => {
     const endpoints = ["a", "b", "c", "d"].map((id) => ({
       id,
@@ -117,12 +172,15 @@ describe.each(["ring-hash", "maglev", "bounded-load"])("%s", { timeout: 1_000 * 
 });
 
 it(
-  "on a ring, a retry goes to the server that gets the key once its owner is down",
+  "on a ring, a retry after a refusal goes to the server that gets the key once its owner is down",
   { timeout: 1_000 * SEEDS },
   forEachSeed((fleet, seed) => {
     const { core, owners, retry, setHealth } = startProcess("ring-hash", fleet);
     const before = owners();
     const moved = KEYS.flatMap((key, at) => (before[at] === fleet.victim ? [at] : [])).slice(0, 50);
+    const slot = core.fleet.slotOf(fleet.victim);
+    core.fleet.begin(slot);
+    core.finish(slot, 0, 0, "refused", false, 0);
     const retried = moved.map((at) => retry(KEYS[at], fleet.victim));
     setHealth(fleet.victim, false);
     const after = owners();
@@ -130,3 +188,11 @@ it(
     if (!core.panic) expect(retried, seed).toEqual(moved.map((at) => after[at]));
   }),
 );
+
+it("the retries of a hot key respect the bound on loads", () => {
+  const endpoints = "abcdefghij".split("").map((id) => ({ id, host: "simulated", port: 1 }));
+  const { core, locate } = startProcess("bounded-load", { ...randomFleet(1), endpoints, down: [] });
+  const context = { hashKey: "hot", exclude: new Set([locate({ hashKey: "hot" })]) };
+  for (let retry = 0; retry < 200; retry++) core.pick(0, context);
+  expect(Math.max(...core.fleet.inFlight)).toBeLessThanOrEqual(25);
+});

@@ -83,8 +83,11 @@ it("zones and priorities rarely cost availability, and keep their traffic while 
   expect(excess / judged.length).toBeLessThan(FAILURE_TOLERANCE);
 }, 900_000);
 
-/** Sessions stay on a failing server for a second, and on a hung one until its first timeouts. */
-const AFFINITY_MISS_RATE = 0.03;
+/**
+ * Sessions stay on a failing server for a second, and on a hung one until its first timeouts. A
+ * policy that does not follow load keeps them until the server is ejected.
+ */
+const AFFINITY_MISS_RATE = 0.05;
 
 it("sessions rarely cost availability, under any policy", () => {
   const seeds = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at);

@@ -89,15 +89,20 @@ export class BalancerCore {
       chooser,
       new BufferedRandom(random.fork("lanes")),
       options,
-      this.policy.keyOwners,
+      this.policy.hashes === true,
     );
     this.#retryTarget = new RetryTarget(this.#lanes, this.fleet, this.#members, this.avoidance);
     const { outlierDetection = {} } = options;
     if (outlierDetection !== false) {
       if (outlierDetection.maxEjectionPercent !== 0) {
-        this.#streaks = new FailureStreaks(outlierDetection, this.avoidance, () => {
-          this.#dirty ||= this.#lanes.hasPreference;
-        });
+        this.#streaks = new FailureStreaks(
+          outlierDetection,
+          this.avoidance,
+          () => {
+            this.#dirty ||= this.#lanes.hasPreference;
+          },
+          (slot) => this.#lanes.replaceable.has(slot),
+        );
       }
       this.#outliers = new OutlierDetector(
         outlierDetection,

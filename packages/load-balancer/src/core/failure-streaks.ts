@@ -5,11 +5,13 @@ import {
   CHANCE_OF_STREAK,
   type OutlierOptions,
 } from "./outlier-detector.ts";
-import type { Result } from "./result.ts";
+import { isResponse, type Result } from "./result.ts";
 import { SharedFailures } from "./shared-failures.ts";
 
 /** Lower than for an ejection, because the endpoint stays in use, and one success undoes it. */
 const MIN_STREAK = 3;
+/** A 4xx status may be one user's, and must not move the other sessions of a quiet endpoint. */
+const MIN_STREAK_OF_4XX = 15;
 /** With up to this many streaks, each change is announced at once. */
 const FEW_STREAKS = 10;
 
@@ -19,8 +21,11 @@ interface Streak {
   readonly sinceMs: number;
   lastAtMs: number;
   isFailing: boolean;
-  /** Whether it has continued for `BURST_MS` while another endpoint has served. */
+  /** Whether it has continued for `BURST_MS`, and whether another endpoint has served that late. */
   hasLasted: boolean;
+  isOwn: boolean;
+  /** Whether a standby seemed to work at its last failure. */
+  hadStandby: boolean;
 }
 
 /**
@@ -31,6 +36,7 @@ export class FailureStreaks {
   readonly #options: OutlierOptions;
   readonly #avoidance: Avoidance | undefined;
   readonly #onChange: () => void;
+  readonly #isReplaceable: (slot: number) => boolean;
   readonly #streaks = new Map<number, Streak>();
   readonly #shared = new SharedFailures();
   /** The failures since the last success on any endpoint. */
@@ -40,7 +46,13 @@ export class FailureStreaks {
   /** The changes that `onChange` has not announced, and the failures since. */
   #unannounced = 0;
 
-  constructor(options: OutlierOptions, avoidance: Avoidance | undefined, onChange: () => void) {
+  constructor(
+    options: OutlierOptions,
+    avoidance: Avoidance | undefined,
+    onChange: () => void,
+    isReplaceable: (slot: number) => boolean,
+  ) {
+    this.#isReplaceable = isReplaceable;
     this.#options = options;
     this.#avoidance = avoidance;
     this.#onChange = onChange;
@@ -53,7 +65,9 @@ export class FailureStreaks {
   /** Whether the endpoint is avoided for more than a blip, or an outage that all endpoints share. */
   losesSessions(slot: number): boolean {
     const streak = this.#streaks.get(slot);
-    return streak !== undefined && streak.isFailing && streak.hasLasted && this.#isAvoided(slot);
+    if (!streak?.isFailing || !streak.hasLasted || !this.#isAvoided(slot)) return false;
+    // An idle standby cannot show that it serves until some sessions try it.
+    return streak.isOwn || (streak.hadStandby && this.#isReplaceable(slot));
   }
 
   /** Records the outcome of a first attempt. Unavailability is left to ejection. */
@@ -61,7 +75,7 @@ export class FailureStreaks {
     // Only a comparison with the other endpoints shows whether these are the endpoint's fault.
     const isAmbiguous = result === "rejected" || result === "cancelled";
     if (result === "failure" || result === "throttled" || (isAmbiguous && this.#isAvoided(slot))) {
-      this.#failed(slot, nowMs, startedAtMs);
+      this.#failed(slot, nowMs, startedAtMs, isResponse(result));
     } else if (result === "success" || result === "rejected") {
       // Where 404 is a common response, a streak of them proves little.
       this.#shared.record(slot, result === "rejected");
@@ -86,15 +100,20 @@ export class FailureStreaks {
     this.#end(slot);
   }
 
-  #failed(slot: number, nowMs: number, startedAtMs: number): void {
+  #failed(slot: number, nowMs: number, startedAtMs: number, is4xx: boolean): void {
     const own = this.#streaks.get(slot) ?? {
       length: 0,
       sinceMs: startedAtMs,
       lastAtMs: nowMs,
       isFailing: false,
       hasLasted: false,
+      isOwn: false,
+      hadStandby: false,
     };
-    own.hasLasted ||= Math.min(startedAtMs, this.#lastServedMs) - own.sinceMs >= BURST_MS;
+    own.hasLasted ||=
+      startedAtMs - own.sinceMs >= BURST_MS && (!is4xx || own.length >= MIN_STREAK_OF_4XX);
+    own.hadStandby = this.#isReplaceable(slot);
+    own.isOwn ||= this.#lastServedMs - own.sinceMs >= BURST_MS;
     this.#streaks.set(slot, own);
     this.#shared.record(slot, true);
     own.length++;

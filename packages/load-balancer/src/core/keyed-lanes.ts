@@ -1,5 +1,5 @@
 import { type Key, xxh32 } from "@quorate/consistent-hashing";
-import type { KeyOwners } from "./policy.ts";
+import type { KeyedChooser } from "./policy.ts";
 
 /** The endpoints of one priority, inside or outside the local zone, whether or not they work. */
 export interface Place {
@@ -31,13 +31,13 @@ const FIRST_SEED = 0x9e3779b1;
  * if the whole place worked, so an outage moves the keys of the other endpoints only if it must.
  */
 export class KeyedLanes {
-  readonly #createOwners: () => KeyOwners;
+  readonly #createOwners: () => KeyedChooser;
   /** By the ID of a place. Health does not change these tables. */
-  readonly #owners = new Map<number, { readonly table: KeyOwners; version: number }>();
+  readonly #owners = new Map<number, { readonly table: KeyedChooser; version: number }>();
   #version = 0;
   #claims: readonly Claim[] = [];
 
-  constructor(createOwners: () => KeyOwners) {
+  constructor(createOwners: () => KeyedChooser) {
     this.#createOwners = createOwners;
   }
 
@@ -51,23 +51,21 @@ export class KeyedLanes {
     return this.#positionIn(this.#claims, key);
   }
 
-  /** Returns the slot that would get the key if these were the lanes, or -1. */
-  slotAmong(lanes: readonly PlacedLane[], key: Key): number {
-    const claims = claimsOf(lanes);
-    const claim = claims[this.#positionIn(claims, key)];
-    return claim ? this.#ownersOf(claim.place).ownerAmong(key, claim.slots) : -1;
+  /** Returns the lane that would get the key if these were the lanes. */
+  laneAmong<Lane extends PlacedLane>(lanes: readonly Lane[], key: Key): Lane | undefined {
+    return lanes[this.#positionIn(claimsOf(lanes), key)];
   }
 
   #positionIn(claims: readonly Claim[], key: Key): number {
     for (let at = 0; at < claims.length - 1; at++) {
       const { place, slots, ifOwned, otherwise } = claims[at] as Claim;
-      const chance = slots.has(this.#ownersOf(place).ownerOf(key)) ? ifOwned : otherwise;
+      const chance = slots.has(this.tableOf(place).ownerOf(key)) ? ifOwned : otherwise;
       if (xxh32(key, FIRST_SEED + place.id) < chance * 2 ** 32) return at;
     }
     return claims.length - 1;
   }
 
-  #ownersOf({ id, members }: Place): KeyOwners {
+  tableOf({ id, members }: Place): KeyedChooser {
     let owners = this.#owners.get(id);
     if (!owners) this.#owners.set(id, (owners = { table: this.#createOwners(), version: 0 }));
     if (owners.version !== this.#version) {

@@ -1,7 +1,7 @@
 import type { Key } from "@quorate/consistent-hashing";
 import type { Random } from "@quorate/runtime";
 import { KeyedLanes, type Place, type PlacedLane } from "./keyed-lanes.ts";
-import type { Chooser, KeyOwners } from "./policy.ts";
+import type { Chooser, KeyedChooser } from "./policy.ts";
 import { priorityLoads } from "./priority-loads.ts";
 
 /** The options that divide requests among priorities and zones. See `LoadBalancerOptions`. */
@@ -40,6 +40,7 @@ interface Layout {
 }
 
 interface Lane {
+  readonly name: string;
   readonly chooser: Chooser;
   /** The sum of the shares of this lane and all earlier ones, from 0 to 1. */
   readonly cumulativeShare: number;
@@ -72,13 +73,8 @@ export class Lanes {
   /** The failing endpoints before the last lane, for which their own or a later lane has a working one. */
   replaceable: ReadonlySet<number> = new Set();
 
-  constructor(
-    createChooser: () => Chooser,
-    random: Random,
-    options: LaneOptions,
-    keyOwners: (() => KeyOwners) | undefined,
-  ) {
-    this.#keyed = keyOwners && new KeyedLanes(keyOwners);
+  constructor(createChooser: () => Chooser, random: Random, options: LaneOptions, hashes: boolean) {
+    this.#keyed = hashes ? new KeyedLanes(createChooser as () => KeyedChooser) : undefined;
     this.#createChooser = createChooser;
     this.#random = random;
     this.#options = options;
@@ -101,13 +97,31 @@ export class Lanes {
     return (lanes.at(-1) as Lane).chooser;
   }
 
-  /** The slot that would get the key if only these endpoints were left, or -1 without hashing. */
-  ownerAmong(key: Key, isLeft: (slot: number) => boolean): number {
-    if (!this.#keyed) return -1;
+  get hashes(): boolean {
+    return this.#keyed !== undefined;
+  }
+
+  /** Returns an accepted slot from the key's lane, or -1. The policy must hash. */
+  pickAmong(key: Key, accepts: (slot: number) => boolean): number {
+    return (this.choose(key) as KeyedChooser).pickAmong(key, accepts);
+  }
+
+  /** Same as `pickAmong`, in the lane that the key would have if these slots were ejected. */
+  pickWithout(down: readonly number[], key: Key, accepts: (slot: number) => boolean): number {
+    // The outage is not certain yet, so it must not bring in unhealthy endpoints through panic mode.
     const members = this.#members.map((member) =>
-      isLeft(member.slot) ? member : { ...member, healthy: false, usable: false },
+      down.includes(member.slot) || !(member.healthy || this.panic)
+        ? { ...member, healthy: false, usable: false }
+        : member,
     );
-    return this.#keyed.slotAmong(this.#layOut(members).active, key);
+    const plan = this.#keyed!.laneAmong(this.#layOut(members).active, key);
+    if (!plan) return -1;
+    const slots = new Set(plan.slots);
+    const current = this.#lanes.find(({ name }) => name === plan.name)?.chooser as
+      | KeyedChooser
+      | undefined;
+    const table = current ?? this.#keyed!.tableOf(plan.place);
+    return table.pickAmong(key, (slot) => slots.has(slot) && accepts(slot));
   }
 
   /** @param retryOnly Unhealthy endpoints that do not count toward any share. */
@@ -206,7 +220,7 @@ export class Lanes {
       if (chooser === undefined) this.#choosers.set(name, (chooser = this.#createChooser()));
       chooser.update({ slots: Int32Array.from(slots), count: slots.length });
       cumulativeShare += share / total;
-      return { chooser, cumulativeShare };
+      return { name, chooser, cumulativeShare };
     });
   }
 }

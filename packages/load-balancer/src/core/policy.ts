@@ -20,12 +20,12 @@ export interface Chooser {
   pick(nowMs: number, context: PickContext | undefined): number;
 }
 
-/** The hash table of a policy that picks by key. Load does not affect it. */
-export interface KeyOwners {
-  update(candidates: Candidates): void;
+/** The chooser of a policy that picks by key. */
+export interface KeyedChooser extends Chooser {
+  /** Load does not affect the owner. */
   ownerOf(key: Key): number;
-  /** Skips the candidates outside `slots`. Returns -1 if none is left. */
-  ownerAmong(key: Key, slots: ReadonlySet<number>): number;
+  /** Same as `pick`, but skips the candidates that are not accepted. Returns -1 if none is left. */
+  pickAmong(key: Key, accepts: (slot: number) => boolean): number;
 }
 
 /** Creates a policy for one client, with that client's own source of randomness. */
@@ -42,8 +42,8 @@ export interface Policy {
    */
   readonly followsLoad?: boolean;
   chooser(): Chooser;
-  /** Present if the policy picks by `hashKey`. */
-  readonly keyOwners?: () => KeyOwners;
+  /** Whether the policy picks by `hashKey`. Each of its choosers is then a `KeyedChooser`. */
+  readonly hashes?: boolean;
   /** Called when a slot is assigned to a new endpoint. Resets the slot's statistics. */
   joined?(slot: number, nowMs: number): void;
   started?(slot: number, nowMs: number): void;

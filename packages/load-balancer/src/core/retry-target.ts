@@ -1,3 +1,4 @@
+import { type Key, xxh32 } from "@quorate/consistent-hashing";
 import type { PickContext } from "../pick.ts";
 import type { Avoidance } from "./avoidance.ts";
 import type { Fleet } from "./fleet.ts";
@@ -32,26 +33,20 @@ export class RetryTarget {
   /**
    * Returns the first of these that exists. All but the last are outside `exclude`.
    *
-   * 1. An available endpoint that the policy picks, starting with `drawn`. A key goes where it
-   *    would if all others were down.
+   * 1. An available endpoint that the policy picks, starting with `drawn`.
    * 2. The least busy available candidate, from another zone or priority if necessary. One that
-   *    is avoided counts as busier than all others.
+   *    is avoided counts as busier than all others. With a key, a hash takes the place of load.
    * 3. The endpoint that was found unavailable longest ago, even if it is ejected or unhealthy.
    * 4. `drawn` if it is available, otherwise the same as 3 without exclusions.
    */
   choose(drawn: number, exclude: ReadonlySet<string>, nowMs: number, context: PickContext): number {
-    const key = context.hashKey ?? undefined;
-    if (key !== undefined && !this.#isPromising(drawn, exclude)) {
-      const owner = this.#lanes.ownerAmong(key, (slot) => this.#isPromising(slot, exclude));
-      if (owner >= 0) return owner;
-    }
-    let slot = drawn;
-    for (let draw = 0; draw < MAX_DRAWS; draw++) {
-      if (this.#isPromising(slot, exclude)) return slot;
-      slot = this.#lanes.choose(key).pick(nowMs, context);
-    }
+    if (this.#isPromising(drawn, exclude)) return drawn;
+    const key = this.#lanes.hashes ? (context.hashKey ?? undefined) : undefined;
+    const next =
+      key === undefined ? this.#redraw(exclude, nowMs, context) : this.#nextForKey(key, exclude);
+    if (next >= 0) return next;
     for (const candidates of this.#lanes.candidateGroups) {
-      const best = this.#leastBusy(candidates, exclude);
+      const best = this.#leastBusy(candidates, exclude, key);
       if (best >= 0) return best;
     }
     const lastResort = this.lastResort(exclude);
@@ -72,17 +67,42 @@ export class RetryTarget {
     return best;
   }
 
+  #redraw(exclude: ReadonlySet<string>, nowMs: number, context: PickContext): number {
+    for (let draw = 1; draw < MAX_DRAWS; draw++) {
+      const slot = this.#lanes.choose(undefined).pick(nowMs, context);
+      if (this.#isPromising(slot, exclude)) return slot;
+    }
+    return -1;
+  }
+
+  /** An unavailable endpoint is about to be ejected, so its key goes where it will be then. */
+  #nextForKey(key: Key, exclude: ReadonlySet<string>): number {
+    const accepts = (slot: number): boolean => this.#isPromising(slot, exclude);
+    const isDown = (slot: number): boolean => {
+      const { endpoint, unavailableAtMs } = this.#members[slot] as Member;
+      return unavailableAtMs >= 0 && exclude.has(endpoint.id);
+    };
+    const down = this.#lanes.hasPreference ? this.#lanes.retrySlots.filter(isDown) : [];
+    return down.length > 0
+      ? this.#lanes.pickWithout(down, key, accepts)
+      : this.#lanes.pickAmong(key, accepts);
+  }
+
   #isPromising(slot: number, exclude: ReadonlySet<string>): boolean {
     const { endpoint, unavailableAtMs } = this.#members[slot] as Member;
     return unavailableAtMs < 0 && !exclude.has(endpoint.id);
   }
 
-  #leastBusy(slots: readonly number[], exclude: ReadonlySet<string>): number {
-    const { inFlight, weight } = this.#fleet;
+  #leastBusy(slots: readonly number[], exclude: ReadonlySet<string>, key: Key | undefined): number {
+    const { inFlight, weight, endpoints } = this.#fleet;
+    const seed = key === undefined ? undefined : xxh32(key);
     let best = -1;
     let bestLoad = Infinity;
     for (const slot of slots) {
-      let load = ((inFlight[slot] as number) + 1) / (weight[slot] as number);
+      let load =
+        seed === undefined
+          ? ((inFlight[slot] as number) + 1) / (weight[slot] as number)
+          : xxh32(endpoints[slot]!.id, seed);
       if (this.#avoidance?.reasonFor(slot) !== undefined) load += AVOIDED;
       if (load >= bestLoad || !this.#isPromising(slot, exclude)) continue;
       best = slot;

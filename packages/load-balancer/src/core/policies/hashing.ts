@@ -3,7 +3,7 @@ import type { Random } from "@quorate/runtime";
 import type { PickContext } from "../../pick.ts";
 import { type Endpoint, weightAsCandidate } from "../../endpoint.ts";
 import type { Fleet } from "../fleet.ts";
-import type { Candidates, Chooser, KeyOwners, Policy } from "../policy.ts";
+import type { Candidates, Chooser, KeyedChooser, Policy } from "../policy.ts";
 import { WeightedRandom } from "./random.ts";
 
 /**
@@ -16,6 +16,7 @@ import { WeightedRandom } from "./random.ts";
  * Zadimoghaddam, SODA 2018).
  */
 export class Hashing implements Policy {
+  readonly hashes = true;
   readonly #fleet: Fleet;
   readonly #random: Random;
   readonly #makeLocator: () => Locator;
@@ -33,21 +34,16 @@ export class Hashing implements Policy {
     this.#loadFactor = loadFactor;
   }
 
-  chooser(): Chooser {
+  chooser(): KeyedChooser {
+    const keyless = new WeightedRandom(this.#fleet, this.#random).chooser();
+    const locator = this.#makeLocator();
     return this.#loadFactor === Infinity
-      ? this.keyOwners()
-      : new BoundedChooser(this.#fleet, this.#makeLocator(), this.#keyless(), this.#loadFactor);
-  }
-
-  readonly keyOwners = (): KeyOwners & Chooser =>
-    new HashingChooser(this.#fleet, this.#makeLocator(), this.#keyless());
-
-  #keyless(): Chooser {
-    return new WeightedRandom(this.#fleet, this.#random).chooser();
+      ? new HashingChooser(this.#fleet, locator, keyless)
+      : new BoundedChooser(this.#fleet, locator, keyless, this.#loadFactor);
   }
 }
 
-class HashingChooser implements Chooser, KeyOwners {
+class HashingChooser implements KeyedChooser {
   readonly fleet: Fleet;
   readonly locator: Locator;
   readonly slotOf = new Map<string, number>();
@@ -79,15 +75,19 @@ class HashingChooser implements Chooser, KeyOwners {
 
   pick(nowMs: number, context: PickContext | undefined): number {
     const key = context?.hashKey ?? undefined;
-    return key === undefined ? this.#keyless.pick(nowMs, undefined) : this.ownerOf(key);
+    return key === undefined ? this.#keyless.pick(nowMs, undefined) : this.slotFor(key);
   }
 
   ownerOf(key: Key): number {
     return this.slotOf.get(this.locator.locate(key)) as number;
   }
 
-  ownerAmong(key: Key, slots: ReadonlySet<number>): number {
-    const name = this.locator.locateWhere(key, (id) => slots.has(this.slotOf.get(id) as number));
+  protected slotFor(key: Key): number {
+    return this.ownerOf(key);
+  }
+
+  pickAmong(key: Key, accepts: (slot: number) => boolean): number {
+    const name = this.locator.locateWhere(key, (id) => accepts(this.slotOf.get(id) as number));
     return name === undefined ? -1 : (this.slotOf.get(name) as number);
   }
 }
@@ -101,11 +101,7 @@ class BoundedChooser extends HashingChooser {
   constructor(fleet: Fleet, locator: Locator, keyless: Chooser, loadFactor: number) {
     super(fleet, locator, keyless);
     this.#loadFactor = loadFactor;
-    this.#hasCapacity = (name) => {
-      const slot = this.slotOf.get(name) as number;
-      const limit = this.#limitPerWeight * weightAsCandidate(fleet.endpoints[slot] as Endpoint);
-      return (fleet.inFlight[slot] as number) < limit;
-    };
+    this.#hasCapacity = (name) => this.#isBelowLimit(this.slotOf.get(name) as number);
   }
 
   override update(candidates: Candidates): void {
@@ -114,9 +110,27 @@ class BoundedChooser extends HashingChooser {
     for (const { weight } of this.locator.nodes()) this.#totalWeight += weight;
   }
 
-  override ownerOf(key: Key): number {
-    this.#limitPerWeight = (this.#loadFactor * (this.fleet.totalInFlight + 1)) / this.#totalWeight;
+  override pickAmong(key: Key, accepts: (slot: number) => boolean): number {
+    this.#updateLimit();
+    const slot = super.pickAmong(key, (one) => accepts(one) && this.#isBelowLimit(one));
+    return slot < 0 ? super.pickAmong(key, accepts) : slot;
+  }
+
+  protected override slotFor(key: Key): number {
+    this.#updateLimit();
     // The limits add up to more than the requests in flight, so some endpoint has capacity.
     return this.slotOf.get(this.locator.locateWhere(key, this.#hasCapacity) as string) as number;
+  }
+
+  #updateLimit(): void {
+    this.#limitPerWeight = (this.#loadFactor * (this.fleet.totalInFlight + 1)) / this.#totalWeight;
+  }
+
+  #isBelowLimit(slot: number): boolean {
+    const { endpoints, inFlight } = this.fleet;
+    return (
+      (inFlight[slot] as number) <
+      this.#limitPerWeight * weightAsCandidate(endpoints[slot] as Endpoint)
+    );
   }
 }
