@@ -18,7 +18,10 @@ export interface AcquireOptions {
    * @default `LocksOptions.metadata`
    */
   readonly metadata?: string;
-  /** A session from `openSession` to use instead of a shared one. Its own TTL and delay apply. */
+  /**
+   * A session from `openSession` to use instead of a shared one. Its own TTL and delay apply, so
+   * `ttlMs` or `lockDelayMs` beside it emits the warning `QUORATE_IGNORED_OPTION`.
+   */
   readonly session?: LockSession;
 }
 

@@ -1,3 +1,4 @@
+import { emitWarning } from "@quorate/runtime";
 import { Canceller, sharedSignal } from "../cancellation.ts";
 import type { SessionTimes } from "../core/session-core.ts";
 import type { LockEnv } from "../lock-env.ts";
@@ -41,6 +42,8 @@ export class Acquirer {
   readonly #longWaits: LongWaits;
   /** Calls since `stop`, by the name of the election. All other locks share the name "". */
   readonly #lateCalls = new Map<string, number>();
+  /** The options that were reported as having no effect. */
+  readonly #ignored = new Set<keyof SessionOptions>();
   #stopped: Promise<void> | undefined;
 
   constructor(env: LockEnv, options: Required<LocksOptions>) {
@@ -283,8 +286,14 @@ export class Acquirer {
   /** Returns the session for a caller that has not aborted, unless it must be opened first. */
   #openedSession(options: AcquireOptions, wait: Wait): DrivenSession | undefined {
     wait.throwIfAborted();
-    if (options.session) return checkedSession(options.session);
-    return this.#sessions.current(this.#sessionTimes(options));
+    if (!options.session) return this.#sessions.current(this.#sessionTimes(options));
+    for (const name of ["ttlMs", "lockDelayMs"] as const) {
+      if (options[name] === undefined || this.#ignored.has(name)) continue;
+      this.#ignored.add(name);
+      const message = `${name} has no effect with session; pass it to openSession() instead`;
+      emitWarning("QUORATE_IGNORED_OPTION", message);
+    }
+    return checkedSession(options.session);
   }
 
   async #stop(): Promise<void> {
