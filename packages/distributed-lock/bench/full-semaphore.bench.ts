@@ -15,6 +15,8 @@ const CLIENTS = 3;
 const WAITERS = 6;
 /** The interval between two new waiters, and so between two handovers. */
 const PAUSE_MS = 100;
+/** The time for which an occasional waiter waits alone. Each client has one every 1.5 s. */
+const OCCASIONAL_MS = 500;
 /** Keeps renewals out of the measurement. */
 const TTL_MS = 120_000;
 const REQUEST_TIMEOUT_MS = 30_000;
@@ -27,6 +29,7 @@ interface Run {
   readonly port: number;
   readonly permits: number;
   readonly handovers: number;
+  readonly rhythm: "steady" | "occasional";
   /** `commands` includes those of scripts and polls, and needs Redis. */
   readonly unit: "ms" | "commands";
 }
@@ -40,7 +43,7 @@ async function countCommands(port: number): Promise<number> {
 
 /** Fills the semaphore, and then repeatedly releases the oldest holder and adds a waiter. */
 async function handOver(run: Run, acquire: () => Promise<Permit>): Promise<Sample> {
-  const { port, permits, handovers, unit } = run;
+  const { port, permits, handovers, rhythm, unit } = run;
   const holders = await Promise.all(Array.from({ length: permits }, acquire));
   const waiters = new Set<Promise<void>>();
   const addWaiter = (): Promise<void> => {
@@ -49,14 +52,16 @@ async function handOver(run: Run, acquire: () => Promise<Permit>): Promise<Sampl
       waiters.delete(waiter);
     });
     waiters.add(waiter);
-    return sleep(PAUSE_MS);
+    return sleep(rhythm === "steady" ? PAUSE_MS : OCCASIONAL_MS);
   };
   const passOn = async (): Promise<number> => {
     const startedAt = performance.now();
     await Promise.all([Promise.race(waiters), holders.shift()!.release()]);
     return performance.now() - startedAt;
   };
-  while (waiters.size < WAITERS) await addWaiter();
+  while (waiters.size < (rhythm === "steady" ? WAITERS : 1)) await addWaiter();
+  // As in the steady queue, every client has waited before the measurement starts.
+  if (rhythm === "occasional") for (let at = 1; at < CLIENTS; at++) await passOn().then(addWaiter);
   const before = unit === "ms" ? 0 : await countCommands(port);
   const times: number[] = [];
   while (times.length < handovers) {
@@ -112,14 +117,18 @@ const bench: Bench = defineBench(async (options) => {
       continue;
     }
     const server = await kind.start();
-    const units: Run["unit"][] = kind === REDIS ? ["ms", "commands"] : ["ms"];
+    const cases: [Run["rhythm"], Run["unit"]][] = [["steady", "ms"]];
+    if (kind === REDIS) cases.push(["steady", "commands"]);
+    if (kind === REDIS && !options.quick) cases.push(["occasional", "commands"]);
     try {
       for (const permits of options.quick ? [10] : [10, 500]) {
-        for (const unit of units) {
-          const run = { port: server.port, permits, handovers: options.quick ? 1 : 20, unit };
+        for (const [rhythm, unit] of cases) {
+          const handovers = options.quick ? 1 : 20;
+          const run = { port: server.port, permits, handovers, rhythm, unit };
+          const waiters = rhythm === "steady" ? "" : ", occasional waiters";
           rows.push(
             await measured(options, {
-              case: `full semaphore of ${permits} on ${kind.name}: ${unit} per handover`,
+              case: `full semaphore of ${permits} on ${kind.name}${waiters}: ${unit} per handover`,
               unit,
               ours: () => ours(kind, run),
               ...(kind === REDIS && { peers: { "redis-semaphore": () => redisSemaphore(run) } }),

@@ -1,5 +1,7 @@
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { pick, seededRandom } from "@quorate/runtime";
+import { VirtualClock } from "@quorate/runtime/testing";
 import { Redis } from "ioredis";
 import { createClient, createCluster, createSentinel } from "redis";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -335,6 +337,75 @@ function fullSemaphoreCases(bench: Workbench): void {
       expect(Number(/total_net_output_bytes:(\d+)/.exec(stats)[1])).toBeLessThan(3_000);
     },
   );
+
+  /** A process on a virtual clock, beside 200 holders. */
+  async function occasional() {
+    const full = await fill(200, HOUR_MS);
+    const clock = new VirtualClock();
+    const client = connect(bench);
+    const store = createRedisStore(client, { requestTimeoutMs: HOUR_MS }, { clock });
+    const locks = createLocks(store, { ttlMs: HOUR_MS }, { clock });
+    onTestFinished(() => locks.stop().then(() => store.stop()));
+    const whenGone = vi.spyOn(store, "whenGone");
+    /** Waits for the oldest holder's permit, and then has no waiter for 1.5 s. */
+    const handOver = async (keepsPermit: boolean) => {
+      whenGone.mockClear();
+      const waiting = locks.semaphore("full", 200).acquire();
+      await vi.waitUntil(() => whenGone.mock.calls.length > 0);
+      await untilSubscribed(full.admin, full.holders.at(-1).ref);
+      const oldest = full.holders.shift();
+      await full.store.leave(oldest, oldest.token);
+      const held = await waiting;
+      if (!keepsPermit) {
+        await held.release();
+        full.holders.push(await joinQueue(full.store, "full"));
+      }
+      await clock.advance(1_500);
+    };
+    const untilChannels = (count: number, pattern = "?*") =>
+      expect
+        .poll(() => full.admin.pubsub("CHANNELS", `${BASE}:gone:${pattern}`), { timeout: 20_000 })
+        .toHaveLength(count);
+    return { ...full, clock, client, locks, handOver, untilChannels };
+  }
+
+  it.each([true, false])(
+    "an occasional waiter subscribes to no holder twice (keeps its permit: %s)",
+    async (keepsPermit) => {
+      const { admin, handOver, stat } = await occasional();
+      await handOver(keepsPermit);
+      await admin.config("RESETSTAT");
+      for (let round = 0; round < 3; round++) await handOver(keepsPermit);
+      expect(await stat("cmdstat_subscribe:calls")).toBeLessThanOrEqual(3);
+    },
+  );
+
+  it("an unused subscription ends with its holder, or after ten minutes", async () => {
+    const { clock, holders, store, handOver, untilChannels } = await occasional();
+    await handOver(false);
+    await untilChannels(199);
+    for (const holder of holders.splice(0, 50)) await store.leave(holder, holder.token);
+    await untilChannels(149);
+    await clock.advance(600_000);
+    await untilChannels(0);
+  });
+
+  it("unused subscriptions do not keep their connection open after the client's", async () => {
+    const { clock, client, locks, handOver, untilChannels } = await occasional();
+    await handOver(false);
+    await untilChannels(199);
+    await locks.stop();
+    await Promise.all([once(client, "end"), client.quit()]);
+    await clock.advance(250);
+    await untilChannels(0, "*");
+  });
+
+  it("a wait that finds its contender gone leaves no subscription", async () => {
+    const { holders, store, untilChannels } = await occasional();
+    await store.leave(holders[0], holders[0].token);
+    await store.whenGone("full", holders[0].ref, { signal: new AbortController().signal });
+    await untilChannels(0);
+  });
 
   it("one poll covers all holders, and finds a removal that was not announced", async () => {
     const { admin, holders, wait, stat } = await fill(200, 20);

@@ -236,7 +236,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     const poller = this.#polls.poller(queue, ref);
     try {
       await this.#calls.wait(call, {
-        listen: (wake) => this.#subscriptions.listen(`gone:${ref}`, wake),
+        listen: (wake) => this.#subscriptions.listen(`gone:${ref}`, wake, call?.signal),
         look: async () => {
           const shared = call?.signal ? unlessAborted(call.signal, poller.poll()) : poller.poll();
           return (await shared) ?? this.#pollOne(queue, ref, call);

@@ -11,10 +11,19 @@ const IDLE_CHANNEL = "gone:";
 /** Interval at which the application's client is checked. Not every client emits an event on close. */
 const CLIENT_CHECK_INTERVAL_MS = 250;
 
+/**
+ * Time for which a channel stays subscribed after its last wait was aborted, unless its message
+ * arrives first. The next waiter of a full semaphore would otherwise subscribe to every holder
+ * again. The limit is for channels whose message never comes, as after a loss of data.
+ */
+const MAX_UNUSED_MS = 600_000;
+
 /** The waiters of one channel, which share one subscription. */
 interface Subscription {
   readonly waiters: Set<() => void>;
   readonly subscribed: Promise<unknown>;
+  /** True once no further message is expected. */
+  isSpent?: boolean;
 }
 
 /**
@@ -38,15 +47,20 @@ export class Subscriptions {
 
   /**
    * Calls `wake` for each message on a channel, which is named without the prefix. Resolves once
-   * the server has confirmed the subscription, with a function that unsubscribes.
+   * the server has confirmed the subscription, with a function that ends the wait. If `signal`
+   * has aborted by then, the subscription is kept for a later wait.
    */
-  listen(channel: string, wake: () => void): Promise<() => void> {
+  listen(channel: string, wake: () => void, signal?: AbortSignal): Promise<() => void> {
     if (this.#connection?.isClosed) this.close();
     if (!this.#connection) {
-      this.#connection = new SubscriberConnection(this.#client, this.#readChannelPrefix);
+      this.#connection = new SubscriberConnection(
+        this.#client,
+        this.#clock,
+        this.#readChannelPrefix,
+      );
       this.#followClient(this.#connection);
     }
-    return this.#connection.listen(channel, wake);
+    return this.#connection.listen(channel, wake, signal);
   }
 
   /** Closes the connection, even if it is still connecting to a server that is down. */
@@ -58,8 +72,9 @@ export class Subscriptions {
 
   #followClient(connection: SubscriberConnection): void {
     this.#timer = this.#clock.setTimer(CLIENT_CHECK_INTERVAL_MS, () => {
-      if (connection.hasWaiters || this.#client.isConnected()) this.#followClient(connection);
-      else this.close();
+      if (!connection.hasWaiters && !this.#client.isConnected()) return this.close();
+      connection.dropUnused();
+      this.#followClient(connection);
     });
     this.#timer.setKeepsAlive?.(false);
   }
@@ -67,12 +82,16 @@ export class Subscriptions {
 
 class SubscriberConnection {
   readonly #subscriber: SubscriberAdapter;
+  readonly #clock: Clock;
   readonly #subscriptions = new Map<string, Subscription>();
+  /** For each channel without waiters, the time at which it is dropped. The earliest is first. */
+  readonly #unused = new Map<string, number>();
   /** Resolves with the channel prefix once the connection can be used. */
   readonly #opened: Promise<string>;
   #state: "opening" | "open" | "closed" = "opening";
 
-  constructor(client: ClientAdapter, readChannelPrefix: () => Promise<string>) {
+  constructor(client: ClientAdapter, clock: Clock, readChannelPrefix: () => Promise<string>) {
+    this.#clock = clock;
     this.#subscriber = client.createSubscriber((channel) => this.#wake(channel));
     // Messages published while the client was reconnecting are lost, so every waiter checks again.
     this.#subscriber.onReady(() => this.#wakeAll());
@@ -84,32 +103,40 @@ class SubscriberConnection {
   }
 
   get hasWaiters(): boolean {
-    return this.#subscriptions.size > 0;
+    return this.#subscriptions.size > this.#unused.size;
   }
 
-  async listen(name: string, wake: () => void): Promise<() => void> {
+  async listen(name: string, wake: () => void, signal?: AbortSignal): Promise<() => void> {
     const channel = (await this.#opened) + name;
     const subscription = this.#subscriptions.get(channel) ?? {
       waiters: new Set(),
       subscribed: this.#subscriber.subscribe(channel),
     };
     this.#subscriptions.set(channel, subscription);
+    this.#unused.delete(channel);
     const waiter = (): void => wake();
     subscription.waiters.add(waiter);
     const unsubscribe = (): void => {
       if (!subscription.waiters.delete(waiter) || subscription.waiters.size > 0) return;
-      this.#subscriptions.delete(channel);
-      // A failure is harmless: messages on a channel without waiters are ignored.
-      this.#subscriber.unsubscribe(channel).catch(() => {});
+      if (subscription.isSpent || !signal?.aborted) this.#drop(channel);
+      else this.#unused.set(channel, this.#clock.now() + MAX_UNUSED_MS);
     };
     try {
       await subscription.subscribed;
       return unsubscribe;
     } catch (cause) {
+      subscription.isSpent = true;
       unsubscribe();
       if (!this.isClosed) throw cause;
       // A closed client is normally a permanent error, but a retry replaces this one.
       throw new StoreError("unreachable", "the subscriber connection was closed", { cause });
+    }
+  }
+
+  dropUnused(): void {
+    for (const [channel, dropAtMs] of this.#unused) {
+      if (dropAtMs > this.#clock.now()) return;
+      this.#drop(channel);
     }
   }
 
@@ -142,7 +169,20 @@ class SubscriberConnection {
   }
 
   #wake(channel: string): void {
-    for (const wake of this.#subscriptions.get(channel)?.waiters ?? []) wake();
+    const subscription = this.#subscriptions.get(channel);
+    if (!subscription) return;
+    subscription.isSpent = true;
+    if (subscription.waiters.size === 0) this.#drop(channel);
+    for (const wake of subscription.waiters) wake();
+  }
+
+  #drop(channel: string): void {
+    this.#subscriptions.delete(channel);
+    this.#unused.delete(channel);
+    // Unsubscribing on a closed Sentinel client of node-redis would open a new connection.
+    if (this.#state === "closed") return;
+    // A failure is harmless: messages on a channel without waiters are ignored.
+    this.#subscriber.unsubscribe(channel).catch(() => {});
   }
 
   #wakeAll(): void {

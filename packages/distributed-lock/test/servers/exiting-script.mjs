@@ -76,5 +76,15 @@ for (const lock of [locks.mutex("exit/mutex"), locks.semaphore("exit/semaphore",
   await held.release();
   await waiting;
 }
+if (name.includes("redis")) {
+  // A holder that outlives the script. The subscription to it remains after the wait.
+  const { id } = await store.openSession(3_600_000);
+  const place = { queue: `exit/${id}`, sessionId: id, id, role: "exclusive", metadata: "" };
+  await store.join({ ...place, blockers: { roles: "any", limit: 1 } });
+  await locks
+    .mutex(place.queue)
+    .acquire({ waitMs: 100 })
+    .catch(() => {});
+}
 await closeClient();
 console.log("done");
