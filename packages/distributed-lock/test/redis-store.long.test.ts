@@ -366,7 +366,7 @@ function fullSemaphoreCases(bench: Workbench): void {
       expect
         .poll(() => full.admin.pubsub("CHANNELS", `${BASE}:gone:${pattern}`), { timeout: 20_000 })
         .toHaveLength(count);
-    return { ...full, clock, client, locks, handOver, untilChannels };
+    return { ...full, clock, client, locks, whenGone, handOver, untilChannels };
   }
 
   it.each([true, false])(
@@ -379,6 +379,24 @@ function fullSemaphoreCases(bench: Workbench): void {
       expect(await stat("cmdstat_subscribe:calls")).toBeLessThanOrEqual(3);
     },
   );
+
+  it("an occasional waiter checks the holders of its own process together", async () => {
+    const { admin, clock, locks, stat, untilChannels, whenGone } = await occasional();
+    const semaphore = locks.semaphore("own", 200);
+    const held = await Promise.all(Array.from({ length: 200 }, () => semaphore.acquire()));
+    for (const oldest of held.slice(0, 2)) {
+      await admin.config("RESETSTAT");
+      whenGone.mockClear();
+      const waiting = semaphore.acquire();
+      await vi.waitUntil(() => whenGone.mock.calls.length > 0);
+      await clock.advance(250);
+      await untilChannels(200);
+      await oldest.release();
+      await waiting;
+      await clock.advance(1_500);
+    }
+    expect(await stat("total_commands_processed")).toBeLessThan(150);
+  });
 
   it("an unused subscription ends with its holder, or after ten minutes", async () => {
     const { clock, holders, store, handOver, untilChannels } = await occasional();

@@ -31,7 +31,7 @@ export interface PermitWaiter {
 
 /**
  * Time for which a watcher without waiters retains its watches. Without it, a process with one
- * waiter at a time would subscribe to every holder again for each acquisition. The watches keep
+ * waiter at a time would watch every holder again for each acquisition. The watches keep
  * the process alive, so this also delays its exit.
  */
 const MAX_IDLE_MS = 500;
@@ -79,8 +79,8 @@ class PermitWatcher {
   /** The waiters in queue order. */
   readonly #line: PermitWaiter[] = [];
   readonly #watches = new Map<string, AbortController>();
-  /** For contenders of this process that are not watched yet, the timer that starts the watch. */
-  readonly #delayedWatches = new Map<string, Timer>();
+  /** The contenders of this process that are not watched in the store yet. */
+  readonly #delayedWatches = new Set<string>();
   /** The result of the last read. */
   #front: readonly Contender[] = [];
   /** The refs whose watches have ended since the last read started. */
@@ -116,7 +116,6 @@ class PermitWatcher {
   close(): void {
     this.#idleTimer?.cancel();
     this.#closed.abort(NOT_NEEDED);
-    for (const timer of this.#delayedWatches.values()) timer.cancel();
     for (const controller of this.#watches.values()) controller.abort(NOT_NEEDED);
   }
 
@@ -243,25 +242,25 @@ class PermitWatcher {
    */
   #withoutOwn(contenders: readonly Contender[], session: DrivenSession): readonly string[] {
     const others = contenders.slice(0, 1).map(({ ref }) => ref);
+    const own: string[] = [];
     for (const { id, ref } of contenders.slice(1)) {
       if (this.#isWatched(ref)) continue;
-      if (!this.#delayWatch(session, id, ref)) others.push(ref);
+      const isOwn = session.onLeft(id, () => {
+        if (this.#delayedWatches.delete(ref)) this.#onDeparture(ref);
+      });
+      (isOwn ? own : others).push(ref);
     }
+    if (own.length > 0) this.#watchLater(own);
     return others;
   }
 
-  #delayWatch(session: DrivenSession, id: string, ref: string): boolean {
-    const onLeft = (): void => {
-      this.#delayedWatches.get(ref)?.cancel();
-      if (this.#delayedWatches.delete(ref)) this.#onDeparture(ref);
-    };
-    if (this.#closed.aborted || !session.onLeft(id, onLeft)) return false;
-    const timer = this.#env.clock.setTimer(OWN_WATCH_DELAY_MS, () => {
-      this.#delayedWatches.delete(ref);
-      this.#watchAll([ref]);
-    });
-    this.#delayedWatches.set(ref, timer);
-    return true;
+  /** The watches start in the same tick, so that a store can check them with one request. */
+  #watchLater(refs: readonly string[]): void {
+    for (const ref of refs) this.#delayedWatches.add(ref);
+    pause(this.#env.clock, OWN_WATCH_DELAY_MS, this.#closed).then(
+      () => this.#watchAll(refs.filter((ref) => this.#delayedWatches.delete(ref))),
+      () => {},
+    );
   }
 
   #watchAll(refs: readonly string[]): void {
