@@ -1,3 +1,4 @@
+import type { Key } from "@quorate/consistent-hashing";
 import type { Random } from "@quorate/runtime";
 import type { PickContext } from "../pick.ts";
 import type { Fleet } from "./fleet.ts";
@@ -19,6 +20,14 @@ export interface Chooser {
   pick(nowMs: number, context: PickContext | undefined): number;
 }
 
+/** The chooser of a policy that picks by key. */
+export interface KeyedChooser extends Chooser {
+  /** Load does not affect the owner. */
+  ownerOf(key: Key): number;
+  /** Same as `pick`, but skips the candidates that are not accepted. Returns -1 if none is left. */
+  pickAmong(key: Key, accepts: (slot: number) => boolean): number;
+}
+
 /** Creates a policy for one client, with that client's own source of randomness. */
 export type MakePolicy = (fleet: Fleet, random: Random) => Policy;
 
@@ -33,6 +42,8 @@ export interface Policy {
    */
   readonly followsLoad?: boolean;
   chooser(): Chooser;
+  /** Whether the policy picks by `hashKey`. Each of its choosers is then a `KeyedChooser`. */
+  readonly hashes?: boolean;
   /** Called when a slot is assigned to a new endpoint. Resets the slot's statistics. */
   joined?(slot: number, nowMs: number): void;
   started?(slot: number, nowMs: number): void;
