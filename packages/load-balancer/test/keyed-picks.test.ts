@@ -151,9 +151,13 @@ describe.each(["ring-hash", "maglev", "bounded-load"])("%s", { timeout: 1_000 * 
       })),
     );
     const down = endpoints.filter(({ id }) => id[0] !== "2" && id[2] > "1").map(({ id }) => id);
-    down.push("0-1");
-    const owners = startProcess(kind, { ...randomFleet(1), endpoints, down }).owners();
-    for (const [priority, share] of [0.28, 0.56, 0.16].entries())
+    down.push("0-1", "1-1");
+    const owners = startProcess(
+      kind,
+      { ...randomFleet(1), endpoints, down },
+      { overprovisioningFactor: 2 },
+    ).owners();
+    for (const [priority, share] of [0.4, 0.4, 0.2].entries())
       expect(shareOf(owners, (id) => id[0] === `${priority}`)).toBeCloseTo(share, 1);
   });
 
