@@ -151,12 +151,17 @@ async function startNode() {
 /** Starts calls at a fixed rate, whether or not the earlier ones have finished. */
 async function startClient() {
   const client = await connect({ nodes });
-  const report = { acknowledged: [], failures: [], longestWaitMs: 0 };
+  const report = { acknowledged: [], failures: [], longestWaitMs: 0, longestPauseMs: 0 };
+  let lastSuccessMs = performance.now();
   const calls = [];
   const post = async (id) => {
     const startedMs = performance.now();
     await client.actions.post(`room-${id % BUSY_ROOMS}`, id).then(
-      () => report.acknowledged.push(id),
+      () => {
+        report.acknowledged.push(id);
+        report.longestPauseMs = Math.max(report.longestPauseMs, performance.now() - lastSuccessMs);
+        lastSuccessMs = performance.now();
+      },
       ({ code, message }) => report.failures.push(`${code}: ${message}`),
     );
     report.longestWaitMs = Math.max(report.longestWaitMs, performance.now() - startedMs);

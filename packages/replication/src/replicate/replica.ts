@@ -202,6 +202,11 @@ export class Replica implements StateMachine {
     return this.#progress.transfer;
   }
 
+  /** A snapshot would copy the transfer's parts in one step, and be outdated at its installation. */
+  get postponesSnapshot(): boolean {
+    return (this.#progress.transfer?.frames.length ?? 0) > 1;
+  }
+
   get divergence(): Divergence | undefined {
     return this.#verification.divergence;
   }

@@ -268,6 +268,21 @@ export function transferCases(consensus: Consensus): void {
     expect(lab.errors).toEqual([]);
   });
 
+  test("a snapshot that falls due during a copy waits for its end", async () => {
+    const lab = await startShop(consensus, 8);
+    const log = { snapshotAfterBytes: 3 * FILE_BYTES, snapshotAfterPercent: 0 };
+    const node = await lab.start(lab.followers[0]!.address, shop(1, { log }));
+    const snapshots = (): number => node.metrics().snapshotsTaken;
+    const counts: number[] = [];
+    lab.hooks.beforePart = async () => {
+      await pause(lab.clock, 1_000);
+      counts.push(snapshots());
+    };
+    await lab.done(lab.leader.repair());
+    await lab.clock.advance(100);
+    expect(new Set(counts.slice(1))).toEqual(new Set([snapshots() - 1]));
+  });
+
   test("nothing of an abandoned copy remains in the next", async () => {
     const lab = await startShop(consensus, 8);
     const [sender, other] = lab.followers as [Node, Node];

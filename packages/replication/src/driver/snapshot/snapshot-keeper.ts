@@ -132,7 +132,8 @@ export class SnapshotKeeper {
     const { snapshotAfterBytes, snapshotAfterPercent = 0 } = this.#policy;
     const share = (this.#storage.snapshots.newestBytes * snapshotAfterPercent) / 100;
     const isDue = this.#applier.bytesSinceSnapshot >= Math.max(snapshotAfterBytes, share);
-    if (isDue && this.#clock.now() >= this.#notBeforeMs) void this.#begin();
+    if (isDue && !this.#applier.postponesSnapshot && this.#clock.now() >= this.#notBeforeMs)
+      void this.#begin();
   }
 
   /**

@@ -78,6 +78,11 @@ export class Applier {
     }
   }
 
+  /** Whether a snapshot that is due should wait. Only the machine of `replicate()` asks for that. */
+  get postponesSnapshot(): boolean {
+    return (this.#machine.machine as { postponesSnapshot?: boolean }).postponesSnapshot === true;
+  }
+
   /** Position of the last applied entry. */
   get last(): LogPosition {
     return this.#last;
