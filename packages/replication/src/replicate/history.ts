@@ -1,4 +1,4 @@
-/** What one log entry has added to a history. */
+/** The items of one log entry. */
 export interface HistoryBatch<Item> {
   readonly index: number;
   readonly items: readonly Item[];

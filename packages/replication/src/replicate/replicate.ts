@@ -94,7 +94,7 @@ export async function replicateWith<
 ): Promise<Replicated<State, A, Q>> {
   const [checked, injected] = validate.withDependencies(
     "replicate",
-    options as typeof options & EventsOption,
+    options,
     RULES,
     dependencies,
     MEMBER_DEPENDENCY_RULES,

@@ -14,7 +14,7 @@ export interface CallResult extends Hashes {
   readonly isRolledBack?: true;
   /** Whether `value` is the copy of a Map or Set of the state that `set` or `add` may have returned. */
   readonly mayBeResultOfWrite?: true;
-  /** What the action has emitted, unless it was rolled back. */
+  /** The events that the action has emitted, unless it was rolled back. */
   readonly events?: readonly EmittedEvent[];
 }
 

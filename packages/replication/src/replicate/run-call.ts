@@ -92,7 +92,7 @@ export function runCall(scope: BatchScope, call: Call, position: number): CallRe
   };
 }
 
-/** What an action has done through `this`. */
+/** The timer changes and events of one action. */
 interface ContextEffects {
   changes?: TimerChanges;
   emitted?: EmittedEvents;

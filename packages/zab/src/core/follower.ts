@@ -46,7 +46,7 @@ export class Follower {
     return this.hasTimedOut;
   }
 
-  /** The leader's pings wait behind its frame, so this node replies unasked, to no read round. */
+  /** The leader's pings wait behind its frame, so this node sends a reply that confirms no read. */
   arriving(from: string, forMs: number): void {
     const { leader, promisedTo, outbox, term: epoch } = this.#peer;
     // A leader's first message after NEWEPOCH can be a large proposal.

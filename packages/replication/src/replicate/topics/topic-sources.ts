@@ -18,7 +18,7 @@ import type { TopicHub } from "./topic-hub.ts";
 
 /**
  * Returns a function that turns a reply into a rejection once every node has refused one request
- * for good. The link forgets refusals when any other request succeeds, and a subscription has no
+ * permanently. The link forgets refusals when any other request succeeds, and a subscription has no
  * timeout.
  */
 function countingRefusals(link: NodeLink): (reply: Reply, node: string) => Reply {

@@ -11,7 +11,7 @@ export interface EventContext<Event> extends TimerContext {
   emit(topic: string, event: Event): void;
 }
 
-/** What a subscription's listener gets. `Result` is the result of its query. */
+/** The argument of a subscription's listener. `Result` is the result of its query. */
 export type TopicUpdate<Event, Result = undefined> =
   /** The events of one batch of calls share their log index. */
   | { readonly kind: "event"; readonly index: number; readonly event: Event }
