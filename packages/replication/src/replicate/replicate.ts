@@ -99,8 +99,9 @@ export async function replicateWith<
     dependencies,
     MEMBER_DEPENDENCY_RULES,
   );
-  const { state, actions, queries, events, version, migrate, setUpTimers, ...nodeOptions } =
-    checked;
+  // Only the result of `defineState` has `events` in its type.
+  const given: typeof checked & EventsOption = checked;
+  const { state, actions, queries, events, version, migrate, setUpTimers, ...nodeOptions } = given;
   const {
     timeoutMs = 10_000,
     serveClients = false,
