@@ -200,3 +200,19 @@ it("the retries of a hot key respect the bound on loads", () => {
   for (let retry = 0; retry < 200; retry++) core.pick(0, context);
   expect(Math.max(...core.fleet.inFlight)).toBeLessThanOrEqual(25);
 });
+
+it("retries that leave their priority respect the standbys' weights and bound", () => {
+  const endpoints = [1, 9, 1].map((weight, at) => {
+    return { id: `${at}`, host: "simulated", port: 1, weight, priority: Math.min(at, 1) };
+  });
+  const fleet = { ...randomFleet(1), endpoints, down: [] };
+  const { retry } = startProcess("ring-hash", fleet);
+  expect(shareOf(KEYS, (key) => retry(key, "0") === "1")).toBeCloseTo(0.9, 1);
+
+  const { core } = startProcess("bounded-load", {
+    ...fleet,
+    endpoints: endpoints.map((one) => ({ ...one, weight: 1 })),
+  });
+  for (let open = 0; open < 200; open++) core.pick(0, { hashKey: "hot", exclude: new Set(["0"]) });
+  expect(Math.max(...core.fleet.inFlight)).toBeLessThanOrEqual(125);
+});

@@ -19,4 +19,13 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
       "It imitates a crash with an abort, and counts calls on the assumption that an aborted saga " +
       "is not resumed before overdueMs. That wait stalled every saga of a deployment",
   },
+  {
+    file: "packages/load-balancer/test/http/documented-snippets.long.test.ts",
+    tests: ["Express", "Fastify", "NestJS with app.use"].map(
+      (host) => `the snippets in the proxy's reference page > ${host}`,
+    ),
+    reason:
+      "It runs the snippets of today's page with a fixed list of imports, which lacks drainProxy. " +
+      "The shutdown of that release's snippets still works",
+  },
 ];

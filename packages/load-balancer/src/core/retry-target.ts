@@ -43,7 +43,9 @@ export class RetryTarget {
     if (this.#isPromising(drawn, exclude)) return drawn;
     const key = this.#lanes.hashes ? (context.hashKey ?? undefined) : undefined;
     const next =
-      key === undefined ? this.#redraw(exclude, nowMs, context) : this.#nextForKey(key, exclude);
+      key === undefined
+        ? this.#redraw(drawn, exclude, nowMs, context)
+        : this.#nextForKey(key, exclude);
     if (next >= 0) return next;
     for (const candidates of this.#lanes.candidateGroups) {
       const best = this.#leastBusy(candidates, exclude, key);
@@ -67,10 +69,16 @@ export class RetryTarget {
     return best;
   }
 
-  #redraw(exclude: ReadonlySet<string>, nowMs: number, context: PickContext): number {
-    for (let draw = 1; draw < MAX_DRAWS; draw++) {
-      const slot = this.#lanes.choose(undefined).pick(nowMs, context);
+  #redraw(
+    drawn: number,
+    exclude: ReadonlySet<string>,
+    nowMs: number,
+    context: PickContext,
+  ): number {
+    let slot = drawn;
+    for (let draw = 0; draw < MAX_DRAWS; draw++) {
       if (this.#isPromising(slot, exclude)) return slot;
+      slot = this.#lanes.choose(undefined).pick(nowMs, context);
     }
     return -1;
   }
@@ -78,14 +86,14 @@ export class RetryTarget {
   /** An unavailable endpoint is about to be ejected, so its key goes where it will be then. */
   #nextForKey(key: Key, exclude: ReadonlySet<string>): number {
     const accepts = (slot: number): boolean => this.#isPromising(slot, exclude);
-    const isDown = (slot: number): boolean => {
-      const { endpoint, unavailableAtMs } = this.#members[slot] as Member;
-      return unavailableAtMs >= 0 && exclude.has(endpoint.id);
-    };
-    const down = this.#lanes.hasPreference ? this.#lanes.retrySlots.filter(isDown) : [];
-    return down.length > 0
-      ? this.#lanes.pickWithout(down, key, accepts)
-      : this.#lanes.pickAmong(key, accepts);
+    const lanes = this.#lanes;
+    if (!lanes.hasPreference) return lanes.pickAmong(key, accepts);
+    const memberOf = (slot: number): Member => this.#members[slot] as Member;
+    const tried = lanes.retrySlots.filter((slot) => exclude.has(memberOf(slot).endpoint.id));
+    const down = tried.filter((slot) => memberOf(slot).unavailableAtMs >= 0);
+    const near =
+      down.length > 0 ? lanes.pickWithout(down, key, accepts) : lanes.pickAmong(key, accepts);
+    return near >= 0 ? near : lanes.pickWithout(tried, key, accepts);
   }
 
   #isPromising(slot: number, exclude: ReadonlySet<string>): boolean {

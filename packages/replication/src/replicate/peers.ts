@@ -122,12 +122,9 @@ export class Peers {
   get isMajorityUpgraded(): boolean {
     const { log, program } = this.#parts;
     const { voters, nodeId } = log.status();
-    // A later version is no vote for this one, unless no member could otherwise serve.
-    const latest = this.anyRunsVersion(log.machine.version) ? program.version : Infinity;
-    const upgraded = voters.filter((node) => {
-      const version = this.#peers.get(node)?.version ?? 0;
-      return node === nodeId || (version >= program.version && version <= latest);
-    });
+    const upgraded = voters.filter(
+      (node) => node === nodeId || (this.#peers.get(node)?.version ?? 0) >= program.version,
+    );
     return upgraded.length > voters.length / 2;
   }
 

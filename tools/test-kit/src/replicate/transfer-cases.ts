@@ -298,15 +298,6 @@ export function transferCases(consensus: Consensus): void {
     await lab.expectState([lab.leader, other]);
   });
 
-  test("a later release that fails its trial does not complete an earlier one's majority", async () => {
-    const lab = await startShop(consensus, 0);
-    const [canary, broken] = lab.followers as [Node, Node];
-    await lab.start(canary.address, shop(1, MIGRATES));
-    await lab.start(broken.address, shop(1, { version: 3, migrate: () => undefined }));
-    await lab.clock.advance(3_000);
-    expect(lab.leader.status()).toMatchObject({ isReady: true, version: 1 });
-  });
-
   test("during a migration, an upgraded node does not refer callers to the old ones", async () => {
     const lab = await startShop(consensus, 4);
     lab.hooks.beforePart = () => pause(lab.clock, 1_000);

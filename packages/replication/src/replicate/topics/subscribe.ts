@@ -44,7 +44,7 @@ export function subscribe<
   const add = SUBSCRIBERS.get(source?.actions);
   requireThat(
     add !== undefined,
-    "subscribe() needs a client, or a node whose definition has events",
+    "subscribe() needs a client without withSignal(), or a node whose definition has events",
   );
   return add!(topic, listener as (update: object) => void, options as SubscribeOptions);
 }
