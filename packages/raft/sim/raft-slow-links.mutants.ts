@@ -13,7 +13,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the quorum check ignores an arriving frame",
       file: "packages/replication/src/core/follower-set.ts",
-      original: "progress.excused();",
+      original: "progress.active = true;",
       planted: "",
     },
     {
@@ -25,7 +25,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a large probe is repeated at each heartbeat",
       file: "packages/replication/src/core/progress.ts",
-      original: "this.#isProbeLarge ||= bytes > MAX_REPEATED_BYTES;",
+      original: "if (this.#isProbeLarge) return isStalled;",
       planted: "",
     },
     {

@@ -173,7 +173,7 @@ export class Leader implements Role {
     const isIdle = !hasWork && this.#quiescence.isDue;
     for (const [to, { progress }] of this.followerSet.all) {
       // Among many groups, the heartbeats of the busy ones would outnumber their appends.
-      const isInContact = progress.hasExchanged() && options.quiesces && !hasWork;
+      const isInContact = progress.takeExchanged() && options.quiesces && !hasWork;
       // With no entries left to send, only an empty append can reveal the follower's position.
       const isUnknown = progress.state === "probe" && progress.nextIndex > log.lastIndex;
       if (progress.seemsLost() || isUnknown) this.followerSet.sendEmpty(to, progress);

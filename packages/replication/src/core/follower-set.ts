@@ -65,13 +65,17 @@ export class FollowerSet<F extends Tracked = Tracked> {
   /** Call it once per heartbeat interval, before the heartbeats are sent. */
   startInterval(): void {
     const { heartbeatMs, electionTimeoutMs } = this.#server.options;
-    for (const { progress } of this.all.values())
-      progress.startInterval(heartbeatMs, electionTimeoutMs);
+    for (const { progress } of this.all.values()) {
+      const silentMs = progress.silentHeartbeats++ * heartbeatMs;
+      progress.isResponsive = progress.active || silentMs < electionTimeoutMs;
+      progress.hasInquired = false;
+    }
   }
 
   /** Makes a follower the last choice for a successor, until it responds again. */
   suspect(node: string): void {
-    this.progressOf(node)?.suspected();
+    const progress = this.progressOf(node);
+    if (progress) progress.silentHeartbeats = Number.POSITIVE_INFINITY;
   }
 
   /** Counts a frame for the quorum check, if it started within an election timeout of a response. */
@@ -79,7 +83,7 @@ export class FollowerSet<F extends Tracked = Tracked> {
     const { heartbeatMs, electionTimeoutMs } = this.#server.options;
     const progress = this.progressOf(from);
     if (!progress || progress.silentHeartbeats * heartbeatMs - forMs >= electionTimeoutMs) return;
-    progress.excused();
+    progress.active = true;
   }
 
   /** Returns the followers that have responded since the last call, for the quorum check. */

@@ -6,16 +6,6 @@ interface InFlight {
   readonly bytes: number;
 }
 
-/** A leader's record of how recently one follower has responded. */
-interface Contact {
-  /** Quorum checks since the last response or arriving frame. */
-  checks: number;
-  /** Heartbeats since the last response. Infinity before the first, and while it is suspected. */
-  heartbeats: number;
-  /** Whether both counts were beyond an election timeout at the last heartbeat. */
-  isOverdue: boolean;
-}
-
 /** Limits on the data in flight to one follower. @internal */
 export interface FlowLimits {
   /** Maximum unacknowledged append messages. */
@@ -71,7 +61,6 @@ export function baseBehind(
  * - `matchIndex` decreases only in `forgetMatch` and `resumeAfter`, never on a rejection.
  * - Appends count against the limits only in `replicate`. Each change of state clears them.
  * - Contact affects only liveness. No entry is committed and no read is confirmed because of it.
- * - Getters and predicates change nothing. Time passes only in `startInterval` and `checked`.
  *
  * @internal
  */
@@ -79,7 +68,14 @@ export class Progress {
   matchIndex = 0;
   nextIndex: number;
   state: "probe" | "replicate" | "snapshot" = "probe";
-  readonly #contact: Contact = { checks: 0, heartbeats: Infinity, isOverdue: false };
+  /** Whether the follower has responded since the last quorum check. */
+  active = true;
+  /** The value of `active` at that check. */
+  #wasActive = false;
+  /** Whether it has responded within an election timeout. A quorum check does not clear this. */
+  isResponsive = true;
+  /** Heartbeats since its last response. Infinity before the first, and while it is suspected. */
+  silentHeartbeats: number = Number.POSITIVE_INFINITY;
   /** The unanswered check of the follower's log, and the match index when it was first sent. */
   inquiry: { readonly id: number; readonly matchIndex: number } | undefined;
   /** Whether an inquiry was sent in this heartbeat interval. */
@@ -97,10 +93,6 @@ export class Progress {
   #isProbeLarge = false;
   #matchAtHeartbeat = 0;
   #nextAtHeartbeat = 0;
-  /** Whether entries were sent in the last complete heartbeat interval. */
-  #hasSent = false;
-  /** The change of `matchIndex` in that interval. */
-  #matchGain = 0;
   #inflight: InFlight[] = [];
   #inflightBytes = 0;
   readonly #limits: FlowLimits;
@@ -121,45 +113,23 @@ export class Progress {
     }
   }
 
-  /** Whether the follower has been in contact since the last quorum check. */
-  get active(): boolean {
-    return this.#contact.checks === 0;
-  }
-
-  /** Whether it has responded within an election timeout. A quorum check does not clear this. */
-  get isResponsive(): boolean {
-    return !this.#contact.isOverdue;
-  }
-
-  get silentHeartbeats(): number {
-    return this.#contact.heartbeats;
-  }
-
   responded(): void {
-    this.#contact.checks = 0;
-    this.#contact.heartbeats = 0;
-    this.#contact.isOverdue = false;
-  }
-
-  /** Counts an arriving frame for the next quorum check. It is not a response. */
-  excused(): void {
-    this.#contact.checks = 0;
-  }
-
-  suspected(): void {
-    this.#contact.heartbeats = Infinity;
+    this.active = true;
+    this.isResponsive = true;
+    this.silentHeartbeats = 0;
   }
 
   /** The follower needs the entries after this index. Infinity if it has not responded recently. */
   get neededAfter(): number {
-    if (this.#contact.checks > 1) return Number.POSITIVE_INFINITY;
+    if (!this.active && !this.#wasActive) return Number.POSITIVE_INFINITY;
     if (this.state === "snapshot") return this.snapshotIndex;
     return this.state === "probe" ? this.nextIndex - 1 : this.matchIndex;
   }
 
   /** Called after a quorum check. The follower is inactive until it responds again. */
   checked(): void {
-    this.#contact.checks = Math.min(this.#contact.checks + 1, 2);
+    this.#wasActive = this.active;
+    this.active = false;
   }
 
   get #full(): boolean {
@@ -242,29 +212,25 @@ export class Progress {
   }
 
   /**
-   * Called at each heartbeat. After an interval without an acknowledgement, a small probe may be
-   * sent again. A large one may still be in transit, so it waits for the reply to an empty append.
+   * Called at each heartbeat, before `seemsLost`. Returns whether entries were both sent and
+   * acknowledged since the last one, which does the work of a heartbeat.
    */
-  startInterval(heartbeatMs: number, electionTimeoutMs: number): void {
-    const silentMs = this.#contact.heartbeats++ * heartbeatMs;
-    this.#contact.isOverdue = !this.active && silentMs >= electionTimeoutMs;
-    this.hasInquired = false;
-    this.#hasSent = this.nextIndex > this.#nextAtHeartbeat;
+  takeExchanged(): boolean {
+    const hasSent = this.nextIndex > this.#nextAtHeartbeat;
     this.#nextAtHeartbeat = this.nextIndex;
-    this.#matchGain = this.matchIndex - this.#matchAtHeartbeat;
-    this.#matchAtHeartbeat = this.matchIndex;
-    if (this.#matchGain === 0 && !this.#isProbeLarge) this.#probing = false;
+    return hasSent && this.matchIndex > this.#matchAtHeartbeat && this.state === "replicate";
   }
 
-  /** Whether entries were sent and acknowledged in the last interval, which replaces a heartbeat. */
-  hasExchanged(): boolean {
-    return this.#hasSent && this.#matchGain > 0 && this.state === "replicate";
-  }
-
-  /** Whether appends or their replies seem lost, because none was acknowledged in that interval. */
+  /**
+   * Called at each heartbeat. Returns whether appends or their replies seem lost, because nothing
+   * was acknowledged for a whole interval. Also allows a small, unacknowledged probe to be sent
+   * again. A large one may still be in transit, so it waits for the reply to an empty append.
+   */
   seemsLost(): boolean {
-    const isStalled = this.#matchGain === 0;
+    const isStalled = this.matchIndex === this.#matchAtHeartbeat;
+    this.#matchAtHeartbeat = this.matchIndex;
     if (this.#isProbeLarge) return isStalled;
+    if (isStalled) this.#probing = false;
     return isStalled && this.state === "replicate" && this.matchIndex < this.nextIndex - 1;
   }
 
