@@ -20,6 +20,13 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
       "is not resumed before overdueMs. That wait stalled every saga of a deployment",
   },
   {
+    file: "packages/transactions/test/saga.test.ts",
+    tests: ["recovery > reports an undefined saga once, retains its records and prunes the others"],
+    reason:
+      "It imitates a crash with an abort, and lists the store's private keys, which now include the " +
+      "release of the aborted saga's claim",
+  },
+  {
     file: "packages/load-balancer/test/http/documented-snippets.long.test.ts",
     tests: ["Express", "Fastify", "NestJS with app.use"].map(
       (host) => `the snippets in the proxy's reference page > ${host}`,
