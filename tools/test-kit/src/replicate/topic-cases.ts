@@ -195,11 +195,13 @@ export function topicCases(consensus: Consensus): void {
     const { follow, leader, clock } = await startCounters(consensus, "client");
     follow("busy");
     const updates = follow("a", { query: "missing" });
-    for (let call = 0; call < 400; call++) {
-      void leader.actions.run("busy");
+    const calls: Promise<unknown>[] = [];
+    while (calls.length < 400) {
+      calls.push(leader.actions.run("busy"));
       await clock.advance(5);
     }
     expect(updates).toMatchObject([{ message: 'the definition has no query "missing"' }]);
+    await clock.until(Promise.all(calls));
   });
 
   test("onConnection reports an outage and its end, before the missed events", async () => {
