@@ -133,9 +133,12 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     initialState(program, clock.wallTime()); // Throws if `setUpTimers` does.
     this.#caller = randomName(random);
     this.#stopFile = new StopRecordFile(settings.fileSystem, settings.directory);
-    const index = (): number => this.#replica.index;
-    const clusterId = (): string | undefined => this.#running.member.log.status().clusterId;
-    this.#hub = program.hasEvents ? new TopicHub({ clock, index, clusterId }) : undefined;
+    const hubParts = {
+      clock,
+      index: (): number => this.#replica.index,
+      clusterId: (): string | undefined => this.#running.member.log.status().clusterId,
+    };
+    this.#hub = program.hasEvents ? new TopicHub(hubParts) : undefined;
     this.#replica = new Replica(program, {
       caller: this.#caller,
       applying: (sequence) => this.#running.calls.applying(sequence),
@@ -151,7 +154,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
       wantsActions: () => clientLimits !== undefined || this.#actionListeners.size > 0,
       ran: (batch) => this.#actionListeners.applied(batch),
       emitted: (events) => this.#hub?.emitted(events),
-      changed: (...change) => this.#changed(...change),
+      changed: (index, actions) => this.#changed(index, actions),
       diverged: (divergence) => this.#diverged(divergence),
       // The log replays entries before `start` has finished.
       codeMayDiffer: () => this.#running?.checkpoints.noticed(),
@@ -430,8 +433,8 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
 
   async #restore(path: string): Promise<void> {
     const { program, fileSystem, clock, timeoutMs } = this.#settings;
-    const { timeMs } = this.#running.peers;
-    const backup = await migrate(program, await readBackup(fileSystem, path), timeMs, clock);
+    const stored = await readBackup(fileSystem, path);
+    const backup = await migrate(program, stored, this.#running.peers.timeMs, clock);
     await this.#running.sync.restore(backup, clock.now() + timeoutMs);
   }
 
