@@ -40,12 +40,11 @@ export class RetryTarget {
    * 4. `drawn` if it is available, otherwise the same as 3 without exclusions.
    */
   choose(drawn: number, exclude: ReadonlySet<string>, nowMs: number, context: PickContext): number {
-    if (this.#isPromising(drawn, exclude)) return drawn;
     const key = this.#lanes.hashes ? (context.hashKey ?? undefined) : undefined;
     const next =
       key === undefined
         ? this.#redraw(drawn, exclude, nowMs, context)
-        : this.#nextForKey(key, exclude);
+        : this.#nextForKey(drawn, key, exclude);
     if (next >= 0) return next;
     for (const candidates of this.#lanes.candidateGroups) {
       const best = this.#leastBusy(candidates, exclude, key);
@@ -84,8 +83,9 @@ export class RetryTarget {
   }
 
   /** An unavailable endpoint is about to be ejected, so its key goes where it will be then. */
-  #nextForKey(key: Key, exclude: ReadonlySet<string>): number {
+  #nextForKey(drawn: number, key: Key, exclude: ReadonlySet<string>): number {
     const accepts = (slot: number): boolean => this.#isPromising(slot, exclude);
+    if (accepts(drawn)) return drawn;
     const lanes = this.#lanes;
     if (!lanes.hasPreference) return lanes.pickAmong(key, accepts);
     const memberOf = (slot: number): Member => this.#members[slot] as Member;
