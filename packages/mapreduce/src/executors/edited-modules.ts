@@ -1,8 +1,6 @@
-import { createHash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { emitWarning } from "@quorate/runtime";
-import { staticImports } from "./typescript-imports.ts";
+import { jobFiles } from "./job-files.ts";
 
 /** By URL. Like the module cache of Node.js, it keeps an entry for as long as the thread lives. */
 const firstDigests = new Map<string, string>();
@@ -13,12 +11,7 @@ const firstDigests = new Map<string, string>();
  * that the module reaches through static, relative imports.
  */
 export function warnIfEdited(entry: string): void {
-  const urls = new Set([entry]);
-  for (const url of urls) {
-    const code = readCode(url);
-    if (code === undefined) continue;
-    for (const imported of importedFiles(code, url)) urls.add(imported);
-    const digest = createHash("sha256").update(code).digest("hex");
+  for (const [url, { digest }] of jobFiles(entry)) {
     if (!firstDigests.has(url)) firstDigests.set(url, digest);
     if (firstDigests.get(url) === digest) continue;
     const path = fileURLToPath(url);
@@ -26,23 +19,5 @@ export function warnIfEdited(entry: string): void {
       `${path} has changed since this process loaded it, so the tasks run the new code ` +
       "on the inputs and steps of the old code; restart this process";
     emitWarning("QUORATE_JOB_EDITED", message, { path });
-  }
-}
-
-function importedFiles(code: string, parent: string): string[] {
-  return staticImports(code)
-    .filter((specifier) => specifier.startsWith("."))
-    .flatMap((specifier) => {
-      const { href } = new URL(specifier, parent);
-      const candidates = [href, href.replace(/js$/, "ts"), `${href}.ts`, `${href}.js`];
-      return candidates.find((url) => existsSync(new URL(url))) ?? [];
-    });
-}
-
-function readCode(url: string): string | undefined {
-  try {
-    return readFileSync(new URL(url), "utf8");
-  } catch {
-    return undefined; // It is not a file, or loading it reports the error.
   }
 }

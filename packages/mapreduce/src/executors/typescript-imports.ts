@@ -3,13 +3,11 @@
  * to load and prevents a chain from reusing its threads. jiti also accepts code that Node.js rejects
  * only while running it, so the files are scanned first. In any doubt, they are left to jiti.
  */
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import nodeModule from "node:module";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { jobFiles, realUrl } from "./job-files.ts";
 import { hasPreload, registerHooks } from "./job-modules.ts";
 
-const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
-const SPECIFIER = /(?<!["'])\b(?:from|import)\s*["'](.+?)["']/g;
 const RELATIVE_IMPORT = /\b(import|export)\b([\w\s{},*$]+?)\bfrom\s*["']\..*?["']/g;
 /** Comments, and names in a position that may be part of a type. */
 const NO_VALUE =
@@ -37,37 +35,31 @@ export async function withTypeScriptImports<T>(url: string, load: () => Promise<
   }
 }
 
-/** Returns the specifiers of static imports other than types. It may also match text in comments. */
-export function staticImports(code: string): string[] {
-  return Array.from(code.replace(TYPE_IMPORT, "").matchAll(SPECIFIER), ([, each]) => each!);
-}
-
 /** Maps the URLs of missing JavaScript files to their sources. Empty if the job may need jiti. */
 function renamedImports(entry: string): ReadonlyMap<string, string> {
   if (!isStrippedByNode(entry)) return new Map();
+  const files = jobFiles(entry, realUrl);
   const renamed = new Map<string, string>();
-  /** False while a file is being scanned, because jiti tolerates more import cycles. */
+  /** False while a file is being checked, because jiti tolerates more import cycles. */
   const isPlain = new Map<string, boolean>();
-  const scanImport = (specifier: string, parent: string): boolean => {
-    if (!specifier.startsWith("."))
-      return nodeModule.isBuiltin(specifier) || QUORATE.test(specifier);
-    const url = new URL(specifier, pathToFileURL(parent));
-    if (!existsSync(url)) renamed.set(url.href, url.href.replace(/js$/, "ts"));
-    return scanFile(renamed.get(url.href) ?? url.href);
-  };
-  const scanFile = (url: string): boolean => {
-    const path = realpathSync(fileURLToPath(url));
-    if (isPlain.has(path)) return isPlain.get(path)!;
-    isPlain.set(path, false);
-    if (!isEsModule(path)) return false;
-    const code = readFileSync(path, "utf8").replace(TYPE_IMPORT, "");
-    if (MAY_NEED_JITI.test(code) || mayImportOnlyTypes(code)) return false;
-    if (!staticImports(code).every((each) => scanImport(each, path))) return false;
-    isPlain.set(path, true);
+  const check = (url: string): boolean => {
+    const file = files.get(url);
+    if (!file) return false;
+    const { location, code, packages, imports } = file;
+    if (isPlain.has(location)) return isPlain.get(location)!;
+    isPlain.set(location, false);
+    if (!isEsModule(location) || MAY_NEED_JITI.test(code) || mayImportOnlyTypes(code)) return false;
+    if (!packages.every((each) => nodeModule.isBuiltin(each) || QUORATE.test(each))) return false;
+    for (const { written, found } of imports) {
+      if (found === written.replace(/js$/, "ts") && found !== written) renamed.set(written, found);
+      else if (found !== written) return false;
+      if (!check(found)) return false;
+    }
+    isPlain.set(location, true);
     return true;
   };
   try {
-    return scanFile(entry) ? renamed : new Map();
+    return check(entry) ? renamed : new Map();
   } catch {
     return new Map(); // jiti finds the file, or reports the error.
   }
@@ -95,8 +87,9 @@ function isStrippedByNode(url: string): boolean {
   return !hasLoader;
 }
 
-function isEsModule(path: string): boolean {
-  if (!/\.[jt]s$/.test(path)) return /\.m[jt]s$/.test(path);
-  const manifest: string = Reflect.get(nodeModule, "findPackageJSON")(pathToFileURL(path));
+function isEsModule(url: string): boolean {
+  const { pathname } = new URL(url);
+  if (!/\.[jt]s$/.test(pathname)) return /\.m[jt]s$/.test(pathname);
+  const manifest: string = Reflect.get(nodeModule, "findPackageJSON")(url);
   return JSON.parse(readFileSync(manifest, "utf8")).type === "module";
 }

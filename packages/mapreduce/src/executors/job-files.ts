@@ -1,0 +1,72 @@
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { pathToFileURL } from "node:url";
+
+const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
+const SPECIFIER = /(?<!["'])\b(?:from|import)\s*["'](.+?)["']/g;
+
+/** A job's module, or a file that it reaches through static, relative imports. */
+export interface JobFile {
+  /** The URL against which its imports are resolved. */
+  readonly location: string;
+  /** The text without its imports of types. */
+  readonly code: string;
+  readonly digest: string;
+  /** The specifiers that are not relative. Like `imports`, it may include text from comments. */
+  readonly packages: readonly string[];
+  readonly imports: readonly RelativeImport[];
+}
+
+export interface RelativeImport {
+  readonly written: string;
+  /** The file that exists. In TypeScript, its extension may differ from the written one. */
+  readonly found: string | undefined;
+}
+
+/** Returns the readable files of a job by the URL that imports them, each after its importer. */
+export function jobFiles(
+  entry: string,
+  locate = (url: string): string => url,
+): ReadonlyMap<string, JobFile> {
+  const files = new Map<string, JobFile>();
+  const urls = new Set([entry]);
+  for (const url of urls) {
+    const text = readText(url);
+    if (text === undefined) continue;
+    const file = scanned(text, locate(url));
+    files.set(url, file);
+    for (const { found } of file.imports) if (found) urls.add(found);
+  }
+  return files;
+}
+
+export function realUrl(url: string): string {
+  return pathToFileURL(realpathSync(new URL(url))).href;
+}
+
+function scanned(text: string, location: string): JobFile {
+  const code = text.replace(TYPE_IMPORT, "");
+  const specifiers = Array.from(code.matchAll(SPECIFIER), ([, each]) => each!);
+  return {
+    location,
+    code,
+    digest: createHash("sha256").update(text).digest("hex"),
+    packages: specifiers.filter((each) => !each.startsWith(".")),
+    imports: specifiers
+      .filter((each) => each.startsWith("."))
+      .map((each) => relativeImport(new URL(each, location).href)),
+  };
+}
+
+function relativeImport(written: string): RelativeImport {
+  const candidates = [written, written.replace(/js$/, "ts"), `${written}.ts`, `${written}.js`];
+  return { written, found: candidates.find((url) => existsSync(new URL(url))) };
+}
+
+function readText(url: string): string | undefined {
+  try {
+    return readFileSync(new URL(url), "utf8");
+  } catch {
+    return undefined; // It is not a file, or loading it reports the error.
+  }
+}
