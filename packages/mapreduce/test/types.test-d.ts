@@ -1,7 +1,13 @@
 import { expectTypeOf } from "vitest";
 import { defineJob, runJob, sum, textFiles, textLines, uint, utf8 } from "../src/index.ts";
-import { defineMapJob, typedRecords } from "../src/index.ts";
-import { type Average, averageByKey } from "../src/jobs/index.ts";
+import { defineMapJob, type Output, type TypedRecords, typedRecords } from "../src/index.ts";
+import {
+  type Average,
+  averageByKey,
+  join,
+  type Joined,
+  type JoinOptions,
+} from "../src/jobs/index.ts";
 
 const base = { name: "words", input: textLines("poem.txt"), key: utf8, output: textFiles() };
 
@@ -66,3 +72,58 @@ averageByKey({ ...averaged, output: totals.output });
 
 type Tree = string | Tree[] | { [name: string]: Tree };
 expectTypeOf(typedRecords<{ tree: Tree }>().read).returns.toHaveProperty("tree");
+
+// @ts-expect-error: JSON cannot store a bigint.
+typedRecords<{ id: bigint }>().output satisfies Output<{ id: bigint }>;
+expectTypeOf(typedRecords<bigint>().output).toBeString();
+expectTypeOf(typedRecords<{ lines: { id: bigint | null }[] }>().output).toBeString();
+expectTypeOf(typedRecords<{ pair: [string, bigint] } | { at: Date }>().output).toBeString();
+interface Folder {
+  parent?: Folder;
+  children: Folder[];
+  rowId: number | bigint;
+  size?: bigint;
+  price: { cents: bigint; toJSON(): string };
+  seen: Map<string, bigint>;
+  nothing: null;
+  parsed: ReturnType<typeof JSON.parse>;
+}
+expectTypeOf(typedRecords<Folder>()).toEqualTypeOf<TypedRecords<Folder>>();
+expectTypeOf(typedRecords()).toEqualTypeOf<TypedRecords<unknown>>();
+expectTypeOf<ReturnType<typeof typedRecords<Total>>>().toEqualTypeOf<TypedRecords<Total>>();
+export const generic = <R>(): TypedRecords<R> => typedRecords<R>();
+export const boxed = <R extends object>(): TypedRecords<{ box: R; all: R[] }> =>
+  typedRecords<{ box: R; all: R[] }>();
+export const inferred: TypedRecords<Total> = typedRecords();
+
+const sides = {
+  left: { input: base.input, key: () => "", value: () => "name" },
+  right: { input: base.input, key: () => "", value: () => 1 },
+};
+declare const writer: ReturnType<Output<unknown>["open"]>;
+declare const kind: "inner" | "left";
+declare const annotated: JoinOptions<string, number>;
+const inner = typedRecords<Joined<string, number, "inner">>();
+expectTypeOf(inner.read).returns.toExtend<{ left: string; right: number }>();
+expectTypeOf<Joined<string, number, "left">["right"]>().toEqualTypeOf<number | null>();
+expectTypeOf<Joined<string, number>["left"]>().toEqualTypeOf<string | null>();
+join({ ...sides, output: inner.output });
+join({ ...sides, output: { open: () => ({ ...writer, write: (row) => row.left.length }) } });
+join({
+  ...sides,
+  kind,
+  output: {
+    open: () => ({
+      ...writer,
+      write: (row) => expectTypeOf(row).toEqualTypeOf<Joined<string, number, "inner" | "left">>(),
+    }),
+  },
+});
+
+const anyKind = typedRecords<Joined<string, number>>();
+join({ ...sides, output: anyKind.output });
+join({ ...sides, kind, output: anyKind.output });
+join<string, number>({ ...sides, kind: "outer", output: anyKind.output });
+join(annotated);
+export const joinAny = <L, R>(options: JoinOptions<L, R>): unknown => join(options);
+export const widened = (row: Joined<string, number, "inner">): Joined<string, number> => row;

@@ -26,14 +26,19 @@ export interface JoinSide<T> {
   readonly value: (record: InputRecord) => T;
 }
 
-/** A pair of values with the same key. A side without a matching record is `null`. */
-export interface Joined<L, R> {
+type JoinKind = "inner" | "left" | "right" | "outer";
+
+/**
+ * A pair of values with the same key. A side without a matching record is `null`, if a join of
+ * this `Kind` outputs such records. Without `Kind`, it describes the records of any join.
+ */
+export interface Joined<L, R, Kind extends JoinKind = JoinKind> {
   readonly key: string;
-  readonly left: L | null;
-  readonly right: R | null;
+  readonly left: L | (Kind extends "right" | "outer" ? null : never);
+  readonly right: R | (Kind extends "left" | "outer" ? null : never);
 }
 
-export interface JoinOptions<L, R> {
+export interface JoinOptions<L, R, Kind extends JoinKind = JoinKind> {
   /**
    * Preferably the side with fewer records per key. The values of one key are buffered in memory
    * up to about 2 MiB, and in a temporary file beyond that.
@@ -46,9 +51,9 @@ export interface JoinOptions<L, R> {
    *
    * @default "inner"
    */
-  readonly kind?: "inner" | "left" | "right" | "outer";
+  readonly kind?: Kind;
   /** @default jsonLinesFiles() */
-  readonly output?: Output<Joined<L, R>>;
+  readonly output?: Output<Joined<L, R, Kind>>;
 }
 
 const SIDE = required(
@@ -72,6 +77,9 @@ const RIGHT = 1;
  * Pairs every left record with every right record that has the same key. This is a reduce-side
  * join: a secondary sort delivers a key's left values first, and the right values are streamed.
  */
+export function join<L, R, Kind extends JoinKind = "inner">(options: JoinOptions<L, R, Kind>): Job;
+/** Accepts any `kind` if only `L` and `R` are given as type arguments. */
+export function join<L, R>(options: JoinOptions<L, R>): Job;
 export function join<L, R>(options: JoinOptions<L, R>): Job {
   validate.options("join", options, RULES);
   const { left, right, kind = "inner", output = jsonLinesFiles() } = options;
