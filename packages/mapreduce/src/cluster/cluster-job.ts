@@ -5,14 +5,19 @@ import { isDeepStrictEqual } from "node:util";
 import { emitWarning } from "@quorate/runtime";
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { inDfs } from "../disk/dfs-disk.ts";
-import { warnIfEdited } from "../executors/edited-modules.ts";
 import { planned } from "../executors/job-plan.ts";
 import {
   jobOfStep,
   type JobReference,
   type JobStep,
-  loadJobModule,
+  loadToPlan,
 } from "../executors/job-reference.ts";
+import {
+  currentVersion,
+  type JobVersion,
+  releaseUrl,
+  warnIfOtherVersion,
+} from "../executors/job-version.ts";
 import { nextStep, stepsAfter } from "../executors/next-step.ts";
 import { RUN_RULES, type RunOptions, validated } from "../executors/run-options.ts";
 import type { Split } from "../input/input.ts";
@@ -20,7 +25,7 @@ import type { Chain } from "../job/chain.ts";
 import type { Job } from "../job/job.ts";
 import { repetitionOf } from "../job/repeat.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
-import { committedOutputs } from "./committed-output.ts";
+import { committedOutputs, rejectFinishedId } from "./committed-output.ts";
 import type { FinishedStep, JobPlan, StepOutputs } from "./job-plan.ts";
 import { stepOutput } from "./step-output.ts";
 import type { ClusterJobSpec } from "./thread-tasks.ts";
@@ -113,20 +118,26 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
     );
   }
   const output = { output: folder, job, overwrite };
+  let version: JobVersion | undefined;
   return {
     job,
     plan: async (step = 0, finished) => {
-      // Anything other than an existing file is a URL or a package name.
-      const isPath = typeof module === "string" && existsSync(module);
-      const url = String(isPath ? pathToFileURL(module) : module);
-      warnIfEdited(url);
-      const loaded = await loadJobModule(url, args);
+      if (step === 0) rejectFinishedId(output);
+      const url = moduleUrl(module);
+      if (finished) version = referenceOf(finished.plan).version;
+      if (step === 0 || !version) version = currentVersion(url);
+      const loaded = await loadToPlan(url, version, args);
       const current =
         step === 0
           ? { number: 0, ...(input && { input }) }
           : await laterStep(loaded, step, stepOutput(output, step - 1, Infinity).output, finished);
       const steps = step + 1 + stepsAfter(loaded, current);
-      const reference: JobReference = { module: url, ...(args && { args }), step: current };
+      const reference: JobReference = {
+        module: url,
+        ...(version && { version }),
+        ...(args && { args }),
+        step: current,
+      };
       const own = jobOfStep(loaded, reference.step);
       const read = step === 0 && splits ? withSplits(own, splits) : own;
       const { maps, reduces } = await planned(read, settings);
@@ -149,8 +160,10 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
       };
     },
     output: committedOutputs(output),
-    onResume: ({ spec }) => {
-      const first = (spec as ClusterJobSpec).job;
+    onResume: (plan) => {
+      const first = referenceOf(plan);
+      version = first.version;
+      warnIfOtherVersion(releaseUrl(moduleUrl(module), version), version);
       if (isSameJson([first.args ?? {}, first.step.input], [args ?? {}, input])) return;
       const message =
         `job "${job}" resumes from a journal with other args or input, so its result is not ` +
@@ -158,6 +171,15 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
       emitWarning("QUORATE_JOB_RESUMED", message, { job });
     },
   };
+}
+
+/** Anything other than an existing file is a URL or a package name. */
+function moduleUrl(module: URL | string): string {
+  return String(typeof module === "string" && existsSync(module) ? pathToFileURL(module) : module);
+}
+
+function referenceOf({ spec }: JobPlan): JobReference {
+  return (spec as ClusterJobSpec).job;
 }
 
 function isSameJson(left: unknown, right: unknown): boolean {
@@ -175,7 +197,7 @@ async function laterStep(
     const message = `chain "${job.name}" repeats a step, so plan needs both of its arguments`;
     throw new MapReduceError("invalid-job", message);
   }
-  const { step } = (finished.plan.spec as ClusterJobSpec).job;
+  const { step } = referenceOf(finished.plan);
   return nextStep(job, step, { counters: finished.counters, output: previous });
 }
 

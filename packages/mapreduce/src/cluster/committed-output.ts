@@ -8,7 +8,7 @@ import {
 } from "../output/committer.ts";
 import type { Disk } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
-import { validate } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { writing } from "../output/output-error.ts";
 import { commitBadRecords } from "../task/bad-records.ts";
 import type { JobOutput, StepOutputs } from "./job-plan.ts";
@@ -87,6 +87,21 @@ export function committedOutputs(
       },
     };
   };
+}
+
+/**
+ * Call this before a run's first plan is journaled. Afterward, an output with its ID cannot be told
+ * from its own commit, because a job without tasks journals nothing else.
+ *
+ * @throws {MapReduceError} `output-exists`.
+ */
+export function rejectFinishedId(options: CommitterOptions): void {
+  if (!new OutputCommitter(options).isCommitted()) return;
+  throw new MapReduceError(
+    "output-exists",
+    `job "${options.job}" has already committed ${options.output}, and this journal is new; ` +
+      "to replace the output, use a new job ID with overwrite",
+  );
 }
 
 /** Leaves a marker, so that a replaced master that calls this late keeps its successor's work. */

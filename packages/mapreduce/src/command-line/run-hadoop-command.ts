@@ -1,8 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { dirname, parse, resolve } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { messageOf } from "@quorate/runtime/options";
 import { planned } from "../executors/job-plan.ts";
+import { currentVersion, releaseUrl, warnIfOtherVersion } from "../executors/job-version.ts";
 import { validated } from "../executors/run-options.ts";
 import { checkCsvLayouts } from "../input/csv-layouts.ts";
 import type { Job } from "../job/job.ts";
@@ -40,6 +42,8 @@ export interface HadoopArguments {
  *   command fails; `aborted` if a signal stops it.
  */
 export async function runHadoopCommand(path: string, given: HadoopArguments): Promise<void> {
+  const module = pathToFileURL(path).href;
+  const version = currentVersion(module);
   const job = await loadSingleJob(path);
   const inputs = hadoopInputs(job, given.input);
   const bundle = resolve(given.bundle ?? `${parse(path).name}.hadoop.mjs`);
@@ -48,7 +52,9 @@ export async function runHadoopCommand(path: string, given: HadoopArguments): Pr
   const jar = given.jar ?? (await findStreamingJar(given.run ?? false));
   await checkLocalLayouts(job, inputs);
   const ranges = await sampleRanges(job, inputs, given);
-  const source = await packageJob(resolve(path), ranges);
+  const release = releaseUrl(module, version);
+  const source = await packageJob(fileURLToPath(release), ranges);
+  warnIfOtherVersion(release, version);
   const flags = hadoopArguments(job, { ...given, bundle, source, inputs, files: given.file });
   writeBundle(bundle, source);
   process.stderr.write(`packaged job "${job.name}" as ${bundle}\n`);

@@ -4,6 +4,9 @@ import { pathToFileURL } from "node:url";
 
 const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
 const SPECIFIER = /(?<!["'])\b(?:from|import)\s*["'](.+?)["']/g;
+const PRESERVE_FLAG = /--preserve[-_]symlinks(?![-_])/;
+/** 48 bits in base64. Each task of a cluster job carries the digests of all its files. */
+const DIGEST_LENGTH = 8;
 
 /** A job's module, or a file that it reaches through static, relative imports. */
 export interface JobFile {
@@ -23,25 +26,33 @@ export interface RelativeImport {
   readonly found: string | undefined;
 }
 
-/** Returns the readable files of a job by the URL that imports them, each after its importer. */
-export function jobFiles(
-  entry: string,
-  locate = (url: string): string => url,
-): ReadonlyMap<string, JobFile> {
+/**
+ * Returns the readable files of a job by the URL that imports them, each after its importer.
+ * Journals and other machines compare the digests in this order, so neither may change.
+ */
+export function jobFiles(entry: string): ReadonlyMap<string, JobFile> {
   const files = new Map<string, JobFile>();
   const urls = new Set([entry]);
   for (const url of urls) {
     const text = readText(url);
     if (text === undefined) continue;
-    const file = scanned(text, locate(url));
+    const file = scanned(text, realUrl(url));
     files.set(url, file);
     for (const { found } of file.imports) if (found) urls.add(found);
   }
   return files;
 }
 
+/** Resolves symbolic links as Node.js does for a module. Other URLs than a file's are unchanged. */
 export function realUrl(url: string): string {
-  return pathToFileURL(realpathSync(new URL(url))).href;
+  const flags = [...process.execArgv, process.env["NODE_OPTIONS"]].join(" ");
+  if (PRESERVE_FLAG.test(flags) || process.env["NODE_PRESERVE_SYMLINKS"] === "1") return url;
+  try {
+    const parsed = new URL(url);
+    return pathToFileURL(realpathSync(parsed)).href + parsed.search + parsed.hash;
+  } catch {
+    return url;
+  }
 }
 
 function scanned(text: string, location: string): JobFile {
@@ -50,7 +61,7 @@ function scanned(text: string, location: string): JobFile {
   return {
     location,
     code,
-    digest: createHash("sha256").update(text).digest("hex"),
+    digest: createHash("sha256").update(text).digest("base64url").slice(0, DIGEST_LENGTH),
     packages: specifiers.filter((each) => !each.startsWith(".")),
     imports: specifiers
       .filter((each) => each.startsWith("."))

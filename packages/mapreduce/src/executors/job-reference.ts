@@ -3,12 +3,16 @@ import { KEEP_EXTERNAL } from "@quorate/runtime/package-files";
 import { isChain, type Chain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
+import { warnIfEdited } from "./edited-modules.ts";
+import { type JobVersion, loadRelease, warnIfOtherVersion } from "./job-version.ts";
 import { loadModule } from "./load-module.ts";
 
 /** Identifies a job as plain data. Code cannot be sent, so each worker loads the module. */
 export interface JobReference {
   /** The module's URL; its default export is a job, a chain, or a function that returns one. */
   readonly module: string;
+  /** Absent if the module is not a file, or if a master of version 0.1.0 planned the step. */
+  readonly version?: JobVersion | undefined;
   readonly args?: object | undefined;
   readonly step: JobStep;
 }
@@ -30,6 +34,20 @@ export interface JobStep {
 /** @throws {MapReduceError} `invalid-job` when the module cannot be loaded or has no job. */
 export async function loadReferenced({ module, args, step }: JobReference): Promise<Job> {
   return jobOfStep(await loadJobModule(module, args), step);
+}
+
+/** Loads a job in the thread that plans it, and warns if that thread has other code than the run. */
+export function loadToPlan(
+  module: string,
+  version: JobVersion | undefined,
+  args: object | undefined,
+): Promise<Job | Chain> {
+  return loadRelease(module, version, async (url) => {
+    warnIfEdited(url);
+    const loaded = await loadJobModule(url, args);
+    warnIfOtherVersion(url, version);
+    return loaded;
+  });
 }
 
 export async function loadJobModule(url: string, args?: object): Promise<Job | Chain> {

@@ -13,9 +13,9 @@ import { warnOfBadRecords } from "../task/bad-records.ts";
 import { taskError } from "../task/task-error.ts";
 import type { BadRecord } from "../task/task.ts";
 import { JOB } from "../tracing.ts";
-import { warnIfEdited } from "./edited-modules.ts";
-import { type JobStep, jobOfStep, loadJobModule } from "./job-reference.ts";
+import { type JobReference, type JobStep, jobOfStep, loadToPlan } from "./job-reference.ts";
 import { type JobResult, totalOf } from "./job-result.ts";
+import { currentVersion } from "./job-version.ts";
 import { removeLeftovers } from "./killed-runs.ts";
 import { nextStep, stepsAfter } from "./next-step.ts";
 import { type RunOptions, type RunSettings, validated } from "./run-options.ts";
@@ -38,6 +38,7 @@ export interface JobRun {
 }
 
 type OnPlanned = StepJob["onPlanned"];
+type JobCode = Pick<JobReference, "module" | "version">;
 
 const DEPENDENCY_RULES: OptionRules<RunDependencies> = { clock: is.clock("now") };
 const MODULE_RULE: Rule = {
@@ -90,16 +91,14 @@ async function loadAndRun(
   const module = isObject ? undefined : moduleUrl(job);
   const settings = validated(options, isObject);
   const { clock = systemClock } = validate.options("runJob", dependencies, DEPENDENCY_RULES);
-  if (module !== undefined) warnIfEdited(module);
-  const loaded = isObject ? job : await loadJobModule(module!, settings.args);
-  return JOB.trace({ job: loaded.name }, () =>
-    runLoaded(loaded, module, settings, clock, onPlanned),
-  );
+  const code = module === undefined ? undefined : { module, version: currentVersion(module) };
+  const loaded = isObject ? job : await loadToPlan(module!, code!.version, settings.args);
+  return JOB.trace({ job: loaded.name }, () => runLoaded(loaded, code, settings, clock, onPlanned));
 }
 
 async function runLoaded(
   job: Job | Chain,
-  module: string | undefined,
+  code: JobCode | undefined,
   settings: RunSettings,
   clock: Clock,
   onPlanned: OnPlanned,
@@ -108,7 +107,7 @@ async function runLoaded(
   const threads = new RunThreads(settings.workers);
   try {
     const result = await runToOutput(settings, scratchDirectory, (output) =>
-      runSteps(job, module, { ...withScratch(settings, scratchDirectory), output }, clock, {
+      runSteps(job, code, { ...withScratch(settings, scratchDirectory), output }, clock, {
         onPlanned,
         threads,
       }),
@@ -153,7 +152,7 @@ function moduleUrl(path: URL | string): string {
 
 async function runSteps(
   job: Job | Chain,
-  module: string | undefined,
+  code: JobCode | undefined,
   settings: RunSettings,
   clock: Clock,
   shared: Pick<StepJob, "onPlanned" | "threads">,
@@ -170,7 +169,7 @@ async function runSteps(
       {
         job: jobOfStep(job, step),
         number,
-        reference: module === undefined ? undefined : { module, args, step },
+        reference: code && { ...code, args, step },
         isOfChain: job.kind === "chain",
         earlierBadRecords,
         ...shared,

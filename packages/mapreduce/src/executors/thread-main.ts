@@ -13,6 +13,7 @@ import type { TaskProgress } from "../task/task.ts";
 import { assignmentRunner, type RunAssignment } from "./assignment-runner.ts";
 import { JobModules } from "./job-modules.ts";
 import { type JobReference, loadReferenced } from "./job-reference.ts";
+import { loadRelease, warnIfOtherVersion } from "./job-version.ts";
 import {
   sentError,
   type ThreadData,
@@ -36,11 +37,16 @@ function serve(port: MessagePort, data: ThreadData): void {
     });
   }
   const memory = new TaskMemory();
-  const modules = maxLeftoverBytes ? new JobModules(job.module, maxLeftoverBytes) : undefined;
+  let modules: JobModules | undefined;
+  /** The release from which this thread has loaded the job. */
+  let release: string | undefined;
   const load = async (reference: JobReference): Promise<RunAssignment> => {
     isLoaded = false;
     const loaded = await loadReferenced(reference);
     isLoaded = true;
+    warnIfOtherVersion(release!, job.version, (code, message, details) =>
+      send({ kind: "log", line: { level: "warn", fields: { code, ...details }, message } }),
+    );
     return assignmentRunner(loaded, memory);
   };
   const reload = async (reference: JobReference): Promise<RunAssignment> => {
@@ -54,7 +60,13 @@ function serve(port: MessagePort, data: ThreadData): void {
       return new Promise(() => {});
     }
   };
-  let runner = load(job);
+  let runner = loadRelease(job.module, job.version, (url) => {
+    // A thread in which a load has failed is not reused.
+    const isReusable = maxLeftoverBytes && release === undefined;
+    modules = isReusable ? new JobModules(url, maxLeftoverBytes) : undefined;
+    release = url;
+    return load({ ...job, module: url });
+  });
   runner.catch(() => {}); // The first assignment reports the error.
   const run = async (assignment: Assignment): Promise<void> => {
     try {

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from "node:fs";
 import nodeModule from "node:module";
-import { jobFiles, realUrl } from "./job-files.ts";
+import { jobFiles } from "./job-files.ts";
 import { hasPreload, registerHooks } from "./job-modules.ts";
 
 const RELATIVE_IMPORT = /\b(import|export)\b([\w\s{},*$]+?)\bfrom\s*["']\..*?["']/g;
@@ -38,7 +38,7 @@ export async function withTypeScriptImports<T>(url: string, load: () => Promise<
 /** Maps the URLs of missing JavaScript files to their sources. Empty if the job may need jiti. */
 function renamedImports(entry: string): ReadonlyMap<string, string> {
   if (!isStrippedByNode(entry)) return new Map();
-  const files = jobFiles(entry, realUrl);
+  const files = jobFiles(entry);
   const renamed = new Map<string, string>();
   /** False while a file is being checked, because jiti tolerates more import cycles. */
   const isPlain = new Map<string, boolean>();

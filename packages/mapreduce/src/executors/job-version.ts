@@ -1,0 +1,69 @@
+/** Keeps a run on the code that it started with, and reports where that is no longer possible. */
+import { fileURLToPath } from "node:url";
+import { emitWarning } from "@quorate/runtime";
+import { jobFiles, realUrl } from "./job-files.ts";
+
+/** The code with which a run started. It is journaled, and sent with each task. */
+export interface JobVersion {
+  /** The module's URL without symbolic links. Another machine may not have it. */
+  readonly url: string;
+  /** One for each of `jobFiles`, in that order. They do not depend on the job's directory. */
+  readonly digests: readonly string[];
+}
+
+/** Returns `undefined` if the module is not a file. */
+export function currentVersion(module: string): JobVersion | undefined {
+  const url = realUrl(module);
+  const digests = Array.from(jobFiles(url).values(), ({ digest }) => digest);
+  return digests.length > 0 ? { url, digests } : undefined;
+}
+
+/** Returns the URL of the run's own release if it is intact, and otherwise the current one. */
+export function releaseUrl(module: string, version: JobVersion | undefined): string {
+  const current = realUrl(module);
+  if (!version || version.url === current) return current;
+  return changedFile(version.url, version) === undefined ? version.url : current;
+}
+
+/**
+ * Calls `load` with the `releaseUrl`. If that fails, it tries `module` itself: an old release may
+ * have lost its packages, and a loader may look for them next to a link.
+ */
+export async function loadRelease<T>(
+  module: string,
+  version: JobVersion | undefined,
+  load: (url: string) => Promise<T>,
+): Promise<T> {
+  for (const url of new Set([releaseUrl(module, version), realUrl(module)])) {
+    if (url === module) break;
+    try {
+      return await load(url);
+    } catch {
+      // The last attempt reports the error, with the path that the user gave.
+    }
+  }
+  return load(module);
+}
+
+/** Call this after loading `url`, so that it also notices an edit during the load. */
+export function warnIfOtherVersion(
+  url: string,
+  version: JobVersion | undefined,
+  warn: (code: string, message: string, details: { path: string }) => void = emitWarning,
+): void {
+  const path = version && changedFile(url, version);
+  if (path === undefined) return;
+  const message =
+    `${path} is not the version with which this run started, so the result may mix old and new ` +
+    "code; run the job again, on a cluster with a new job ID and journal";
+  warn("QUORATE_JOB_EDITED", message, { path });
+}
+
+/** Returns the path of the first file that differs. */
+function changedFile(entry: string, { digests }: JobVersion): string | undefined {
+  const files = [...jobFiles(entry)];
+  const changed = files.find(([, { digest }], index) => digest !== digests[index])?.[0];
+  if (changed !== undefined) return fileURLToPath(changed);
+  if (files.length === digests.length) return undefined;
+  return entry.startsWith("file:") ? fileURLToPath(entry) : entry;
+}
