@@ -8,7 +8,7 @@ const firstDigests = new Map<string, string>();
 /**
  * Call this before loading a job's module to plan a run. This thread keeps the version that it
  * loaded first, whereas the threads that run the tasks load the current one. Also checks the files
- * that the module reaches through static, relative imports.
+ * that the module reaches through relative imports.
  */
 export function warnIfEdited(entry: string): void {
   for (const [url, { digest }] of jobFiles(entry)) {

@@ -1,14 +1,16 @@
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { readFileSync, realpathSync, statSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 
 const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
-const SPECIFIER = /(?<!["'])\b(?:from|import)\s*["'](.+?)["']/g;
+const SPECIFIER = /(?<!["'])\b(?:from|import|(?:import|require)\s*\()\s*["'](.+?)["']/g;
+/** What CommonJS and TypeScript may append to a specifier. */
+const SUFFIXES = [".ts", ".js", ".json", "/index.ts", "/index.js"];
 const PRESERVE_FLAG = /--preserve[-_]symlinks(?![-_])/;
 /** 48 bits in base64. Each task of a cluster job carries the digests of all its files. */
 const DIGEST_LENGTH = 8;
 
-/** A job's module, or a file that it reaches through static, relative imports. */
+/** A job's module, or a file that it reaches through relative imports with a literal path. */
 export interface JobFile {
   /** The URL against which its imports are resolved. */
   readonly location: string;
@@ -70,8 +72,16 @@ function scanned(text: string, location: string): JobFile {
 }
 
 function relativeImport(written: string): RelativeImport {
-  const candidates = [written, written.replace(/js$/, "ts"), `${written}.ts`, `${written}.js`];
-  return { written, found: candidates.find((url) => existsSync(new URL(url))) };
+  const completed = SUFFIXES.map((suffix) => written.replace(/\/$/, "") + suffix);
+  return { written, found: [written, written.replace(/js$/, "ts"), ...completed].find(isFile) };
+}
+
+function isFile(url: string): boolean {
+  try {
+    return statSync(new URL(url)).isFile();
+  } catch {
+    return false;
+  }
 }
 
 function readText(url: string): string | undefined {

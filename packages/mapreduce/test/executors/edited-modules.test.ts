@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -10,6 +10,9 @@ it.each([
   ['import { input } from "./config.js";', 1],
   ['import { input } from "./config";', 1],
   ['import { input } from "./cycle.ts";', 1],
+  ['const { input } = require("./config");', 1],
+  ['const { input } = await import("./config.js");', 1],
+  ['import { input } from "./settings";', 1],
   ['import type { Input } from "./config.ts";', 0],
   ['// import "./missing.ts"; import "./a%2Fb"; import ".";', 0],
 ])("an edited file is reported only if the job loads it: %s", (code, warnings) => {
@@ -23,6 +26,8 @@ it.each([
   const config = join(directory, "config.ts");
   writeFileSync(job, code);
   writeFileSync(join(directory, "cycle.ts"), 'import "./job.ts"; export * from "./config.ts";');
+  mkdirSync(join(directory, "settings"));
+  writeFileSync(join(directory, "settings/index.ts"), 'export * from "../config.ts";');
   for (const input of ["monday", "monday", "tuesday"]) {
     writeFileSync(config, `export const input = "${input}";`);
     warnIfEdited(job.href);
