@@ -1,11 +1,15 @@
 /** Reads the pages of a column chunk from the file, one at a time. */
 import type { ColumnMetaData, DataReader, DecodedArray, Encoding, SchemaTree } from "hyparquet";
 import { parquetHeader } from "hyparquet/src/column.js";
-import { convert, DEFAULT_PARSERS } from "hyparquet/src/convert.js";
 import { decompressPage } from "hyparquet/src/datapage.js";
 import { readRleBitPackedHybrid } from "hyparquet/src/encoding.js";
+import {
+  type ColumnDecoder,
+  convertValues,
+  PARSERS,
+  withoutLossyAnnotation,
+} from "./convert-values.ts";
 import { DECOMPRESSORS } from "./decompressors.ts";
-import { PARSERS, withoutLossyAnnotation } from "./json-encoder.ts";
 import { pageValues, readerOf } from "./page-values.ts";
 
 /** An estimate of the heap that a value needs, in addition to its stored bytes. */
@@ -47,7 +51,7 @@ export class ColumnPages {
   readonly maxDefinition: number;
   readonly #maxRepetition: number;
   readonly #source: PageSource;
-  readonly #decoder: Parameters<typeof convert>[1];
+  readonly #decoder: ColumnDecoder;
   readonly #dictionaryHeapBytes: number;
   readonly #end: number;
   #position: number;
@@ -77,7 +81,7 @@ export class ColumnPages {
       codec: chunk.codec,
       element: withoutLossyAnnotation(schemaPath.at(-1)!.element),
       schemaPath,
-      parsers: { ...DEFAULT_PARSERS, ...PARSERS },
+      parsers: PARSERS,
       utf8: false,
     };
   }
@@ -139,10 +143,12 @@ export class ColumnPages {
     const bytes = this.#decompress(stored, header.uncompressed_page_size);
     const values = pageValues(bytes, count, "PLAIN", decoder.element);
     if (bytes.length + count * VALUE_HEAP_BYTES <= this.#dictionaryHeapBytes) {
-      return convertedDictionary(Array.from<unknown>(convert(values.slice(0, count), decoder)));
+      return convertedDictionary(
+        Array.from<unknown>(convertValues(values.slice(0, count), decoder)),
+      );
     }
     const { lengths } = values;
-    return { count, lengths, pick: (indexes) => convert(values.pick(indexes), decoder) };
+    return { count, lengths, pick: (indexes) => convertValues(values.pick(indexes), decoder) };
   }
 
   /** Version 1 compresses the levels together with the values, and version 2 only the values. */
@@ -178,7 +184,7 @@ export class ColumnPages {
       const values = pageValues(bytes, count, encoding, this.#decoder.element);
       const { lengths } = values;
       return {
-        values: (start, end) => convert(values.slice(start, end), this.#decoder),
+        values: (start, end) => convertValues(values.slice(start, end), this.#decoder),
         lengthOf: lengths && ((index) => lengths[index]!),
       };
     }

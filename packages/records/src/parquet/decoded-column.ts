@@ -1,6 +1,12 @@
 import type { SchemaTree } from "hyparquet";
 import { type AddAliases, fieldAliases } from "./group-aliases.ts";
-import { isQuotedDecimal, type JsonEncoder, jsonEncoder, kindOf } from "./json-encoder.ts";
+import {
+  fromBigEndian,
+  isQuotedDecimal,
+  type JsonEncoder,
+  jsonEncoder,
+  kindOf,
+} from "./json-encoder.ts";
 
 /** A selected column of a Parquet file. */
 export interface Column {
@@ -79,11 +85,4 @@ export function numberOf({ kind, scale }: Column, value: unknown): number | unde
   if (divisor === undefined || !(Math.abs(number) <= Number.MAX_SAFE_INTEGER)) return undefined;
   // Both operands are exact, so the quotient is rounded as the digits would be. JSON has no -0.
   return number / divisor + 0;
-}
-
-/** Reads a two's complement integer. The result is exact if it is a safe integer. */
-function fromBigEndian(bytes: Uint8Array): number {
-  let number = bytes[0]! >= 0x80 ? -1 : 0;
-  for (const byte of bytes) number = number * 0x100 + byte;
-  return number;
 }

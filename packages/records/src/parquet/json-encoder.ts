@@ -1,34 +1,14 @@
-/**
- * Converts Parquet values to JSON text without losing digits. hyparquet's own conversions round
- * decimals and cut timestamps to milliseconds, so this file replaces them.
- */
-import type { ParquetParsers, SchemaElement, SchemaTree } from "hyparquet";
+/** Converts Parquet values to JSON text without losing digits. */
+import type { SchemaElement, SchemaTree } from "hyparquet";
 import { RecordsError } from "../records-error.ts";
 import { annotationOf, collectionOf, isPropertyName, TEXTS } from "./collections.ts";
+import { decodeUtf8 } from "./convert-values.ts";
 
 /** Returns the JSON text of a value that hyparquet has decoded. */
 export type JsonEncoder = (value: unknown) => string;
 
-const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-const MS_PER_DAY = 86_400_000;
-const MAX_EXACT_DIGITS = 15;
-
-/** Conversions that hyparquet applies to annotated values. */
-export const PARSERS: Partial<ParquetParsers> = {
-  timestampFromMilliseconds: (ticks) => formatTimestamp(ticks, 3),
-  timestampFromMicroseconds: (ticks) => formatTimestamp(ticks, 6),
-  timestampFromNanoseconds: (ticks) => formatTimestamp(ticks, 9),
-  dateFromDays: (days) => formatDate(days),
-  stringFromBytes: (bytes) => bytes && UTF8.decode(bytes),
-  jsonFromBytes: (bytes) => bytes && UTF8.decode(bytes),
-};
-
-/** Removes the annotations whose values hyparquet must leave as they are stored. */
-export function withoutLossyAnnotation(element: SchemaElement): SchemaElement {
-  if (!["DECIMAL", "GEOMETRY", "GEOGRAPHY"].includes(annotationOf(element))) return element;
-  const { converted_type: _converted, logical_type: _logical, ...rest } = element;
-  return rest;
-}
+/** A number holds any decimal of this many digits. */
+export const MAX_EXACT_DIGITS = 15;
 
 /**
  * Returns the encoder for a column, which may be nested.
@@ -101,7 +81,7 @@ function leafEncoder(element: SchemaElement, binaryAsString: boolean): (value: n
     if (typeof value === "string") return JSON.stringify(value);
     if (typeof value === "number") return formatNumber(value);
     if (typeof value !== "object") return String(value);
-    return JSON.stringify(isText ? UTF8.decode(value) : Buffer.from(value).toString("base64"));
+    return JSON.stringify(isText ? decodeUtf8(value) : Buffer.from(value).toString("base64"));
   };
 }
 
@@ -120,36 +100,36 @@ function formatNumber(value: number): string {
 }
 
 function formatDecimal(stored: number | bigint | Uint8Array, scale: number): string {
-  const unscaled =
-    typeof stored === "object"
-      ? BigInt.asIntN(8 * stored.length, BigInt(`0x0${Buffer.from(stored).toString("hex")}`))
-      : BigInt(stored);
-  if (scale === 0) return String(unscaled);
-  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
-  return `${unscaled < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+  const unscaled = String(typeof stored === "object" ? integerOf(stored) : stored);
+  if (scale === 0) return unscaled;
+  const sign = unscaled.startsWith("-") ? "-" : "";
+  const digits = unscaled.slice(sign.length).padStart(scale + 1, "0");
+  return `${sign}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+
+function integerOf(bytes: Uint8Array): bigint {
+  const number = fromBigEndian(bytes);
+  if (Number.isSafeInteger(number)) return BigInt(number);
+  // The bytes that do not fill a word come first, and have the sign.
+  const head = bytes.length % 4 || 4;
+  let integer = BigInt(fromBigEndian(bytes, 0, head));
+  for (let at = head; at < bytes.length; at += 4) {
+    integer = (integer << 32n) | BigInt(fromBigEndian(bytes, at, at + 4) >>> 0);
+  }
+  return integer;
+}
+
+/** Reads a two's complement integer. The result is exact if it is a safe integer. */
+export function fromBigEndian(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
+  let number = bytes[start]! >= 0x80 ? -1 : 0;
+  for (let at = start; at < end; at++) number = number * 0x100 + bytes[at]!;
+  return number;
 }
 
 /** Validates the text, because it becomes part of the row's line. */
 function formatEmbeddedJson(text: string): string {
   JSON.parse(text);
   return text.replaceAll(/[\n\r]/g, " ");
-}
-
-/** ISO 8601 in UTC, with three digits of fraction unless the value has more. */
-function formatTimestamp(ticks: bigint, digits: number): string {
-  const perMs = 10n ** BigInt(digits - 3);
-  const rest = ((ticks % perMs) + perMs) % perMs;
-  const date = new Date(Number((ticks - rest) / perMs));
-  // DuckDB and PostgreSQL store infinite dates as the largest values of the type.
-  if (Number.isNaN(date.getTime())) return ticks < 0n ? "-infinity" : "infinity";
-  const fraction = rest === 0n ? "" : String(rest).padStart(digits - 3, "0");
-  return `${date.toISOString().slice(0, -1)}${fraction}Z`;
-}
-
-function formatDate(days: number): string {
-  const date = new Date(days * MS_PER_DAY);
-  if (Number.isNaN(date.getTime())) return days < 0 ? "-infinity" : "infinity";
-  return date.toISOString().slice(0, -"T00:00:00.000Z".length);
 }
 
 function unsupported(node: SchemaTree, type: string): RecordsError {

@@ -7,6 +7,7 @@ import { alpDecode } from "hyparquet/src/alp.js";
 import { deltaBinaryUnpack } from "hyparquet/src/delta.js";
 import { readRleBitPackedHybrid } from "hyparquet/src/encoding.js";
 import { readPlain } from "hyparquet/src/plain.js";
+import { formatInt96 } from "./timestamps.ts";
 
 /** The values of a page, without its nulls. */
 export interface PageValues {
@@ -27,7 +28,7 @@ export function readerOf(bytes: Uint8Array): DataReader {
   return { view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 0 };
 }
 
-/** Decodes `count` values in any encoding that has no dictionary. */
+/** Decodes `count` values in any encoding that has no dictionary. INT96 values become strings. */
 export function pageValues(
   bytes: Uint8Array,
   count: number,
@@ -82,7 +83,7 @@ function plainValues(bytes: Uint8Array, count: number, element: SchemaElement): 
   checkEnd(bytes, count * width);
   if (type === "FIXED_LEN_BYTE_ARRAY") return byteArrays(bytes, new Int32Array(count).fill(width));
   if (type !== "INT96") return numbers(readPlain(reader, type, count, undefined) as Numbers);
-  return onDemand((index) => readPlain({ view, offset: index * width }, type, 1, undefined)[0]);
+  return onDemand((index) => formatInt96(view, index * width));
 }
 
 function widthOf({ type, type_length: length }: SchemaElement): number {

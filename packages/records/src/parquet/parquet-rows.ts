@@ -1,9 +1,10 @@
 import { JsonRecord } from "../json/json-record.ts";
-import { type LargeIntegers, parseJson } from "../json/parse-json.ts";
+import { type LargeIntegers, parseJson, wouldBeRounded } from "../json/parse-json.ts";
 import { numberReader } from "../number.ts";
 import type { RecordBatch } from "../record-cutter.ts";
 import { type Column, numberOf } from "./decoded-column.ts";
 import { type AddAliases, structAliases } from "./group-aliases.ts";
+import { MAX_EXACT_DIGITS } from "./json-encoder.ts";
 import type { LineOffsets } from "./line-offsets.ts";
 
 /** A batch ends when its JSON lines may have reached this size. */
@@ -127,10 +128,15 @@ export class ParquetRows {
     if (at === undefined) return undefined;
     const value = this.#rows.value(at, this.#first + index);
     if (value === null || value === undefined) return undefined;
-    if (this.#layout.columns[at]!.kind === "scalar") {
+    const column = this.#layout.columns[at]!;
+    if (column.kind === "scalar") {
       if (typeof value === "string") return value;
       const isSafe = typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
       if (isSafe || typeof value === "bigint" || typeof value === "boolean") return String(value);
+    } else if (column.kind === "decimal") {
+      const json = column.encode(value);
+      if (column.isQuoted) return json.slice(1, -1);
+      if (json.length <= MAX_EXACT_DIGITS) return String(Number(json));
     }
     return unlessInvalid(() => this.#cell(at, index).text(""));
   }
@@ -227,8 +233,22 @@ export class ParquetRows {
   }
 
   #parseValue(at: number, index: number, largeIntegers?: LargeIntegers): unknown {
-    return unlessInvalid(() => parseJson(this.#json(at, index), largeIntegers));
+    const json = this.#json(at, index);
+    const { kind, isQuoted } = this.#layout.columns[at]!;
+    if (isQuoted) return json.slice(1, -1);
+    const value = this.#rows.value(at, this.#first + index);
+    if (kind === "scalar" && typeof value === "bigint") {
+      return largeInteger(value, json, largeIntegers);
+    }
+    return unlessInvalid(() => parseJson(json, largeIntegers));
   }
+}
+
+/** Same as `parseJson` for the digits of an integer beyond 2^53. Undefined if that throws. */
+function largeInteger(value: bigint, digits: string, mode: LargeIntegers = "reject"): unknown {
+  if (mode === "bigint") return value;
+  if (mode === "text") return digits;
+  return mode === "reject" && wouldBeRounded(digits) ? undefined : Number(value);
 }
 
 function unlessInvalid<T>(read: () => T): T | undefined {
