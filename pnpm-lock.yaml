@@ -1595,6 +1595,9 @@ importers:
       csv-parse:
         specifier: ^6.1.0
         version: 6.2.1
+      hyparquet-writer:
+        specifier: ^0.17.0
+        version: 0.17.0
       papaparse:
         specifier: 5.7.1
         version: 5.7.1
