@@ -1107,7 +1107,7 @@ importers:
         specifier: workspace:^
         version: link:../replication
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^
@@ -1317,6 +1317,9 @@ importers:
         specifier: ^4.0.7
         version: 4.0.7
     devDependencies:
+      '@aws-sdk/credential-provider-node':
+        specifier: 3.973.2
+        version: 3.973.2
       '@quorate/assembly':
         specifier: workspace:^
         version: link:../../tools/assembly

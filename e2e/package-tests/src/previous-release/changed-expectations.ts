@@ -35,4 +35,8 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
       "It runs the snippets of today's page with a fixed list of imports, which lacks drainProxy. " +
       "The shutdown of that release's snippets still works",
   },
+  ...["s3-location.long", "s3-objects.long", "s3-signature"].map((name) => ({
+    file: `packages/kv/test/archive/${name}.test.ts`,
+    reason: "It imports private modules of the S3 client, which is now in runtime with its tests",
+  })),
 ];

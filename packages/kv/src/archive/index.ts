@@ -45,7 +45,12 @@ export type { ObjectStore, StoredObject } from "./object-store.ts";
 export { type LocationOptions, objectsAt } from "./objects-at.ts";
 export type { RestoreReport } from "./read-chain.ts";
 export type { Retention } from "./retention.ts";
-export { type S3Dependencies, s3Objects, type S3Options } from "./s3-objects.ts";
-export type { S3Credentials } from "./s3-signature.ts";
+export {
+  type S3Credentials,
+  type S3Dependencies,
+  s3Objects,
+  type S3Options,
+} from "./s3-objects.ts";
+
 export type { PositionFault, VerifyOptions } from "./verify-parts.ts";
 export { folderObjects, type Moment, type Fault } from "../deprecated.ts";

@@ -1,7 +1,15 @@
 import { createHash, randomUUID } from "node:crypto";
-import { KvError } from "../kv-error.ts";
-import { element, notS3 } from "./s3-response.ts";
-import { type Payload, payloadOf, type S3Bucket } from "./s3-bucket.ts";
+import {
+  abortUpload,
+  completeUpload,
+  type Payload,
+  putBytes,
+  type S3Bucket,
+  S3Error,
+  startUpload,
+  type Upload,
+  uploadPart,
+} from "@quorate/runtime/s3/internal";
 
 /** Minimum size of every part but the last. S3 requires 5 MiB. */
 export const MIN_PART_BYTES = 8_388_608;
@@ -21,7 +29,7 @@ const UPLOAD_HEADER = "x-amz-meta-upload";
  * Stores `chunks` as an object: in one request if it is smaller than `MIN_PART_BYTES`, and
  * otherwise as a multipart upload. The object is complete when this resolves.
  *
- * @throws {KvError} The errors of `S3Bucket.fetchText`, or any error of `chunks`. The upload is
+ * @throws {S3Error} The errors of `S3Bucket.fetchText`, or any error of `chunks`. The upload is
  *   then aborted.
  */
 export async function upload(
@@ -33,7 +41,7 @@ export async function upload(
   try {
     for await (const part of inParts(chunks)) {
       if (!parts && part.bytes.length < MIN_PART_BYTES) {
-        etagOf(await bucket.fetchText({ method: "PUT", key, headers: CONTENT_TYPE, body: part }));
+        await putBytes(bucket, { key, headers: CONTENT_TYPE, body: part });
         return;
       }
       parts ??= await MultipartUpload.start(bucket, key);
@@ -101,33 +109,23 @@ class Part {
 /** A multipart upload. The object is not visible before `complete`. */
 class MultipartUpload {
   readonly #bucket: S3Bucket;
-  readonly #key: string;
-  readonly #query: { readonly uploadId: string };
+  readonly #upload: Upload;
   readonly #mark: string;
   readonly #etags: string[] = [];
   readonly #sending = new Set<Promise<void>>();
   #sendingBytes = 0;
   readonly #failures: unknown[] = [];
 
-  private constructor(bucket: S3Bucket, key: string, uploadId: string, mark: string) {
+  private constructor(bucket: S3Bucket, started: Upload, mark: string) {
     this.#bucket = bucket;
-    this.#key = key;
-    this.#query = { uploadId };
+    this.#upload = started;
     this.#mark = mark;
   }
 
   static async start(bucket: S3Bucket, key: string): Promise<MultipartUpload> {
     const mark = randomUUID();
     const headers = { ...CONTENT_TYPE, [UPLOAD_HEADER]: mark };
-    const { text } = await bucket.fetchText({
-      method: "POST",
-      key,
-      query: { uploads: "" },
-      headers,
-    });
-    const uploadId = element(text, "UploadId");
-    if (!uploadId) throw notS3("started an upload without an UploadId");
-    return new MultipartUpload(bucket, key, uploadId, mark);
+    return new MultipartUpload(bucket, await startUpload(bucket, key, headers), mark);
   }
 
   /** Starts to send a part once there is capacity. Throws if an earlier part failed. */
@@ -151,54 +149,32 @@ class MultipartUpload {
   async complete(): Promise<void> {
     await Promise.all(this.#sending);
     this.#throwFailure();
-    const parts = this.#etags.map(
-      (etag, at) => `<Part><PartNumber>${at + 1}</PartNumber><ETag>${etag}</ETag></Part>`,
-    );
-    const xml = `<CompleteMultipartUpload xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${parts.join("")}</CompleteMultipartUpload>`;
-    const request = { method: "POST", key: this.#key, query: this.#query } as const;
     try {
-      const { text } = await this.#bucket.fetchText({
-        ...request,
-        body: payloadOf(Buffer.from(xml)),
-      });
-      if (element(text, "ETag") === undefined) throw notS3("completed an upload without an ETag");
+      await completeUpload(this.#bucket, this.#upload, this.#etags);
     } catch (error) {
       // If an attempt succeeded but its response was lost, the retry finds no such upload.
-      const isUnknown = error instanceof KvError && error.code === "not-found";
+      const isUnknown = error instanceof S3Error && error.code === "not-found";
       if (!isUnknown || !(await this.#isStored())) throw error;
     }
   }
 
-  /**
-   * Deletes the uploaded parts. If that fails, they are left to the bucket's lifecycle rules. The
-   * request names this upload's ID, so it cannot delete a completed object.
-   */
+  /** Deletes the uploaded parts. If that fails, they are left to the bucket's lifecycle rules. */
   async abort(): Promise<void> {
     // A part that arrived after the abort would not be deleted.
     await Promise.all(this.#sending);
-    const request = { method: "DELETE", key: this.#key, query: this.#query } as const;
-    await this.#bucket.fetchText(request).catch(() => {});
+    await abortUpload(this.#bucket, this.#upload).catch(() => {});
   }
 
   async #send(at: number, body: Payload): Promise<void> {
-    const query = { ...this.#query, partNumber: `${at + 1}` };
-    this.#etags[at] = etagOf(
-      await this.#bucket.fetchText({ method: "PUT", key: this.#key, query, body }),
-    );
+    this.#etags[at] = await uploadPart(this.#bucket, this.#upload, at, body);
   }
 
   async #isStored(): Promise<boolean> {
-    const { headers } = await this.#bucket.fetchText({ method: "HEAD", key: this.#key });
+    const { headers } = await this.#bucket.fetchText({ method: "HEAD", key: this.#upload.key });
     return headers[UPLOAD_HEADER] === this.#mark;
   }
 
   #throwFailure(): void {
     if (this.#failures.length > 0) throw this.#failures[0];
   }
-}
-
-/** Returns the ETag with which the server acknowledged an upload. */
-function etagOf({ headers }: Awaited<ReturnType<S3Bucket["fetchText"]>>): string {
-  if (headers.etag === undefined) throw notS3("acknowledged an upload without an ETag");
-  return headers.etag;
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { objectsAt } from "../../src/archive/index.ts";
-import { bucketUrl } from "../../src/archive/s3-objects.ts";
+import { bucketUrl } from "@quorate/runtime/s3/internal";
 import { KEY, respondWith, TroubledS3 } from "./troubled-s3.ts";
 
 const EMPTY_LISTING = respondWith(200, "<IsTruncated>false</IsTruncated>");

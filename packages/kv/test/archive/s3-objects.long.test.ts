@@ -1,11 +1,9 @@
-import { systemClock, systemRandom } from "@quorate/runtime";
+import { systemClock } from "@quorate/runtime";
 import type { StartedServer } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type S3Options, s3Objects } from "../../src/archive/index.ts";
-import { S3Bucket } from "../../src/archive/s3-bucket.ts";
-import { bucketUrl } from "../../src/archive/s3-objects.ts";
 import { itIsAnObjectStore, text } from "./object-store-contract.ts";
-import { missing, OWNER, READER, startSeaweedfs } from "./seaweedfs.ts";
+import { createBucket, missing, OWNER, READER, startSeaweedfs } from "@quorate/test-kit/seaweedfs";
 
 describe.skipIf(missing !== "")(`on a real S3 server${missing}`, () => {
   let server: StartedServer;
@@ -15,9 +13,7 @@ describe.skipIf(missing !== "")(`on a real S3 server${missing}`, () => {
     server = await startSeaweedfs();
     const endpoint = `http://127.0.0.1:${server.port}`;
     options = { bucket: "backups", endpoint, region: "us-east-1", credentials: OWNER };
-    const credentials = () => Promise.resolve(OWNER);
-    const given = { ...options, credentials, url: bucketUrl(options), timeoutMs: 60_000 };
-    await new S3Bucket(given, systemClock, systemRandom).fetchText({ method: "PUT", key: "" });
+    await createBucket(server, "backups");
   });
   afterAll(() => server.stop());
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { inspect } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { s3Objects } from "../../src/archive/index.ts";
+import { objectsAt, s3Objects } from "../../src/archive/index.ts";
 import { MIN_PART_BYTES, nextPartBytes } from "../../src/archive/s3-upload.ts";
 import { patterned, text, textOf } from "./object-store-contract.ts";
 import {
@@ -70,6 +70,45 @@ describe("a request", () => {
     await expect(objects.list()).rejects.toMatchObject({ code: "unavailable" });
   });
 
+  it.each([
+    [301, "PermanentRedirect", "AWS_REGION"],
+    [307, "TemporaryRedirect", "AWS_REGION"],
+    [400, "IllegalLocationConstraintException", "AWS_REGION"],
+    [400, "ExpiredToken", "AWS_SESSION_TOKEN"],
+    [403, "AccessDenied", "AWS_PROFILE"],
+    [404, "NoSuchBucket", "AWS_ENDPOINT_URL"],
+  ])("of objectsAt names a variable after %i %s", async (status, code, variable) => {
+    server.script([fails(status, code, "Its words.", "<Region>eu-west-1</Region>")]);
+    const env = {
+      AWS_ENDPOINT_URL: server.endpoint,
+      AWS_ACCESS_KEY_ID: "a",
+      AWS_SECRET_ACCESS_KEY: "b",
+    };
+    const listing = objectsAt("s3://backups", { env }).list();
+    await expect(listing).rejects.toMatchObject({ name: "KvError", code: "refused" });
+    await expect(listing).rejects.toThrow(variable);
+  });
+
+  it.each<[string, Responder]>([
+    ["never answers", () => {}],
+    ["stops within the body", (response) => void response.writeHead(200).write("<")],
+  ])("ends with the signal's reason if the server %s", async (_what, respond) => {
+    const stop = new AbortController();
+    const aborting: Responder = (response, request) => {
+      respond(response, request);
+      response.socket!.write("", () => stop.abort(new Error("enough")));
+    };
+    const objects = server.objects([aborting], { signal: stop.signal });
+    await expect(objects.list()).rejects.toThrow("enough");
+    await expect(objects.remove("it")).rejects.toThrow("enough");
+    expect(server.seen).toHaveLength(1);
+  });
+
+  it("has the checksum that Object Lock requires, also for an empty object", async () => {
+    await server.objects([stored]).put("it", text(""));
+    expect(server.seen[0]!.headers["content-md5"]).toBe("1B2M2Y8AsgTpgAmY7PhCfg==");
+  });
+
   it("fetches the credentials for each request, and does not leak them", async () => {
     let asked = 0;
     const credentials = () => Promise.resolve({ ...KEY, sessionToken: `its-token-${asked++}` });
@@ -135,6 +174,19 @@ describe("a multipart upload", () => {
     expect(server.lines.at(-1)).toBe("HEAD /backups/p/it");
     const ofAnother = put(inParts([lost, noSuchUpload], etag, false));
     await expect(ofAnother).rejects.toThrow("404 NoSuchUpload");
+  });
+
+  it("repeats a completion whose response has no result", async () => {
+    await put(inParts([respondWith(200), completed]));
+    expect(server.lines.slice(-2)).toEqual([COMPLETION, COMPLETION]);
+  });
+
+  it.each([200, 400])("judges a completion by its error code, with status %i", async (status) => {
+    await put(inParts([fails(status, "NoSuchUpload")]));
+    for (const code of ["InvalidPart", "InvalidPartOrder", "EntityTooSmall"]) {
+      await expect(put(inParts([fails(status, code)]))).rejects.toMatchObject({ code: "refused" });
+      expect(server.lines.filter((line) => line === COMPLETION)).toHaveLength(1);
+    }
   });
 
   it("is aborted when a part is rejected", async () => {

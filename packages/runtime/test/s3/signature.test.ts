@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect, it } from "vitest";
-import { signedHeaders } from "../../src/archive/s3-signature.ts";
+import { signedHeaders } from "../../src/s3/signature.ts";
 
 /**
  * From the examples in "Signature Calculations for the Authorization Header", Amazon S3 API

@@ -1,11 +1,17 @@
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
-import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
-import { isProgrammingError } from "@quorate/runtime/options";
-import { KvError } from "../kv-error.ts";
-import { isError, responseError, textOf } from "./s3-response.ts";
-import { percentEncoded, queryString, type S3Credentials, signedHeaders } from "./s3-signature.ts";
+import { Backoff } from "../backoff.ts";
+import { type Cancellation, sharedSignal } from "../cancellation.ts";
+import type { Clock } from "../clock.ts";
+import { isProgrammingError } from "../options/programming-error.ts";
+import { pause } from "../pause.ts";
+import type { Random } from "../random.ts";
+import type { Advice } from "./advice.ts";
+import { validCredentials } from "./credentials.ts";
+import { element, isError, notS3, otherRegionOf, responseError, textOf } from "./response.ts";
+import { S3Error } from "./s3-error.ts";
+import { percentEncoded, queryString, type S3Credentials, signedHeaders } from "./signature.ts";
 
 /** Maximum attempts per request, or consecutive attempts without progress during a download. */
 const MAX_ATTEMPTS = 10;
@@ -13,6 +19,7 @@ const MAX_ATTEMPTS = 10;
 const RETRY_BACKOFF = { minBackoffMs: 100, maxBackoffMs: 20_000, jitter: 0.5 };
 /** The size of one socket write. Each completed write resets the idle timeout. */
 const WRITE_BYTES = 65_536;
+const DEFAULT_TIMEOUT_MS = 60_000;
 
 /** A request body with its checksums, both of which the server verifies. */
 export interface Payload {
@@ -23,7 +30,7 @@ export interface Payload {
   readonly md5: string;
 }
 
-interface S3Request {
+export interface S3Request {
   readonly method: "DELETE" | "GET" | "HEAD" | "POST" | "PUT";
   /** Empty for the bucket itself. */
   readonly key: string;
@@ -37,8 +44,12 @@ export interface BucketOptions {
   /** The URL of the bucket's root, which ends with a slash. */
   readonly url: URL;
   readonly region: string;
-  readonly credentials: () => Promise<S3Credentials>;
-  readonly timeoutMs: number;
+  /** Returns the URL in another region. If set, requests move to the region that the server names. */
+  readonly urlIn?: (region: string) => URL;
+  readonly credentials: S3Credentials | (() => Promise<S3Credentials>);
+  readonly advice: Advice;
+  /** A request fails if its connection is idle for this long. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** Sends signed requests to one bucket, and retries transient failures. */
@@ -46,41 +57,76 @@ export class S3Bucket {
   readonly #options: BucketOptions;
   readonly #clock: Clock;
   readonly #random: Random;
+  /** Shared with the results of `until`, so that the region is discovered once. */
+  #server: { url: URL; region: string };
+  #signal: Cancellation | undefined;
 
   constructor(options: BucketOptions, clock: Clock, random: Random) {
     this.#options = options;
     this.#clock = clock;
     this.#random = random;
+    this.#server = { url: options.url, region: options.region };
   }
 
-  /** Returns a successful response with its body unread. @throws {KvError} See `responseError`. */
+  /** Returns the same bucket, whose requests reject with the signal's reason when it aborts. */
+  until(signal: AbortSignal | undefined): S3Bucket {
+    const bucket = new S3Bucket(this.#options, this.#clock, this.#random);
+    bucket.#server = this.#server;
+    bucket.#signal = signal && sharedSignal(signal);
+    return bucket;
+  }
+
+  /** Returns a successful response with its body unread. @throws {S3Error} See `responseError`. */
   open(request: S3Request): Promise<IncomingMessage> {
     return this.#withRetries(request, (response) => Promise.resolve(response));
   }
 
-  /** Same as `open`, but reads the body, and also treats an error in the body as a failure. */
-  fetchText(request: S3Request): Promise<{ headers: IncomingHttpHeaders; text: string }> {
+  /**
+   * Same as `open`, but reads the body, and also treats an error in the body as a failure.
+   *
+   * @param result The XML element that confirms success. Without it, the request is retried.
+   */
+  fetchText(
+    request: S3Request,
+    result?: string,
+  ): Promise<{ headers: IncomingHttpHeaders; text: string }> {
+    const { advice } = this.#options;
     return this.#withRetries(request, async (response) => {
-      const text = await textOf(response);
-      if (isError(text)) throw responseError(this.#nameOf(request), response, text);
+      const text = await textOf(response, advice);
+      if (isError(text)) throw responseError(this.#nameOf(request), response, text, advice);
+      if (result !== undefined && element(text, result) === undefined) {
+        throw new Error(`the response has no ${result}`);
+      }
       return { headers: response.headers, text };
     });
   }
 
   attempts(request: S3Request): Attempts {
-    return new Attempts(this.#nameOf(request), this.#clock, this.#random);
+    return new Attempts(this.#nameOf(request), this.#clock, this.#random, this.#signal);
+  }
+
+  /** Creates the error for a response that S3 would not send. `behavior` describes it. */
+  notS3(behavior: string): S3Error {
+    return notS3(behavior, this.#options.advice);
   }
 
   async #withRetries<T>(
     request: S3Request,
     read: (response: IncomingMessage) => Promise<T>,
   ): Promise<T> {
+    const { credentials: given, advice, urlIn } = this.#options;
+    let mayMove = urlIn !== undefined;
     for (const attempts = this.attempts(request); ;) {
-      const credentials = await this.#options.credentials();
+      if (this.#signal?.aborted) throw this.#signal.reason;
+      const credentials = validCredentials(typeof given === "function" ? await given() : given);
       try {
         const response = await this.#send(request, credentials);
         if (response.statusCode! < 300) return await read(response);
-        throw responseError(this.#nameOf(request), response, await textOf(response));
+        const text = await textOf(response, advice);
+        const region = mayMove ? otherRegionOf(response, text) : undefined;
+        if (!region) throw responseError(this.#nameOf(request), response, text, advice);
+        Object.assign(this.#server, { url: urlIn!(region), region });
+        mayMove = false;
       } catch (error) {
         await attempts.failed(error);
       }
@@ -88,7 +134,8 @@ export class S3Bucket {
   }
 
   #send(request: S3Request, credentials: S3Credentials): Promise<IncomingMessage> {
-    const { url: root, region, timeoutMs } = this.#options;
+    const { timeoutMs = DEFAULT_TIMEOUT_MS } = this.#options;
+    const { url: root, region } = this.#server;
     const { method, key, query = {}, body = EMPTY_PAYLOAD } = request;
     // Concatenated, because a relative URL that starts with two slashes would name another host.
     const path = key.split("/").map(percentEncoded).join("/");
@@ -98,13 +145,13 @@ export class S3Bucket {
         method,
         url,
         sha256: body.sha256,
-        headers: { ...request.headers, ...(body.bytes.length > 0 && { "content-md5": body.md5 }) },
+        headers: { ...request.headers, ...(request.body && { "content-md5": body.md5 }) },
       },
       credentials,
       region,
       this.#clock.wallTime(),
     );
-    return exchange(url, method, headers, body.bytes, timeoutMs);
+    return exchange(url, { method, headers, timeoutMs, signal: this.#signal }, body.bytes);
   }
 
   #nameOf({ method, key }: S3Request): string {
@@ -117,25 +164,28 @@ export class Attempts {
   readonly #requestName: string;
   readonly #clock: Clock;
   readonly #backoff: Backoff;
+  readonly #signal: Cancellation | undefined;
   #failed = 0;
 
-  constructor(requestName: string, clock: Clock, random: Random) {
+  constructor(requestName: string, clock: Clock, random: Random, signal: Cancellation | undefined) {
     this.#requestName = requestName;
     this.#clock = clock;
     this.#backoff = new Backoff(RETRY_BACKOFF, random);
+    this.#signal = signal;
   }
 
   /**
    * Records a failure and waits for the next attempt.
    *
-   * @throws {KvError} if the error is permanent or no attempts are left.
+   * @throws {S3Error} if the error is permanent or no attempts are left.
    */
   async failed(error: unknown): Promise<void> {
+    if (this.#signal?.aborted) throw this.#signal.reason;
     if (isProgrammingError(error)) throw error;
     const failure =
-      error instanceof KvError ? error : networkError(this.#requestName, error as Error);
+      error instanceof S3Error ? error : networkError(this.#requestName, error as Error);
     if (failure.code !== "unavailable" || ++this.#failed === MAX_ATTEMPTS) throw failure;
-    await pause(this.#clock, this.#backoff.next(), []);
+    await pause(this.#clock, this.#backoff.next(), [this.#signal]);
   }
 
   /** Resets the count after an attempt made progress. */
@@ -153,8 +203,15 @@ export function payloadOf(bytes: Uint8Array): Payload {
 
 const EMPTY_PAYLOAD = payloadOf(new Uint8Array());
 
-function networkError(requestName: string, cause: Error & { readonly code?: string }): KvError {
-  return new KvError("unavailable", `${requestName}: ${cause.message || cause.code}`, { cause });
+function networkError(requestName: string, cause: Error & { readonly code?: string }): S3Error {
+  return new S3Error("unavailable", `${requestName}: ${cause.message || cause.code}`, { cause });
+}
+
+interface ExchangeOptions {
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly timeoutMs: number;
+  readonly signal: Cancellation | undefined;
 }
 
 /**
@@ -163,10 +220,8 @@ function networkError(requestName: string, cause: Error & { readonly code?: stri
  */
 function exchange(
   url: URL,
-  method: string,
-  headers: Readonly<Record<string, string>>,
+  { method, headers, timeoutMs, signal }: ExchangeOptions,
   body: Uint8Array,
-  timeoutMs: number,
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const length = body.length > 0 && { "content-length": `${body.length}` };
@@ -178,6 +233,10 @@ function exchange(
       timeout: timeoutMs,
     });
     let response: IncomingMessage | undefined;
+    const abort = (): void => void (response ?? outgoing).destroy(new Error("it was aborted"));
+    signal?.addEventListener("abort", abort);
+    outgoing.on("close", () => signal?.removeEventListener("abort", abort));
+    if (signal?.aborted) abort();
     outgoing.on("response", (head) => resolve((response = head)));
     outgoing.on("error", reject);
     outgoing.on("timeout", () => {

@@ -1,9 +1,19 @@
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
+import { createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
+import { systemClock, systemRandom } from "@quorate/runtime";
+import { bucketIn, S3Bucket } from "@quorate/runtime/s3/internal";
 import { freePort, type StartedServer, startServer } from "@quorate/servers";
-import type { S3Credentials } from "../../src/archive/index.ts";
+
+interface S3Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+}
 
 const cache =
   process.env["QUORATE_CACHE"] ??
@@ -71,4 +81,55 @@ export async function startSeaweedfs(): Promise<StartedServer> {
 
 function keysOf({ accessKeyId, secretAccessKey }: S3Credentials): object {
   return { accessKey: accessKeyId, secretKey: secretAccessKey };
+}
+
+/** The variables that send every request to a local port, and none to a metadata service. */
+export function s3Variables(
+  port: number,
+  credentials: S3Credentials = OWNER,
+): Record<string, string> {
+  return {
+    AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${port}`,
+    AWS_REGION: "us-east-1",
+    AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
+    AWS_SESSION_TOKEN: "",
+    AWS_EC2_METADATA_DISABLED: "true",
+  };
+}
+
+/** Creates a bucket, and returns its owner's client. */
+export async function createBucket({ port }: StartedServer, name: string): Promise<S3Bucket> {
+  const options = bucketIn(s3Variables(port), name, () => Promise.reject(new Error("unused")));
+  const bucket = new S3Bucket(options, systemClock, systemRandom);
+  await bucket.fetchText({ method: "PUT", key: "" });
+  return bucket;
+}
+
+export interface CountingProxy {
+  readonly port: number;
+  /** The requests, and the bytes in their responses. */
+  readonly totals: { requests: number; bytes: number };
+  stop(): Promise<void>;
+}
+
+/** Forwards requests to the server. A job that blocks this thread cannot use it. */
+export async function startCountingProxy({ port }: StartedServer): Promise<CountingProxy> {
+  const totals = { requests: 0, bytes: 0 };
+  const proxy = createServer((incoming, response) => {
+    totals.requests++;
+    const { method, url: path, headers } = incoming;
+    const outgoing = request({ host: "127.0.0.1", port, method, path, headers }, (reply) => {
+      reply.on("data", (chunk: Buffer) => (totals.bytes += chunk.length));
+      pipeline(reply, response.writeHead(reply.statusCode!, reply.headers), () => {});
+    });
+    outgoing.on("error", () => response.destroy());
+    incoming.pipe(outgoing);
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const stop = async (): Promise<void> => {
+    proxy.closeAllConnections();
+    await once(proxy.close(), "close");
+  };
+  return { port: (proxy.address() as AddressInfo).port, totals, stop };
 }

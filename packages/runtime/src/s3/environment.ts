@@ -1,0 +1,63 @@
+import { VARIABLE_ADVICE } from "./advice.ts";
+import type { BucketOptions } from "./bucket.ts";
+import { awsCredentials, type LoadProvider } from "./credentials.ts";
+import {
+  type BucketLocation,
+  bucketUrl,
+  S3_ADDRESSING,
+  S3_BUCKET,
+  S3_ENDPOINT,
+} from "./location.ts";
+import { S3Error, validate } from "./s3-error.ts";
+import type { S3Credentials } from "./signature.ts";
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Configures a bucket from AWS's environment variables. Without an endpoint, it is in Amazon S3,
+ * and its requests follow it to its region.
+ *
+ * @throws {S3Error} `invalid-option`.
+ */
+export function bucketIn(env: Environment, bucket: string, load: LoadProvider): BucketOptions {
+  const region = firstSet(env, "AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1";
+  const endpoint = firstSet(env, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+  const addressing = firstSet(env, "QUORATE_S3_ADDRESSING") as BucketLocation["addressing"];
+  validate.argument("bucket", bucket, S3_BUCKET);
+  if (addressing !== undefined)
+    validate.argument("QUORATE_S3_ADDRESSING", addressing, S3_ADDRESSING);
+  const urlIn = (each: string): URL => {
+    const url = endpoint ?? amazonEndpoint(each);
+    validate.argument("AWS_ENDPOINT_URL", url, S3_ENDPOINT);
+    return bucketUrl({ bucket, endpoint: url, addressing });
+  };
+  return {
+    bucket,
+    region,
+    url: urlIn(region),
+    ...(endpoint === undefined && { urlIn }),
+    credentials: credentialsIn(env) ?? awsCredentials(region, load),
+    advice: VARIABLE_ADVICE,
+  };
+}
+
+function amazonEndpoint(region: string): string {
+  return `https://s3.${region}.${region.startsWith("cn-") ? "amazonaws.com.cn" : "amazonaws.com"}`;
+}
+
+function credentialsIn(env: Environment): S3Credentials | undefined {
+  const accessKeyId = firstSet(env, "AWS_ACCESS_KEY_ID");
+  const secretAccessKey = firstSet(env, "AWS_SECRET_ACCESS_KEY");
+  if (accessKeyId === undefined && secretAccessKey === undefined) return undefined;
+  if (accessKeyId === undefined || secretAccessKey === undefined) {
+    const missing = accessKeyId === undefined ? "AWS_ACCESS_KEY_ID" : "AWS_SECRET_ACCESS_KEY";
+    throw new S3Error("invalid-option", `${missing} is not set; set both parts of the access key`);
+  }
+  const sessionToken = firstSet(env, "AWS_SESSION_TOKEN");
+  return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
+}
+
+/** Returns the value of the first variable that is set and not empty. */
+function firstSet(env: Environment, ...names: readonly string[]): string | undefined {
+  return names.map((name) => env[name]).find(Boolean);
+}
