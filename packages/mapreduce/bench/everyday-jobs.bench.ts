@@ -14,39 +14,15 @@ import {
 import { measureSide, type Side } from "./processes.ts";
 import { checkSameRows, type ResultRow } from "./same-rows.ts";
 import { type Tables, tablesAt } from "./tables.ts";
+import { inputScale, type Workload, WORKLOADS } from "./workloads.ts";
 
-interface Workload {
-  readonly title: string;
-  /** The name of the job, the script and the query in `programs`. */
-  readonly program: string;
-  readonly format: "csv" | "parquet";
-  readonly combines?: boolean;
-  /** The columns that identify a row of the result. */
-  readonly key: readonly string[];
-}
-
-const INDEX = { program: "inverted-index", format: "csv", key: ["word"] } as const;
-const WORKLOADS: readonly Workload[] = [
-  { title: "Q1 on CSV", program: "q1", format: "csv", key: ["flag", "status"] },
-  { title: "Q1 on Parquet", program: "q1", format: "parquet", key: ["flag", "status"] },
-  { title: "Q3 on CSV", program: "q3", format: "csv", key: ["order"] },
-  { title: "Q3 on Parquet", program: "q3", format: "parquet", key: ["order"] },
-  { title: "Q6 on CSV", program: "q6", format: "csv", key: [] },
-  { title: "Q6 on Parquet", program: "q6", format: "parquet", key: [] },
-  { title: "inverted index without combine", ...INDEX },
-  { title: "inverted index with combine", ...INDEX, combines: true },
-  { title: "PageRank", program: "page-rank", format: "csv", key: ["page"] },
-];
-
-const QUICK_SCALE = 0.01;
 const SCRIPT = "plain script";
 /** The goals for the geometric means, as multiples of the script's time. */
 const MAX_CPU_RATIO = 1.5;
 const MAX_WALL_RATIO = 1;
 
 const bench: Bench = defineBench(async (options) => {
-  const scale = options.quick ? QUICK_SCALE : Number(process.env["QUORATE_BENCH_SCALE"] ?? 1);
-  if (!(scale > 0)) throw new RangeError("QUORATE_BENCH_SCALE must be a positive number");
+  const scale = inputScale(options.quick);
   let tables: Promise<Tables> | undefined;
   const results: WorkloadRows[] = [];
   for (const workload of WORKLOADS) {

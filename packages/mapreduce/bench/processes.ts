@@ -59,6 +59,7 @@ export function measureSide(
   program: string,
   workload: object,
   threads: number,
+  env: NodeJS.ProcessEnv = {},
 ): Promise<MeasuredSide> {
   return inTemporaryDirectory(async (directory) => {
     const output = join(directory, "out");
@@ -68,6 +69,7 @@ export function measureSide(
       peakRssBytes: number;
     }>("run-side", [side, program, output, String(threads)], {
       ...process.env,
+      ...env,
       WORKLOAD: JSON.stringify(workload),
     });
     const seconds = (performance.now() - startedAtMs) / 1_000;

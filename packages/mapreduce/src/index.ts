@@ -57,6 +57,7 @@ export { byRanges, type RangePartition } from "./job/partitioner.ts";
 export { type JobRun, type RunDependencies, runJob, startJob } from "./executors/run-job.ts";
 export type { JobMetrics } from "./metrics.ts";
 export { copyToDfs, type DfsOutputOptions } from "./output/dfs-output.ts";
+export { copyToS3, type S3OutputOptions } from "./output/s3-output.ts";
 export type { RunOptions } from "./executors/run-options.ts";
 export type { InputSummary } from "./executors/input-summary.ts";
 export type { JobProgress } from "./executors/job-progress.ts";

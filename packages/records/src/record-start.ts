@@ -9,6 +9,11 @@ export interface RandomAccess {
   readonly size: number;
   /** Copies the bytes from `position` on into `into`, and returns their number: 0 at the end. */
   read(into: Uint8Array, position: number): number;
+  /**
+   * Loads a range for the reads that follow. Only a remote file has it: there, any other read is a
+   * request that blocks the thread.
+   */
+  readonly prefetch?: (start: number, end: number) => Promise<void>;
 }
 
 /**

@@ -25,6 +25,7 @@ import type { Chain } from "../job/chain.ts";
 import type { Job } from "../job/job.ts";
 import { repetitionOf } from "../job/repeat.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
+import { s3PathOf } from "../s3/buckets.ts";
 import { committedOutputs, rejectFinishedId } from "./committed-output.ts";
 import type { FinishedStep, JobPlan, StepOutputs } from "./job-plan.ts";
 import { stepOutput } from "./step-output.ts";
@@ -110,11 +111,12 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
   const memoryBytes = slots * 2 ** 30;
   const settings = validated({ ...run, workers: slots, memoryBytes }, false);
   const { input, args, output: folder, overwrite } = settings;
-  if (inDfs(folder) !== undefined) {
+  if (inDfs(folder) !== undefined || s3PathOf(folder)) {
+    const [place, copy] = s3PathOf(folder) ? ["S3", "copyToS3"] : [folder, "copyToDfs"];
     throw new MapReduceError(
       "invalid-job",
-      `a cluster job cannot write to ${folder}; write to a directory that the workers share, ` +
-        "and then call copyToDfs",
+      `a cluster job cannot write to ${place}; write to a directory that the workers share, ` +
+        `and then call ${copy}`,
     );
   }
   const output = { output: folder, job, overwrite };

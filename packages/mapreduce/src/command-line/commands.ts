@@ -11,6 +11,7 @@ const RUN_EXAMPLES = `
 Examples:
   quorate-mapreduce run job.ts --input 'logs/*.gz' --output errors
   quorate-mapreduce run job.ts --input 'dfs:/logs/*' --output dfs:/errors
+  quorate-mapreduce run job.ts --input 's3://logs/2026/*' --output s3://results/errors
   quorate-mapreduce run job.ts --input - --output words < text     read standard input
   quorate-mapreduce run job.ts --output words --overwrite --memory 2gb --workers 8
   quorate-mapreduce run job.ts --output errors --arg region=eu

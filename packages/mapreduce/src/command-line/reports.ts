@@ -6,6 +6,7 @@ import { jobOfStep, loadJobModule } from "../executors/job-reference.ts";
 import { type JobResult, totalOf } from "../executors/job-result.ts";
 import { type RunOptions, validated } from "../executors/run-options.ts";
 import { isChain } from "../job/chain.ts";
+import { badRecordsPath } from "../output/output-names.ts";
 import { formatBytes, formatCount, formatDuration, formatNumber } from "./format.ts";
 
 /** Describes the input that a job is about to read. */
@@ -138,9 +139,7 @@ function warnings(result: JobResult): string[] {
     ...likelyMistakes(result),
   ];
   if (badRecords > 0) {
-    found.push(
-      `${formatCount(badRecords, "bad record")} skipped; see ${output}/_bad-records.jsonl`,
-    );
+    found.push(`${formatCount(badRecords, "bad record")} skipped; see ${badRecordsPath(output)}`);
   }
   for (const step of previous) {
     if (step.badRecords === 0) continue;

@@ -136,5 +136,5 @@ async function checkLocalLayouts(job: Job, inputs: readonly (readonly string[])[
   if (!job.copiesRecords || !input.csv || paths.length === 0) return;
   const local = input.at!(paths);
   const splits = await local.splits({ splitBytes: Number.MAX_SAFE_INTEGER }).catch(() => []);
-  await checkCsvLayouts(local, splits, MAX_LINE_BYTES);
+  await checkCsvLayouts(local, splits, { maxRecordBytes: MAX_LINE_BYTES });
 }

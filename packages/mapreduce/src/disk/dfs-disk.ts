@@ -5,7 +5,7 @@ import {
   receiveMessageOnPort,
   Worker,
 } from "node:worker_threads";
-import type { Disk, DiskReader } from "./disk.ts";
+import type { DiskReader, FileTree } from "./disk.ts";
 
 /** The prefix of paths in the distributed file system. */
 export const DFS = "dfs:";
@@ -15,13 +15,12 @@ const TIMEOUT_MS = 120_000;
 const MIN_READ_AHEAD_BYTES = 64 * 1_024;
 const MAX_READ_AHEAD_BYTES = 4 * 1_024 * 1_024;
 
-/** The disk operations that inputs use. */
-export type ReadableDisk = Pick<Disk, "open" | "list" | "exists" | "isFolder" | "realPath">;
-
 interface Status {
   readonly type: "FILE" | "DIRECTORY";
   readonly length: number;
   readonly pathSuffix: string;
+  readonly fileId?: number;
+  readonly modificationTime?: number;
 }
 
 /** A block of a file and the hosts that store it. */
@@ -72,23 +71,33 @@ export function dfsFailure(path: string, status: number, detail: string): FileSy
 }
 
 /**
- * Reads files from a WebHDFS server. Tasks read synchronously, so a helper thread sends each
- * request while the calling thread blocks.
+ * Reads files from a WebHDFS server, by paths that start with `dfs:/`. Tasks read synchronously, so
+ * a helper thread sends each request while the calling thread blocks.
  */
-export const dfsDisk: ReadableDisk & { blocks(path: string): readonly DfsBlock[] } = {
-  exists: (path) => statusOf(path) !== undefined,
-  isFolder: (path) => statusOf(path)?.type === "DIRECTORY",
+export const dfsDisk: FileTree & {
+  open(path: string): DiskReader;
+  blocks(path: string): readonly DfsBlock[];
+} = {
+  exists: (path) => statusOf(inDfs(path)!) !== undefined,
+  isFolder: (path) => statusOf(inDfs(path)!)?.type === "DIRECTORY",
   list: (path) =>
-    query(path, "LISTSTATUS", ["FileStatuses", "FileStatus"], arrayOf(isStatus))
+    query(inDfs(path)!, "LISTSTATUS", ["FileStatuses", "FileStatus"], arrayOf(isStatus))
       .map(({ pathSuffix }) => pathSuffix)
       .filter((name) => name !== ""),
   blocks: (path) =>
-    query(path, "GETFILEBLOCKLOCATIONS", ["BlockLocations", "BlockLocation"], arrayOf(isBlock)),
-  open,
+    query(
+      inDfs(path)!,
+      "GETFILEBLOCKLOCATIONS",
+      ["BlockLocations", "BlockLocation"],
+      arrayOf(isBlock),
+    ),
+  open: (path) => open(inDfs(path)!),
 };
 
 function open(path: string): DiskReader {
-  const size = query(path, "GETFILESTATUS", ["FileStatus"], isStatus).length;
+  const status = query(path, "GETFILESTATUS", ["FileStatus"], isStatus);
+  const { length: size, fileId = 0, modificationTime = 0 } = status;
+  const identity = { volume: DFS, number: fileId, modifiedAtMs: modificationTime };
   let offset = 0;
   let ahead: Buffer = Buffer.alloc(0);
   const read = (into: Uint8Array, position: number): number => {
@@ -110,7 +119,7 @@ function open(path: string): DiskReader {
     }
     return at - position;
   };
-  return { size, read, close: () => {} };
+  return { size, identity, read, close: () => {} };
 }
 
 function statusOf(path: string): Status | undefined {

@@ -30,6 +30,9 @@ export interface Disk {
   syncFolder(path: string): void;
 }
 
+/** The operations that find input files. */
+export type FileTree = Pick<Disk, "list" | "exists" | "isFolder" | "realPath">;
+
 export interface DiskWriter {
   /** Appends all the bytes. The caller may reuse the array afterwards. */
   append(bytes: Uint8Array): void;
@@ -41,9 +44,24 @@ export interface DiskWriter {
 export interface DiskReader {
   /** File size in bytes. */
   readonly size: number;
+  /** @internal */
+  readonly identity?: FileIdentity | undefined;
   /**
    * Fills `into` from `position` and returns the byte count, which is short only at end of file.
    */
   read(into: Uint8Array, position: number): number;
   close(): void;
+}
+
+/**
+ * Distinguishes a file from another one that takes its path.
+ *
+ * @internal
+ */
+export interface FileIdentity {
+  /** Names the machine and the file system. */
+  readonly volume: string;
+  /** Unique within the volume, such as an inode number. */
+  readonly number: number;
+  readonly modifiedAtMs: number;
 }

@@ -2,13 +2,13 @@ import { urlSchemeOf } from "@quorate/records";
 import { MapReduceError, type MapReduceErrorCode } from "../mapreduce-error.ts";
 
 /**
- * Rejects a URL such as `s3://bucket/key`, which the file system would treat as a relative path
- * below a directory named `s3:`. The message omits the rest of the URL, which may hold a secret.
+ * Rejects a URL such as `gs://bucket/key`, which the file system would treat as a relative path
+ * below a directory named `gs:`. The message omits the rest of the URL, which may hold a secret.
  */
 export function rejectUrl(role: "input" | "output", path: string, code: MapReduceErrorCode): void {
   const scheme = urlSchemeOf(path);
   if (scheme === undefined) return;
-  const problem = `the ${role} is a URL (${scheme}://...), but only local paths and dfs:/ paths are supported`;
+  const problem = `the ${role} is a URL (${scheme}://...), which is not supported here`;
   throw new MapReduceError(code, `${problem}; ${advice(role, scheme)}`);
 }
 
@@ -17,6 +17,9 @@ function advice(role: "input" | "output", scheme: string): string {
   if (scheme === "hdfs" || scheme === "webhdfs") {
     return "use dfs:/PATH and set QUORATE_DFS to the WebHDFS server's http:// address, or run the job on Hadoop";
   }
+  if (scheme === "s3")
+    return "s3:// needs runJob or copyToS3, and an input without a disk of its own";
+  if (scheme === "s3a" || scheme === "s3n") return "write s3://";
   return role === "input"
     ? 'download or mount the files, pipe them to standard input ("-"), or use customInput'
     : "write to a local directory and upload it afterwards";

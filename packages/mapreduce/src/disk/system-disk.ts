@@ -16,10 +16,10 @@ import {
   statSync,
   writeSync,
 } from "node:fs";
-import { devNull } from "node:os";
+import { devNull, hostname } from "node:os";
 import { dirname, join } from "node:path";
 import { FileSystemError, fileSystemError, makeDirectoriesSync } from "@quorate/runtime";
-import type { Disk, DiskReader, DiskWriter } from "./disk.ts";
+import type { Disk, DiskReader, DiskWriter, FileIdentity } from "./disk.ts";
 
 /** The local file system. */
 export const systemDisk: Disk = {
@@ -83,12 +83,18 @@ class SystemWriter extends SystemHandle implements DiskWriter {
 
 class SystemReader extends SystemHandle implements DiskReader {
   readonly size: number;
+  readonly identity: FileIdentity;
 
   constructor(path: string) {
     // O_NONBLOCK has no effect on files. Without it, opening a named pipe waits for a writer.
     super(path, constants.O_RDONLY | constants.O_NONBLOCK);
     const stat = this.call("stat", (descriptor) => fstatSync(descriptor));
     this.size = stat.size;
+    this.identity = {
+      volume: `${hostname()}:${stat.dev}`,
+      number: stat.ino,
+      modifiedAtMs: stat.mtimeMs,
+    };
     if (stat.isFile() || path === devNull) return;
     this.close();
     // A pipe or a device reports a size of 0, so it would be read as an empty file.

@@ -36,7 +36,7 @@ export async function planned(job: Job, settings: RunSettings): Promise<JobPlan>
   const { splits, tasks } = await leavingOut(settings.ownFolders, () => splitInput(job, settings));
   if (job.copiesRecords) {
     const all = splits.map(({ split }) => split);
-    await checkCsvLayouts(job.sources[0]!.input, all, settings.maxRecordBytes);
+    await checkCsvLayouts(job.sources[0]!.input, all, settings);
   }
   const reduces = job.kind === "reduce" ? settings.partitions : 0;
   const ranges =
@@ -59,16 +59,16 @@ export async function planned(job: Job, settings: RunSettings): Promise<JobPlan>
 /** Splits the input, and chooses the minimum number of map tasks that should share it. */
 async function splitInput(
   job: Job,
-  { splitBytes, workers }: RunSettings,
+  { splitBytes, workers, signal }: RunSettings,
 ): Promise<{ readonly splits: readonly SourceSplit[]; readonly tasks: number }> {
-  const splits = await splitsOf(job, splitBytes ?? MAX_SPLIT_BYTES);
+  const splits = await splitsOf(job, splitBytes ?? MAX_SPLIT_BYTES, signal);
   const bytes = totalBytes(splits);
   const tasks = workers * tasksPerWorker(job, (bytes ?? Infinity) / workers);
   if (splitBytes !== undefined || splits.length >= tasks || bytes === undefined) {
     return { splits, tasks };
   }
   const smallerSplitBytes = Math.max(MIN_SPLIT_BYTES, Math.ceil(bytes / tasks));
-  return { splits: await splitsOf(job, smallerSplitBytes), tasks };
+  return { splits: await splitsOf(job, smallerSplitBytes, signal), tasks };
 }
 
 function tasksPerWorker(job: Job, bytesPerWorker: number): number {
@@ -76,11 +76,16 @@ function tasksPerWorker(job: Job, bytesPerWorker: number): number {
   return combines && bytesPerWorker <= SINGLE_TASK_BYTES ? 1 : TASKS_PER_WORKER;
 }
 
-async function splitsOf(job: Job, splitBytes: number): Promise<readonly SourceSplit[]> {
+async function splitsOf(
+  job: Job,
+  splitBytes: number,
+  signal: AbortSignal | undefined,
+): Promise<readonly SourceSplit[]> {
+  const options = { splitBytes, ...(signal && { signal }) };
   const all: SourceSplit[] = [];
   for (const [source, { input }] of job.sources.entries()) {
     try {
-      for (const split of await input.splits({ splitBytes })) all.push({ source, split });
+      for (const split of await input.splits(options)) all.push({ source, split });
     } catch (error) {
       if (error instanceof MapReduceError) throw error;
       const message = `an input of job "${job.name}" failed: ${messageOf(error)}`;

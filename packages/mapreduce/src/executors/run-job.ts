@@ -9,6 +9,9 @@ import { isJob, type Job } from "../job/job.ts";
 import { validate } from "../mapreduce-error.ts";
 import { type JobMetrics, jobMetrics } from "../metrics.ts";
 import { copyToDfs, requireDfsOutput } from "../output/dfs-output.ts";
+import { badRecordsPath } from "../output/output-names.ts";
+import { copyToS3, requireS3Output } from "../output/s3-output.ts";
+import { s3PathOf } from "../s3/buckets.ts";
 import { warnOfBadRecords } from "../task/bad-records.ts";
 import { taskError } from "../task/task-error.ts";
 import type { BadRecord } from "../task/task.ts";
@@ -52,7 +55,8 @@ const MODULE_RULE: Rule = {
  * each of which loads the module. A job given as an object runs in the calling thread.
  *
  * Resolves when the output is complete and durable. If it rejects, the output directory is
- * unchanged and the job's temporary files are removed.
+ * unchanged and the job's temporary files are removed. In S3, the error may instead say that the
+ * commit is unfinished.
  *
  * @throws {MapReduceError} Any code except `worker-lost` and `journal-failed`.
  */
@@ -114,7 +118,7 @@ async function runLoaded(
     );
     const total = totalOf(result);
     if (settings.warnsOfBadRecords && total.badRecords > 0) {
-      warnOfBadRecords(result.job, total.badRecords, `${result.output}/_bad-records.jsonl`);
+      warnOfBadRecords(result.job, total.badRecords, badRecordsPath(result.output));
     }
     return { ...result, total };
   } catch (error) {
@@ -126,17 +130,19 @@ async function runLoaded(
   }
 }
 
-/** An output in the distributed file system is written locally first, and then copied. */
+/** An output in the distributed file system or in S3 is written locally first, and then copied. */
 async function runToOutput(
   { output, overwrite, signal }: RunSettings,
   scratchDirectory: string,
   run: (output: string) => Promise<JobResult>,
 ): Promise<JobResult> {
   const dfsPath = inDfs(output);
-  if (dfsPath === undefined) return run(output);
-  requireDfsOutput(dfsPath, overwrite);
+  if (dfsPath !== undefined) requireDfsOutput(dfsPath, overwrite);
+  else if (s3PathOf(output)) await requireS3Output(output, { overwrite, signal });
+  else return run(output);
   const result = await run(join(scratchDirectory, "result"));
-  await copyToDfs(result.output, output, { overwrite, signal });
+  const copy = dfsPath === undefined ? copyToS3 : copyToDfs;
+  await copy(result.output, output, { overwrite, signal });
   return { ...result, output };
 }
 

@@ -17,12 +17,13 @@ export async function sampledRanges(
   job: ReduceJob,
   splits: readonly SourceSplit[],
   sampleRecords: number,
-  { partitions, maxRecordBytes }: RunSettings,
+  { partitions, maxRecordBytes, signal }: RunSettings,
 ): Promise<string[]> {
   const { side } = await setUp(job);
   const keys: Uint8Array[] = [];
   const emitter = keyCollector(job, keys, MAX_KEYS_PER_RECORD * sampleRecords);
   const context = { side, count: () => {} };
+  const options = { maxRecordBytes, onTooLarge: () => {}, ...(signal && { signal }) };
   // Standard input cannot be read a second time.
   const readable = splits.filter(({ split }) => !split.once);
   const step = Math.max(1, readable.length / MAX_SPLITS);
@@ -32,7 +33,7 @@ export async function sampledRanges(
     const { input, map } = job.sources[source]!;
     const record = new RecordView(split.file);
     let left = perSplit;
-    for await (const batch of input.read(split, { maxRecordBytes, onTooLarge: () => {} })) {
+    for await (const batch of input.read(split, options)) {
       record.useBatch(batch);
       for (let index = 0; index < batch.count && left > 0; index++, left--) {
         record.moveTo(index);

@@ -2,6 +2,11 @@ import { MapReduceError } from "../mapreduce-error.ts";
 import { warnOnce } from "../warn-once.ts";
 import type { Input, Split } from "./input.ts";
 
+interface Reading {
+  readonly maxRecordBytes: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
 interface Layout {
   readonly file: string;
   /** In lower case. Empty if the file has no header. */
@@ -19,7 +24,7 @@ interface Layout {
 export async function checkCsvLayouts(
   input: Input,
   splits: readonly Split[],
-  maxRecordBytes: number,
+  reading: Reading,
 ): Promise<void> {
   if (!input.csv || !input.paths || splits.every(({ file }) => file === splits[0]!.file)) return;
   let first: Layout | undefined;
@@ -27,7 +32,7 @@ export async function checkCsvLayouts(
   let hasWarned = false;
   for (const split of splits) {
     if (split.once || split.file === lastFile) continue;
-    const layout = await readLayout(input, split, maxRecordBytes);
+    const layout = await readLayout(input, split, reading);
     if (!layout) continue;
     lastFile = split.file;
     first ??= layout;
@@ -49,10 +54,11 @@ export async function checkCsvLayouts(
 async function readLayout(
   input: Input,
   split: Split,
-  maxRecordBytes: number,
+  { maxRecordBytes, signal }: Reading,
 ): Promise<Layout | undefined> {
+  const options = { maxRecordBytes, onTooLarge() {}, ...(signal && { signal }) };
   try {
-    for await (const { csv, count } of input.read(split, { maxRecordBytes, onTooLarge() {} })) {
+    for await (const { csv, count } of input.read(split, options)) {
       if (!csv || count === 0) continue;
       const columns = csv.columns?.map((name) => name.toLowerCase()) ?? [];
       const delimiter = columns.length === 1 ? undefined : csv.delimiter;

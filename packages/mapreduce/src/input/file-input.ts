@@ -1,15 +1,15 @@
-import {
-  type ByteSource,
-  chunkSource,
-  type Compression,
-  type RandomAccess,
-} from "@quorate/records";
+import type { Compression } from "@quorate/records";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
-import { type DfsBlock, dfsDisk, inDfs } from "../disk/dfs-disk.ts";
-import type { Disk, DiskReader } from "../disk/disk.ts";
+import { checkAborted } from "../check-aborted.ts";
+import { concurrently } from "../concurrently.ts";
+import type { DfsBlock } from "../disk/dfs-disk.ts";
+import type { Disk } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
-import { invalidInput } from "./input-error.ts";
+import { MAX_REQUESTS } from "../s3/buckets.ts";
+import { S3Disk } from "../s3/s3-disk.ts";
+import { checkVersion } from "./file-version.ts";
+import { invalidInput, truncatedInput } from "./input-error.ts";
 import { inputFiles, STANDARD_INPUT } from "./input-files.ts";
 import {
   type CsvLines,
@@ -21,7 +21,9 @@ import {
   type SplitOptions,
   type TablePart,
 } from "./input.ts";
+import { type ClosableFile, type OpenedFile, streamedFile } from "./opened-file.ts";
 import { standardInput } from "./standard-input.ts";
+import { type Disks, readsS3, storageOf } from "./storage.ts";
 
 export interface FileOptions {
   /**
@@ -71,10 +73,9 @@ export interface TableFiles {
   readonly read: <T>(file: string, use: (opened: OpenedFile) => Promise<T>) => Promise<T>;
 }
 
-/** A file that stays open until the format has finished reading it. */
-export interface OpenedFile extends RandomAccess {
-  /** Streams the bytes from `start` up to `end` (exclusive), by default to the end of the file. */
-  from(start: number, end?: number): ByteSource;
+/** The state of one call of `splits`. */
+interface Planning extends Disks {
+  readonly signal: AbortSignal | undefined;
 }
 
 /** A remainder up to this fraction of a split is added to the file's last split. */
@@ -123,22 +124,51 @@ export class FileInput implements Input {
   }
 
   /** Describes the first file. Standard input is not described, because that would consume it. */
-  async describe({ file, table }: Split): Promise<readonly string[]> {
+  async describe(split: Split): Promise<readonly string[]> {
+    const { file, table } = split;
     if (file === STANDARD_INPUT || !this.#format.describe) return [];
-    return this.#withFile(file, (opened) => this.#format.describe!(opened, file, table));
+    const opened = await this.#openPlanned(split, undefined);
+    try {
+      return await this.#format.describe(opened, file, table);
+    } finally {
+      opened.close();
+    }
   }
 
-  async splits({ splitBytes, tablePaths }: SplitOptions): Promise<readonly Split[]> {
-    const files = inputFiles(this.#disk, this.paths);
-    const parts = await this.#format.table?.(this.#tableFiles(files, tablePaths));
-    return files.flatMap((file) => {
-      const splits = this.#splitsOf(file, splitBytes);
-      const table = parts?.get(file);
-      return table ? splits.map((split) => ({ ...split, table })) : splits;
-    });
+  async splits({ splitBytes, tablePaths, signal }: SplitOptions): Promise<readonly Split[]> {
+    try {
+      const planning = {
+        local: this.#disk,
+        s3: await this.#listObjects(this.paths, signal),
+        signal,
+      };
+      const files = inputFiles(this.#disk, this.paths, planning.s3);
+      // The versions are taken first, so that a file which changes while its table is read fails.
+      const splits = await concurrently(files, MAX_REQUESTS, (file) =>
+        this.#splitsOf(file, splitBytes, planning),
+      );
+      const parts = await this.#format.table?.(this.#tableFiles(files, tablePaths, planning));
+      return splits.flat().map((split) => {
+        const table = parts?.get(split.file);
+        return table ? { ...split, table } : split;
+      });
+    } finally {
+      checkAborted(signal);
+    }
   }
 
-  #tableFiles(own: readonly string[], paths: readonly string[] | undefined): TableFiles {
+  #listObjects(paths: readonly string[], signal: AbortSignal | undefined): Promise<S3Disk> {
+    return S3Disk.listing(
+      paths.filter((path) => readsS3(path, this.#disk)),
+      signal,
+    );
+  }
+
+  #tableFiles(
+    own: readonly string[],
+    paths: readonly string[] | undefined,
+    planning: Planning,
+  ): TableFiles {
     const others = paths?.flatMap((path) => {
       try {
         return inputFiles(this.#disk, [path]);
@@ -152,28 +182,33 @@ export class FileInput implements Input {
     return {
       paths: paths ?? this.paths,
       files: [...files],
-      exists: (path) => {
-        const dfsPath = inDfs(path);
-        return dfsPath === undefined ? this.#disk.exists(path) : dfsDisk.exists(dfsPath);
-      },
-      list: (directory) => {
-        const dfsPath = inDfs(directory);
-        return dfsPath === undefined ? this.#disk.list(directory) : dfsDisk.list(dfsPath);
-      },
+      exists: (path) => storageOf(path, planning).tree.exists(path),
+      list: (directory) => storageOf(directory, planning).tree.list(directory),
       read: (file, use) =>
-        this.#withFile(file, use).catch((error: unknown) => {
+        withFile(file, planning, use).catch((error: unknown) => {
           throw invalidInput(file, error, { file, offset: 0 });
         }),
     };
   }
 
-  #splitsOf(file: string, splitBytes: number): Split[] {
+  async #splitsOf(file: string, splitBytes: number, planning: Planning): Promise<Split[]> {
     if (file === STANDARD_INPUT) return [{ file, start: 0, end: null, once: true }];
-    const { size, canSplit, blocks } = this.#inspect(file);
-    if (!canSplit) return withHosts([{ file, start: 0, end: null, bytes: size }], blocks);
-    const blockBytes =
-      blocks.reduce((largest, { length }) => Math.max(largest, length), 0) || Infinity;
-    return withHosts(this.#cut(file, size, Math.min(splitBytes, blockBytes)), blocks);
+    const storage = storageOf(file, planning);
+    return withFile(file, planning, async (opened) => {
+      const head = new Uint8Array(HEAD_BYTES);
+      await opened.prefetch?.(0, HEAD_BYTES);
+      const canSplit = this.#format.canSplit(file, head.subarray(0, opened.read(head, 0)));
+      const blocks = storage.blocks?.(file) ?? [];
+      const blockBytes =
+        blocks.reduce((largest, { length }) => Math.max(largest, length), 0) || Infinity;
+      const splits = canSplit
+        ? this.#cut(file, opened.size, Math.min(splitBytes, blockBytes))
+        : [{ file, start: 0, end: null, bytes: opened.size }];
+      const version = storage.versionOf(file, opened);
+      return withHosts(splits, blocks).map((split) => ({ ...split, ...(version && { version }) }));
+    }).catch((error: unknown) => {
+      throw invalidInput(file, error);
+    });
   }
 
   read(split: Split, options: ReadOptions): AsyncIterable<RecordBatch> {
@@ -188,30 +223,28 @@ export class FileInput implements Input {
         yield* this.#format.read(streamedFile(stream), split, options);
         return;
       }
-      const reader = this.#open(file);
+      const opened = await this.#openPlanned(split, options.signal);
       try {
-        if (reader.size < (split.end ?? 0)) throw truncated(reader.size);
-        yield* this.#format.read(openedFile(reader), split, options);
+        checkPlanned(opened, split);
+        yield* this.#format.read(opened, split, options);
+        // An open file can still be rewritten in place.
+        checkPlanned(opened, split);
       } finally {
-        reader.close();
+        opened.close();
       }
     } catch (error) {
+      checkAborted(options.signal);
       throw invalidInput(file, error, { file, offset: start });
     }
   }
 
-  async #withFile<T>(file: string, use: (opened: OpenedFile) => Promise<T>): Promise<T> {
-    const reader = this.#open(file);
-    try {
-      return await use(openedFile(reader));
-    } finally {
-      reader.close();
-    }
-  }
-
-  #open(file: string): DiskReader {
-    const dfsPath = inDfs(file);
-    return dfsPath === undefined ? this.#disk.open(file) : dfsDisk.open(dfsPath);
+  async #openPlanned(
+    { file, version }: Split,
+    signal: AbortSignal | undefined,
+  ): Promise<ClosableFile> {
+    // A split that a program made itself has no version.
+    const s3 = await this.#listObjects(version ? [] : [file], signal);
+    return storageOf(file, { local: this.#disk, s3 }).open(file, version, signal);
   }
 
   #cut(file: string, size: number, splitBytes: number): Split[] {
@@ -225,31 +258,25 @@ export class FileInput implements Input {
     }
     return splits;
   }
+}
 
-  #inspect(file: string): {
-    readonly size: number;
-    readonly canSplit: boolean;
-    readonly blocks: readonly DfsBlock[];
-  } {
-    try {
-      const reader = this.#open(file);
-      try {
-        const head = new Uint8Array(HEAD_BYTES);
-        const length = reader.read(head, 0);
-        const canSplit = this.#format.canSplit(file, head.subarray(0, length));
-        const dfsPath = inDfs(file);
-        return {
-          size: reader.size,
-          canSplit,
-          blocks: dfsPath === undefined ? [] : dfsDisk.blocks(dfsPath),
-        };
-      } finally {
-        reader.close();
-      }
-    } catch (error) {
-      throw invalidInput(file, error);
-    }
+async function withFile<T>(
+  file: string,
+  planning: Planning,
+  use: (opened: ClosableFile) => Promise<T>,
+): Promise<T> {
+  const opened = storageOf(file, planning).open(file, undefined, planning.signal);
+  try {
+    return await use(opened);
+  } finally {
+    opened.close();
   }
+}
+
+/** S3 checks an object's version itself, with every request. */
+function checkPlanned(opened: ClosableFile, { version, end }: Split): void {
+  if (version && "checksum" in version) checkVersion(opened, version);
+  if (opened.size < (end ?? 0)) throw truncatedInput(opened.size);
 }
 
 /** Adds to each split the hosts that store the block at its midpoint. */
@@ -262,35 +289,8 @@ function withHosts(splits: readonly Split[], blocks: readonly DfsBlock[]): Split
   });
 }
 
-function streamedFile(stream: AsyncIterable<Uint8Array>): OpenedFile {
-  return { size: 0, read: () => 0, from: () => chunkSource(stream) };
-}
-
-function openedFile(reader: DiskReader): OpenedFile {
-  return {
-    size: reader.size,
-    read: (into, position) => reader.read(into, position),
-    from(start, end = reader.size) {
-      let at = start;
-      return {
-        read(into) {
-          const count = reader.read(into.subarray(0, end - at), at);
-          if (count === 0 && at < end) throw truncated(at);
-          at += count;
-          return count;
-        },
-        close: () => undefined,
-      };
-    },
-  };
-}
-
 /** Returns the compression that a file's extension implies, or "auto" if it implies none. */
 export function compressionNamed(path: string): "auto" | Compression {
   if (path.endsWith(".gz")) return "gzip";
   return path.endsWith(".zst") ? "zstd" : "auto";
-}
-
-function truncated(size: number): Error {
-  return new Error(`the file was truncated while it was being read; it now has only ${size} bytes`);
 }

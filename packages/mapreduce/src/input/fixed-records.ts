@@ -8,7 +8,6 @@ import {
   FileInput,
   type FileInputDependencies,
   type FileOptions,
-  type OpenedFile,
 } from "./file-input.ts";
 import {
   BATCH_BYTES,
@@ -18,6 +17,7 @@ import {
   type RecordBatch,
   type Split,
 } from "./input.ts";
+import type { OpenedFile } from "./opened-file.ts";
 
 export interface FixedRecordOptions extends FileOptions {
   /** Size of each record: an integer from 1 to 64 MiB. */

@@ -6,6 +6,7 @@ import {
   type MapReduceErrorCode,
   type RecordLocation,
 } from "../mapreduce-error.ts";
+import { s3PathOf } from "../s3/buckets.ts";
 
 const ADVICE: Partial<Record<FileSystemError["code"], string>> = {
   "not-found":
@@ -31,9 +32,24 @@ export function invalidInput(path: string, error: unknown, place?: RecordLocatio
       place: exactPlace ?? place,
     });
   }
-  const advice = error instanceof FileSystemError ? ADVICE[error.code] : undefined;
+  const advice = error instanceof FileSystemError ? adviceFor(error) : undefined;
   const message = `cannot read ${path}: ${advice ?? messageOf(error)}`;
   return new MapReduceError("invalid-input", message, { cause: error, place });
+}
+
+function adviceFor({ code, path }: FileSystemError): string | undefined {
+  return code === "not-found" && s3PathOf(path) ? "no such object or directory" : ADVICE[code];
+}
+
+export function truncatedInput(size: number): Error {
+  return new Error(`the file was truncated while it was being read; it now has only ${size} bytes`);
+}
+
+export function replacedInput(cause?: unknown): Error {
+  const message =
+    "the file was replaced while it was being read; run the job again (with a new journal, if it " +
+    "has one), or give each version of the file its own name";
+  return new Error(message, cause === undefined ? {} : { cause });
 }
 
 /** Runs an option check of `@quorate/records`, and rethrows its error as `invalid-job`. */

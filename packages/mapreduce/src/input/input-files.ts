@@ -1,15 +1,14 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import nativePaths, { posix, resolve, sep } from "node:path";
+import { sep } from "node:path";
 import { isHiddenFileName } from "@quorate/records";
 import { FileSystemError } from "@quorate/runtime";
 import picomatch from "picomatch";
-import { DFS, dfsDisk, inDfs, type ReadableDisk } from "../disk/dfs-disk.ts";
-import type { Disk } from "../disk/disk.ts";
-import { rejectUrl } from "../disk/local-path.ts";
+import type { Disk, FileTree } from "../disk/disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { SUCCESS_NAME } from "../output/output-names.ts";
-import { recoverOutput } from "../output/recover-output.ts";
+import type { S3Disk } from "../s3/s3-disk.ts";
 import { invalidInput } from "./input-error.ts";
+import { type Storage, storageOf } from "./storage.ts";
 
 /** The path that means standard input. */
 export const STANDARD_INPUT = "-";
@@ -38,49 +37,44 @@ export function leavingOut<T>(directories: readonly string[], find: () => T): T 
  * `_type=order` is a partition and is read. Symbolic links are followed, and each directory is read
  * once per path. An interrupted replacement of an output is completed first; see `recoverOutput`.
  *
- * @throws {MapReduceError} `invalid-input` if a path is a URL, is missing or unreadable, or matches
- *   no file.
+ * @param s3 The listing of the `s3://` paths.
+ * @throws {MapReduceError} `invalid-input` if a path is an unsupported URL, is missing or
+ *   unreadable, or matches no file.
  */
-export function inputFiles(disk: Disk, paths: readonly string[]): string[] {
+export function inputFiles(local: Disk, paths: readonly string[], s3?: S3Disk): string[] {
+  const disks = { local, s3 };
   return paths.flatMap((path) => {
     if (path === STANDARD_INPUT) return [path];
+    const storage = storageOf(path, disks);
+    const own = (ownDirectories.getStore() ?? [])
+      .filter((directory) => storageOf(directory, disks).scheme === storage.scheme)
+      .map((directory) => storage.resolve(directory));
     try {
-      const dfsPath = inDfs(path);
-      if (dfsPath !== undefined) return dfsFiles(dfsPath);
-      rejectUrl("input", path, "invalid-input");
-      recoverOutput(disk, resolve(path));
-      return filesOf(disk, path, nativePaths);
+      storage.prepare?.(path);
+      return filesOf(storage, path, own);
     } catch (error) {
       const isDenied = error instanceof FileSystemError && error.code === "not-permitted";
-      throw invalidInput(isDenied && inDfs(path) === undefined ? error.path : path, error);
+      throw invalidInput(isDenied ? error.path : path, error);
     }
   });
 }
 
-function dfsFiles(path: string): string[] {
-  const own = (ownDirectories.getStore() ?? []).flatMap((directory) => inDfs(directory) ?? []);
-  const paths = { sep: posix.sep, resolve: (each: string) => posix.resolve("/", each) };
-  return leavingOut(own, () => filesOf(dfsDisk, path, paths)).map((file) => DFS + file);
-}
-
-function filesOf(
-  disk: ReadableDisk,
-  path: string,
-  paths: Pick<typeof posix, "sep" | "resolve">,
-): string[] {
-  const absolute = paths.resolve(path);
+/** @param own The absolute paths of the job's own directories. */
+function filesOf(storage: Storage, path: string, own: readonly string[]): string[] {
+  const disk = storage.tree;
+  const absolute = storage.resolve(path);
   // An existing path is taken literally, even if it contains glob characters.
   if (disk.isFolder(absolute)) {
-    const search = new FileSearch(disk, absolute);
+    const search = new FileSearch(disk, absolute, own);
     if (search.files.length > 0) return search.files;
     // A job that wrote no records may leave only the marker. Its result is empty, not missing.
     if (disk.exists(`${absolute}/${SUCCESS_NAME}`)) return [];
     throw nothingFound(`the directory ${path} has no files to read`, search);
   }
   if (disk.exists(absolute)) return [absolute];
-  const { base, glob, negated } = picomatch.scan(path.replaceAll(paths.sep, "/"));
+  const { base, glob, negated } = picomatch.scan(path.replaceAll(storage.sep, "/"));
   if (glob === "") {
-    disk.open(absolute).close();
+    storage.open(absolute).close();
     return [absolute];
   }
   if (negated) {
@@ -89,14 +83,14 @@ function filesOf(
   }
   // Existing leading directories, such as `orders (1)`, are taken literally too.
   const segments = glob.split("/");
-  let directory = paths.resolve(base && `${base}/`); // `C:` alone is not the root of the drive
-  while (segments.length > 1 && disk.isFolder(paths.resolve(`${directory}/${segments[0]}`))) {
-    directory = paths.resolve(`${directory}/${segments.shift()}`);
+  let directory = storage.resolve(base && `${base}/`); // `C:` alone is not the root of the drive
+  while (segments.length > 1 && disk.isFolder(storage.resolve(`${directory}/${segments[0]}`))) {
+    directory = storage.resolve(`${directory}/${segments.shift()}`);
   }
-  const search = new FileSearch(disk, directory, new Glob(segments.join("/")));
+  const search = new FileSearch(disk, directory, own, new Glob(segments.join("/")));
   if (search.files.length > 0) return search.files;
-  const advice = "check the pattern, which is relative to the working directory";
-  throw nothingFound(`no file matches ${path}; ${advice}`, search);
+  const where = storage.scheme === "local" ? ", which is relative to the working directory" : "";
+  throw nothingFound(`no file matches ${path}; check the pattern${where}`, search);
 }
 
 function nothingFound(message: string, { skippedOwnFiles }: FileSearch): MapReduceError {
@@ -105,12 +99,15 @@ function nothingFound(message: string, { skippedOwnFiles }: FileSearch): MapRedu
   return new MapReduceError("invalid-input", `${message} ${note}`);
 }
 
+/** The directories whose paths end with their separator. In S3, a last slash is part of the name. */
+const ROOT = /^(dfs:)?\/$/;
+
 /** Collects the files below a directory, optionally filtered by a glob. */
 class FileSearch {
   readonly files: string[] = [];
   /** Whether a path was skipped because the job itself writes it. */
   skippedOwnFiles = false;
-  readonly #disk: ReadableDisk;
+  readonly #disk: FileTree;
   readonly #glob: Glob | undefined;
   /** Length of the prefix to remove to make a path relative to the directory. */
   readonly #start: number;
@@ -119,15 +116,14 @@ class FileSearch {
   readonly #entered = new Set<string>();
   readonly #found = new Set<string>();
 
-  constructor(disk: ReadableDisk, directory: string, glob?: Glob) {
+  constructor(disk: FileTree, directory: string, own: readonly string[], glob?: Glob) {
     this.#disk = disk;
     this.#glob = glob;
     this.#start = directory.endsWith("/") ? directory.length : directory.length + 1;
     const real = this.#realPath(directory);
-    const own = ownDirectories.getStore() ?? [];
     this.#own = own
       .filter((path) => disk.exists(path))
-      .map((path) => this.#realPath(resolve(path)))
+      .map((path) => this.#realPath(path))
       .filter((path) => !isWithin(real, path));
     this.#enter(directory, glob?.first ?? []);
   }
@@ -139,7 +135,7 @@ class FileSearch {
     this.#entered.add(entry);
     for (const name of this.#disk.list(directory)) {
       if (isHiddenFileName(name)) continue;
-      this.#visit(`${directory === "/" ? "" : directory}/${name}`, name, real, steps);
+      this.#visit(`${directory.replace(ROOT, "$1")}/${name}`, name, real, steps);
     }
   }
 

@@ -4,6 +4,7 @@ import type {
   NumberFormat,
   RecordBatch as Lines,
 } from "@quorate/records";
+import type { FileIdentity } from "../disk/disk.ts";
 
 /**
  * A source of records. Every worker creates its own copy by loading the job's module, so an input
@@ -72,6 +73,8 @@ export interface SplitOptions {
    * @internal
    */
   readonly tablePaths?: readonly string[];
+  /** @internal */
+  readonly signal?: AbortSignal;
 }
 
 export interface ReadOptions {
@@ -121,6 +124,25 @@ export interface Split {
   readonly more?: readonly Split[];
   /** @internal */
   readonly table?: TablePart;
+  /**
+   * The file that the offsets refer to. The splits in an older journal have none.
+   *
+   * @internal
+   */
+  readonly version?: FileVersion | ObjectVersion;
+}
+
+/** @internal */
+export interface FileVersion {
+  readonly bytes: number;
+  readonly checksum: number;
+  readonly identity: FileIdentity;
+}
+
+/** @internal */
+export interface ObjectVersion {
+  readonly bytes: number;
+  readonly etag: string;
 }
 
 /**

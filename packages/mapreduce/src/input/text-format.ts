@@ -17,14 +17,20 @@ import {
 } from "@quorate/records";
 import { checkAborted } from "../check-aborted.ts";
 import { warnOnce } from "../warn-once.ts";
-import { compressionNamed, type FileFormat, type OpenedFile } from "./file-input.ts";
+import { compressionNamed, type FileFormat } from "./file-input.ts";
 import type { CsvLines, Input, ReadOptions, RecordBatch, Split } from "./input.ts";
+import type { OpenedFile } from "./opened-file.ts";
 import { withPlainRows } from "./plain-row.ts";
 import type { CsvOptions, JsonOptions } from "./text-input.ts";
 
 type Kind = "text" | "json" | "json-array" | "csv";
 
 const NAMES = { text: "text", json: "JSON lines", "json-array": "JSON array", csv: "CSV" } as const;
+
+/** The bytes around an offset that `recordStart` reads, unless a record is very long. */
+const SEARCH_BEHIND_BYTES = 1_024;
+const SEARCH_BYTES = 128 * 1_024;
+const QUOTED_SEARCH_BYTES = 640 * 1_024;
 
 /** A file whose encoding and layout have been detected. `source` starts after any CSV header. */
 interface Opened {
@@ -81,10 +87,13 @@ export class TextFormat implements FileFormat {
     const borders = { lineEnd, delimiter: multiline ? csv?.delimiter : undefined, escape };
     const first = (text.start ?? 0) + (csv?.offset ?? 0);
     const isPartial = text.start !== undefined && split.end !== null;
-    const range = isPartial ? recordRange(file, split, first, borders) : { source, offset: first };
+    const range = isPartial
+      ? await recordRange(file, split, first, borders)
+      : { source, offset: first };
     if (!range) return;
     const isFromStart = range.offset === first;
-    const hasLines = !text.hasSyntheticLines;
+    // Counting the lines before a split would download all of them.
+    const hasLines = !text.hasSyntheticLines && (isFromStart || !file.prefetch);
     const lines = new LineNumbers(file, lineEnd);
     const common = {
       ...this.ofRecords,
@@ -150,19 +159,19 @@ export class TextFormat implements FileFormat {
  *
  * @param first The offset after the byte-order mark and the header.
  */
-function recordRange(
+async function recordRange(
   file: OpenedFile,
   split: Split,
   first: number,
   borders: RecordBorders,
-): { readonly source: ByteSource; readonly offset: number } | undefined {
+): Promise<{ readonly source: ByteSource; readonly offset: number } | undefined> {
   const splitEnd = split.end ?? file.size;
   // Without quoting, the search can stop at the split's end. Otherwise, every split within one huge
   // line would scan the rest of that line.
   const searched = borders.delimiter ? file : { ...file, size: splitEnd };
-  const start = recordStart(searched, split.start, borders);
+  const start = await fetchRecordStart(searched, split.start, borders);
   if (start === searched.size) return undefined;
-  const end = recordStart(file, splitEnd, borders);
+  const end = await fetchRecordStart(file, splitEnd, borders);
   if (end < start) {
     throw new Error(
       "the quoting does not show where records start; set multiline: false or quoting: false",
@@ -170,6 +179,18 @@ function recordRange(
   }
   const offset = Math.max(start, first);
   return end > offset ? { source: file.from(offset, end), offset } : undefined;
+}
+
+/** Same as `recordStart`, but first loads what the search usually needs from a remote file. */
+async function fetchRecordStart(
+  file: OpenedFile,
+  at: number,
+  borders: RecordBorders,
+): Promise<number> {
+  const ahead = borders.delimiter ? QUOTED_SEARCH_BYTES : SEARCH_BYTES;
+  if (at > 0 && at < file.size)
+    await file.prefetch?.(Math.max(0, at - SEARCH_BEHIND_BYTES), at + ahead);
+  return recordStart(file, at, borders);
 }
 
 function bytesOf({ bytes, starts, ends, count }: Records): Uint8Array {

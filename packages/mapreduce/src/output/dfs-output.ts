@@ -25,9 +25,9 @@ export interface DfsOutputOptions {
  */
 export function requireDfsOutput(path: string, overwrite: boolean): boolean {
   try {
-    if (!dfsDisk.exists(path)) return false;
-    if (overwrite && dfsDisk.isFolder(path) && dfsDisk.exists(posix.join(path, SUCCESS_NAME)))
-      return true;
+    if (!dfsDisk.exists(DFS + path)) return false;
+    const success = DFS + posix.join(path, SUCCESS_NAME);
+    if (overwrite && dfsDisk.isFolder(DFS + path) && dfsDisk.exists(success)) return true;
   } catch (cause) {
     throw uploadError(path, cause);
   }

@@ -4,7 +4,8 @@
  */
 import { dirname, posix, resolve, sep } from "node:path";
 import { messageOf } from "@quorate/runtime/options";
-import type { OpenedFile, TableFiles } from "../input/file-input.ts";
+import type { TableFiles } from "../input/file-input.ts";
+import type { OpenedFile } from "../input/opened-file.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { parsePartitions } from "../output/partitioned-directories.ts";
 

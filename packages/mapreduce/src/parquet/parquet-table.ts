@@ -6,11 +6,13 @@ import { dirname, isAbsolute, relative } from "node:path";
 import { columnIndex } from "@quorate/records";
 import { ParquetFile } from "@quorate/records/parquet";
 import { messageOf } from "@quorate/runtime/options";
+import { concurrently } from "../concurrently.ts";
 import { inDfs } from "../disk/dfs-disk.ts";
 import type { TableFiles } from "../input/file-input.ts";
 import type { TablePart } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { parsePartitions } from "../output/partitioned-directories.ts";
+import { MAX_REQUESTS, s3PathOf } from "../s3/buckets.ts";
 import { checkDeltaTables } from "./delta-table.ts";
 
 const INTEGER = /^(0|-?[1-9]\d*)$/;
@@ -30,10 +32,11 @@ export async function parquetTable(
 ): Promise<ReadonlyMap<string, TablePart>> {
   const { paths, files } = table;
   await checkDeltaTables(table);
-  const stored: (readonly string[])[] = [];
-  for (const file of files) stored.push(await table.read(file, ParquetFile.columnNames));
+  const stored = await concurrently(files, MAX_REQUESTS, (file) =>
+    table.read(file, ParquetFile.columnNames),
+  );
   // The names in the working directory's path are not partitions of a relative path.
-  const isRelative = !paths.some((path) => isAbsolute(path) || inDfs(path) !== undefined);
+  const isRelative = !paths.some((path) => isAbsolute(path) || (inDfs(path) ?? s3PathOf(path)));
   const partitions = toJsonValues(
     files.map((file) => parsePartitions(dirname(isRelative ? relative(".", file) : file))),
   );

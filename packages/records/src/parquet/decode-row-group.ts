@@ -2,7 +2,9 @@
 import { describeValue } from "@quorate/runtime/options";
 import type { ColumnMetaData, RowGroup, SchemaTree } from "hyparquet";
 import { getTreePath } from "hyparquet/src/schema.js";
-import { ColumnPages, type PageSource } from "./column-pages.ts";
+import type { RandomAccess } from "../record-start.ts";
+import { ColumnPages } from "./column-pages.ts";
+import { chunkBytes } from "./file-bytes.ts";
 import { type Entries, LeafCursor } from "./leaf-cursor.ts";
 import { nestedValues } from "./nested-values.ts";
 import { unreadable } from "./parquet-errors.ts";
@@ -14,6 +16,12 @@ const PART_HEAP_BYTES = 4 * 2 ** 20;
 /** The heap for converted dictionaries, which the columns share. */
 const DICTIONARIES_HEAP_BYTES = 8 * 2 ** 20;
 
+export interface GroupSource {
+  readonly file: RandomAccess;
+  /** A page that is larger when uncompressed is rejected. */
+  readonly maxPageBytes: number;
+}
+
 /** A top-level column, with a cursor for each leaf. */
 interface OpenColumn {
   readonly node: SchemaTree;
@@ -22,7 +30,7 @@ interface OpenColumn {
 
 /** @throws {RecordsError} `invalid-input` */
 export function* decodeRowGroup(
-  source: PageSource,
+  { file, maxPageBytes }: GroupSource,
   schema: SchemaTree,
   group: RowGroup,
   layout: RowLayout,
@@ -32,6 +40,9 @@ export function* decodeRowGroup(
   const open = (name: string): OpenColumn => {
     const leaves = chunks.get(name)?.map((chunk) => {
       const path = getTreePath(schema, chunk.path_in_schema);
+      const start = chunk.dictionary_page_offset || chunk.data_page_offset;
+      const slice = chunkBytes(file, Number(start + chunk.total_compressed_size), leafCount);
+      const source = { slice, maxPageBytes };
       const pages = new ColumnPages(source, chunk, path, DICTIONARIES_HEAP_BYTES / leafCount);
       return [path.at(-1)!, new LeafCursor(pages)] as const;
     });

@@ -10,10 +10,10 @@ import {
 } from "hyparquet";
 import { columnIndex } from "../csv-head.ts";
 import type { RandomAccess } from "../record-start.ts";
-import type { PageSource } from "./column-pages.ts";
-import { decodeRowGroup } from "./decode-row-group.ts";
+import { decodeRowGroup, type GroupSource } from "./decode-row-group.ts";
 import { constantColumn, storedColumn } from "./decoded-column.ts";
 import { DECOMPRESSORS } from "./decompressors.ts";
+import { footerBytes } from "./file-bytes.ts";
 import { LineOffsets } from "./line-offsets.ts";
 import { invalid, unreadable } from "./parquet-errors.ts";
 import { type DecodedRows, layoutOf, ParquetRows, type RowLayout } from "./parquet-rows.ts";
@@ -69,10 +69,6 @@ export interface ParquetRowGroup {
 /** Columns that the file does not store, each with the JSON text of its value in every row. */
 type Constants = readonly (readonly [name: string, json: string])[];
 
-interface FileBytes extends AsyncBuffer {
-  slice(this: void, start: number, end?: number): ArrayBuffer;
-}
-
 /** DuckDB ends a page at about 100 MB, and pyarrow at 1 MB. */
 const MAX_PAGE_BYTES = 256 * 2 ** 20;
 const CHUNK_CHARACTERS = 64 * 2 ** 10;
@@ -89,14 +85,14 @@ export class ParquetFile {
   readonly rowGroups: readonly ParquetRowGroup[];
   /** To be called with each row that is parsed from `lines`. See `group-aliases.ts`. */
   readonly addAliases: ((row: unknown) => void) | undefined;
-  readonly #source: PageSource;
+  readonly #source: GroupSource;
   readonly #schema: SchemaTree;
   /** The metadata of each row group, by its first row. */
   readonly #groups = new Map<number, RowGroup>();
   readonly #layout: RowLayout;
 
   private constructor(
-    bytes: FileBytes,
+    file: RandomAccess,
     metadata: FileMetaData,
     options: ParquetOptions,
     constants: Constants = [],
@@ -117,7 +113,7 @@ export class ParquetFile {
     });
     this.#layout = layoutOf(columns);
     this.addAliases = this.#layout.addAliases;
-    this.#source = { slice: bytes.slice, maxPageBytes: maxRowGroupBytes ?? MAX_PAGE_BYTES };
+    this.#source = { file, maxPageBytes: maxRowGroupBytes ?? MAX_PAGE_BYTES };
     const selected = new Set(columns.map(({ name }) => name));
     const groups = metadata.row_groups.filter((group) => group.num_rows > 0n);
     let firstRow = 0;
@@ -141,13 +137,12 @@ export class ParquetFile {
     options: ParquetOptions,
     constants: Constants = [],
   ): Promise<ParquetFile> {
-    const bytes = asyncBuffer(file);
-    return readFooter(bytes, (metadata) => new ParquetFile(bytes, metadata, options, constants));
+    return readFooter(file, (metadata) => new ParquetFile(file, metadata, options, constants));
   }
 
   /** Reads the names of the top-level columns. @throws {RecordsError} `invalid-input` */
   static columnNames(this: void, file: RandomAccess): Promise<string[]> {
-    return readFooter(asyncBuffer(file), (metadata) =>
+    return readFooter(file, (metadata) =>
       parquetSchema(metadata).children.map(({ element }) => element.name),
     );
   }
@@ -197,7 +192,8 @@ export class ParquetFile {
   }
 }
 
-async function readFooter<T>(bytes: AsyncBuffer, use: (metadata: FileMetaData) => T): Promise<T> {
+async function readFooter<T>(file: RandomAccess, use: (metadata: FileMetaData) => T): Promise<T> {
+  const bytes = footerBytes(file);
   await checkMagic(bytes);
   try {
     return use(await parquetMetadataAsync(bytes, FOOTER_OPTIONS));
@@ -233,16 +229,4 @@ async function checkMagic(bytes: AsyncBuffer): Promise<void> {
   if ((await magicAt(bytes.byteLength - MAGIC.length)) !== MAGIC) {
     throw invalid("the Parquet file has no footer: it is truncated, or still being written");
   }
-}
-
-function asyncBuffer(file: RandomAccess): FileBytes {
-  return {
-    byteLength: file.size,
-    slice(start, end = file.size) {
-      if (end > file.size) throw new Error(`byte ${end} is past the end of the file`);
-      const bytes = new Uint8Array(end - start);
-      if (file.read(bytes, start) < bytes.length) throw new Error("the file was truncated");
-      return bytes.buffer;
-    },
-  };
 }

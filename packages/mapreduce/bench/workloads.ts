@@ -1,0 +1,32 @@
+/** The everyday jobs. */
+export interface Workload {
+  readonly title: string;
+  /** The name of the job, the script and the query in `programs`. */
+  readonly program: string;
+  readonly format: "csv" | "parquet";
+  readonly combines?: boolean;
+  /** The columns that identify a row of the result. */
+  readonly key: readonly string[];
+}
+
+const INDEX = { program: "inverted-index", format: "csv", key: ["word"] } as const;
+export const WORKLOADS: readonly Workload[] = [
+  { title: "Q1 on CSV", program: "q1", format: "csv", key: ["flag", "status"] },
+  { title: "Q1 on Parquet", program: "q1", format: "parquet", key: ["flag", "status"] },
+  { title: "Q3 on CSV", program: "q3", format: "csv", key: ["order"] },
+  { title: "Q3 on Parquet", program: "q3", format: "parquet", key: ["order"] },
+  { title: "Q6 on CSV", program: "q6", format: "csv", key: [] },
+  { title: "Q6 on Parquet", program: "q6", format: "parquet", key: [] },
+  { title: "inverted index without combine", ...INDEX },
+  { title: "inverted index with combine", ...INDEX, combines: true },
+  { title: "PageRank", program: "page-rank", format: "csv", key: ["page"] },
+];
+
+const QUICK_SCALE = 0.01;
+
+/** The size of the input, which `QUORATE_BENCH_SCALE` multiplies. */
+export function inputScale(isQuick: boolean): number {
+  const scale = isQuick ? QUICK_SCALE : Number(process.env["QUORATE_BENCH_SCALE"] ?? 1);
+  if (!(scale > 0)) throw new RangeError("QUORATE_BENCH_SCALE must be a positive number");
+  return scale;
+}

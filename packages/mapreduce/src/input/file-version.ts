@@ -1,0 +1,41 @@
+/**
+ * Recognizes the file that a split was planned on. A file may grow, so its version describes only
+ * the planned bytes. Reading all of them would double the work, so the checksum covers both ends.
+ */
+import { crc32c } from "@quorate/runtime/crc32c";
+import type { DiskReader, FileIdentity } from "../disk/disk.ts";
+import { replacedInput, truncatedInput } from "./input-error.ts";
+import type { FileVersion } from "./input.ts";
+
+const SAMPLE_BYTES = 4_096;
+
+/** Returns `undefined` on a disk that does not identify its files, such as `MemoryDisk`. */
+export function versionOf(reader: DiskReader): FileVersion | undefined {
+  const { size: bytes, identity } = reader;
+  return identity && { bytes, checksum: checksumOf(reader, bytes), identity };
+}
+
+/** @throws Error unless the file is the planned one, with or without appended bytes. */
+export function checkVersion(reader: DiskReader, { bytes, checksum, identity }: FileVersion): void {
+  if (isAnotherFile(identity, reader.identity)) throw replacedInput();
+  if (reader.size < bytes) throw truncatedInput(reader.size);
+  if (checksumOf(reader, bytes) !== checksum) throw replacedInput();
+}
+
+/**
+ * Numbers from different volumes are not comparable. FUSE and FAT can renumber a file, and a copy
+ * can keep its time, so either alone proves nothing.
+ */
+function isAnotherFile(planned: FileIdentity, now: FileIdentity | undefined): boolean {
+  if (planned.volume !== now?.volume) return false;
+  return planned.number !== now.number && planned.modifiedAtMs !== now.modifiedAtMs;
+}
+
+function checksumOf(reader: DiskReader, bytes: number): number {
+  const sample = new Uint8Array(Math.min(bytes, 2 * SAMPLE_BYTES));
+  const tail = sample.subarray(SAMPLE_BYTES);
+  // The tail is first, because a reader may still hold it from the split that ended there.
+  if (tail.length > 0) reader.read(tail, bytes - tail.length);
+  reader.read(sample.subarray(0, SAMPLE_BYTES), 0);
+  return crc32c(sample);
+}

@@ -1,0 +1,36 @@
+import { type ByteSource, chunkSource, type RandomAccess } from "@quorate/records";
+import type { DiskReader } from "../disk/disk.ts";
+import { truncatedInput } from "./input-error.ts";
+
+/** A file that stays open until the format has finished reading it. */
+export interface OpenedFile extends RandomAccess {
+  /** Streams the bytes from `start` up to `end` (exclusive), by default to the end of the file. */
+  from(start: number, end?: number): ByteSource;
+}
+
+export interface ClosableFile extends OpenedFile, DiskReader {}
+
+export function streamedFile(stream: AsyncIterable<Uint8Array>): OpenedFile {
+  return { size: 0, read: () => 0, from: () => chunkSource(stream) };
+}
+
+export function openedFile(reader: DiskReader): ClosableFile {
+  return {
+    size: reader.size,
+    identity: reader.identity,
+    read: (into, position) => reader.read(into, position),
+    from(start, end = reader.size) {
+      let at = start;
+      return {
+        read(into) {
+          const count = reader.read(into.subarray(0, end - at), at);
+          if (count === 0 && at < end) throw truncatedInput(at);
+          at += count;
+          return count;
+        },
+        close: () => undefined,
+      };
+    },
+    close: () => reader.close(),
+  };
+}
