@@ -446,6 +446,9 @@ importers:
       '@quorate/stream':
         specifier: workspace:^
         version: link:../../packages/stream
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@quorate/transactions':
         specifier: workspace:^
         version: link:../../packages/transactions
