@@ -1,6 +1,10 @@
 import { emitWarning } from "@quorate/runtime";
 
-type WarningCode = "QUORATE_CSV_TITLE" | "QUORATE_JOB_MISTAKE" | "QUORATE_LOSSY_VALUE";
+type WarningCode =
+  | "QUORATE_CSV_TITLE"
+  | "QUORATE_INPUT_REPLACED"
+  | "QUORATE_JOB_MISTAKE"
+  | "QUORATE_LOSSY_VALUE";
 
 const warned = new WeakMap<object, Set<string>>();
 

@@ -60,6 +60,7 @@ describe.each(releases("job-versions"))("MapReduce of $release", (recording) => 
     for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
     const empty = join(stored, "empty");
     mkdirSync(empty);
+    writeFileSync(join(empty, "_SUCCESS"), "");
     await expect(copyToS3(empty, "s3://data/out")).rejects.toMatchObject({ code: "output-exists" });
     expect(writes).toEqual([
       "DELETE /data/out/_SUCCESS",

@@ -104,6 +104,13 @@ describe("a request", () => {
     expect(server.seen).toHaveLength(1);
   });
 
+  it("names the endpoint if the server does not speak TLS", async () => {
+    const objects = server.objects([stored], {
+      endpoint: server.endpoint.replace("http", "https"),
+    });
+    await expect(objects.list()).rejects.toThrow("Check that `endpoint`");
+  });
+
   it("has the checksum that Object Lock requires, also for an empty object", async () => {
     await server.objects([stored]).put("it", text(""));
     expect(server.seen[0]!.headers["content-md5"]).toBe("1B2M2Y8AsgTpgAmY7PhCfg==");

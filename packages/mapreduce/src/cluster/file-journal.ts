@@ -3,6 +3,7 @@ import { is } from "@quorate/runtime/options";
 import { openWal, type Wal } from "@quorate/wal";
 import { validate } from "../mapreduce-error.ts";
 import type { JobJournal, OpenedJournal } from "./job-journal.ts";
+import { packed, unpacked } from "./packed-record.ts";
 
 /** Replaceable dependencies of `fileJournal`, for tests. */
 export interface FileJournalDependencies {
@@ -14,6 +15,8 @@ export interface FileJournalDependencies {
 
 const OPENED = Uint8Array.of(0);
 const RECORD = 1;
+/** The limit of the write-ahead log. */
+const MAX_RECORD_BYTES = 64 * 2 ** 20;
 
 /**
  * Creates a journal in a local directory. It is a write-ahead log, which truncates a write torn by
@@ -46,7 +49,7 @@ class FileJournal implements JobJournal {
     let epoch = 1;
     const records: Uint8Array[] = [];
     for await (const { record } of wal.read(wal.firstIndex)) {
-      if (record[0] === RECORD) records.push(record.slice(1));
+      if (record[0] === RECORD) records.push(unpacked(record.slice(1)));
       else if (record[0] === OPENED[0]) epoch++;
       else throw new Error(`${this.#directory} contains a log that is not a job journal`);
     }
@@ -56,9 +59,10 @@ class FileJournal implements JobJournal {
 
   async append(record: Uint8Array): Promise<void> {
     if (!this.#wal) throw new Error("the journal is not open; call open() first");
-    const bytes = new Uint8Array(record.length + 1);
+    const stored = record.length < MAX_RECORD_BYTES ? record : packed(record);
+    const bytes = new Uint8Array(stored.length + 1);
     bytes[0] = RECORD;
-    bytes.set(record, 1);
+    bytes.set(stored, 1);
     await this.#wal.append([bytes]);
   }
 

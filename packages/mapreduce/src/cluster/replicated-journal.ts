@@ -6,6 +6,7 @@ import type { JobJournal, OpenedJournal } from "./job-journal.ts";
 import { decode, encode } from "./json-bytes.ts";
 import type { JournalResponse, JournalCommand, JournalMachine } from "./journal-machine.ts";
 import { JOURNAL_RESPONSE } from "./message-rules.ts";
+import { packed, unpacked } from "./packed-record.ts";
 
 /** Maximum number of times to propose a command after an unknown outcome or an overload. */
 const MAX_PROPOSALS = 10;
@@ -42,7 +43,7 @@ export class ReplicatedJournal implements JobJournal {
     this.#epoch = epoch;
     const { value } = await this.#log.read((machine) => machine.records(this.#journal));
     this.#length = value.length;
-    return { epoch, records: value.map((record) => new TextEncoder().encode(record)) };
+    return { epoch, records: value.map((record) => unpacked(new TextEncoder().encode(record))) };
   }
 
   append(record: Uint8Array): Promise<void> {
@@ -50,7 +51,11 @@ export class ReplicatedJournal implements JobJournal {
     const text = new TextDecoder().decode(record);
     const command = { kind: "append", journal: this.#journal, at, record: text } as const;
     this.#last = this.#last.then(async () => {
-      const response = await this.#propose({ ...command, epoch: this.#epoch });
+      const whole = { ...command, epoch: this.#epoch };
+      const response = await this.#propose(whole, () => ({
+        ...whole,
+        record: new TextDecoder().decode(packed(Buffer.from(text))),
+      }));
       if (response.kind === "fenced") throw failed("another master has taken over the job");
     });
     return this.#last;
@@ -65,7 +70,11 @@ export class ReplicatedJournal implements JobJournal {
     this.#closed.abort();
   }
 
-  async #propose(command: JournalCommand): Promise<JournalResponse> {
+  /** @param smaller Creates the command to propose if the log rejects `command` as too large. */
+  async #propose(
+    command: JournalCommand,
+    smaller?: () => JournalCommand,
+  ): Promise<JournalResponse> {
     const bytes = encode(command);
     const { signal } = this.#closed;
     let reason = "";
@@ -74,6 +83,7 @@ export class ReplicatedJournal implements JobJournal {
       if (outcome.kind === "committed")
         return decode(outcome.result, JOURNAL_RESPONSE) as JournalResponse;
       reason = outcome.reason;
+      if (reason === "too-large" && smaller) return this.#propose(smaller());
       if (reason === "not-leader" || reason === "stopped" || reason === "too-large") break;
       await pause(this.#clock, RETRY_DELAY_MS, [signal]);
     }

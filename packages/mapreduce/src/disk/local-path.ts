@@ -6,6 +6,10 @@ import { MapReduceError, type MapReduceErrorCode } from "../mapreduce-error.ts";
  * below a directory named `gs:`. The message omits the rest of the URL, which may hold a secret.
  */
 export function rejectUrl(role: "input" | "output", path: string, code: MapReduceErrorCode): void {
+  if (/^s3:[/\\][^/\\]/.test(path)) {
+    const message = `the ${role} starts with s3: and one slash, as after path.join(); write s3://BUCKET/KEY`;
+    throw new MapReduceError(code, message);
+  }
   const scheme = urlSchemeOf(path);
   if (scheme === undefined) return;
   const problem = `the ${role} is a URL (${scheme}://...), which is not supported here`;

@@ -21,6 +21,8 @@ import { dirname, join } from "node:path";
 import { FileSystemError, fileSystemError, makeDirectoriesSync } from "@quorate/runtime";
 import type { Disk, DiskReader, DiskWriter, FileIdentity } from "./disk.ts";
 
+let host: string | undefined;
+
 /** The local file system. */
 export const systemDisk: Disk = {
   create: (path) => new SystemWriter(path),
@@ -91,7 +93,7 @@ class SystemReader extends SystemHandle implements DiskReader {
     const stat = this.call("stat", (descriptor) => fstatSync(descriptor));
     this.size = stat.size;
     this.identity = {
-      volume: `${hostname()}:${stat.dev}`,
+      volume: `${(host ??= hostname())}:${stat.dev}`,
       number: stat.ino,
       modifiedAtMs: stat.mtimeMs,
     };

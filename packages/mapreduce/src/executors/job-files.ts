@@ -36,9 +36,9 @@ export function jobFiles(entry: string): ReadonlyMap<string, JobFile> {
   const files = new Map<string, JobFile>();
   const urls = new Set([entry]);
   for (const url of urls) {
-    const text = readText(url);
-    if (text === undefined) continue;
-    const file = scanned(text, realUrl(url));
+    const bytes = readBytes(url);
+    if (bytes === undefined) continue;
+    const file = scanned(bytes, realUrl(url));
     files.set(url, file);
     for (const { found } of file.imports) if (found) urls.add(found);
   }
@@ -57,13 +57,14 @@ export function realUrl(url: string): string {
   }
 }
 
-function scanned(text: string, location: string): JobFile {
-  const code = text.replace(TYPE_IMPORT, "");
+function scanned(bytes: Buffer, location: string): JobFile {
+  // Data has no imports, and can be large.
+  const code = location.endsWith(".json") ? "" : bytes.toString().replace(TYPE_IMPORT, "");
   const specifiers = Array.from(code.matchAll(SPECIFIER), ([, each]) => each!);
   return {
     location,
     code,
-    digest: createHash("sha256").update(text).digest("base64url").slice(0, DIGEST_LENGTH),
+    digest: createHash("sha256").update(bytes).digest("base64url").slice(0, DIGEST_LENGTH),
     packages: specifiers.filter((each) => !each.startsWith(".")),
     imports: specifiers
       .filter((each) => each.startsWith("."))
@@ -84,9 +85,9 @@ function isFile(url: string): boolean {
   }
 }
 
-function readText(url: string): string | undefined {
+function readBytes(url: string): Buffer | undefined {
   try {
-    return readFileSync(new URL(url), "utf8");
+    return readFileSync(new URL(url));
   } catch {
     return undefined; // It is not a file, or loading it reports the error.
   }

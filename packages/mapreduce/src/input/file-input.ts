@@ -8,11 +8,13 @@ import { systemDisk } from "../disk/system-disk.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { MAX_REQUESTS } from "../s3/buckets.ts";
 import { S3Disk } from "../s3/s3-disk.ts";
-import { checkVersion } from "./file-version.ts";
+import { warnOnce } from "../warn-once.ts";
+import { checkVersion, isAnotherFile, isUntouched } from "./file-version.ts";
 import { invalidInput, truncatedInput } from "./input-error.ts";
 import { inputFiles, STANDARD_INPUT } from "./input-files.ts";
 import {
   type CsvLines,
+  type FileVersion,
   type Input,
   readMergedSplit,
   type ReadOptions,
@@ -225,10 +227,13 @@ export class FileInput implements Input {
       }
       const opened = await this.#openPlanned(split, options.signal);
       try {
-        checkPlanned(opened, split);
+        // S3 checks an object's version itself, with every request.
+        const version = split.version && "checksum" in split.version ? split.version : undefined;
+        if (version && !isUntouched(opened, version)) this.#checkChanged(file, opened, version);
+        if (opened.size < (split.end ?? 0)) throw truncatedInput(opened.size);
         yield* this.#format.read(opened, split, options);
         // An open file can still be rewritten in place.
-        checkPlanned(opened, split);
+        if (version) checkVersion(opened, version);
       } finally {
         opened.close();
       }
@@ -236,6 +241,15 @@ export class FileInput implements Input {
       checkAborted(options.signal);
       throw invalidInput(file, error, { file, offset: start });
     }
+  }
+
+  #checkChanged(file: string, opened: ClosableFile, planned: FileVersion): void {
+    checkVersion(opened, planned);
+    if (!isAnotherFile(opened, planned)) return;
+    const message =
+      `${file} was replaced during the run by a file with the same first and last bytes. If it ` +
+      "differs between them, the result mixes both versions; run the job again";
+    warnOnce(this, "QUORATE_INPUT_REPLACED", message);
   }
 
   async #openPlanned(
@@ -271,12 +285,6 @@ async function withFile<T>(
   } finally {
     opened.close();
   }
-}
-
-/** S3 checks an object's version itself, with every request. */
-function checkPlanned(opened: ClosableFile, { version, end }: Split): void {
-  if (version && "checksum" in version) checkVersion(opened, version);
-  if (opened.size < (end ?? 0)) throw truncatedInput(opened.size);
 }
 
 /** Adds to each split the hosts that store the block at its midpoint. */

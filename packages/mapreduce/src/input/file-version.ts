@@ -2,8 +2,9 @@
  * Recognizes the file that a split was planned on. A file may grow, so its version describes only
  * the planned bytes. Reading all of them would double the work, so the checksum covers both ends.
  */
+import { isDeepStrictEqual } from "node:util";
 import { crc32c } from "@quorate/runtime/crc32c";
-import type { DiskReader, FileIdentity } from "../disk/disk.ts";
+import type { DiskReader } from "../disk/disk.ts";
 import { replacedInput, truncatedInput } from "./input-error.ts";
 import type { FileVersion } from "./input.ts";
 
@@ -15,20 +16,24 @@ export function versionOf(reader: DiskReader): FileVersion | undefined {
   return identity && { bytes, checksum: checksumOf(reader, bytes), identity };
 }
 
-/** @throws Error unless the file is the planned one, with or without appended bytes. */
-export function checkVersion(reader: DiskReader, { bytes, checksum, identity }: FileVersion): void {
-  if (isAnotherFile(identity, reader.identity)) throw replacedInput();
+/** Whether the metadata show neither a write nor a replacement. */
+export function isUntouched({ size, identity }: DiskReader, planned: FileVersion): boolean {
+  return size === planned.bytes && isDeepStrictEqual(identity, planned.identity);
+}
+
+/** @throws Error unless both ends of the planned bytes are unchanged. */
+export function checkVersion(reader: DiskReader, { bytes, checksum }: FileVersion): void {
   if (reader.size < bytes) throw truncatedInput(reader.size);
   if (checksumOf(reader, bytes) !== checksum) throw replacedInput();
 }
 
 /**
- * Numbers from different volumes are not comparable. FUSE and FAT can renumber a file, and a copy
- * can keep its time, so either alone proves nothing.
+ * Whether another file has taken the path. It may have the same bytes, as after `rsync`. Numbers
+ * from different volumes are not comparable, and FUSE and FAT can renumber a file.
  */
-function isAnotherFile(planned: FileIdentity, now: FileIdentity | undefined): boolean {
-  if (planned.volume !== now?.volume) return false;
-  return planned.number !== now.number && planned.modifiedAtMs !== now.modifiedAtMs;
+export function isAnotherFile({ identity: now }: DiskReader, { identity }: FileVersion): boolean {
+  if (identity.volume !== now?.volume) return false;
+  return identity.number !== now.number && identity.modifiedAtMs !== now.modifiedAtMs;
 }
 
 function checksumOf(reader: DiskReader, bytes: number): number {

@@ -1,5 +1,7 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
-import { keyOf, startUpload, type Upload } from "@quorate/runtime/s3/internal";
+import { ifNotFound, keyOf, startUpload, type Upload } from "@quorate/runtime/s3/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { bucketNamed, s3PathOf } from "../s3/buckets.ts";
@@ -42,8 +44,10 @@ export async function requireS3Output(output: string, options: S3OutputOptions):
   const to = destinationOf(output, options);
   try {
     await planCommit(to);
-    // An upload that is never completed tests the permission to write, and shows readers nothing.
-    const probe = await startUpload(to.bucket, to.prefix + SUCCESS_NAME, {});
+    // These test the permissions to write and to delete, and change nothing that readers see.
+    const key = `${to.prefix}_probe`;
+    await to.bucket.fetchText({ method: "DELETE", key }).catch(ifNotFound);
+    const probe = await startUpload(to.bucket, key, {});
     await abortUploads(to.bucket, [probe]).catch(() => {});
   } catch (cause) {
     checkAborted(options.signal);
@@ -52,7 +56,7 @@ export async function requireS3Output(output: string, options: S3OutputOptions):
 }
 
 /**
- * Uploads a local result to `s3://BUCKET/PREFIX` and commits it. Each file's name gets the ID of
+ * Uploads the local result of a job to `s3://BUCKET/PREFIX` and commits it. Each file's name gets the ID of
  * this run. `runJob` does this automatically for such an output.
  *
  * @throws {MapReduceError} `invalid-job`, `output-exists`, `output-failed` or `aborted`.
@@ -72,6 +76,10 @@ export async function copyToS3(
   validate.argument("output", output, is.string);
   const { overwrite, signal } = validate.options("copyToS3", options, RULES);
   const to = destinationOf(output, { overwrite, signal });
+  if (!existsSync(join(directory, SUCCESS_NAME))) {
+    const message = `${directory} has no ${SUCCESS_NAME} file, so it is not the complete output of a job`;
+    throw new MapReduceError("invalid-job", message);
+  }
   const committing = { ...to, bucket: to.bucket.until(undefined) };
   const run = newRunId();
   const started: Upload[] = [];

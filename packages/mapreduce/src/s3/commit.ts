@@ -29,7 +29,13 @@ import { concurrently } from "../concurrently.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { SUCCESS_NAME } from "../output/output-names.ts";
 import { MAX_REQUESTS } from "./buckets.ts";
-import { isFolderMarker, lastRecords, RECORD_PREFIX, recordOf } from "./object-names.ts";
+import {
+  type CommitRecord,
+  isFolderMarker,
+  lastRecords,
+  RECORD_PREFIX,
+  recordOf,
+} from "./object-names.ts";
 
 /** Identifies a record's run, also after the record has been emptied. */
 const RUN_HEADER = "x-amz-meta-run";
@@ -73,8 +79,11 @@ export async function planCommit(
   to: Destination,
 ): Promise<Pick<Commit, "key" | "stale" | "superseded">> {
   const { bucket, prefix } = to;
+  if (await sizeOf(bucket, prefix.slice(0, -1))) {
+    throw new MapReduceError("output-exists", `${to.url} is an object; choose another directory`);
+  }
   // The files are listed last. They can change afterwards only if another run takes the next number.
-  const last = lastRecords(await listObjects(bucket, prefix + RECORD_PREFIX)).get(prefix);
+  const last = await lastRecord(bucket, prefix);
   const pending = last?.bytes ? await readRecord(bucket, last.key) : undefined;
   const expired = pending && !(await finishCommit(to, pending)) ? pending : undefined;
   if (expired) await abortUploads(bucket, expired.files);
@@ -88,6 +97,10 @@ export async function planCommit(
     stale: [...stale],
     superseded: expired ? [...expired.superseded, { key: expired.key, run: expired.run }] : [],
   };
+}
+
+async function lastRecord(bucket: S3Bucket, prefix: string): Promise<CommitRecord | undefined> {
+  return lastRecords(await listObjects(bucket, prefix + RECORD_PREFIX)).get(prefix);
 }
 
 function checkReplaceable(
@@ -154,12 +167,17 @@ export async function finishCommit(
     return (await completing) ?? (await sizeOf(bucket, file.key)) !== undefined;
   };
   const success = prefix + SUCCESS_NAME;
+  const markComplete = (): Promise<unknown> => putBytes(bucket, { key: success, body: EMPTY });
   await remove(success);
   const completed = await concurrently(commit.files, MAX_REQUESTS, complete);
-  // A file is also missing if another run has finished this commit, and then replaced its result.
-  if (completed.includes(false)) return (await sizeOf(bucket, commit.key)) === 0;
+  if (completed.includes(false)) {
+    if ((await sizeOf(bucket, commit.key)) !== 0) return false;
+    // Another run has finished this commit and replaced its result, whose marker is now deleted.
+    if ((await lastRecord(bucket, prefix))?.bytes === 0) await markComplete();
+    return true;
+  }
   await concurrently(commit.stale, MAX_REQUESTS, remove);
-  await putBytes(bucket, { key: success, body: EMPTY });
+  await markComplete();
   for (const { key, run } of [...commit.superseded, commit]) {
     await putBytes(bucket, { key, headers: { [RUN_HEADER]: run }, body: EMPTY });
   }

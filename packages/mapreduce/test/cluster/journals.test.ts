@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LocalLog } from "@quorate/replication";
 import { systemClock } from "@quorate/runtime";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import {
   fileJournal,
   type JobJournal,
@@ -46,6 +46,29 @@ describe.each(["file", "replicated"])("a %s journal", (kind) => {
       expect(texts((await third.open()).records)).toEqual(["a", "b", "c", "d"]);
       await third.close();
     }));
+
+  test("stores a plan that exceeds its log's limit for a record", async () => {
+    const directory = await mkdtemp(join(tmpdir(), "quorate-journal-"));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const log = new LocalLog(new JournalMachine());
+    const propose = log.propose.bind(log);
+    log.propose = async (command, options) =>
+      command.length > 2_000
+        ? { kind: "rejected", reason: "too-large" }
+        : propose(command, options);
+    const open = () =>
+      kind === "file" ? fileJournal(directory) : new ReplicatedJournal(log, "job");
+    const plan = Buffer.alloc(kind === "file" ? 2 ** 26 : 20_000, '{"file":"a"},');
+    const first = open();
+    await first.open();
+    await Promise.all([first.append(plan), first.append(bytes("next"))]);
+    await first.close();
+    const second = open();
+    const { records } = await second.open();
+    await second.close();
+    expect(plan.equals(records[0]!)).toBe(true);
+    expect(texts(records.slice(1))).toEqual(["next"]);
+  });
 
   test("rejects appends after it is closed", () =>
     withJournals(async (open) => {

@@ -10,10 +10,13 @@ import {
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { parquetWriteBuffer } from "hyparquet-writer";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { csvFiles, type Input, type Split } from "../../src/index.ts";
 import { parquetFiles } from "../../src/parquet/index.ts";
 import { tableOf } from "../parquet/parquet-files.ts";
+
+const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+beforeEach(() => void warn.mockClear());
 
 const ROWS = 3_000;
 const pricesOf = (price: number, rows = ROWS) =>
@@ -84,19 +87,24 @@ describe.each(FORMATS)(
       ["it is rewritten in place", writeFileSync, pricesOf(2, 2 * ROWS)],
       ["its first rows are rewritten in place", writeFileSync, pricesOf(1).with(0, 19_999)],
       ["its last rows are rewritten in place", writeFileSync, pricesOf(1).with(ROWS - 1, 19_999)],
-    ])("gives the planned rows or a named error if %s", async (_what, change, prices) => {
-      const [old, replacement] = [encode(pricesOf(1)), encode(prices)];
-      const expected = await readWith(input(fileWith(`a.${extension}`, old)), -1, () => {});
-      for (let at = 0; at < expected.points; at++) {
-        const path = fileWith(`a.${extension}`, old);
-        const result = await readWith(input(path), at, () => change(path, replacement)).catch(
-          (error: Error) => error,
-        );
-        if (result instanceof Error)
-          expect(result.message).toMatch(/was (replaced|truncated) while it was being read/);
-        else expect(result.text === expected.text).toBe(true);
-      }
-    });
+    ])(
+      "gives the planned rows or a named error or warning if %s",
+      async (_what, change, prices) => {
+        const [old, replacement] = [encode(pricesOf(1)), encode(prices)];
+        const expected = await readWith(input(fileWith(`a.${extension}`, old)), -1, () => {});
+        for (let at = 0; at < expected.points; at++) {
+          const path = fileWith(`a.${extension}`, old);
+          const result = await readWith(input(path), at, () => change(path, replacement)).catch(
+            (error: Error) => error,
+          );
+          if (result instanceof Error)
+            expect(result.message).toMatch(/was (replaced|truncated) while it was being read/);
+          else if (result.text !== expected.text)
+            expect(JSON.stringify(warn.mock.calls)).toContain("QUORATE_INPUT_REPLACED");
+          warn.mockClear();
+        }
+      },
+    );
   },
 );
 
@@ -126,5 +134,12 @@ describe("a planned file is still read", () => {
     ],
   ])("%s", async (_what, change, sent) => {
     expect(await read(change, sent)).toEqual(await read(() => {}));
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  it("with one warning after a longer copy is renamed over it", async () => {
+    const longer = (path: string) => rename(path, `${csvOf(pricesOf(1))}7,EUR\n`);
+    expect(await read(longer)).toEqual(await read(() => {}));
+    expect(warn).toHaveBeenCalledOnce();
   });
 });

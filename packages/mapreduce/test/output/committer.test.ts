@@ -145,6 +145,9 @@ describe("OutputCommitter", () => {
   it("rejects a URL instead of creating a local directory named after it", () => {
     const options = { output: "s3://bucket/out", job: "j" };
     expect(() => new OutputCommitter(options)).toThrow("the output is a URL (s3://...)");
+    expect(() => new OutputCommitter({ ...options, output: "s3:/bucket/out" })).toThrow(
+      "one slash",
+    );
   });
 
   it("recognizes and replaces a Parquet output whose _SUCCESS names its job", () => {

@@ -111,6 +111,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
       expect(await paused.resume()).toBeUndefined();
       expect(await visible(urlOf(place))).toBe(hasCommitted ? "fast" : "slow");
       expect(await bucket.openUploads(place)).toBe(0);
+      expect(await bucket.sizes(place)).toContain("_SUCCESS 0");
       ({ isHeld } = paused);
     }
   });
@@ -131,6 +132,26 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
       "_commit-2 0",
       "part-00001-RUN.txt 18",
     ]);
+  });
+
+  it("commits once when another run acts between any lost response and its retry", async () => {
+    for (let at = 0, count = 1; at < count; at++) {
+      const place = await withOldResult();
+      count = 0;
+      const interrupted: Link = async (request, send) => {
+        if (count++ !== at || request.method === "GET" || request.query?.["uploads"] === "")
+          return send();
+        await send().catch(() => {});
+        await through(
+          (_, direct) => direct(),
+          () => requireS3Output(urlOf(place), OVERWRITE),
+        );
+        return send();
+      };
+      await through(interrupted, () => copyToS3(resultOf("new"), urlOf(place), OVERWRITE));
+      expect(await visible(urlOf(place))).toBe("new");
+      expect(await bucket.sizes(place)).not.toContain("_commit-3 0");
+    }
   });
 
   it("leaves the old result or a commit that can be finished when any request fails", async () => {
@@ -215,7 +236,16 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
     },
   );
 
-  it.each(["", "/*.txt", "/part-*", "/Day=1", "/Day=1/*.txt"])(
+  it.each([
+    "",
+    "/*.txt",
+    "/part-*",
+    "/Day=1",
+    "/Day=1/*.txt",
+    "/Day=1/part-*",
+    "/Day=*/*",
+    "/D*/**",
+  ])(
     "rejects a reader of OUTPUT%s while it is unfinished, but not one of a sibling",
     async (part) => {
       const place = await withOldResult();
@@ -305,6 +335,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
     );
     const copy = (name: string) => copyToS3(resultOf("new"), `${urlOf(place)}/${name}`, OVERWRITE);
     await expect(copy("out")).rejects.toThrow("it has no _SUCCESS file");
+    await expect(copy("out/mine.txt")).rejects.toThrow("is an object");
     await copy("ou");
     await copy("ou/");
     await copy("spark");
@@ -325,10 +356,19 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
     }
   });
 
+  it("keeps the result when the local directory is empty or incomplete", async () => {
+    const url = urlOf(await withOldResult());
+    await expect(copyToS3(directoryWith({}), url, OVERWRITE)).rejects.toThrow(
+      "has no _SUCCESS file",
+    );
+    expect(await visible(url)).toBe("old");
+  });
+
   it("stores files of no, one and several parts unchanged", async () => {
     const url = urlOf(bucket.place());
     const lines = Array.from({ length: 17 }, (_, at) => `${at}`.padEnd(2 ** 20 - 1, "."));
     const files = {
+      _SUCCESS: "",
       "a.txt": "",
       "b.txt": `${lines.slice(0, 8).join("\n")}\n`,
       "c.txt": lines.join("\n"),
@@ -373,6 +413,11 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
         code: "output-exists",
       });
       await expect(run("s3://no-bucket/out")).rejects.toThrow("Create the bucket first");
+      for (const denied of ["DELETE", "POST"]) {
+        const denying: Link = (request, send) =>
+          request.method === denied ? Promise.reject(new S3Error("refused", "denied")) : send();
+        await expect(through(denying, () => run(urlOf(bucket.place())))).rejects.toThrow("denied");
+      }
       useVariables(s3Variables(bucket.server().port, READER));
       await expect(run(urlOf(bucket.place()))).rejects.toThrow("Grant the key permission");
       expect(onRecord).not.toHaveBeenCalled();

@@ -128,7 +128,7 @@ export class S3Bucket {
         Object.assign(this.#server, { url: urlIn!(region), region });
         mayMove = false;
       } catch (error) {
-        await attempts.failed(error);
+        await attempts.failed(isWrongAddress(error) ? withAdvice(error, advice.endpoint) : error);
       }
     }
   }
@@ -202,6 +202,14 @@ export function payloadOf(bytes: Uint8Array): Payload {
 }
 
 const EMPTY_PAYLOAD = payloadOf(new Uint8Array());
+
+function isWrongAddress(error: unknown): error is NodeJS.ErrnoException {
+  return ["ECONNREFUSED", "ENOTFOUND", "EPROTO"].includes(Object(error).code);
+}
+
+function withAdvice(cause: NodeJS.ErrnoException, advice: string): Error {
+  return new Error(`${cause.message.trim() || cause.code}. ${advice}`, { cause });
+}
 
 function networkError(requestName: string, cause: Error & { readonly code?: string }): S3Error {
   return new S3Error("unavailable", `${requestName}: ${cause.message || cause.code}`, { cause });
