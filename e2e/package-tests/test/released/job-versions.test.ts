@@ -49,7 +49,8 @@ describe.each(releases("job-versions"))("MapReduce of $release", (recording) => 
     const record = readFileSync(join(stored, "record.json"));
     const writes: string[] = [];
     const server = createServer(({ method, url }, response) => {
-      if (method !== "GET") writes.push(`${method} ${url!.replace(/-r[\da-f]{16}/, "-RUN")}`);
+      if (method !== "GET" && method !== "HEAD")
+        writes.push(`${method} ${url!.replace(/-r[\da-f]{16}/, "-RUN")}`);
       const listing = `<Contents><Key>out/_commit-1</Key><Size>${record.length}</Size></Contents>`;
       const other = `<IsTruncated>false</IsTruncated>${listing}<ETag>"e"</ETag>`;
       response.setHeader("etag", '"e"').end(url === "/data/out/_commit-1" ? record : other);
