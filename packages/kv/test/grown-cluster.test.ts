@@ -1,7 +1,7 @@
 import { paxosConsensus, recoverPaxosLog } from "@quorate/paxos/log";
 import { recoverZab, zabConsensus } from "@quorate/zab";
 import { raftConsensus, recoverRaft } from "@quorate/raft";
-import { seededRandom } from "@quorate/runtime";
+import { pause, seededRandom } from "@quorate/runtime";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { MemberCluster } from "./member-cluster.ts";
 
@@ -148,6 +148,28 @@ describe.each([
       }
     },
   );
+
+  it("a second cluster does not remove a member without a cluster ID while another one starts", async () => {
+    const { cluster, clock, network, wipe, start, cutOff, explain } = await grow(added, false);
+    await clock.until(cluster.node(E).log.takeSnapshot());
+    await cluster.stop(E);
+    await wipe(peers);
+    cluster.withoutClusterId.clear();
+    cutOff(added, peers);
+    await clock.advance(3_000);
+    await start(peers);
+    // Until it has opened its snapshot, a node reports its storage ID and only the initial voters.
+    const disk = cluster.disk(E);
+    const open = disk.open.bind(disk);
+    vi.spyOn(disk, "open").mockImplementation(async (path, options) => {
+      if (path.includes("snapshot-")) await pause(clock, 8_000);
+      return open(path, options);
+    });
+    network.heal();
+    await cluster.start(E, { peers });
+    expect(explain(D)).not.toMatch(/no longer a member/);
+    expect(cluster.node(D).log.machine.lines).toEqual(["first"]);
+  });
 
   it("a node that was removed before its cluster had an ID stops when it returns", async () => {
     const { cluster, clock, network, cutOff, idOf, explain } = await grow([D], false);

@@ -25,7 +25,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "another cluster confirms the removal of a node that has no cluster ID yet",
       file: "packages/replication/src/member/cluster-watch.ts",
-      original: "!this.#mayBeSecondCluster(views) &&",
+      original: "!this.#mayBeSecondCluster(views, newest.leader!) &&",
       planted: "",
     },
     {

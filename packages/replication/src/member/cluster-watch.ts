@@ -147,7 +147,7 @@ export class ClusterWatch {
     if (!newest) return false;
     contacts.follow(newest);
     if (allMembers(newest).includes(transport.nodeId)) return false;
-    return !this.#mayBeSecondCluster(views) && this.#confirmRemoval(newest.leader);
+    return !this.#mayBeSecondCluster(views, newest.leader!) && this.#confirmRemoval(newest.leader);
   }
 
   /** Adds the seeds that respond to the next poll. A seed that is down delays no poll. */
@@ -177,19 +177,24 @@ export class ClusterWatch {
   }
 
   /**
-   * Whether this node has no cluster ID, and no member that omits it has the storage ID that this
-   * node recorded. Wiped members may have created a second cluster, which would confirm any removal.
+   * Whether this node has no cluster ID, and no member that follows `leader` and omits this node has
+   * the storage ID that this node recorded. Wiped members may have created a second cluster, which
+   * would confirm any removal.
    */
-  #mayBeSecondCluster(views: ReadonlyMap<string, ClusterView>): boolean {
+  #mayBeSecondCluster(views: ReadonlyMap<string, ClusterView>, leader: string): boolean {
     if (this.#lastClusterId !== undefined) return false;
     const status = this.#log.status();
     const omitting = [...views].filter(([, view]) => !allMembers(view).includes(status.nodeId));
     // Older releases report no storage ID.
     if (omitting.every(([, view]) => view.storageId === undefined)) return false;
+    // A member of the first cluster also omits this node while it is starting or is far behind.
+    const following = omitting.filter(
+      ([, view]) => view.leader === leader && view.clusterId === views.get(leader)?.clusterId,
+    );
     const intact = allMembers(status).flatMap((peer) => {
       const known = this.#log.storageIdOf?.(peer);
       if (peer === status.nodeId || known === undefined) return [];
-      return omitting.some(([name, view]) => name === peer && view.storageId === known);
+      return following.some(([name, view]) => name === peer && view.storageId === known);
     });
     return intact.length > 0 && !intact.includes(true);
   }
