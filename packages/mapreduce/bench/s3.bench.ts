@@ -73,7 +73,7 @@ async function measureWorkload(
   };
   const onS3 = async (port: number): ReturnType<Run> => {
     if (!expected) await local();
-    const workload = { ...parameters, ...(await store()).tables, directory: "s3://tables" };
+    const workload = { ...parameters, ...(await store()).tables, inputs: "s3://tables" };
     const result = await measureSide("quorate", program, workload, 2, s3Variables(port));
     checkSameRows(`${title} on S3`, result.rows, expected!, key);
     return { value: result.seconds };

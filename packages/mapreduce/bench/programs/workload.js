@@ -1,9 +1,20 @@
 // The parameters that all sides share. They are in the environment, which worker threads inherit.
-export const { directory, format, combines, pages } = JSON.parse(process.env.WORKLOAD);
+export const {
+  directory,
+  format,
+  combines,
+  pages,
+  inputs = directory,
+} = JSON.parse(process.env.WORKLOAD);
 
 export const DAMPING = 0.85;
 export const ROUNDS = 5;
 
 export function pathOf(table) {
   return `${directory}/${table}.${format}`;
+}
+
+/** The path for a job's input, which may be in S3. */
+export function inputPathOf(table) {
+  return `${inputs}/${table}.${format}`;
 }

@@ -1,9 +1,9 @@
 import { csvFiles, defineJob, json, jsonLinesFiles, uint, utf8 } from "@quorate/mapreduce";
-import { combines, pathOf } from "../workload.js";
+import { combines, inputPathOf } from "../workload.js";
 
 const common = {
   name: "inverted index",
-  input: csvFiles(pathOf("documents")),
+  input: csvFiles(inputPathOf("documents")),
   key: utf8,
   output: jsonLinesFiles(),
 };

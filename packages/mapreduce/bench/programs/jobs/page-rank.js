@@ -7,11 +7,11 @@ import {
   jsonLinesFiles,
   uint,
 } from "@quorate/mapreduce";
-import { DAMPING, pages, pathOf, ROUNDS } from "../workload.js";
+import { DAMPING, pages, inputPathOf, ROUNDS } from "../workload.js";
 
 const linksByPage = defineJob({
   name: "links by page",
-  input: csvFiles(pathOf("links")),
+  input: csvFiles(inputPathOf("links")),
   key: uint,
   value: uint,
   map: (link, pairs) => pairs.emit(link.number("source"), link.number("target")),
