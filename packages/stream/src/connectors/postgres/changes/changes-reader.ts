@@ -9,8 +9,14 @@ import {
   parseLsn,
   type TableStorage,
   type TrackedTable,
+  withStartOver,
 } from "./position.ts";
-import { checkStillPublished, describePublished, publish } from "./publication.ts";
+import {
+  checkStillPublished,
+  describePublished,
+  publish,
+  type PublishedTable,
+} from "./publication.ts";
 import type { DeclaredColumns, ValueParser } from "./row-parser.ts";
 import {
   INSUFFICIENT_PRIVILEGE,
@@ -25,9 +31,10 @@ import { SlotStream } from "./slot-stream.ts";
 import { checkSlot, dropSlot, identifyServer, lockSlot, readSlot } from "./slot.ts";
 import { beginSnapshot, readTable } from "./snapshot.ts";
 import { checkStorage, readStorage } from "./storage.ts";
-import { checkServer, checkTables, readBaseTypes, setupError } from "./tables.ts";
+import { checkServer, checkTables, readBaseTypes, setupError, type Table } from "./tables.ts";
 
 export interface ReaderOptions {
+  readonly caller: string;
   readonly slot: string;
   readonly tables: readonly string[];
   readonly publication: string;
@@ -36,8 +43,14 @@ export interface ReaderOptions {
   readonly pollMs: number;
   readonly timeoutMs: number;
   readonly clock: Clock;
-  /** Reads only these columns, in `UTC_FORMATS`. The caller then watches the schema itself. */
-  readonly declared?: DeclaredColumns;
+  readonly checked?: CheckedTables;
+}
+
+/** Tables that the caller has checked and published, and whose schema it watches itself. */
+export interface CheckedTables {
+  readonly tables: readonly PublishedTable[];
+  /** Only these columns are read, in `UTC_FORMATS`. */
+  readonly declared: DeclaredColumns;
 }
 
 /** Too many connections, which a takeover frees, and a lock, for which the start itself waits. */
@@ -92,8 +105,8 @@ export class ChangesReader {
   ) {
     this.#options = options;
     this.#context = context;
-    this.#sql = new Session(pool);
-    this.#replication = new Session(pool, { replication: "database" });
+    this.#sql = new Session(pool, options.caller);
+    this.#replication = new Session(pool, options.caller, { replication: "database" });
     this.#isDurable = context.hasDurableCheckpoints !== false;
     this.#slot = options.slot;
     this.#start = start;
@@ -158,11 +171,11 @@ export class ChangesReader {
   }
 
   async *#read(): AsyncGenerator<ChangesBatch> {
-    const { publication, tables, failover, declared, timeoutMs, clock } = this.#options;
+    const { publication, tables, failover, checked, timeoutMs, clock } = this.#options;
     const replication = this.#replication;
     const version = await this.#connectSql();
     const pid = await this.#connectReplication();
-    if (declared) await replication.watch(clock, timeoutMs);
+    if (checked) await replication.watch(clock, timeoutMs);
     this.#waitingPid = pid;
     this.#busyTicks = undefined;
     // A slot's name has at most 63 characters.
@@ -183,7 +196,7 @@ export class ChangesReader {
         `ALTER_REPLICATION_SLOT ${quoteName(this.#slot)} (FAILOVER ${failover})`,
       );
     this.#storage = start.storage ?? [];
-    const types = { oids: await readBaseTypes(replication), parserOf: this.#parserOf, declared };
+    const types = { oids: await readBaseTypes(replication), parserOf: this.#parserOf, ...checked };
     yield { records: [], position: start, hasMore: true };
     this.#stream = new SlotStream(replication, new ChangeLog(start, slotLsn, types), clock);
     void this.#poll();
@@ -201,7 +214,7 @@ export class ChangesReader {
     const version = await checkServer(this.#sql, this.#options.failover);
     // Compiling a poll's queries would cost far more than running them.
     await this.#sql.command("SET jit = off");
-    if (this.#options.declared) await this.#sql.command(UTC_FORMATS);
+    if (this.#options.checked) await this.#sql.command(UTC_FORMATS);
     return version;
   }
 
@@ -213,7 +226,7 @@ export class ChangesReader {
       FROM pg_settings WHERE name IN (${FORMAT_SETTINGS})`);
     await this.#replication.connect().catch((error: unknown) => {
       if (sqlStateOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
-      throw setupError("needs the replication privilege", [
+      throw setupError(this.#sql, "needs the replication privilege", [
         `ALTER ROLE ${quoteName(login)} REPLICATION`,
       ]);
     });
@@ -227,13 +240,11 @@ export class ChangesReader {
   }
 
   async *#snapshot(version: number): AsyncGenerator<ChangesBatch, ChangesPosition> {
-    const { publication, declared } = this.#options;
+    const { publication, checked } = this.#options;
     const replication = this.#replication;
     const slot = this.#slot;
     const isTemporary = !this.#isDurable;
-    const tables = await checkTables(replication, this.#options.tables, declared && (() => {}));
-    // Decoding uses the catalog as of each change, so the publication must precede the slot.
-    await publish(replication, publication, tables, version);
+    const tables = checked?.tables ?? (await this.#publish(version));
     if (!isTemporary) await markSlot(replication, slot);
     this.#isMarked = !isTemporary;
     if (await dropSlot(replication, slot)) {
@@ -247,8 +258,9 @@ export class ChangesReader {
     const { lsn, timeMs } = await beginSnapshot(replication, slot, isTemporary, tables);
     this.#waitingPid = undefined;
     const tracked: TrackedTable[] = [];
-    for (const table of tables) {
-      const published = await describePublished(replication, publication, table, version);
+    for (const [at, table] of tables.entries()) {
+      const published =
+        checked?.tables[at] ?? (await describePublished(replication, publication, table, version));
       const { name, oid, membership, key, types } = published;
       tracked.push({ name, oid, membership, key, types });
       for await (const records of readTable(
@@ -256,7 +268,7 @@ export class ChangesReader {
         published,
         timeMs,
         this.#parserOf,
-        declared?.get(name),
+        checked?.declared.get(name),
       ))
         yield {
           records,
@@ -269,6 +281,13 @@ export class ChangesReader {
     const storage = await readStorage(replication, tracked);
     await replication.command("COMMIT");
     return { slot, isTemporary, history, tables: tracked, storage, lsn };
+  }
+
+  /** Decoding uses the catalog as of each change, so the publication must precede the slot. */
+  async #publish(version: number): Promise<readonly Table[]> {
+    const tables = await checkTables(this.#replication, this.#options.tables);
+    await publish(this.#replication, this.#options.publication, tables, version);
+    return tables;
   }
 
   /** Silence is counted in ticks, so that a blocked event loop is not taken for an outage. */
@@ -292,7 +311,7 @@ export class ChangesReader {
     try {
       await this.#measureRetention();
       if (this.#waitingPid) await this.#warnIfBlocked();
-      if (this.#stream && this.#start && !this.#options.declared) {
+      if (this.#stream && this.#start && !this.#options.checked) {
         const atMs = this.#options.clock.wallTime();
         const { lsn } = await this.#sql.command<"lsn">("SELECT pg_current_wal_flush_lsn() AS lsn");
         await checkStillPublished(this.#sql, this.#options.publication, this.#start);
@@ -340,9 +359,8 @@ export class ChangesReader {
   }
 
   #explain(error: unknown): StreamError {
-    if (error instanceof StreamError) return error;
-    const { failure } = this.#replication;
-    if (failure instanceof StreamError) return failure;
+    const known = error instanceof StreamError ? error : this.#replication.failure;
+    if (known instanceof StreamError) return this.#options.checked ? known : withStartOver(known);
     const message = `cannot read the replication slot ${this.#slot}: ${reasonOf(error)}`;
     return new StreamError("unavailable", message, { cause: error });
   }

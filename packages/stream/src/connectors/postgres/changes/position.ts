@@ -65,6 +65,12 @@ export const START_OVER =
   "To read the tables again, clear the pipeline's output, call dropPostgresSlot and start without its checkpoints";
 
 export function positionLost(slot: string, reason: string): StreamError {
-  const message = `cannot continue from the replication slot ${slot}: ${reason}. ${START_OVER}`;
+  const message = `cannot continue from the replication slot ${slot}: ${reason}`;
   return new StreamError("position-lost", message);
+}
+
+/** Adds the remedy for a pipeline that has lost its position. Views recover by themselves. */
+export function withStartOver(error: StreamError): StreamError {
+  if (error.code !== "position-lost") return error;
+  return new StreamError(error.code, `${error.message}. ${START_OVER}`);
 }

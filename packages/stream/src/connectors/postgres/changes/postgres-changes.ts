@@ -7,7 +7,7 @@ import { foreignPosition } from "../../failures.ts";
 import { POOL, SLOT_NAME, TIMEOUT } from "../option-rules.ts";
 import type { PostgresChange } from "./change.ts";
 import { ChangesReader, type ReaderOptions } from "./changes-reader.ts";
-import { type ChangesPosition, positionLost, START_OVER } from "./position.ts";
+import { type ChangesPosition, positionLost, START_OVER, withStartOver } from "./position.ts";
 import { unpublish } from "./publication.ts";
 import { Session } from "./session.ts";
 import { unmarkSlot } from "./slot-marker.ts";
@@ -89,6 +89,7 @@ export function postgresChanges<Tables = Record<string, Record<string, unknown>>
     timeoutMs = DEFAULT_TIMEOUT_MS,
   } = validate.options<PostgresChangesOptions>("postgresChanges", options, RULES);
   const settings = {
+    caller: "postgresChanges",
     slot,
     tables,
     publication,
@@ -118,9 +119,8 @@ function restoredPosition(
   const position = positions.get("") as ChangesPosition | undefined;
   if (typeof position?.history !== "string") throw foreignPosition("postgresChanges", id);
   if (position.isTemporary)
-    throw positionLost(
-      position.slot,
-      "it was temporary, because the run had no durable checkpoints",
+    throw withStartOver(
+      positionLost(position.slot, "it was temporary, because the run had no durable checkpoints"),
     );
   const stored = position.tables
     .map(({ name }) => name)
@@ -147,7 +147,7 @@ export async function dropPostgresSlot(
   validate.argument("pool", pool, POOL);
   validate.argument("slot", slot, SLOT_NAME);
   const checked = validate.options("dropPostgresSlot", options, { timeoutMs: TIMEOUT });
-  const session = new Session(pool);
+  const session = new Session(pool, "dropPostgresSlot");
   try {
     await session.connect();
     await lockSlot(session, slot, checked.timeoutMs ?? DEFAULT_TIMEOUT_MS);

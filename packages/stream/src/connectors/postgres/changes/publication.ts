@@ -42,7 +42,8 @@ export async function publish(
   if (version >= 18 && (await omitsGenerated(sql, name, tables)))
     actions.push("SET (publish_generated_columns = stored)");
   const fixes = actions.map((action) => `ALTER PUBLICATION ${quoteName(name)} ${action}`);
-  if (fixes.length > 0) throw setupError(`would miss changes with the publication ${name}`, fixes);
+  if (fixes.length > 0)
+    throw setupError(sql, `would miss changes with the publication ${name}`, fixes);
 }
 
 async function omitsGenerated(
@@ -70,7 +71,7 @@ async function create(
     await sql.command(`${statement}; COMMENT ON PUBLICATION ${quoteName(name)} IS ${MARK}`);
   } catch (error) {
     if (sqlStateOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
-    throw setupError(`cannot create its publication: ${reasonOf(error)}`, [statement]);
+    throw setupError(sql, `cannot create its publication: ${reasonOf(error)}`, [statement]);
   }
 }
 
@@ -97,7 +98,7 @@ export async function describePublished(
       JOIN pg_publication_tables ON schemaname = nspname AND tablename = relname
     WHERE c.oid = ${table.oid} AND pubname = ${quoteText(name)}`);
   if (!found?.membership)
-    throw setupError(`no longer finds ${table.name} in the publication ${name}`);
+    throw setupError(sql, `no longer finds ${table.name} in the publication ${name}`);
   return { ...table, ...found, key: table.key.filter((key) => Object.hasOwn(found.types, key)) };
 }
 

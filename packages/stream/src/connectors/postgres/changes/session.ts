@@ -48,6 +48,8 @@ export function sqlStateOf(error: unknown): unknown {
 export class Session {
   /** The first failure, which has closed the connection. */
   failure: unknown;
+  /** The function that the user called, for messages. */
+  readonly caller: string;
   readonly #pool: Pool;
   readonly #client: Client;
   #pendingBytes = 0;
@@ -56,8 +58,9 @@ export class Session {
   #isWoken = false;
   #onWake: (() => void) | undefined;
 
-  constructor(pool: Pool, config: { readonly replication?: "database" } = {}) {
+  constructor(pool: Pool, caller: string, config: { readonly replication?: "database" } = {}) {
     const { Client: PoolClient } = pool as unknown as { Client: typeof Client };
+    this.caller = caller;
     this.#pool = pool;
     this.#client = new PoolClient({
       fallback_application_name: "quorate-stream",
@@ -100,7 +103,7 @@ export class Session {
     const traffic = (): number => socket.bytesRead + socket.bytesWritten;
     const check = async (before: number): Promise<void> => {
       if (client.readyForQuery || this.isPaused || traffic() !== before) return;
-      const other = (this.#observer = new Session(this.#pool));
+      const other = (this.#observer = new Session(this.#pool, this.caller));
       await other.connect();
       const working = await other.select(`SELECT FROM pg_stat_activity
         WHERE pid = ${pid} AND coalesce(wait_event, '') NOT IN ('ClientRead', 'ClientWrite')`);

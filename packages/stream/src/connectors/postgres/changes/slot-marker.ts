@@ -14,6 +14,7 @@ function markerOf(slot: string): string {
 export async function checkReplaceable(sql: Session, slot: string): Promise<void> {
   if (!(await readSlot(sql, markerOf(slot))) && (await readSlot(sql, slot))) {
     throw setupError(
+      sql,
       `has no checkpoint for the existing replication slot ${slot}. If another pipeline or program ` +
         "owns it, use another name. Otherwise restore the checkpoints, or clear the output and " +
         "call dropPostgresSlot to start over",

@@ -22,7 +22,10 @@ export async function beginSnapshot(
   const create = `CREATE_REPLICATION_SLOT ${quoteName(slot)} ${kind} pgoutput (SNAPSHOT 'use')`;
   const created = await replication.command<"consistent_point">(create).catch((error: unknown) => {
     if (sqlStateOf(error) !== CONFIGURATION_LIMIT_EXCEEDED) throw error;
-    throw setupError("found no free replication slot. Drop one, or raise max_replication_slots");
+    throw setupError(
+      replication,
+      "found no free replication slot. Drop one, or raise max_replication_slots",
+    );
   });
   // A table that is rewritten after the snapshot was taken appears empty in it.
   await replication.command(`LOCK ${tables.map(fromItem).join()} IN ACCESS SHARE MODE`);

@@ -23,9 +23,13 @@ interface TableFacts extends Table {
   readonly fixes: readonly string[];
 }
 
-export function setupError(problem: string, fixes: readonly string[] = []): StreamError {
+export function setupError(
+  { caller }: Pick<Session, "caller">,
+  problem: string,
+  fixes: readonly string[] = [],
+): StreamError {
   const advice = fixes.length > 0 ? `. Run: ${fixes.join("; ")};` : "";
-  return new StreamError("invalid-option", `postgresChanges ${problem}${advice}`);
+  return new StreamError("invalid-option", `${caller} ${problem}${advice}`);
 }
 
 /** Returns the server's major version. */
@@ -34,14 +38,18 @@ export async function checkServer(sql: Session, needsFailover = false): Promise<
     [{ version: number; level: string; isStandby: boolean }]
   >(`SELECT current_setting('server_version_num')::int / 10000 AS version,
        current_setting('wal_level') AS level, pg_is_in_recovery() AS "isStandby"`);
-  if (version < 15) throw setupError(`needs PostgreSQL 15 or later, but the server is ${version}`);
+  if (version < 15)
+    throw setupError(sql, `needs PostgreSQL 15 or later, but the server is ${version}`);
   if (version < 17 && needsFailover)
-    throw setupError(`needs PostgreSQL 17 or later for failover, but the server is ${version}`);
+    throw setupError(
+      sql,
+      `needs PostgreSQL 17 or later for failover, but the server is ${version}`,
+    );
   if (isStandby)
     throw new StreamError("unavailable", "the server is a standby. Connect to the primary");
   if (level === "logical") return version;
   const problem = `needs wal_level to be logical, not ${level}, which takes a server restart`;
-  throw setupError(problem, ["ALTER SYSTEM SET wal_level = logical"]);
+  throw setupError(sql, problem, ["ALTER SYSTEM SET wal_level = logical"]);
 }
 
 /** Resolves the names as a query would. It must pass before any of the tables is published. */
@@ -83,17 +91,20 @@ export async function checkTables(
           JOIN pg_namespace n ON nspname = (parse_ident(name))[1]
         WHERE NOT has_schema_privilege(n.oid, 'USAGE')`);
       throw setupError(
+        sql,
         "cannot look up the tables",
         grants.map(({ fix }) => fix),
       );
     });
   for (const table of tables) {
     const { name, oid, isTable, virtualColumn } = table;
-    if (!isTable) throw setupError(`found no table named ${name}. Create it, or correct tables`);
+    if (!isTable)
+      throw setupError(sql, `found no table named ${name}. Create it, or correct tables`);
     if (tables.find((other) => other.oid === oid) !== table)
-      throw setupError(`has the table ${name} twice in tables`);
+      throw setupError(sql, `has the table ${name} twice in tables`);
     if (virtualColumn) {
       throw setupError(
+        sql,
         `cannot publish ${name}, because PostgreSQL would then reject its updates and deletes. ` +
           `Replace its virtual column ${virtualColumn} with a STORED one`,
       );
@@ -108,7 +119,7 @@ export async function checkTables(
     }
   }
   const fixes = new Set(tables.flatMap((table) => table.fixes));
-  if (fixes.size > 0) throw setupError("cannot read whole rows from the tables", [...fixes]);
+  if (fixes.size > 0) throw setupError(sql, "cannot read whole rows from the tables", [...fixes]);
   return tables;
 }
 

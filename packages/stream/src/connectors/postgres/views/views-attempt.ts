@@ -3,8 +3,12 @@ import { pause } from "@quorate/runtime";
 import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";
 import type { ChangesBatch } from "../changes/change-log.ts";
-import { ChangesReader, NO_TIMEOUTS, UTC_FORMATS } from "../changes/changes-reader.ts";
-import type { DeclaredColumns } from "../changes/row-parser.ts";
+import {
+  ChangesReader,
+  type CheckedTables,
+  NO_TIMEOUTS,
+  UTC_FORMATS,
+} from "../changes/changes-reader.ts";
 import { noResponse, Session } from "../changes/session.ts";
 import { checkServer, checkTables } from "../changes/tables.ts";
 import { DURABLE_COMMIT } from "../transactions.ts";
@@ -13,6 +17,7 @@ import { prepareInputs } from "./database/inputs.ts";
 import { checkOutputs, type OutputTable } from "./database/output-checks.ts";
 import { applyChanges, replaceRows } from "./database/output-writes.ts";
 import { readSchemaVersions } from "./database/schema-version.ts";
+import { CALLER } from "./database/setup-error.ts";
 import type { StatusRow, WalPoint } from "./database/status-row.ts";
 import { type Cut, LiveState } from "./live-state.ts";
 import type { ViewsSettings } from "./views-options.ts";
@@ -47,7 +52,7 @@ export class ViewsAttempt {
     this.#settings = settings;
     this.#status = status;
     this.#progress = progress;
-    this.#sql = new Session(settings.pool);
+    this.#sql = new Session(settings.pool, CALLER);
     const dataflow = new Dataflow(
       settings.outputs.map(({ plan }) => plan),
       settings.maxStateBytes,
@@ -59,10 +64,10 @@ export class ViewsAttempt {
   /** Resolves to the failure that has ended the attempt, once its connections are closed. */
   async run(): Promise<unknown> {
     try {
-      const declared = await this.#withTimeout(this.#prepare());
+      const checked = await this.#withTimeout(this.#prepare());
       // Reading continues during a write, and detects a server that no longer responds.
       this.#write().catch((error: unknown) => this.end(error));
-      await this.#read(declared);
+      await this.#read(checked);
     } catch (error) {
       this.end(error);
     }
@@ -74,7 +79,7 @@ export class ViewsAttempt {
     this.#sql.close();
   }
 
-  async #prepare(): Promise<DeclaredColumns> {
+  async #prepare(): Promise<CheckedTables> {
     const sql = this.#sql;
     const settings = this.#settings;
     await sql.connect();
@@ -93,15 +98,15 @@ export class ViewsAttempt {
       const inputs = await checkTables(sql, [...settings.tables.keys()], () => {});
       this.#outputs = await checkOutputs(sql, settings.outputs, inputs);
       for (const output of this.#outputs) await this.#status.checkOwner(sql, output);
-      const declared = await prepareInputs(sql, settings, inputs, version);
+      const checked = await prepareInputs(sql, settings, inputs, version);
       // Creating the publication is a change too.
-      if ((await this.#changedTable()) === undefined) return declared;
+      if ((await this.#changedTable()) === undefined) return checked;
     }
   }
 
-  async #read(declared: DeclaredColumns): Promise<void> {
-    const { pool, name, publication, timeoutMs, clock } = this.#settings;
-    const source = { slot: name, publication, tables: [...declared.keys()], declared };
+  async #read(checked: CheckedTables): Promise<void> {
+    const { pool, name, tables, publication, timeoutMs, clock } = this.#settings;
+    const source = { slot: name, publication, tables: [...tables.keys()], checked, caller: CALLER };
     const limits = { timeoutMs, pollMs: POLL_MS, warnAtRetainedBytes: WARN_AT_RETAINED_BYTES };
     const context = { id: name, signal: this.#ended.signal, hasDurableCheckpoints: false };
     for await (const batch of new ChangesReader(

@@ -1,7 +1,6 @@
 import { emitWarning, pause } from "@quorate/runtime";
 import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";
-import { START_OVER } from "../changes/position.ts";
 import { INSUFFICIENT_PRIVILEGE, sqlStateOf } from "../changes/session.ts";
 import { StatusRow } from "./database/status-row.ts";
 import { ViewsAttempt } from "./views-attempt.ts";
@@ -75,7 +74,7 @@ export class ViewsRun implements AsyncDisposable {
     for (let failures = 1; !signal.aborted; failures++) {
       const startedAtMs = clock.now();
       this.#attempt = new ViewsAttempt(this.#settings, status, progress);
-      const error = reworded(await this.#attempt.run());
+      const error = withRemedy(await this.#attempt.run());
       // Being live for as long as the rebuild took resets the backoff.
       const { liveSinceMs = Infinity } = progress;
       if (clock.now() - liveSinceMs >= liveSinceMs - startedAtMs) failures = 1;
@@ -102,15 +101,12 @@ function isPermanent({ code, cause }: StreamError, hasCommitted: boolean): boole
   );
 }
 
-/** The checks that views share with `postgresChanges` address its users. */
-function reworded(error: unknown): StreamError {
+function withRemedy(error: unknown): StreamError {
   const { code, cause } =
     error instanceof StreamError ? error : { code: "unavailable" as const, cause: error };
   // Until a stack is formatted, it keeps the failed attempt's state in memory.
   if (cause instanceof Error) void cause.stack;
-  let message = (error instanceof StreamError ? error.message : reasonOf(error))
-    .replace(/^postgresChanges/, "postgresViews")
-    .replace(`. ${START_OVER}`, "");
+  let message = error instanceof StreamError ? error.message : reasonOf(error);
   const state = String(sqlStateOf(cause));
   if (state === INSUFFICIENT_PRIVILEGE) message += ". Grant the privilege to the pool's user";
   if (code === "sink-failed" && /^2[23]/.test(state)) message += ". Change the table or its view";

@@ -1,9 +1,11 @@
-import { describePublished, publish } from "../../changes/publication.ts";
-import type { DeclaredColumns, ValueParser } from "../../changes/row-parser.ts";
+import type { CheckedTables } from "../../changes/changes-reader.ts";
+import { describePublished, publish, type PublishedTable } from "../../changes/publication.ts";
+import type { ValueParser } from "../../changes/row-parser.ts";
 import type { Session } from "../../changes/session.ts";
-import { setupError, type Table } from "../../changes/tables.ts";
+import type { Table } from "../../changes/tables.ts";
 import { type Columns, KINDS, parserOf } from "../columns.ts";
 import type { ViewsSettings } from "../views-options.ts";
+import { setupError } from "./setup-error.ts";
 
 interface ColumnFacts {
   readonly name: string;
@@ -13,13 +15,13 @@ interface ColumnFacts {
   readonly isDeterministic: boolean | null;
 }
 
-/** Publishes the tables, checks that their changes are complete, and returns the columns' parsers. */
+/** Publishes the tables, checks that their changes are complete, and finds the columns' parsers. */
 export async function prepareInputs(
   sql: Session,
   settings: ViewsSettings,
   tables: readonly Table[],
   version: number,
-): Promise<DeclaredColumns> {
+): Promise<CheckedTables> {
   const { publication } = settings;
   const declared = new Map<string, ReadonlyMap<string, ValueParser>>();
   for (const table of tables) {
@@ -31,8 +33,10 @@ export async function prepareInputs(
     declared.set(table.name, await parsersOf(sql, table, settings.tables.get(table.name)!));
   }
   await publish(sql, publication, tables, version);
+  const published: PublishedTable[] = [];
   for (const table of tables) {
-    const { filter, types } = await describePublished(sql, publication, table, version);
+    published.push(await describePublished(sql, publication, table, version));
+    const { filter, types } = published.at(-1)!;
     const omitted = [...declared.get(table.name)!.keys()].find(
       (name) => !Object.hasOwn(types, name),
     );
@@ -42,7 +46,7 @@ export async function prepareInputs(
         `publication ${publication}. Publish the whole table, and compute generated columns in select`,
     );
   }
-  return declared;
+  return { tables: published, declared };
 }
 
 async function parsersOf(

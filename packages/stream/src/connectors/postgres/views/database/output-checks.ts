@@ -1,6 +1,7 @@
 import { quoteName, quoteText, type Session } from "../../changes/session.ts";
-import { setupError, type Table } from "../../changes/tables.ts";
+import type { Table } from "../../changes/tables.ts";
 import type { Output } from "../views-options.ts";
+import { setupError } from "./setup-error.ts";
 
 export interface OutputTable extends Output {
   readonly oid: number;

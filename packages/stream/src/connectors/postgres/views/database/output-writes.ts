@@ -3,10 +3,10 @@
 // timeout for a client that stops while sending one, which would keep the status row locked.
 import { StreamError } from "../../../../stream-error.ts";
 import { quoteName, quoteText, type Session } from "../../changes/session.ts";
-import { setupError } from "../../changes/tables.ts";
 import type { Bag } from "../core/bag.ts";
 import { keyOf, negativeCount, type Row, type Value, valueAt } from "../core/rows.ts";
 import { columnOf, type OutputTable } from "./output-checks.ts";
+import { setupError } from "./setup-error.ts";
 
 /** A statement's literal ends with the row that brings it to this many characters. */
 const MAX_LITERAL_LENGTH = 2 ** 20;

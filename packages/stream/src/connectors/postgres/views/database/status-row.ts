@@ -6,9 +6,9 @@ import {
   type Session,
   sqlStateOf,
 } from "../../changes/session.ts";
-import { setupError } from "../../changes/tables.ts";
 import type { ViewsSettings } from "../views-options.ts";
 import type { OutputTable } from "./output-checks.ts";
+import { setupError } from "./setup-error.ts";
 
 const COLUMNS =
   "name text PRIMARY KEY, epoch bigint NOT NULL, outputs regclass[] NOT NULL, lsn pg_lsn NOT NULL, as_of timestamptz";
