@@ -3,6 +3,7 @@ import type { Pool } from "pg";
 import type { SourceContext } from "../../../connector.ts";
 import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";
+import { blockedProcess } from "./blocked-process.ts";
 import { ChangeLog, type ChangesBatch } from "./change-log.ts";
 import {
   type ChangesPosition,
@@ -20,6 +21,7 @@ import {
 import type { DeclaredColumns, ValueParser } from "./row-parser.ts";
 import {
   INSUFFICIENT_PRIVILEGE,
+  LOCK_NOT_AVAILABLE,
   noResponse,
   quoteName,
   quoteText,
@@ -51,10 +53,12 @@ export interface CheckedTables {
   readonly tables: readonly PublishedTable[];
   /** Only these columns are read, in `UTC_FORMATS`. */
   readonly declared: DeclaredColumns;
+  /** Called before the first change from each partition. */
+  readonly onPartition: (table: string, oid: number) => void;
 }
 
 /** Too many connections, which a takeover frees, and a lock, for which the start itself waits. */
-const INCONCLUSIVE_STATES: readonly unknown[] = ["53300", "55P03"];
+const INCONCLUSIVE_STATES: readonly unknown[] = ["53300", LOCK_NOT_AVAILABLE];
 
 type ReaderContext = Pick<SourceContext, "id" | "signal" | "hasDurableCheckpoints">;
 
@@ -75,6 +79,8 @@ export const NO_TIMEOUTS = `SELECT set_config(name, '0', false) FROM pg_settings
  */
 export class ChangesReader {
   retainedBytes: number | undefined;
+  /** The server process of the replication connection, until the snapshot is complete. */
+  snapshotPid: string | undefined;
   readonly #options: ReaderOptions;
   readonly #context: ReaderContext;
   readonly #sql: Session;
@@ -89,6 +95,7 @@ export class ChangesReader {
   #waitingPid: string | undefined;
   /** The process that the last warning named as blocking the snapshot. */
   #blockingPid: number | undefined;
+  #hasWarnedOfLocks = false;
   #timer: Timer | undefined;
   /** The ticks that connecting or the current poll has taken. Unset between polls. */
   #busyTicks: number | undefined = 0;
@@ -182,8 +189,9 @@ export class ChangesReader {
     if (!this.#isDurable && !this.#start) this.#slot = `${this.#slot.slice(0, 48)}_tmp_${pid}`;
     await lockSlot(replication, this.#slot, timeoutMs);
     const isResuming = this.#start !== undefined;
+    this.snapshotPid = pid;
     this.#start ??= yield* this.#snapshot(version);
-    this.#waitingPid = undefined;
+    this.#waitingPid = this.snapshotPid = undefined;
     const slotLsn = await checkSlot(replication, this.#start);
     const start = { ...this.#start, history: (await identifyServer(replication)).history };
     await checkStillPublished(replication, publication, start);
@@ -311,6 +319,7 @@ export class ChangesReader {
     try {
       await this.#measureRetention();
       if (this.#waitingPid) await this.#warnIfBlocked();
+      if (!this.#options.checked) await this.#warnIfBlocking();
       if (this.#stream && this.#start && !this.#options.checked) {
         const atMs = this.#options.clock.wallTime();
         const { lsn } = await this.#sql.command<"lsn">("SELECT pg_current_wal_flush_lsn() AS lsn");
@@ -351,6 +360,19 @@ export class ChangesReader {
       ? `the open transaction of server process ${pid} (see pg_stat_activity)`
       : "a prepared transaction (see pg_prepared_xacts)";
     this.#warn("QUORATE_STREAM_SLOT_BLOCKED", `cannot start its snapshot until ${cause} ends`);
+  }
+
+  /** The snapshot does not give way, because its rows have been delivered and it cannot resume. */
+  async #warnIfBlocking(): Promise<void> {
+    if (this.snapshotPid === undefined || this.#hasWarnedOfLocks) return;
+    const pid = await blockedProcess(this.#sql, this.snapshotPid);
+    if (pid === undefined) return;
+    this.#hasWarnedOfLocks = true;
+    this.#warn(
+      "QUORATE_STREAM_SNAPSHOT_LOCKS",
+      `blocks the server process ${pid}, and any query behind it, until its snapshot is read. ` +
+        "Cancel that statement, or stop the pipeline",
+    );
   }
 
   #warn(code: string, problem: string): void {

@@ -10,6 +10,7 @@ export interface Types {
   readonly oids: ReadonlyMap<string, number>;
   readonly parserOf: (oid: number) => ValueParser;
   readonly declared?: DeclaredColumns | undefined;
+  readonly onPartition?: (table: string, oid: number) => void;
 }
 
 interface Layout {
@@ -24,12 +25,16 @@ const WIDENINGS = [
   [1043, 25], // varchar, text
 ];
 
+/** `varchar` and `text` can replace each other without changing a value. */
+function asText(type: number | undefined): number | undefined {
+  return type === 1043 ? 25 : type;
+}
+
 /** Turns row messages into changes, using the table definitions that the server has sent. */
 export class Relations {
   /** Replaced when columns change, because earlier positions refer to the old array. */
   tables: readonly TrackedTable[];
   readonly #slot: string;
-  readonly #storage: ChangesPosition["storage"];
   readonly #types: Types;
   readonly #baseTypes = new Map<number, number>();
   readonly #relations = new Map<number, Relation>();
@@ -37,10 +42,9 @@ export class Relations {
   /** The partitions that lack the full identity, and the columns that their old rows omit. */
   readonly #keyOnly = new Map<number, { root: number; omitted: ReadonlySet<string> }>();
 
-  constructor({ slot, tables, storage }: ChangesPosition, types: Types) {
+  constructor({ slot, tables }: ChangesPosition, types: Types) {
     this.tables = tables;
     this.#slot = slot;
-    this.#storage = storage;
     this.#types = types;
   }
 
@@ -54,12 +58,8 @@ export class Relations {
   }
 
   definePartition(root: number, { oid, columns, hasFullIdentity }: Relation): void {
-    // The catalog shows nothing if the partition is gone again by the next check.
-    if (
-      this.#types.declared &&
-      this.#storage?.some((each) => each.oid === root && !each.leaves[oid])
-    )
-      throw positionLost(this.#slot, "a table has a new partition");
+    const table = this.tables.find((each) => each.oid === root);
+    if (table) this.#types.onPartition?.(table.name, oid);
     const omitted = columns.filter(({ isIdentity }) => !isIdentity).map(({ name }) => name);
     if (hasFullIdentity || omitted.length === 0) this.#keyOnly.delete(oid);
     else this.#keyOnly.set(oid, { root, omitted: new Set(omitted) });
@@ -148,7 +148,10 @@ export class Relations {
     declared: ReadonlyMap<string, ValueParser>,
   ): Layout {
     for (const column of declared.keys()) {
-      if (columns.some(({ name, type }) => name === column && type === types[column])) continue;
+      if (
+        columns.some(({ name, type }) => name === column && asText(type) === asText(types[column]))
+      )
+        continue;
       throw positionLost(this.#slot, `the column ${column} of ${table} was changed or dropped`);
     }
     const parsers = columns.map(({ name }) => ({ name, parse: declared.get(name) }));

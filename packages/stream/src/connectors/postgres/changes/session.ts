@@ -29,6 +29,7 @@ export function quoteText(text: string): string {
 }
 
 export const INSUFFICIENT_PRIVILEGE = "42501";
+export const LOCK_NOT_AVAILABLE = "55P03";
 
 export function noResponse(timeoutMs: number): StreamError {
   return new StreamError(
@@ -48,6 +49,8 @@ export function sqlStateOf(error: unknown): unknown {
 export class Session {
   /** The first failure, which has closed the connection. */
   failure: unknown;
+  /** The ID of the server process, once `watch` has been called. */
+  pid: string | undefined;
   /** The function that the user called, for messages. */
   readonly caller: string;
   readonly #pool: Pool;
@@ -98,6 +101,7 @@ export class Session {
    */
   async watch(clock: Clock, timeoutMs: number): Promise<void> {
     const { pid } = await this.command<"pid">("SELECT pg_backend_pid() AS pid");
+    this.pid = pid;
     const client = this.#client as Client & { readonly readyForQuery: boolean };
     const socket = client.connection.stream as Socket;
     const traffic = (): number => socket.bytesRead + socket.bytesWritten;

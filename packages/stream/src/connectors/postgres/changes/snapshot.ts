@@ -2,10 +2,13 @@ import { StreamError } from "../../../stream-error.ts";
 import type { PostgresChange } from "./change.ts";
 import type { PublishedTable } from "./publication.ts";
 import { type RowParser, rowParser, type ValueParser } from "./row-parser.ts";
-import { quoteName, type Session, sqlStateOf } from "./session.ts";
+import { LOCK_NOT_AVAILABLE, quoteName, type Session, sqlStateOf } from "./session.ts";
+import { dropSlot } from "./slot.ts";
 import { setupError, type Table } from "./tables.ts";
 
 const CONFIGURATION_LIMIT_EXCEEDED = "53400";
+/** Each attempt outlasts one transaction that locks a table. */
+const MAX_LOCK_ATTEMPTS = 1_000;
 
 /**
  * Creates the slot, which waits for the open write transactions. The session is left in a
@@ -17,18 +20,7 @@ export async function beginSnapshot(
   isTemporary: boolean,
   tables: readonly Table[],
 ): Promise<{ readonly lsn: string; readonly timeMs: number }> {
-  await replication.command("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY");
-  const kind = isTemporary ? "TEMPORARY LOGICAL" : "LOGICAL";
-  const create = `CREATE_REPLICATION_SLOT ${quoteName(slot)} ${kind} pgoutput (SNAPSHOT 'use')`;
-  const created = await replication.command<"consistent_point">(create).catch((error: unknown) => {
-    if (sqlStateOf(error) !== CONFIGURATION_LIMIT_EXCEEDED) throw error;
-    throw setupError(
-      replication,
-      "found no free replication slot. Drop one, or raise max_replication_slots",
-    );
-  });
-  // A table that is rewritten after the snapshot was taken appears empty in it.
-  await replication.command(`LOCK ${tables.map(fromItem).join()} IN ACCESS SHARE MODE`);
+  const lsn = await createSlotAndLock(replication, slot, isTemporary, tables);
   const [{ rewritten, timeMs }] = await replication.select<
     [{ rewritten: string | null; timeMs: number }]
   >(`
@@ -39,7 +31,38 @@ export async function beginSnapshot(
     WHERE relfilenode <> pg_relation_filenode(c.oid)`);
   if (rewritten)
     throw new StreamError("unavailable", `${rewritten} was rewritten while the snapshot started`);
-  return { lsn: created.consistent_point, timeMs };
+  return { lsn, timeMs };
+}
+
+/**
+ * A table that is rewritten after the snapshot was taken appears empty in it, so all are locked.
+ * Waiting for one while holding another could deadlock with a migration. The next attempt waits
+ * instead, without any lock, because creating a slot waits for that migration's transaction.
+ */
+async function createSlotAndLock(
+  replication: Session,
+  slot: string,
+  isTemporary: boolean,
+  tables: readonly Table[],
+): Promise<string> {
+  const kind = isTemporary ? "TEMPORARY LOGICAL" : "LOGICAL";
+  const create = `CREATE_REPLICATION_SLOT ${quoteName(slot)} ${kind} pgoutput (SNAPSHOT 'use')`;
+  for (let attempts = 1; ; attempts++) {
+    await replication.command("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY");
+    try {
+      const created = await replication.command<"consistent_point">(create);
+      await replication.command(`LOCK ${tables.map(fromItem).join()} IN ACCESS SHARE MODE NOWAIT`);
+      return created.consistent_point;
+    } catch (error) {
+      if (sqlStateOf(error) === CONFIGURATION_LIMIT_EXCEEDED) {
+        const problem = "found no free replication slot. Drop one, or raise max_replication_slots";
+        throw setupError(replication, problem);
+      }
+      if (sqlStateOf(error) !== LOCK_NOT_AVAILABLE || attempts === MAX_LOCK_ATTEMPTS) throw error;
+    }
+    await replication.command("ROLLBACK");
+    await dropSlot(replication, slot);
+  }
 }
 
 /** Yields the published rows of a table as inserts. */

@@ -99,7 +99,10 @@ export async function checkTables(
   for (const table of tables) {
     const { name, oid, isTable, virtualColumn } = table;
     if (!isTable)
-      throw setupError(sql, `found no table named ${name}. Create it, or correct tables`);
+      throw setupError(
+        sql,
+        `found no table named ${name}. ${(await otherSpelling(sql, name)) ?? "Create it, or correct tables"}`,
+      );
     if (tables.find((other) => other.oid === oid) !== table)
       throw setupError(sql, `has the table ${name} twice in tables`);
     if (virtualColumn) {
@@ -121,6 +124,15 @@ export async function checkTables(
   const fixes = new Set(tables.flatMap((table) => table.fixes));
   if (fixes.size > 0) throw setupError(sql, "cannot read whole rows from the tables", [...fixes]);
   return tables;
+}
+
+/** Advises how to name a table that has capital letters, or is not on the search path. */
+export async function otherSpelling(sql: Session, name: string): Promise<string | undefined> {
+  const [found] = await sql.select<{ sqlName: string }[]>(`
+    SELECT oid::regclass AS "sqlName" FROM pg_class
+    WHERE relkind IN ('r', 'p') AND relname = ${quoteText(name.split(".").at(-1)!)}
+    ORDER BY pg_table_is_visible(oid) DESC`);
+  return found && `If you mean the table ${found.sqlName}, name it '${found.sqlName}'`;
 }
 
 /** Returns the OIDs of the types that a domain can be based on, without every table's row type. */

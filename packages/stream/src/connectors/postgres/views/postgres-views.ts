@@ -30,7 +30,7 @@ const KIND = is.oneOf(...Object.keys(KINDS).flatMap((kind) => [kind, `${kind}?`]
 /**
  * Keeps tables equal to queries on other tables of the same database. All outputs together always
  * equal their queries at one commit. The state is in memory, and every start reads the tables again.
- * A run opens three connections of its own, with the pool's settings.
+ * A run opens three connections of its own, with the pool's settings, and one more during long work.
  *
  * @throws {StreamError} `invalid-option`
  */

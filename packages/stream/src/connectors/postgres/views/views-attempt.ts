@@ -9,14 +9,15 @@ import {
   NO_TIMEOUTS,
   UTC_FORMATS,
 } from "../changes/changes-reader.ts";
-import { noResponse, Session } from "../changes/session.ts";
+import { LOCK_NOT_AVAILABLE, noResponse, Session, sqlStateOf } from "../changes/session.ts";
 import { checkServer, checkTables } from "../changes/tables.ts";
 import { DURABLE_COMMIT } from "../transactions.ts";
 import { Dataflow } from "./core/dataflow.ts";
+import { givingWay, type LockHolder } from "./database/giving-way.ts";
 import { prepareInputs } from "./database/inputs.ts";
 import { checkOutputs, type OutputTable } from "./database/output-checks.ts";
 import { applyChanges, replaceRows } from "./database/output-writes.ts";
-import { readSchemaVersions } from "./database/schema-version.ts";
+import { SchemaWatch } from "./database/schema-watch.ts";
 import { CALLER } from "./database/setup-error.ts";
 import type { StatusRow, WalPoint } from "./database/status-row.ts";
 import { type Cut, LiveState } from "./live-state.ts";
@@ -39,14 +40,17 @@ interface Probe extends WalPoint {
 
 /** Builds the views from a snapshot, and keeps the outputs up to date until anything fails. */
 export class ViewsAttempt {
+  /** The server process of the application for which the attempt was ended. */
+  gaveWayTo: number | undefined;
   readonly #settings: ViewsSettings;
   readonly #status: StatusRow;
   readonly #progress: ViewsProgress;
   readonly #sql: Session;
   readonly #state: LiveState;
+  readonly #schema: SchemaWatch;
   readonly #ended = new AbortController();
   #outputs: readonly OutputTable[] = [];
-  #versions: ReadonlyMap<string, string> = new Map();
+  #reader: ChangesReader | undefined;
 
   constructor(settings: ViewsSettings, status: StatusRow, progress: ViewsProgress) {
     this.#settings = settings;
@@ -58,13 +62,14 @@ export class ViewsAttempt {
       settings.maxStateBytes,
     );
     this.#state = new LiveState(dataflow);
+    this.#schema = new SchemaWatch(settings);
     progress.size = dataflow.size;
   }
 
   /** Resolves to the failure that has ended the attempt, once its connections are closed. */
   async run(): Promise<unknown> {
     try {
-      const checked = await this.#withTimeout(this.#prepare());
+      const checked = await this.#withTimeout(this.#givingWay(this.#prepare()));
       // Reading continues during a write, and detects a server that no longer responds.
       this.#write().catch((error: unknown) => this.end(error));
       await this.#read(checked);
@@ -93,14 +98,14 @@ export class ViewsAttempt {
     await sql.watch(settings.clock, settings.timeoutMs);
     await this.#status.createTable(sql);
     await this.#status.poll(sql);
+    await this.#schema.changedTable(sql);
     for (;;) {
-      this.#versions = await readSchemaVersions(sql, settings);
       const inputs = await checkTables(sql, [...settings.tables.keys()], () => {});
       this.#outputs = await checkOutputs(sql, settings.outputs, inputs);
       for (const output of this.#outputs) await this.#status.checkOwner(sql, output);
-      const checked = await prepareInputs(sql, settings, inputs, version);
+      const checked = await prepareInputs(sql, settings, inputs, version, this.#schema);
       // Creating the publication is a change too.
-      if ((await this.#changedTable()) === undefined) return checked;
+      if ((await this.#schema.changedTable(sql)) === undefined) return checked;
     }
   }
 
@@ -109,12 +114,8 @@ export class ViewsAttempt {
     const source = { slot: name, publication, tables: [...tables.keys()], checked, caller: CALLER };
     const limits = { timeoutMs, pollMs: POLL_MS, warnAtRetainedBytes: WARN_AT_RETAINED_BYTES };
     const context = { id: name, signal: this.#ended.signal, hasDurableCheckpoints: false };
-    for await (const batch of new ChangesReader(
-      pool,
-      { ...source, ...limits, clock },
-      context,
-      undefined,
-    )) {
+    this.#reader = new ChangesReader(pool, { ...source, ...limits, clock }, context, undefined);
+    for await (const batch of this.#reader) {
       await this.#apply(batch);
       this.#progress.changes += batch.records.length;
     }
@@ -156,8 +157,8 @@ export class ViewsAttempt {
       if (reached) probe = next;
       timeMs = Math.max(timeMs, cut.timeMs, reached?.timeMs ?? 0);
       if (cut.changes.some(({ size }) => size > 0) || clock.now() - committedAtMs >= heartbeatMs) {
-        await this.#sql.command(BEGIN);
-        await this.#commit({ ...cut, timeMs }, applyChanges);
+        await this.#begin(this.#outputs.filter((_, at) => cut.changes[at]!.size > 0));
+        await this.#givingWay(this.#commit({ ...cut, timeMs }, applyChanges));
         committedAtMs = clock.now();
       }
       this.#progress.reached(timeMs + next.offsetMs, reached?.requests ?? 0);
@@ -166,12 +167,15 @@ export class ViewsAttempt {
 
   /** The claim and the first write are one transaction, so a run that cannot write fences nobody. */
   async #takeOver(): Promise<Probe> {
-    await this.#state.reach(0n);
+    await this.#givingWay(this.#state.reach(0n), () => this.#reader?.snapshotPid);
     const probe = await this.#probe();
     await this.#state.reach(probe.lsn);
-    await this.#sql.command(BEGIN);
-    const cut = await this.#checkedCut(await this.#status.claim(this.#sql, this.#outputs));
-    await this.#commit({ ...cut, timeMs: Math.max(cut.timeMs, probe.timeMs) }, replaceRows);
+    await this.#begin(this.#outputs);
+    const replace = async (): Promise<void> => {
+      const cut = await this.#checkedCut(await this.#status.claim(this.#sql, this.#outputs));
+      await this.#commit({ ...cut, timeMs: Math.max(cut.timeMs, probe.timeMs) }, replaceRows);
+    };
+    await this.#givingWay(replace());
     this.#progress.reached(probe.timeMs + probe.offsetMs, probe.requests);
     return probe;
   }
@@ -185,7 +189,7 @@ export class ViewsAttempt {
   /** The schema is read after the cut, so it shows every command that precedes the cut. */
   async #checkedCut(lsn: bigint): Promise<Cut> {
     const cut = await this.#state.cut(lsn);
-    const table = await this.#changedTable();
+    const table = await this.#schema.changedTable(this.#sql);
     if (table === undefined) return cut;
     throw new StreamError(
       "position-lost",
@@ -193,9 +197,30 @@ export class ViewsAttempt {
     );
   }
 
-  async #changedTable(): Promise<string | undefined> {
-    const versions = await readSchemaVersions(this.#sql, this.#settings);
-    return [...versions.keys()].find((name) => versions.get(name) !== this.#versions.get(name));
+  /** Opens a transaction that has locked all of `outputs`. It waits for one only while it holds none. */
+  async #begin(outputs: readonly OutputTable[]): Promise<void> {
+    const { clock, commitIntervalMs } = this.#settings;
+    const names = outputs.map(({ sqlName }) => sqlName);
+    const lock = names.length > 0 ? `LOCK ${names.join()} IN ROW EXCLUSIVE MODE NOWAIT` : "";
+    for (; ; await pause(clock, commitIntervalMs, [this.#ended.signal])) {
+      try {
+        return void (await this.#sql.command(`${BEGIN}; ${lock}`));
+      } catch (error) {
+        if (sqlStateOf(error) !== LOCK_NOT_AVAILABLE) throw error;
+      }
+      const waits = names.map((name) => `BEGIN; LOCK ONLY ${name} IN ROW EXCLUSIVE MODE; ROLLBACK`);
+      await this.#sql.command(`ROLLBACK; ${waits.join("; ")}`);
+    }
+  }
+
+  #givingWay<T>(work: Promise<T>, pid = (): string | undefined => this.#sql.pid): Promise<T> {
+    const holder: LockHolder = {
+      pid,
+      signal: this.#ended.signal,
+      onBlocking: (blocked) => (this.gaveWayTo = blocked),
+      onTerminated: () => this.end(new Error("the views gave way")),
+    };
+    return givingWay(this.#settings, holder, work);
   }
 
   async #commit(cut: Cut, write: typeof applyChanges): Promise<void> {

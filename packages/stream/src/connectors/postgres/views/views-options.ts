@@ -25,7 +25,7 @@ export interface PostgresViewsOptions {
   /** Interval at which the status is written while no output changes, in ms. @default 10000 */
   readonly heartbeatMs?: number;
   /**
-   * Limit for the estimated memory of the views. Beyond it, the run fails with `state-failed`.
+   * Limit for the estimated memory of the views. A rebuild beyond it fails with `state-failed`.
    *
    * @default about half of the heap limit
    */

@@ -1,4 +1,5 @@
 import { emitWarning, pause } from "@quorate/runtime";
+import { exponentialDelay } from "../../../run/restart-strategy.ts";
 import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";
 import { INSUFFICIENT_PRIVILEGE, sqlStateOf } from "../changes/session.ts";
@@ -10,14 +11,17 @@ import { type ViewsMetrics, ViewsProgress } from "./views-progress.ts";
 /** SQLSTATE classes of a wrong value, constraint, login, database, schema, privilege or trigger. */
 const SETUP_STATE = /^(0A|2[238]|3[DF]|42|P0)...$|^55000$/;
 
+/** Giving way is not a failure, so it does not count against `restart`. */
+const AFTER_GIVING_WAY = /* @__PURE__ */ exponentialDelay({ maxMs: 5_000 });
+
 /** Running views. After a failure or a change of the schema, they are built again. */
 export class ViewsRun implements AsyncDisposable {
   /**
    * Resolves after `stop`. Before the first commit, a wrong setup rejects it; later, the run warns
    * and tries again.
    *
-   * @throws {StreamError} `fenced` if a newer run has taken over, `record-failed` for an error in a
-   * view, `state-failed` beyond `maxStateBytes`, or `restarts-exhausted`. At the start also
+   * @throws {StreamError} `fenced` if a newer run has taken over, `record-failed` or `state-failed` if
+   * a rebuild meets an error in a view or exceeds `maxStateBytes`, or `restarts-exhausted`. At the start also
    * `invalid-option`, `invalid-record`, `sink-failed` or `unavailable`.
    */
   readonly done: Promise<void>;
@@ -71,23 +75,31 @@ export class ViewsRun implements AsyncDisposable {
     const { signal } = this.#stopped;
     const progress = this.#progress;
     const status = new StatusRow(this.#settings);
-    for (let failures = 1; !signal.aborted; failures++) {
+    for (let failures = 0, concessions = 0; !signal.aborted;) {
       const startedAtMs = clock.now();
       this.#attempt = new ViewsAttempt(this.#settings, status, progress);
       const error = withRemedy(await this.#attempt.run());
+      const { gaveWayTo } = this.#attempt;
       // Being live for as long as the rebuild took resets the backoff.
       const { liveSinceMs = Infinity } = progress;
-      if (clock.now() - liveSinceMs >= liveSinceMs - startedAtMs) failures = 1;
+      if (clock.now() - liveSinceMs >= liveSinceMs - startedAtMs) failures = concessions = 0;
       this.#attempt = progress.liveSinceMs = progress.size = undefined;
       if (signal.aborted) return;
-      if (isPermanent(error, progress.commits > 0)) throw error;
-      const delayMs = restart.delayMs(failures);
-      if (delayMs === undefined)
-        throw new StreamError("restarts-exhausted", `the views have stopped: ${error.message}`, {
-          cause: error,
-        });
+      // A rebuild holds less than a bulk update does, and sees no row that was corrected since.
+      const isOfViews = error.code === "record-failed" || error.code === "state-failed";
+      if (isOfViews ? liveSinceMs === Infinity : isPermanent(error, progress.commits > 0))
+        throw error;
+      const delayMs =
+        gaveWayTo === undefined
+          ? restart.delayMs(++failures)
+          : AFTER_GIVING_WAY.delayMs(++concessions);
+      if (delayMs === undefined) {
+        const message = `the views have stopped: ${error.message}`;
+        throw isOfViews ? error : new StreamError("restarts-exhausted", message, { cause: error });
+      }
       progress.rebuilds++;
-      const message = `the views "${name}" are not updated until they are rebuilt: ${error.message}`;
+      const reason = gaveWayTo ? `they gave way to the server process ${gaveWayTo}` : error.message;
+      const message = `the views "${name}" are not updated until they are rebuilt: ${reason}`;
       emitWarning("QUORATE_VIEWS_REBUILD", message, { views: name, delayMs });
       await pause(clock, delayMs, [signal]);
     }
@@ -95,7 +107,7 @@ export class ViewsRun implements AsyncDisposable {
 }
 
 function isPermanent({ code, cause }: StreamError, hasCommitted: boolean): boolean {
-  if (["fenced", "record-failed", "state-failed"].includes(code)) return true;
+  if (code === "fenced") return true;
   return (
     !hasCommitted && (code.startsWith("invalid-") || SETUP_STATE.test(String(sqlStateOf(cause))))
   );

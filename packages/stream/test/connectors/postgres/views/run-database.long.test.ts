@@ -9,7 +9,7 @@ import {
   postgresViews,
 } from "../../../../src/connectors/postgres/index.ts";
 import type { Columns } from "../../../../src/connectors/postgres/views/columns.ts";
-import { fixedDelay } from "../../../../src/run/restart-strategy.ts";
+import { fixedDelay, noRestart } from "../../../../src/run/restart-strategy.ts";
 import { missing } from "../server.ts";
 import { startRelay } from "./run-relay.ts";
 
@@ -104,6 +104,18 @@ async function openTransaction(text: string) {
 /** The mistake, the SQL that makes it, the new program, and part of its error. */
 const SETUP_ERRORS: [string, string, Define, string, Partial<PostgresViewsOptions>?][] = [
   ["a missing input", "", copy({ from: "nope" }), "no table named nope. Create it"],
+  [
+    "an input with a capital",
+    'CREATE TABLE "Order" ()',
+    copy({ from: "Order" }),
+    `name it '"Order"'`,
+  ],
+  [
+    "an output with a capital",
+    'CREATE TABLE "Sales" ()',
+    copy({ to: "public.Sales" }),
+    `name it '"Sales"'`,
+  ],
   ["a missing output", "", copy({ to: "nope" }), "no output table named nope. Create it"],
   ["a missing column", "", copy({ columns: { di: "int" } }), "only the columns"],
   ["a wrong kind", "", copy({ columns: { id: "text" } }), 'Declare it as "int"'],
@@ -191,6 +203,35 @@ const CHANGES: [string, string, boolean][] = [
   ["a move between partitions", "UPDATE t SET id = 15, k = NULL WHERE id = 1", false],
   ["emptied groups", "DELETE FROM t WHERE k IS DISTINCT FROM 'red'", false],
   ["a wider publication", "ALTER PUBLICATION v ADD TABLE u; UPDATE u SET v = 0", false],
+  ["an added enum label", "ALTER TYPE color ADD VALUE 'grey' BEFORE 'red'", false],
+  ["a changed default", "ALTER TABLE t ALTER v SET DEFAULT 3, ALTER k SET STATISTICS 9", false],
+  ["a stricter column", "DELETE FROM t WHERE k IS NULL; ALTER TABLE t ALTER k SET NOT NULL", false],
+  ["an added output column", "ALTER TABLE sums ADD note text DEFAULT ''", false],
+  [
+    "a new partition",
+    `CREATE TABLE p PARTITION OF t DEFAULT; ${full("p")} INSERT INTO t TABLE u`,
+    false,
+  ],
+  [
+    "a partition that is filled and attached at once",
+    `CREATE TABLE p (LIKE t); ${full("p")} INSERT INTO p TABLE u; ALTER TABLE t ATTACH PARTITION p DEFAULT`,
+    true,
+  ],
+  [
+    "a new partition that is truncated",
+    `CREATE TABLE p PARTITION OF t DEFAULT; ${full("p")} INSERT INTO t TABLE u; COMMIT; TRUNCATE p`,
+    true,
+  ],
+  [
+    "an enum label that is added, used and renamed",
+    "ALTER TYPE color ADD VALUE 'grey'; COMMIT; UPDATE t SET k = 'grey'; ALTER TYPE color RENAME VALUE 'grey' TO 'gray'",
+    true,
+  ],
+  [
+    "swapped enum labels",
+    "ALTER TYPE color RENAME VALUE 'red' TO 'x'; ALTER TYPE color RENAME VALUE 'blue' TO 'red'; ALTER TYPE color RENAME VALUE 'x' TO 'blue'",
+    true,
+  ],
   ["a rewrite", "ALTER TABLE t ALTER v TYPE int USING v * 100", true],
   ["a replaced column", "ALTER TABLE t DROP v, ADD v int NOT NULL DEFAULT 5", true],
   ["a truncation", "TRUNCATE t", true],
@@ -268,6 +309,148 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
     await sql(UPDATE);
     await expectCurrent(run);
     expect(run.metrics().rebuilds > 0).toBe(isRebuilt);
+  });
+
+  it("needs no rebuild for a longer varchar or for text, but one for a column that can become NULL", async () => {
+    await asApp(`CREATE TABLE w (id int NOT NULL, k varchar(5), v int NOT NULL); ${full("w")}`);
+    const run = await live(copy({ from: "w" }));
+    for (const [id, type] of ["varchar(9)", "text"].entries()) {
+      await sql(`ALTER TABLE w ALTER k TYPE ${type}; INSERT INTO w VALUES (${id}, 'longer', 1)`);
+      await run.caughtUp();
+    }
+    expect(await rowsOf("TABLE copy")).toEqual(await rowsOf("TABLE w"));
+    expect(warnings).toEqual([]);
+    await sql("ALTER TABLE w ALTER v DROP NOT NULL");
+    await expect.poll(() => warnings.join(), WAIT).toContain("it can be NULL");
+  });
+
+  describe("beside a migration", () => {
+    const both: Define = (views) => {
+      sums(views);
+      copy({ from: "u" })(views);
+    };
+    const heldByViews = () =>
+      sql(`SELECT relation::regclass::text FROM pg_locks JOIN pg_stat_activity USING (pid)
+        WHERE usename = 'app' AND granted AND relation::regclass::text IN ('t', 'low', 'u', 'sums', 'copy')`);
+
+    it.for([
+      ["t", "u"],
+      ["u", "t"],
+      ["sums", "copy"],
+      ["copy", "sums"],
+    ])(
+      "holds no table while it waits for a series that alters %s and then %s",
+      async ([first, second]) => {
+        await live(both).then((run) => run.stop());
+        const run =
+          first === "t" || first === "u" ? undefined : await live(both, { restart: noRestart });
+        const migration = await openTransaction(
+          `SET LOCAL deadlock_timeout = 1; ${UPDATE}; UPDATE u SET v = 0`,
+        );
+        const started = run ?? start(both, { restart: noRestart });
+        for (let step = 0; step < 3; step++) {
+          // Only for a start does the first transaction have something to wait for.
+          if (!run && step === 0) await expect.poll(waiting, WAIT).toHaveLength(1);
+          await migration.query(`COMMIT; BEGIN; SET LOCAL deadlock_timeout = 1; LOCK ${first}`);
+          if (run) await sql(`${UPDATE}; UPDATE u SET v = v + 1`);
+          const isIdle = async () =>
+            (await waiting()).length > 0 || (!run && started.metrics().isLive);
+          await expect.poll(isIdle, WAIT).toBe(true);
+          if ((await waiting()).length > 0) await expect.poll(heldByViews, WAIT).toEqual([]);
+          await migration.query(`LOCK ${second}`);
+        }
+        await migration.query("COMMIT");
+        await expectCurrent(started);
+      },
+    );
+
+    it.for([
+      ["reads", "WHERE true", "ALTER TABLE t ADD note text"],
+      ["reads", "WHERE true", "CREATE INDEX CONCURRENTLY ON u (v)"],
+      ["rebuilds an output", "ANALYZE pg_temp", "ALTER TABLE sums ADD note text"],
+      ["updates an output", "s.weight = -1", "ALTER TABLE sums ADD note text"],
+    ] as const)(
+      "gives way while it %s (%s) to %s, and that is not a failure",
+      async ([, text, migration]) => {
+        const relay = await startRelay(() => server.port);
+        relay.hangAt = text;
+        const run = start(sums, { restart: noRestart }, relay.port);
+        if (text.includes("weight")) await run.caughtUp().then(() => sql(UPDATE));
+        await expect.poll(() => relay.hangAt, WAIT).toBeUndefined();
+        await sql(migration);
+        await expectCurrent(run);
+        expect(warnings).toEqual([expect.stringContaining("gave way to the server process")]);
+      },
+    );
+
+    it("is the one that ends a deadlock over rows of its output", async () => {
+      const run = await live(sums, { restart: noRestart });
+      const application = await openTransaction(
+        "SET LOCAL deadlock_timeout = '1min'; SELECT FROM sums WHERE k = 'red' FOR UPDATE",
+      );
+      await sql(UPDATE);
+      await expect.poll(waiting, WAIT).toHaveLength(1);
+      await application.query("SELECT FROM quorate_stream_views FOR UPDATE; COMMIT");
+      await expectCurrent(run);
+    });
+  });
+
+  it("rebuilds after a bulk update that exceeds the state limit, and after a row that was corrected", async () => {
+    await sql("INSERT INTO u SELECT generate_series(100, 299), NULL, 0");
+    const define: Define = (views) => {
+      const view = views.table("u", COLUMNS).filter(({ v }) => "x".repeat(v) !== "y");
+      views.keep("copy", view, { key: ["id"] });
+    };
+    const run = await live(define, { maxStateBytes: 70_000 });
+    for (const change of [
+      "UPDATE u SET v = v + 1",
+      "UPDATE u SET v = -1 WHERE id = 21; UPDATE u SET v = 7 WHERE id = 21",
+    ]) {
+      await sql(change);
+      await run.caughtUp();
+      expect(await rowsOf("TABLE copy")).toEqual(await rowsOf("TABLE u"));
+    }
+    expect(run.metrics().rebuilds).toBe(2);
+    await sql("UPDATE u SET v = -1 WHERE id = 21");
+    await expect(run.done).rejects.toMatchObject({ code: "record-failed" });
+  });
+
+  it.for(["SELECT pg_backend_pid()", "WHERE true"])(
+    "lets the later release win over one that was held up at %j",
+    async (text) => {
+      const relay = await startRelay(() => server.port);
+      relay.hangAt = text;
+      const earlier = start(sums, { timeoutMs: 700 }, relay.port);
+      await expect.poll(() => relay.hangAt, WAIT).toBeUndefined();
+      const later = await live();
+      await expect(earlier.caughtUp()).rejects.toMatchObject({ code: "fenced" });
+      await sql(UPDATE);
+      await expectCurrent(later);
+    },
+  );
+
+  it.for([
+    ["a clock that was ahead", "(extract(epoch FROM now())::int8 + 9999) * 1000000"],
+    ["version 0.1.0 during its rebuild", "(extract(epoch FROM now()) * 1000)::int8 * 1000 - 1"],
+  ])("takes over from the epoch of %s", async ([, epoch]) => {
+    await live().then((run) => run.stop());
+    const blocker = await openTransaction(UPDATE);
+    const run = start();
+    await expect.poll(waiting, WAIT).toHaveLength(1);
+    await sql(`UPDATE quorate_stream_views SET epoch = ${epoch}`);
+    await blocker.query("COMMIT");
+    await expectCurrent(run);
+  });
+
+  it("names an output that a release no longer keeps, and lets a later one keep it again", async () => {
+    const both: Define = (views) => {
+      sums(views);
+      copy({ from: "u" })(views);
+    };
+    await live(both);
+    await live();
+    await live(both);
+    expect(warnings).toEqual([expect.stringContaining("no longer keep copy")]);
   });
 
   it("keeps the output while a column is missing, and continues when it is back", async () => {

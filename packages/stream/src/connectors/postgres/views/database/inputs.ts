@@ -5,6 +5,7 @@ import type { Session } from "../../changes/session.ts";
 import type { Table } from "../../changes/tables.ts";
 import { type Columns, KINDS, parserOf } from "../columns.ts";
 import type { ViewsSettings } from "../views-options.ts";
+import type { SchemaWatch } from "./schema-watch.ts";
 import { setupError } from "./setup-error.ts";
 
 interface ColumnFacts {
@@ -21,6 +22,7 @@ export async function prepareInputs(
   settings: ViewsSettings,
   tables: readonly Table[],
   version: number,
+  schema: SchemaWatch,
 ): Promise<CheckedTables> {
   const { publication } = settings;
   const declared = new Map<string, ReadonlyMap<string, ValueParser>>();
@@ -30,7 +32,7 @@ export async function prepareInputs(
       throw setupError(
         `cannot read ${table.name}, which other tables inherit from. Use partitions`,
       );
-    declared.set(table.name, await parsersOf(sql, table, settings.tables.get(table.name)!));
+    declared.set(table.name, await parsersOf(sql, table, settings.tables.get(table.name)!, schema));
   }
   await publish(sql, publication, tables, version);
   const published: PublishedTable[] = [];
@@ -46,13 +48,14 @@ export async function prepareInputs(
         `publication ${publication}. Publish the whole table, and compute generated columns in select`,
     );
   }
-  return { tables: published, declared };
+  return { tables: published, declared, onPartition: (table, oid) => schema.use(table, `${oid}`) };
 }
 
 async function parsersOf(
   sql: Session,
   table: Table,
   columns: Columns,
+  schema: SchemaWatch,
 ): Promise<ReadonlyMap<string, ValueParser>> {
   const found = await sql.select<ColumnFacts[]>(`
     WITH RECURSIVE columns AS (
@@ -60,7 +63,9 @@ async function parsersOf(
         WHERE attrelid = ${table.oid} AND attnum > 0 AND NOT attisdropped
       UNION ALL SELECT attname, attnotnull, attcollation, typbasetype
         FROM columns JOIN pg_type ON oid = atttypid WHERE typtype = 'd')
-    SELECT attname AS name, CASE typtype WHEN 'e' THEN 'anyenum' ELSE typname END AS type,
+    SELECT attname AS name, CASE WHEN typtype = 'c' OR typelem IN (SELECT reltype FROM pg_class WHERE reltype > 0)
+        THEN 'record' WHEN typtype = 'e' THEN 'anyenum' WHEN typcategory = 'A' THEN 'anyarray'
+        ELSE typname END AS type,
       NOT attnotnull AS "isNullable", collisdeterministic AS "isDeterministic"
     FROM columns JOIN pg_type t ON t.oid = atttypid AND typtype <> 'd'
       LEFT JOIN pg_collation c ON c.oid = attcollation`);
@@ -72,12 +77,18 @@ async function parsersOf(
       found.find((column) => column.name === name) ??
       reject(`the table has only the columns ${found.map((column) => column.name).join(", ")}`);
     const fitting = Object.keys(KINDS).find((each) => parserOf(each, type));
-    if (!fitting) reject(`its type ${type} is not supported`);
+    // Adding or dropping an attribute changes such values without a trace in their table.
+    if (!fitting || type === "record")
+      reject(`its type ${type} is not supported. Leave it out, or store it as jsonb`);
     if (isDeterministic === false) reject("its collation takes different text to be equal");
     const remedy = `Declare it as "${fitting}${isNullable ? "?" : ""}"`;
     const parse = parserOf(kind, type) ?? reject(`its type is ${type}. ${remedy}`);
     if (isNullable && !kind.endsWith("?")) reject(`it can be NULL. ${remedy}, or make it NOT NULL`);
-    return [name, parse] as const;
+    const parseLabel: ValueParser = (label) => {
+      schema.use(table.name, label);
+      return parse(label);
+    };
+    return [name, type === "anyenum" ? parseLabel : parse] as const;
   });
   return new Map(parsers);
 }

@@ -1,5 +1,5 @@
 import { quoteName, quoteText, type Session } from "../../changes/session.ts";
-import type { Table } from "../../changes/tables.ts";
+import { otherSpelling, type Table } from "../../changes/tables.ts";
 import type { Output } from "../views-options.ts";
 import { setupError } from "./setup-error.ts";
 
@@ -33,7 +33,9 @@ export async function checkOutputs(
     const { table, key } = output;
     const facts = await describeOutput(sql, output);
     if (!facts)
-      throw setupError(`found no output table named ${table}. Create it, or correct keep`);
+      throw setupError(
+        `found no output table named ${table}. ${(await otherSpelling(sql, table)) ?? "Create it, or correct keep"}`,
+      );
     const { family, columns, sqlName, fixes } = facts;
     if (inputs.some(({ oid }) => family.includes(oid)))
       throw setupError(`cannot write ${table}, which is also an input. Use another table`);

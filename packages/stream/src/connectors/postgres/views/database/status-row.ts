@@ -1,3 +1,4 @@
+import { type Clock, emitWarning } from "@quorate/runtime";
 import { StreamError } from "../../../../stream-error.ts";
 import { formatLsn, parseLsn } from "../../changes/position.ts";
 import {
@@ -13,6 +14,8 @@ import { setupError } from "./setup-error.ts";
 const COLUMNS =
   "name text PRIMARY KEY, epoch bigint NOT NULL, outputs regclass[] NOT NULL, lsn pg_lsn NOT NULL, as_of timestamptz";
 
+const US_PER_MS = 1_000n;
+
 /** A place in the WAL, which includes every commit up to the server's time `timeMs`. */
 export interface WalPoint {
   readonly lsn: bigint;
@@ -21,15 +24,21 @@ export interface WalPoint {
 
 /**
  * The row that every transaction on the outputs locks first. The run with the highest epoch may
- * write. Epochs follow the server's clock, so they still rise after a failover has lost one.
+ * write. An epoch is the server's time in µs at which its run started, so the later run wins however
+ * slow the earlier one is, and epochs still rise after a failover has lost one.
  */
 export class StatusRow {
   readonly #table: string;
   readonly #name: string;
-  /** Set by the first claim, and kept through rebuilds, so a replaced run never takes over again. */
-  #epoch: string | undefined;
+  readonly #clock: Clock;
+  readonly #startedAtMs: number;
+  /** Set by the first poll, and kept through rebuilds, so a replaced run never takes over again. */
+  #epoch: bigint | undefined;
+  #hasClaimed = false;
 
-  constructor({ statusTable, name }: ViewsSettings) {
+  constructor({ statusTable, name, clock }: ViewsSettings) {
+    this.#clock = clock;
+    this.#startedAtMs = clock.now();
     this.#table = statusTable;
     this.#name = quoteText(name);
   }
@@ -52,10 +61,19 @@ export class StatusRow {
 
   /** Returns the end of the WAL. @throws {StreamError} `fenced` */
   async poll(sql: Session): Promise<WalPoint> {
+    const ageMs = this.#clock.now() - this.#startedAtMs;
     const { lsn, ms, epoch } = await sql.command<"lsn" | "ms" | "epoch">(`
       SELECT pg_current_wal_flush_lsn() AS lsn, extract(epoch FROM statement_timestamp()) * 1000 AS ms,
         coalesce((SELECT epoch FROM ${this.#table} WHERE name = ${this.#name}), 0) AS epoch`);
-    if (this.#epoch !== undefined && BigInt(epoch) > BigInt(this.#epoch))
+    const stored = BigInt(epoch);
+    this.#epoch ??= BigInt(Math.floor(Number(ms) - ageMs)) * US_PER_MS;
+    if (
+      !this.#hasClaimed &&
+      stored >= this.#epoch &&
+      !isLaterStart(stored, this.#epoch, Number(ms))
+    )
+      this.#epoch = (stored / US_PER_MS + 1n) * US_PER_MS;
+    if (stored > this.#epoch)
       throw new StreamError("fenced", "a newer run with the same name has taken over the views");
     return { lsn: parseLsn(lsn), timeMs: Number(ms) };
   }
@@ -84,11 +102,10 @@ export class StatusRow {
    */
   async claim(sql: Session, outputs: readonly OutputTable[]): Promise<bigint> {
     // After a restore from a dump, the stored LSN can lie beyond the end of the WAL.
-    const { lsn, next } = await sql.command<"lsn" | "next">(`
+    const { lsn } = await sql.command<"lsn">(`
       INSERT INTO ${this.#table} AS status VALUES (${this.#name}, 0, '{}', '0/0')
       ON CONFLICT (name) DO UPDATE SET epoch = status.epoch
-      RETURNING least(lsn, pg_current_wal_flush_lsn()) AS lsn,
-        greatest(epoch + 1, extract(epoch FROM clock_timestamp()) * 1000000)::int8 AS next`);
+      RETURNING least(lsn, pg_current_wal_flush_lsn()) AS lsn`);
     await this.poll(sql);
     for (const output of outputs) {
       // Views with different names lock different rows.
@@ -97,10 +114,12 @@ export class StatusRow {
       );
       await this.checkOwner(sql, output);
     }
-    this.#epoch ??= next;
+    const oids = outputs.map(({ oid }) => oid).join();
+    if (!this.#hasClaimed) await this.#warnOfRetired(sql, oids);
+    this.#hasClaimed = true;
     await sql.command(`UPDATE ${this.#table} SET epoch = ${this.#epoch},
         outputs = ARRAY(SELECT oid::regclass FROM pg_class
-          WHERE oid = ANY(outputs) OR oid IN (${outputs.map(({ oid }) => oid).join()}))
+          WHERE oid = ANY(outputs) OR oid IN (${oids}))
       WHERE name = ${this.#name}`);
     return parseLsn(lsn);
   }
@@ -109,9 +128,29 @@ export class StatusRow {
   async advance(sql: Session, { lsn, timeMs }: WalPoint): Promise<void> {
     const text = `UPDATE ${this.#table} SET lsn = $1, as_of = to_timestamp($2)
       WHERE name = ${this.#name} AND epoch = $3`;
-    const values = [formatLsn(lsn), timeMs / 1_000, this.#epoch];
+    const values = [formatLsn(lsn), timeMs / 1_000, `${this.#epoch}`];
     if ((await sql.query({ text, values })).rowCount === 1) return;
     await this.poll(sql);
     throw new StreamError("position-lost", `their row in ${this.#table} was deleted or restored`);
   }
+
+  /** They stay listed as ours, so that a release which keeps them again needs no `overwrite`. */
+  async #warnOfRetired(sql: Session, kept: string): Promise<void> {
+    const retired = await sql.select<{ table: string }[]>(`
+      SELECT c.oid::regclass AS table FROM ${this.#table} JOIN pg_class c ON c.oid = ANY(outputs)
+      WHERE name = ${this.#name} AND c.oid NOT IN (${kept})`);
+    for (const { table } of retired) {
+      const release = `UPDATE ${this.#table} SET outputs = array_remove(outputs, ${quoteText(table)})`;
+      const message = `the views ${this.#name.slice(1)} no longer keep ${table}, so as_of does not apply to it. Drop it, or run: ${release};`;
+      emitWarning("QUORATE_VIEWS_STALE_OUTPUT", message, { table });
+    }
+  }
+}
+
+/**
+ * An epoch in the future shows that the clock has gone back. One that is not a whole millisecond is
+ * of version 0.1.0, and is the time of a takeover instead of a start.
+ */
+function isLaterStart(stored: bigint, own: bigint, nowMs: number): boolean {
+  return stored > own && stored % US_PER_MS === 0n && stored / US_PER_MS <= nowMs;
 }
