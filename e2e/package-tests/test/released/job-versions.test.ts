@@ -64,6 +64,7 @@ describe.each(releases("job-versions"))("MapReduce of $release", (recording) => 
     writeFileSync(join(empty, "_SUCCESS"), "");
     await expect(copyToS3(empty, "s3://data/out")).rejects.toMatchObject({ code: "output-exists" });
     expect(writes).toEqual([
+      "DELETE /data/out/_probe",
       "DELETE /data/out/_SUCCESS",
       "POST /data/out/a-RUN.txt?uploadId=upload",
       "DELETE /data/out/old.txt",

@@ -30,6 +30,7 @@ export interface S3OutputOptions {
 }
 
 const RULES: OptionRules<S3OutputOptions> = { overwrite: is.boolean, signal: is.abortSignal };
+const PROBE_NAME = "_probe";
 /** A run gives up when this many others have committed ahead of it. */
 const MAX_LOST_RACES = 20;
 /** The time for removing the parts of a failed run. The bucket's lifecycle rule removes the rest. */
@@ -44,10 +45,9 @@ export async function requireS3Output(output: string, options: S3OutputOptions):
   const to = destinationOf(output, options);
   try {
     await planCommit(to);
-    // These test the permissions to write and to delete, and change nothing that readers see.
-    const key = `${to.prefix}_probe`;
-    await to.bucket.fetchText({ method: "DELETE", key }).catch(ifNotFound);
-    const probe = await startUpload(to.bucket, key, {});
+    await checkMayDelete(to);
+    // An upload that is never completed tests the permission to write, and shows readers nothing.
+    const probe = await startUpload(to.bucket, to.prefix + PROBE_NAME, {});
     await abortUploads(to.bucket, [probe]).catch(() => {});
   } catch (cause) {
     checkAborted(options.signal);
@@ -86,6 +86,7 @@ export async function copyToS3(
   /** Set while the record exists or may exist. Its uploads must then be kept. */
   let commit: Commit | undefined;
   try {
+    await checkMayDelete(to);
     const files = await stageFiles(directory, { ...to, run, started });
     for (let lost = 0; !commit; lost++) {
       if (lost === MAX_LOST_RACES) throw new Error(`${lost} other runs committed first`);
@@ -106,6 +107,11 @@ export async function copyToS3(
     checkAborted(signal);
     throw outputError(to, cause);
   }
+}
+
+/** Without that permission, a commit could be started but never finished. */
+async function checkMayDelete({ bucket, prefix }: Destination): Promise<void> {
+  await bucket.fetchText({ method: "DELETE", key: prefix + PROBE_NAME }).catch(ifNotFound);
 }
 
 function destinationOf(

@@ -53,7 +53,13 @@ function startThread(): RequestThreadData & { readonly thread: Worker } {
   const { port1, port2: port } = new MessageChannel();
   const signals = new Int32Array(new SharedArrayBuffer(4));
   const workerData: RequestThreadData = { port, signals };
-  const thread = new Worker(program, { ...options, workerData, transferList: [port] });
+  // A flag of the process, such as --input-type, could keep the thread from starting.
+  const thread = new Worker(program, {
+    execArgv: [],
+    ...options,
+    workerData,
+    transferList: [port],
+  });
   thread.unref();
   // The read that waited for it has reported the failure.
   thread.on("error", () => {});

@@ -79,7 +79,8 @@ export async function planCommit(
   to: Destination,
 ): Promise<Pick<Commit, "key" | "stale" | "superseded">> {
   const { bucket, prefix } = to;
-  if (await sizeOf(bucket, prefix.slice(0, -1))) {
+  // A policy may allow only the keys below the prefix. Any other failure recurs in the listing.
+  if (await sizeOf(bucket, prefix.slice(0, -1)).catch(() => undefined)) {
     throw new MapReduceError("output-exists", `${to.url} is an object; choose another directory`);
   }
   // The files are listed last. They can change afterwards only if another run takes the next number.

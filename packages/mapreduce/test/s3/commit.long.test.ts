@@ -159,7 +159,8 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
       const place = await withOldResult();
       let count = 0;
       const failing: Link = async (request, send) => {
-        if (count++ !== at) return send();
+        // The check for an object at the output's own key tolerates a failure.
+        if (request.key === place || count++ !== at) return send();
         if (request.query?.["uploads"] === undefined) await send().catch(() => {});
         throw new S3Error("unavailable", "no response");
       };
@@ -183,7 +184,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
         runs.splice(
           integerBetween(random, 0, runs.length),
           0,
-          await heldAt(integerBetween(random, 4, 32), copy),
+          await heldAt(integerBetween(random, 5, 34), copy),
         );
         await visible(urlOf(place));
       }
@@ -223,7 +224,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
       for (let round = 0; round < 30; round++) {
         const place = before === "old" ? await withOldResult() : bucket.place();
         const reader = await heldAt(round % 15, () => read(urlOf(place) + part));
-        const writer = await heldAt(integerBetween(random, 8, 26), () =>
+        const writer = await heldAt(integerBetween(random, 10, 28), () =>
           copyToS3(resultOf("new"), urlOf(place), OVERWRITE),
         );
         if (round % 3 === 0) await writer.resume();
@@ -261,7 +262,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
     const place = await withOldResult();
     const url = urlOf(place);
     const crashed = await heldAt(
-      ({ method }) => method === "DELETE",
+      ({ method, key }) => method === "DELETE" && key.endsWith("_SUCCESS"),
       () => copyToS3(resultOf("lost"), url, OVERWRITE),
     );
     const chunks: Uint8Array[] = [];
@@ -354,6 +355,20 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
         message: expect.not.stringContaining("its-secret"),
       });
     }
+  });
+
+  it("needs permissions only below the prefix, and starts no commit that it may not finish", async () => {
+    const place = await withOldResult();
+    const copy = (isDenied: (request: Request) => boolean) =>
+      through(
+        (request, send) =>
+          isDenied(request) ? Promise.reject(new S3Error("refused", "denied")) : send(),
+        () => copyToS3(resultOf("new"), urlOf(place), OVERWRITE),
+      );
+    await expect(copy(({ method }) => method === "DELETE")).rejects.toThrow("denied");
+    expect(await visible(urlOf(place))).toBe("old");
+    await copy(({ key }) => key !== "" && !key.startsWith(`${place}/`));
+    expect(await visible(urlOf(place))).toBe("new");
   });
 
   it("keeps the result when the local directory is empty or incomplete", async () => {
