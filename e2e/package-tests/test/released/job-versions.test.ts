@@ -3,7 +3,7 @@ import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { copyToS3, type Split, textLines } from "@quorate/mapreduce";
+import { copyToS3, textLines } from "@quorate/mapreduce";
 import { clusterJob, type JobPlan } from "@quorate/mapreduce/cluster";
 import { s3Variables } from "@quorate/test-kit/seaweedfs";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -23,7 +23,7 @@ describe.each(releases("job-versions"))("MapReduce of $release", (recording) => 
     const countLines = async (): Promise<number> => {
       let lines = 0;
       for (const { split } of planIn(stored).splits) {
-        const batches = textLines(stored).read(split as Split, { maxRecordBytes: 100 });
+        const batches = textLines(stored).read(split, { maxRecordBytes: 100 });
         for await (const { count } of batches) lines += count;
       }
       return lines;

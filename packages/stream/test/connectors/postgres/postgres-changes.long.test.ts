@@ -658,6 +658,39 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       expect(() => open(7)).toThrow("did not store");
     });
 
+    it("holds no table while it waits for a series of migrations", async () => {
+      await pool.query(`CREATE TABLE u (LIKE t); ALTER TABLE u REPLICA IDENTITY FULL; ${insert(1)};
+        CREATE PUBLICATION s FOR TABLE t, u`);
+      const client = await pool.connect();
+      await client.query(`BEGIN; ${insert(2)}`);
+      let isRead = false;
+      const reading = open(undefined, { tables: ["t", "u"] })
+        .all()
+        .finally(() => (isRead = true));
+      const isWaiting = "SELECT count(*) > 0 FROM pg_locks WHERE NOT granted";
+      await eventually(isWaiting);
+      for (let step = 0; step < 3; step++) {
+        await client.query("COMMIT; BEGIN; SET LOCAL deadlock_timeout = 1; LOCK u");
+        await expect.poll(async () => isRead || (await value(isWaiting)), WAIT).toBe(true);
+        await client.query("LOCK t");
+      }
+      await client.query("COMMIT");
+      client.release();
+      expect(idsOf(await reading)).toEqual([1, 2]);
+    });
+
+    it("names a statement that its snapshot blocks", async () => {
+      await pool.query(insert(1, 100_000));
+      const reader = open();
+      await reader.some();
+      const migration = pool.query("ALTER TABLE t ADD note text");
+      await expect
+        .poll(() => warnings, WAIT)
+        .toEqual([expect.stringContaining("blocks the server")]);
+      await reader.all();
+      await migration;
+    });
+
     it("names the writer that slot creation waits for, and leaves no slot if stopped", async () => {
       const client = await pool.connect();
       await client.query(`BEGIN; ${insert(1)}`);
