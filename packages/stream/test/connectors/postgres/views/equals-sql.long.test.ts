@@ -4,18 +4,15 @@ import { type StartedServer, startPostgres } from "@quorate/servers";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { generateQueries, type Query } from "../../../../sim/views/queries.ts";
-import { COLUMNS, TABLES, Tables, type Write } from "../../../../sim/views/tables.ts";
+import { Tables, type Write } from "../../../../sim/views/tables.ts";
 import {
   Decimal,
   type PostgresViews,
   postgresViews,
 } from "../../../../src/connectors/postgres/index.ts";
 import { missing } from "../server.ts";
+import { differencesOf, outputOf, RESET, SEEDS, statementOf } from "./generated-sql.ts";
 
-const [FIRST = 0, LAST = FIRST] = (process.env["QUORATE_VIEWS_SEEDS"] ?? "1-6")
-  .split("-")
-  .map(Number);
-const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at);
 const QUERIES = 12;
 const TRANSACTIONS_PER_RUN = 8;
 
@@ -24,33 +21,14 @@ let pool: pg.Pool;
 
 /** Returns a query for the rows in which the new output differs from SQL. */
 async function keep(views: PostgresViews, table: string, query: Query): Promise<string> {
-  let { view, sql } = query;
-  const key = query.key ?? query.columns.map(({ name }) => name);
-  const parts = query.columns.map(
-    ({ name, family }) => `${name} ${family.replace("whole", "numeric")}`,
-  );
-  if (!query.key) {
-    view = view.groupBy(key, (group) => ({ copies: group.count() }));
-    sql = `SELECT *, count(*) FROM (${sql}) l GROUP BY ${key.join()}`;
-    parts.push("copies int");
-  }
-  if (key.length > 0) parts.push(`UNIQUE NULLS NOT DISTINCT (${key.join()})`);
-  await pool.query(`CREATE TABLE ${table} (${parts.join()})`);
+  const { view, sql, key, definition } = outputOf(query);
+  await pool.query(`CREATE TABLE ${table} (${definition})`);
   views.keep(table, view, { key });
-  return `(WITH expected AS (${sql}) SELECT $$${sql}$$ AS query, * FROM (
-    SELECT 'missing ' || d::text AS difference FROM (TABLE expected EXCEPT ALL TABLE ${table}) d UNION ALL
-    SELECT 'surplus ' || d::text FROM (TABLE ${table} EXCEPT ALL TABLE expected) d) d)`;
+  return differencesOf(table, sql);
 }
 
 async function commit(writes: readonly Write[]): Promise<void> {
-  const names = COLUMNS.map(({ name }) => name).join();
-  const statements = writes.map(({ table, id, before, after }) => {
-    if (!after) return `DELETE FROM ${table} WHERE id = ${id}`;
-    const values = after.map((text) => (text === null ? "NULL" : `$$${text}$$`)).join();
-    if (!before) return `INSERT INTO ${table} VALUES (${id}, ${values})`;
-    return `UPDATE ${table} SET (${names}) = (${values}) WHERE id = ${id}`;
-  });
-  await pool.query(statements.join(";"));
+  await pool.query(writes.map(statementOf).join(";"));
 }
 
 function decimalText(random: Random): string {
@@ -83,12 +61,7 @@ describe.skipIf(missing)(`views and PostgreSQL${missing}`, () => {
     async (seed) => {
       const random = seededRandom(seed);
       const tables = new Tables(random);
-      const columns = COLUMNS.map(({ name, type }) => `${name} ${type}`).join();
-      await pool.query("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
-      for (const table of TABLES) {
-        await pool.query(`CREATE TABLE ${table} (id int PRIMARY KEY, ${columns});
-        ALTER TABLE ${table} REPLICA IDENTITY FULL`);
-      }
+      await pool.query(RESET);
       // A rebuild would repair a wrong state before the comparison.
       const restart = { delayMs: () => undefined };
       const views = postgresViews(pool, { name: `seed_${seed}`, commitIntervalMs: 1, restart });
