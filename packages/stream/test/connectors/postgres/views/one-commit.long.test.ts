@@ -1,6 +1,7 @@
 // Each source transaction takes the next number, and records the results of the generated queries
 // under it. The output `shown` has that number and the run's, so any snapshot can be checked. A
 // concurrent reader does so, and so does a trigger at each commit that writes `shown`.
+import assert from "node:assert/strict";
 import { integerBetween, pick, type Random, seededRandom, shuffled } from "@quorate/runtime";
 import { type StartedServer, startPostgres } from "@quorate/servers";
 import pg from "pg";
@@ -56,7 +57,9 @@ function declareOutputs(views: PostgresViews, seed: number): readonly Output[] {
     copies.push(
       outputOf({ view, columns, key: ["id"], sql: `SELECT ${list.join()}, id FROM ${table}` }),
     );
-    return view.select(({ id: _, ...row }) => row);
+    return view.select((row) =>
+      Object.fromEntries(Object.entries(row).filter(([name]) => name !== "id")),
+    );
   });
   return [...copies, ...queries.map(outputOf)];
 }
@@ -129,9 +132,9 @@ class Deployment {
     return rows[0];
   }
 
-  async expectCurrent(): Promise<void> {
+  async assertCurrent(): Promise<void> {
     await this.#live.run.caughtUp();
-    expect(await this.read()).toEqual({ n: this.#n, run: this.#live.number, differences: null });
+    assert.deepEqual(await this.read(), { n: this.#n, run: this.#live.number, differences: null });
   }
 
   async transactions(): Promise<void> {
@@ -184,7 +187,8 @@ class Deployment {
     await this.#commit();
     await old.run.caughtUp();
     const paused = pausedAt && old.relay.holdStatementsAt(pausedAt);
-    await this.#commit();
+    // A late write of only the number would not fail on keys that the new run has changed.
+    await this.#commit(pick(this.#random, [[], this.#writes()]));
     await Promise.race([paused, old.run.done]);
     await this.#commit();
 
@@ -197,10 +201,10 @@ class Deployment {
     }
     next.relay.allowChanges(Infinity);
     this.#live = next;
-    await this.expectCurrent();
+    await this.assertCurrent();
     old.relay.resumeStatements();
     await this.#commit();
-    await expect(old.run.done).rejects.toMatchObject({ code: "fenced" });
+    await assert.rejects(old.run.done, { code: "fenced" });
   }
 
   async #start(): Promise<Instance> {
@@ -287,7 +291,7 @@ describe.skipIf(missing)(`a reader of generated views${missing}`, () => {
       const random = seededRandom(seed);
       const deployment = new Deployment(seed, random);
       await deployment.begin();
-      await deployment.expectCurrent();
+      await deployment.assertCurrent();
       const seen: Snapshot[] = [];
       const ended = new AbortController();
       const reading = (async () => {
@@ -296,7 +300,7 @@ describe.skipIf(missing)(`a reader of generated views${missing}`, () => {
       try {
         for (const step of generateSteps(random, deployment)) {
           await step();
-          await deployment.expectCurrent();
+          await deployment.assertCurrent();
         }
       } finally {
         ended.abort();
