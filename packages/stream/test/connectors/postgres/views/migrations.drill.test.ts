@@ -9,7 +9,7 @@ import { missing } from "../server.ts";
 
 const PRODUCTS = 20_000;
 /** Enough for a rebuild, but not for the old and the new row of every product. */
-const MAX_STATE_BYTES = 10_000_000;
+const MAX_STATE_BYTES = 7_000_000;
 /** Longer than `deadlock_timeout`, so whoever waits meanwhile has already looked for a deadlock. */
 const WORK_MS = 1_200;
 const WORK = `SELECT pg_sleep(${WORK_MS / 1_000})`;
