@@ -15,6 +15,13 @@ const WORK_MS = 1_200;
 const WORK = `SELECT pg_sleep(${WORK_MS / 1_000})`;
 /** A migration tool's pause, in which a rebuild gets as far as reading rows. */
 const PAUSE = "SELECT pg_sleep(1)";
+/** A pause that ends while a rebuild reads rows, whatever its backoff. Without views, it is empty. */
+const UNTIL_READING = `DO $$ BEGIN
+  WHILE EXISTS (TABLE pg_publication) AND clock_timestamp() < now() + '60 s' AND NOT EXISTS (
+    SELECT FROM pg_locks JOIN pg_replication_slots ON active_pid = pid
+    WHERE relation = 'products'::regclass AND granted)
+  LOOP PERFORM pg_sleep(0.1); END LOOP;
+END $$`;
 
 const partition = (at: number): string => `
   CREATE TABLE orders_${at} PARTITION OF orders FOR VALUES FROM (${at * 1e6}) TO (${(at + 1) * 1e6});
@@ -74,8 +81,10 @@ const RELEASES: Readonly<Record<string, readonly string[]>> = {
     PAUSE,
     "ALTER TABLE orders ADD note text",
   ],
-  "column type, then indexes": [
+  "column type, then a column and indexes": [
     "ALTER TABLE products ALTER price TYPE bigint USING price * 2",
+    UNTIL_READING,
+    "ALTER TABLE products ADD label text",
     PAUSE,
     "CREATE INDEX CONCURRENTLY ON products (price)",
     "CREATE INDEX CONCURRENTLY ON prices (price)",
@@ -136,7 +145,8 @@ async function release(hasViews: boolean) {
     for (const step of steps) {
       const startMs = performance.now() + (step.includes(WORK) ? WORK_MS : 0);
       await pool.query(step).catch((error: Error) => failures.push(`${step}: ${error.message}`));
-      if (step !== PAUSE) migration = Math.max(migration, Math.round(performance.now() - startMs));
+      if (step !== PAUSE && step !== UNTIL_READING)
+        migration = Math.max(migration, Math.round(performance.now() - startMs));
     }
     await caughtUp();
     // The application must have resumed, and its transactions that waited must have been counted.
