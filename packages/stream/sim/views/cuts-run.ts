@@ -8,6 +8,7 @@ import { Dataflow } from "../../src/connectors/postgres/views/core/dataflow.ts";
 import type { Row } from "../../src/connectors/postgres/views/core/rows.ts";
 import { type Cut, LiveState } from "../../src/connectors/postgres/views/live-state.ts";
 import { View } from "../../src/connectors/postgres/views/view.ts";
+import { checkIdleWork } from "./idle-work.ts";
 import { lineOf } from "./naive.ts";
 import { generateQueries, type Query } from "./queries.ts";
 import { COLUMNS, TABLES, Tables, type Write } from "./tables.ts";
@@ -18,6 +19,7 @@ export const CUT_COVERAGE = [
   "join",
   "leftJoin",
   "groupBy",
+  "collect",
   "duplicate rows",
   "cuts inside a batch",
   "cuts that wait for a commit",
@@ -73,6 +75,7 @@ export class CutsRun {
     await this.#commit(this.#tables.deleteAll());
     await this.#catchUp();
     assert.equal(this.#dataflow.size.bytes, emptyBytes, "deleted rows have left state behind");
+    checkIdleWork(this.#random);
   }
 
   async #commit(writes: readonly Write[]): Promise<void> {

@@ -7,6 +7,7 @@ export type AggregateName = "count" | "countDistinct" | "sum" | "avg" | "min" | 
 
 /** Equal values have the same text. */
 export function textOf(value: Value): string {
+  if (Array.isArray(value)) return `[${value.map((row) => `(${lineOf(row)})`).join()}]`;
   if (typeof value === "string") return JSON.stringify(value);
   return String(Number.isFinite(value) ? decimalOf(value) : value);
 }
@@ -36,7 +37,9 @@ export function aggregateOf(name: AggregateName, family: Family, all: readonly V
   return name === "sum" ? sum : sum.dividedBy(values.length);
 }
 
-function compare(family: Family, a: Value, b: Value): number {
+export function compare(family: Family, a: Value, b: Value): number {
+  if (family === "text") return Buffer.compare(Buffer.from(String(a)), Buffer.from(String(b)));
+  if (family === "bool") return Number(a) - Number(b);
   if (family === "whole" || family === "numeric") return decimalOf(a).compare(decimalOf(b));
   if (family === "float8")
     return Number(Number.isNaN(a)) - Number(Number.isNaN(b)) || Number(a) - Number(b) || 0;

@@ -3,7 +3,7 @@ import { integerBetween, pick, type Random, shuffled } from "@quorate/runtime";
 import type { Columns } from "../../src/connectors/postgres/views/columns.ts";
 import type { Row, Value } from "../../src/connectors/postgres/views/core/rows.ts";
 import type { View } from "../../src/connectors/postgres/views/view.ts";
-import { type AggregateName, aggregateOf, decimalOf, groupsOf, textOf } from "./naive.ts";
+import { type AggregateName, aggregateOf, compare, decimalOf, groupsOf, textOf } from "./naive.ts";
 import { COLUMNS, type Family, TABLES } from "./tables.ts";
 
 interface Column {
@@ -12,7 +12,7 @@ interface Column {
 }
 
 export interface Query {
-  readonly operator: "table" | "filter" | "select" | "join" | "leftJoin" | "groupBy";
+  readonly operator: "table" | "filter" | "select" | "join" | "leftJoin" | "groupBy" | "collect";
   readonly columns: readonly Column[];
   /** Set if these columns are known to identify a row. */
   readonly key?: readonly string[];
@@ -30,6 +30,8 @@ interface Expression {
 }
 
 const MAX_SCANS = 4;
+/** These come last, because a list cannot be a key of another query. */
+const COLLECTIONS = 2;
 
 /** Each query reads tables or earlier queries, so they are nested and share operators. */
 export function generateQueries(
@@ -53,7 +55,8 @@ export function generateQueries(
       queries.push(join(random, input, other));
     else queries.push(pick(random, [filter, select, groupBy, groupBy])(random, input));
   }
-  return queries.slice(TABLES.length);
+  const lists = Array.from({ length: COLLECTIONS }, () => collect(random, pick(random, queries)));
+  return [...queries.slice(TABLES.length), ...lists];
 }
 
 function filter(random: Random, input: Query): Query {
@@ -148,6 +151,86 @@ function groupBy(random: Random, input: Query): Query {
     ),
     sql: `SELECT ${list.join()} FROM (${input.sql}) l GROUP BY (${key.join()})`,
     evaluate: (tables) => groupsOf(input.evaluate(tables), key).map(summarize),
+  };
+}
+
+/** Orders by every collected column, because SQL leaves the order of ties open. */
+function collect(random: Random, input: Query): Query {
+  const keys = shuffled(random, input.columns).slice(0, pick(random, [0, 1, 1, 2]));
+  const key = keys.map(({ name }) => name);
+  const order = shuffled(random, input.columns)
+    .slice(0, integerBetween(random, 1, 5))
+    .map((column) => {
+      const direction = pick(random, ["", " asc", " desc"]);
+      const nulls = pick(random, ["", " nulls first", " nulls last"]);
+      const collation = column.family === "text" ? ' collate "C"' : "";
+      const sign = direction === " desc" ? -1 : 1;
+      const nullSign = nulls ? (nulls.endsWith("first") ? -1 : 1) : sign;
+      return { ...column, sign, nullSign, text: column.name + collation + direction + nulls };
+    });
+  const fields = order.slice(integerBetween(random, 0, order.length - 1));
+  const names: Partial<Record<Family, string>> = {
+    whole: "numeric",
+    bool: "boolean",
+    timestamptz: "timestamp",
+  };
+  const types = Object.fromEntries(
+    fields.map(({ name, family }) => [name, names[family] ?? family]),
+  );
+  const orderBy = order.map(({ text }) => text);
+  const pairs = fields.map(({ name, family }) =>
+    family === "timestamptz"
+      ? `'${name}', to_jsonb(${name} AT TIME ZONE 'UTC') #>> '{}' || CASE WHEN isfinite(${name}) THEN '+00:00' ELSE '' END`
+      : `'${name}', ${name}::${types[name]}`,
+  );
+  const byOrder = (a: Row, b: Row): number =>
+    order
+      .map(({ name, family, sign, nullSign }) =>
+        a[name] === null || b[name] === null
+          ? nullSign * (Number(a[name] === null) - Number(b[name] === null))
+          : sign * compare(family, a[name]!, b[name]!),
+      )
+      .find(Boolean) ?? 0;
+  const fieldOf = (row: Row, { name, family }: Column): Value =>
+    family === "timestamptz" && row[name] !== null
+      ? String(row[name]).replace(/ (.*)/, "T$1:00")
+      : row[name]!;
+  const keyOf = (row: Row): Row => Object.fromEntries(key.map((name) => [name, row[name]!]));
+  const listOf = (rows: readonly Row[]): Row[] =>
+    rows
+      .toSorted(byOrder)
+      .map((row) => Object.fromEntries(fields.map((field) => [field.name, fieldOf(row, field)])));
+  const lists: Query = {
+    operator: "collect",
+    columns: [...keys, { name: "list", family: "jsonb" }],
+    key,
+    scans: input.scans,
+    view: input.view.groupBy(key, (group) => ({
+      list: group.collect(types as {}, { orderBy: orderBy as never }),
+    })),
+    sql: `SELECT ${[...key, `jsonb_agg(jsonb_build_object(${pairs.join()}) ORDER BY ${orderBy.join()}) AS list`].join()}
+      FROM (${input.sql}) l GROUP BY (${key.join()})`,
+    evaluate: (tables) =>
+      groupsOf(input.evaluate(tables), key).map((rows) => ({
+        ...keyOf(rows[0]!),
+        list: rows.length > 0 ? listOf(rows) : null,
+      })),
+  };
+  if (key.length === 0 || random.next() < 0.5) return lists;
+  // As for orders without lines: a group whose key has a NULL finds no list.
+  const on = Object.fromEntries(key.map((name) => [name, name]));
+  const hasNull = (row: Row): boolean => key.some((name) => row[name] === null);
+  return {
+    ...lists,
+    view: (input.view.groupBy(key, () => ({})) as View<Row>).leftJoin(
+      lists.view,
+      on,
+      (left, right) => ({ ...left, list: right?.["list"] ?? [] }),
+    ),
+    sql: `SELECT ${key.join()}, coalesce(list, '[]') AS list FROM (SELECT DISTINCT ${key.join()} FROM (${input.sql}) l) l
+      LEFT JOIN (${lists.sql}) r USING (${key.join()})`,
+    evaluate: (tables) =>
+      lists.evaluate(tables).map((row) => (hasNull(row) ? { ...row, list: [] } : row)),
   };
 }
 

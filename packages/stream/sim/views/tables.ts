@@ -3,7 +3,15 @@ import { integerBetween, pick, type Random, shuffled } from "@quorate/runtime";
 import type { Columns } from "../../src/connectors/postgres/views/columns.ts";
 
 /** The SQL type that holds all values of a generated column. `whole` is an integer of any size. */
-export type Family = "whole" | "numeric" | "float8" | "text" | "bool" | "date" | "timestamptz";
+export type Family =
+  | "whole"
+  | "numeric"
+  | "float8"
+  | "text"
+  | "bool"
+  | "date"
+  | "timestamptz"
+  | "jsonb";
 
 interface InputColumn {
   readonly name: string;

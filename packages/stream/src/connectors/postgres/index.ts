@@ -13,6 +13,7 @@ export {
 } from "./changes/postgres-changes.ts";
 export type { TimeText } from "./views/columns.ts";
 export { Decimal } from "./views/core/decimal.ts";
+export { Opaque } from "./views/core/opaque.ts";
 export { type PostgresViews, postgresViews } from "./views/postgres-views.ts";
 export { testView, type ViewTest } from "./views/test-view.ts";
 export type { View } from "./views/view.ts";

@@ -1,5 +1,6 @@
 import type { ValueParser } from "../changes/row-parser.ts";
 import { Decimal } from "./core/decimal.ts";
+import { Opaque } from "./core/opaque.ts";
 
 /** A date or timestamp in UTC, such as `2030-01-31` or `2030-01-31 09:30:00.000001+00`. */
 export type TimeText = `${number}-${string}` | "infinity" | "-infinity";
@@ -13,6 +14,7 @@ interface Values {
   boolean: boolean;
   date: TimeText;
   timestamp: TimeText;
+  opaque: Opaque;
 }
 
 type Kind = keyof Values;
@@ -27,8 +29,8 @@ export type RowOf<C extends Columns> = {
 } & {};
 
 interface KindRule {
-  /** The names in `pg_type` whose equality agrees with that of the parsed values. */
-  readonly types: readonly string[];
+  /** The names in `pg_type` whose equality agrees with that of the parsed values. Unset for all. */
+  readonly types?: readonly string[];
   readonly parse: ValueParser;
 }
 
@@ -41,11 +43,13 @@ export const KINDS: Readonly<Record<Kind, KindRule>> = {
   boolean: { types: ["bool"], parse: (text) => text === "t" },
   date: { types: ["date"], parse: String },
   timestamp: { types: ["timestamp", "timestamptz"], parse: String },
+  opaque: { parse: (text) => new Opaque(text) },
 };
 
 /** Returns undefined if the kind cannot hold the type. */
 export function parserOf(declared: string, type: string): ValueParser | undefined {
   const { types, parse } = KINDS[declared.replace("?", "") as Kind];
+  if (!types) return parse;
   if (!types.includes(type)) return undefined;
   // SQL ignores the padding of char(n), and widens a real exactly before it compares it.
   if (type === "bpchar") return (text) => text.replace(/(?<! ) +$/, "");

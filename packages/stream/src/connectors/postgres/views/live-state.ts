@@ -72,9 +72,7 @@ export class LiveState {
     const emit = this.#dataflow.tables.get(change.table)!;
     if (change.op === "update") {
       if (isSameRow(change.before as Row, change.row as Row)) return;
-      // Adding first keeps the row's join key and group in place.
-      emit(change.row as Row, 1);
-      emit(change.before as Row, -1);
+      emit(change.row as Row, 1, change.before as Row);
     } else emit(change.row as Row, change.op === "insert" ? 1 : -1);
     this.hasChanged = true;
   }

@@ -54,7 +54,15 @@ export class View<R> {
     const passes = guarded("filter", test as RowFunction);
     return new View({
       inputs: [this.plan],
-      create: (emit) => ({ inputs: [(row, weight) => void (passes(row) && emit(row, weight))] }),
+      create: (emit) => ({
+        inputs: [
+          (row, weight, before) => {
+            const removed = before && passes(before) ? before : undefined;
+            if (passes(row)) emit(row, weight, removed);
+            else if (removed) emit(removed, -weight);
+          },
+        ],
+      }),
     });
   }
 
@@ -64,7 +72,9 @@ export class View<R> {
     const build = rowBuilder("select", select as RowFunction);
     return new View({
       inputs: [this.plan],
-      create: (emit) => ({ inputs: [(row, weight) => emit(build(row), weight)] }),
+      create: (emit) => ({
+        inputs: [(row, weight, before) => emit(build(row), weight, before && build(before))],
+      }),
     });
   }
 

@@ -60,6 +60,7 @@ export class ViewsAttempt {
     const dataflow = new Dataflow(
       settings.outputs.map(({ plan }) => plan),
       settings.maxStateBytes,
+      settings.outputs.map(({ table }) => table),
     );
     this.#state = new LiveState(dataflow);
     this.#schema = new SchemaWatch(settings);

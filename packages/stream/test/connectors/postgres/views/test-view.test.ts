@@ -1,13 +1,14 @@
 import pg from "pg";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, expectTypeOf, it, vi } from "vitest";
 import {
   Decimal,
+  Opaque,
   postgresViews,
   testView,
   type View,
 } from "../../../../src/connectors/postgres/index.ts";
 import { Dataflow } from "../../../../src/connectors/postgres/views/core/dataflow.ts";
-import type { Value } from "../../../../src/connectors/postgres/views/core/rows.ts";
+import { toJson, type Value } from "../../../../src/connectors/postgres/views/core/rows.ts";
 
 /** The values are untyped, as in a JavaScript program. The pool never connects. */
 function table(name: string): View<{ x: any }> {
@@ -135,6 +136,119 @@ describe("aggregates", () => {
   });
 });
 
+describe("collect", () => {
+  const views = postgresViews(new pg.Pool(), { name: "test" });
+  const lines = views.table("lines", { order: "int", at: "int?", sku: "text", busy: "int" });
+  const line = { order: 1, at: 1, sku: "a", busy: 0 };
+  const lists = lines.groupBy(["order"], (g) => ({
+    lines: g.collect({ sku: "text", at: "numeric" }, { orderBy: ["at desc"], maxRows: 3 }),
+  }));
+  const listOf = (type: string, orderBy: string[] = []): View<{ list: any }> =>
+    a.groupBy([], (g) => ({
+      list: g.collect({ x: type as never }, { orderBy: orderBy as never }),
+    }));
+
+  it("gives a later select typed rows, whose ties do not depend on their arrival", () => {
+    const rows = [line, { ...line, sku: "b" }, { ...line, at: null, sku: "c" }];
+    for (const arriving of [rows, rows.toReversed()]) {
+      const test = testView(lists.select((row) => ({ first: row.lines.slice(0, 2) })));
+      test.insert(lines, ...arriving);
+      expectTypeOf(test.rows()[0]!.first[0]!).toEqualTypeOf<{
+        readonly sku: string;
+        readonly at: number | null;
+      }>();
+      expect(test.rows()).toEqual([
+        {
+          first: [
+            { sku: "c", at: null },
+            { sku: "a", at: 1 },
+          ],
+        },
+      ]);
+    }
+  });
+
+  it("a new row changes only its group, and an update of another column none", () => {
+    const seen = vi.fn<(row: { order: number }) => boolean>(() => true);
+    const dataflow = new Dataflow([lists.filter(seen).plan], Infinity);
+    const emit = dataflow.tables.get("lines")!;
+    for (const order of [1, 2, 3]) emit({ ...line, order }, 1);
+    dataflow.take();
+    seen.mockClear();
+    emit({ ...line, order: 2 }, 1);
+    emit({ ...line, busy: 1 }, 1, line);
+    dataflow.take();
+    expect(seen.mock.calls.map(([{ order }]) => order)).toEqual([2, 2]);
+  });
+
+  it("maxRows limits a group at a commit, and the error names the group", () => {
+    const test = testView(lists);
+    test.insert(lines, line, line, line, line);
+    test.delete(lines, line);
+    expect(test.rows()[0]!.lines).toHaveLength(3);
+    test.insert(lines, line);
+    expect(() => test.rows()).toThrow(
+      error("record-failed", "group (order: 1), which exceed maxRows (3)"),
+    );
+  });
+
+  it.each<[string, Value, string]>([
+    ["numeric", 2n ** 53n + 1n, "9007199254740993"],
+    ["float8", NaN, '"NaN"'],
+    ["text", "2030-01-31 09:30:00", '"2030-01-31 09:30:00"'],
+    ["timestamp", "0044-03-15 09:30:00+00 BC", '"0044-03-15T09:30:00+00:00 BC"'],
+    ["jsonb", '{"n": 9007199254740993}', '{"n": 9007199254740993}'],
+    ["text", new Opaque("{1,2}"), '"{1,2}"'],
+  ])("a field of type %s has PostgreSQL's form in JSON (%#)", (type, value, json) => {
+    expect(toJson(rowsOf(listOf(type), [value])[0]!.list)).toBe(`[{"x":${json}}]`);
+  });
+
+  it.each<[string, View<any>, Value]>([
+    ['cannot collect x as "jsonb"', listOf("jsonb"), '1,"admin":true'],
+    ['cannot collect x as "numeric"', listOf("numeric"), 0.5],
+    [`'x collate "C"'`, listOf("text", ["x"]), "a"],
+    ["which is a list of rows", listOf("text").groupBy(["list"], () => ({})), "a"],
+  ])("a wrong list fails with: %s", (text, view, value) => {
+    expect(() => rowsOf(view, [value])).toThrow(error("record-failed", text));
+  });
+});
+
+describe("opaque values", () => {
+  const emails = ["Ann", "ann"].map((text) => new Opaque(text));
+
+  it("are copied through a join, counted, and read as text", () => {
+    expect(
+      rowsOf(
+        a.leftJoin(b, {}, (row) => row),
+        emails,
+      ),
+    ).toEqual(emails.map((x) => ({ x })));
+    expect(
+      rowsOf(
+        a.groupBy([], (g) => ({ n: g.count("x") })),
+        emails,
+      ),
+    ).toEqual([{ n: 2 }]);
+    const lowered = a.select(({ x }) => ({ x: x.text.toLowerCase() }));
+    expect(
+      rowsOf(
+        lowered.groupBy(["x"], () => ({})),
+        emails,
+      ),
+    ).toEqual([{ x: "ann" }]);
+  });
+
+  it.each<View<any>>([
+    inner,
+    counts,
+    range,
+    a.groupBy([], (g) => ({ n: g.countDistinct("x") })),
+    a.select(({ x }) => ({ x, y: 1 })).groupBy(["y", "x"], () => ({})),
+  ])("are rejected where equality matters (%#)", (view) => {
+    expect(() => rowsOf(view, emails)).toThrow(error("record-failed", "x.text.toLowerCase()"));
+  });
+});
+
 describe("rows", () => {
   it("an undeclared column does not matter, even if it appears after the insert", () => {
     const test = testView(a);
@@ -160,6 +274,23 @@ describe("rows", () => {
 });
 
 describe("errors", () => {
+  it("a failed function is named with its tables, outputs and row, but without the row's text", () => {
+    const failing = a
+      .leftJoin(b, { x: "x" }, ({ x }) => ({ text: `secret ${x}` }))
+      .filter(({ text }) => JSON.parse(text));
+    const plans = [failing.select((row) => row).plan, inner.plan];
+    const emit = new Dataflow(plans, Infinity, ["parsed", "unrelated"]).tables.get("a")!;
+    expect(() => emit({ x: 7 }, 1)).toThrow(
+      expect.objectContaining({
+        cause: expect.any(SyntaxError),
+        message:
+          "the function of filter failed: see the error's cause, which may quote the row. It " +
+          "received (text: text of length 8). Make it handle such a row, or correct the row. This " +
+          "view reads a, b and is needed for parsed. The last row from a was (x: 7)",
+      }),
+    );
+  });
+
   it.each<[string, View<any>, Value[], Value[]?]>([
     ["cannot add up x, which is 0.5", totals, [0.5]],
     ["convert it with Decimal.from", totals, [1e16]],

@@ -1,15 +1,24 @@
 import { MinHeap } from "@quorate/runtime/min-heap";
-import { describeValue } from "@quorate/runtime/options";
 import { Decimal } from "./decimal.ts";
-import { keyOfValue, negativeCount, TIME, type Value, viewError } from "./rows.ts";
+import {
+  comparable,
+  keyOfValue,
+  negativeCount,
+  outlineOf,
+  type Row,
+  TIME,
+  type Value,
+  viewError,
+} from "./rows.ts";
 import type { StateSize } from "./state-size.ts";
 
 type Present = NonNullable<Value>;
 
 /** The state of one aggregate in one group. It never receives NULL. */
 export interface Accumulator {
-  add(value: Present, weight: number): void;
-  result(): Value;
+  add(value: Present, weight: number, row: Row): void;
+  /** @param group Describes the group for an error. */
+  result(group: () => string): Value;
 }
 
 export class Count implements Accumulator {
@@ -40,10 +49,10 @@ export class Sum implements Accumulator {
     if (value instanceof Decimal) {
       this.#decimals = value.times(BigInt(weight)).plus(this.#decimals ?? 0n);
     } else if (typeof value === "bigint" || Number.isSafeInteger(value)) {
-      this.#integers += BigInt(value) * BigInt(weight);
+      this.#integers += BigInt(value as number) * BigInt(weight);
     } else {
       throw viewError(
-        `cannot add up ${this.#column}, which is ${describeValue(value)}. Only integers and ` +
+        `cannot add up ${this.#column}, which is ${outlineOf(value)}. Only integers and ` +
           "decimals have an exact sum, so convert it with Decimal.from in select",
       );
     }
@@ -68,15 +77,17 @@ interface Counted {
 
 export class DistinctCount implements Accumulator {
   readonly #values = new Map<unknown, Counted>();
+  readonly #column: string;
   readonly #size: StateSize;
 
-  constructor(size: StateSize) {
+  constructor(column: string, size: StateSize) {
+    this.#column = column;
     this.#size = size;
   }
 
   /** Returns the value's entry if it is new. */
   add(value: Present, weight: number): Counted | undefined {
-    const key = keyOfValue(value);
+    const key = keyOfValue(comparable(value, this.#column));
     const known = this.#values.get(key);
     const entry = known ?? { value, count: 0 };
     entry.count += weight;
@@ -104,8 +115,10 @@ export class Extreme implements Accumulator {
 
   constructor(kind: "min" | "max", column: string, size: StateSize) {
     this.#column = column;
-    this.#values = new DistinctCount(size);
-    this.#heap = new MinHeap(kind === "min" ? isLess : isGreater);
+    this.#values = new DistinctCount(column, size);
+    this.#heap = new MinHeap(
+      kind === "min" ? (a, b) => isLess(a.value, b.value) : (a, b) => isLess(b.value, a.value),
+    );
   }
 
   add(value: Present, weight: number): void {
@@ -127,7 +140,7 @@ export class Extreme implements Accumulator {
 }
 
 /** In PostgreSQL, NaN is greater than every number. */
-function isLess({ value: a }: Counted, { value: b }: Counted): boolean {
+export function isLess(a: Present, b: Present): boolean {
   if (a instanceof Decimal || b instanceof Decimal)
     return Decimal.from(a as Decimal).compare(b as Decimal) < 0;
   const years = typeof a === "string" ? yearOf(a) - yearOf(b as string) : 0;
@@ -138,8 +151,4 @@ function isLess({ value: a }: Counted, { value: b }: Counted): boolean {
 /** NaN for the two infinities, whose text sorts before and after all digits. */
 function yearOf(time: string): number {
   return Number.parseInt(time, 10) * (time.endsWith("BC") ? -1 : 1);
-}
-
-function isGreater(a: Counted, b: Counted): boolean {
-  return isLess(b, a);
 }

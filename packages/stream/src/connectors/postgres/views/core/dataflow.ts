@@ -1,6 +1,6 @@
 import { StreamError } from "../../../../stream-error.ts";
 import { addToBag, type Bag } from "./bag.ts";
-import type { Emit, Row } from "./rows.ts";
+import { type Emit, isSameRow, outlineOfRow, type Row, viewError } from "./rows.ts";
 import { StateSize } from "./state-size.ts";
 
 /** The definition of a view: an input table, or an operator on other views. */
@@ -18,29 +18,48 @@ export interface Operator {
   flush?(): void;
 }
 
+interface Consumer {
+  readonly plan: Plan;
+  readonly emit: Emit;
+}
+
 /** The state of some views. It turns changes of tables into changes of the views, without I/O. */
 export class Dataflow {
   readonly size: StateSize;
   /** The tables that the views depend on, by name. */
   readonly tables: Map<string, Emit> = new Map();
-  readonly #consumers = new Map<Plan, Emit[]>();
+  readonly #outputs: readonly Plan[];
+  readonly #names: readonly string[];
+  readonly #consumers = new Map<Plan, Consumer[]>();
   /** Each follows the operators that it reads. */
-  readonly #operators: Operator[] = [];
+  readonly #operators: { readonly plan: Plan; readonly operator: Operator }[] = [];
+  #explained: StreamError | undefined;
   #changes: readonly Bag[];
 
-  constructor(outputs: readonly Plan[], maxBytes: number) {
+  /** @param names The table of each output, for errors. */
+  constructor(outputs: readonly Plan[], maxBytes: number, names: readonly string[] = []) {
+    this.#outputs = outputs;
+    this.#names = names;
     this.size = new StateSize(maxBytes);
     this.#changes = outputs.map(() => new Map());
     for (const [at, plan] of outputs.entries()) {
-      this.#consumersOf(plan).push((row, weight) => {
+      const emit: Emit = (row, weight, before) => {
         addToBag(this.#changes[at]!, row, weight, this.size);
-      });
+        if (before) addToBag(this.#changes[at]!, before, -weight, this.size);
+      };
+      this.#consumersOf(plan).push({ plan, emit });
     }
   }
 
   /** Returns the net changes of each output since the last call. */
   take(): readonly Bag[] {
-    for (const operator of this.#operators) operator.flush?.();
+    for (const { plan, operator } of this.#operators) {
+      try {
+        operator.flush?.();
+      } catch (error) {
+        throw this.#explain(error, plan);
+      }
+    }
     const changes = this.#changes;
     this.#changes = changes.map(() => new Map());
     for (const bag of changes) for (const [id, { row }] of bag) this.size.removeRow(id, row);
@@ -48,13 +67,24 @@ export class Dataflow {
   }
 
   /** Creates the plan's operator on first use, so views share what they have in common. */
-  #consumersOf(plan: Plan): Emit[] {
+  #consumersOf(plan: Plan): Consumer[] {
     const known = this.#consumers.get(plan);
     if (known) return known;
-    const consumers: Emit[] = [];
+    const consumers: Consumer[] = [];
     this.#consumers.set(plan, consumers);
-    const emit = (row: Row, weight: number): void => {
-      for (const consumer of consumers) consumer(row, weight);
+    const emit: Emit = (row, weight, before) => {
+      if (before && isSameRow(row, before)) return;
+      for (const consumer of consumers) {
+        try {
+          consumer.emit(row, weight, before);
+        } catch (error) {
+          throw this.#explain(
+            error,
+            consumer.plan,
+            "table" in plan ? [plan.table, row] : undefined,
+          );
+        }
+      }
     };
     if ("table" in plan) {
       if (this.tables.has(plan.table)) {
@@ -65,9 +95,30 @@ export class Dataflow {
     } else {
       const operator = plan.create(emit, this.size);
       for (const [at, input] of plan.inputs.entries())
-        this.#consumersOf(input).push(operator.inputs[at]!);
-      this.#operators.push(operator);
+        this.#consumersOf(input).push({ plan, emit: operator.inputs[at]! });
+      this.#operators.push({ plan, operator });
     }
     return consumers;
   }
+
+  /** An error passes each operator from the one that failed back to the changed table. */
+  #explain(error: unknown, failed: Plan, change?: readonly [table: string, row: Row]): unknown {
+    if (!(error instanceof StreamError) || error.code !== "record-failed") return error;
+    let { message } = error;
+    if (error !== this.#explained) {
+      const tables = [...sourcesOf(failed)].flatMap((plan) => ("table" in plan ? plan.table : []));
+      const outputs = this.#names.filter((_, at) => sourcesOf(this.#outputs[at]!).has(failed));
+      message += `. This view reads ${tables.join(", ")}`;
+      if (outputs.length > 0) message += ` and is needed for ${outputs.join(", ")}`;
+    }
+    if (change) message += `. The last row from ${change[0]} was ${outlineOfRow(change[1])}`;
+    return (this.#explained = viewError(message, error.cause));
+  }
+}
+
+/** Returns the plan and all that it depends on. */
+function sourcesOf(plan: Plan): ReadonlySet<Plan> {
+  const plans = new Set([plan]);
+  for (const each of plans) if ("inputs" in each) for (const input of each.inputs) plans.add(input);
+  return plans;
 }

@@ -2,9 +2,10 @@ import type { Accumulator } from "./accumulators.ts";
 import type { Operator } from "./dataflow.ts";
 import {
   type Emit,
-  isSameRow,
+  isSameValue,
   keyOf,
   negativeCount,
+  outlineOfRow,
   type Row,
   type Value,
   valueAt,
@@ -15,6 +16,8 @@ export interface AggregateDefinition {
   readonly name: string;
   /** Unset for `count(*)`. */
   readonly column: string | undefined;
+  /** Further columns that the accumulator reads from the row. */
+  readonly reads?: readonly string[];
   readonly create: (size: StateSize) => Accumulator;
 }
 
@@ -29,7 +32,15 @@ interface Group {
 
 /** Emits each changed group once per flush. Without grouping columns, there is always one row. */
 export class Grouping implements Operator {
-  readonly inputs: readonly Emit[] = [(row, weight) => this.#add(row, weight)];
+  readonly inputs: readonly Emit[] = [
+    (row, weight, before) => {
+      if (before && this.#reads.every((column) => isSameValue(row[column]!, before[column]!)))
+        return;
+      this.#add(row, weight);
+      if (before) this.#add(before, -weight);
+    },
+  ];
+  readonly #reads: readonly string[];
   readonly #columns: readonly string[];
   readonly #aggregates: readonly AggregateDefinition[];
   readonly #emit: Emit;
@@ -45,6 +56,7 @@ export class Grouping implements Operator {
   ) {
     this.#columns = columns;
     this.#aggregates = aggregates;
+    this.#reads = [...columns, ...aggregates.flatMap(({ column, reads }) => column ?? reads ?? [])];
     this.#emit = emit;
     this.#size = size;
     if (columns.length === 0) this.#changed.add(this.#groupOf({}));
@@ -53,10 +65,8 @@ export class Grouping implements Operator {
   flush(): void {
     for (const group of this.#changed) {
       const row = group.rows > 0 || this.#columns.length === 0 ? this.#resultOf(group) : undefined;
-      if (row && group.isEmitted && isSameRow(row, group.row)) continue;
-      // Adding first spares a left join from emitting its rows as unmatched in between.
-      if (row) this.#emit(row, 1);
-      if (group.isEmitted) this.#emit(group.row, -1);
+      if (row) this.#emit(row, 1, group.isEmitted ? group.row : undefined);
+      else if (group.isEmitted) this.#emit(group.row, -1);
       if (row) {
         group.row = row;
         group.isEmitted = true;
@@ -76,7 +86,7 @@ export class Grouping implements Operator {
     let at = 0;
     for (const { column } of this.#aggregates) {
       const value = column === undefined ? true : valueAt(row, column);
-      if (value !== null) group.accumulators[at]!.add(value, weight);
+      if (value !== null) group.accumulators[at]!.add(value, weight, row);
       at++;
     }
   }
@@ -100,7 +110,7 @@ export class Grouping implements Operator {
   #resultOf({ row, accumulators }: Group): Row {
     const result: Record<string, Value> = { ...row };
     for (const [at, { name }] of this.#aggregates.entries())
-      result[name] = accumulators[at]!.result();
+      result[name] = accumulators[at]!.result(() => outlineOfRow(row, this.#columns));
     return result;
   }
 }

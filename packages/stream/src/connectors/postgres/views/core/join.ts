@@ -11,6 +11,8 @@ export interface JoinDefinition {
   readonly build: RowFunction<Row>;
 }
 
+type Add = (this: Join, row: Row, weight: number, emit: Emit) => void;
+
 interface Side {
   readonly columns: readonly string[];
   readonly rows: Map<unknown, Bag>;
@@ -23,8 +25,8 @@ interface Side {
  */
 export class Join implements Operator {
   readonly inputs: readonly Emit[] = [
-    (row, weight) => this.#addLeft(row, weight),
-    (row, weight) => this.#addRight(row, weight),
+    (row, weight, before) => this.#change(this.#addLeft, row, weight, before),
+    (row, weight, before) => this.#change(this.#addRight, row, weight, before),
   ];
   readonly #definition: JoinDefinition;
   readonly #emit: Emit;
@@ -40,25 +42,40 @@ export class Join implements Operator {
     this.#right = { columns: Object.values(definition.on), rows: new Map() };
   }
 
-  #addLeft(row: Row, weight: number): void {
+  /** Emits the n-th added and the n-th removed row as one update, since they share a partner. */
+  #change(add: Add, row: Row, weight: number, before: Row | undefined): void {
+    const mayReplace = before || (add === this.#addRight && this.#definition.keepsUnmatched);
+    if (!mayReplace) return add.call(this, row, weight, this.#emit);
+    const added: [Row, number][] = [];
+    const removed: [Row, number][] = [];
+    const hold: Emit = (pair, copies) => void (copies > 0 ? added : removed).push([pair, copies]);
+    // Adding first keeps the row's key in place.
+    add.call(this, row, weight, hold);
+    if (before) add.call(this, before, -weight, hold);
+    let next = 0;
+    for (const [pair, copies] of added)
+      this.#emit(pair, copies, removed[next]?.[1] === -copies ? removed[next++]![0] : undefined);
+    for (; next < removed.length; next++) this.#emit(...removed[next]!);
+  }
+
+  #addLeft(row: Row, weight: number, emit: Emit): void {
     const { build, keepsUnmatched } = this.#definition;
     const key = joinKeyOf(row, this.#left);
     if (key !== undefined) this.#store(this.#left, key, row, weight);
     const matches = this.#right.rows.get(key);
     if (matches) {
-      for (const right of matches.values())
-        this.#emit(build(row, right.row), weight * right.weight);
-    } else if (keepsUnmatched) this.#emit(build(row), weight);
+      for (const right of matches.values()) emit(build(row, right.row), weight * right.weight);
+    } else if (keepsUnmatched) emit(build(row), weight);
   }
 
-  #addRight(row: Row, weight: number): void {
+  #addRight(row: Row, weight: number, emit: Emit): void {
     const { build, keepsUnmatched } = this.#definition;
     const key = joinKeyOf(row, this.#right);
     if (key === undefined) return;
     const addedKeys = this.#store(this.#right, key, row, weight);
     for (const left of this.#left.rows.get(key)?.values() ?? []) {
-      this.#emit(build(left.row, row), left.weight * weight);
-      if (keepsUnmatched && addedKeys !== 0) this.#emit(build(left.row), -addedKeys * left.weight);
+      emit(build(left.row, row), left.weight * weight);
+      if (keepsUnmatched && addedKeys !== 0) emit(build(left.row), -addedKeys * left.weight);
     }
   }
 

@@ -1,8 +1,9 @@
 // Calls the functions that define a view, and checks what they return.
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import { describeKind, messageOf } from "@quorate/runtime/options";
 import { isPromiseLike } from "../../../../async/is-promise-like.ts";
 import { Decimal } from "./decimal.ts";
-import { type Row, type Value, viewError } from "./rows.ts";
+import { JsonText, Opaque } from "./opaque.ts";
+import { hasText, isList, outlineOfRow, type Row, type Value, viewError } from "./rows.ts";
 
 /** V8 copies a shorter substring. */
 const MIN_SLICE_LENGTH = 13;
@@ -15,7 +16,15 @@ export function guarded(operator: string, call: RowFunction): RowFunction {
     try {
       result = call(row, other);
     } catch (cause) {
-      throw viewError(`the function of ${operator} failed: ${messageOf(cause)}`, cause);
+      const rows = other ? [row, other] : [row];
+      const reason = rows.some((each) => Object.values(each).some(hasText))
+        ? "see the error's cause, which may quote the row"
+        : messageOf(cause);
+      throw viewError(
+        `the function of ${operator} failed: ${reason}. It received ` +
+          `${rows.map((each) => outlineOfRow(each)).join(" and ")}. Make it handle such a row, or correct the row`,
+        cause,
+      );
     }
     if (isPromiseLike(result)) throw viewError(`the function of ${operator} must not be async`);
     return result;
@@ -31,7 +40,7 @@ export function rowBuilder(operator: string, build: RowFunction): RowFunction<Ro
   let columns: readonly string[] | undefined;
   return (left, right) => {
     const row = call(left, right) as Partial<Row>;
-    if (typeof row !== "object" || !row) fail(`an object, not ${describeValue(row)}`);
+    if (typeof row !== "object" || !row) fail(`an object, not ${describeKind(row)}`);
     columns ??= Object.keys(row);
     let count = 0;
     let isRegular = true;
@@ -39,7 +48,7 @@ export function rowBuilder(operator: string, build: RowFunction): RowFunction<Ro
       const value = row[column];
       if (!isValue(value))
         fail(
-          `text, a number, a Decimal, a boolean or null as ${column}, not ${describeValue(value)}`,
+          `text, a number, a Decimal, a boolean, a list of collected rows or null as ${column}, not ${describeKind(value)}`,
         );
       if (column !== columns[count++] || value === undefined) isRegular = false;
       if (mayBeSlice(value) && value !== left[column] && value !== right?.[column])
@@ -63,7 +72,17 @@ function detached(value: Value): Value {
   return mayBeSlice(value) ? ` ${value}`.slice(1) : value;
 }
 
+/** An opaque value that `collect` has not checked need not be JSON. */
+function isListedRow(row: Row): boolean {
+  if (!row || Object.getPrototypeOf(row) !== Object.prototype) return false;
+  return Object.values(row).every((value) =>
+    value instanceof Opaque ? value instanceof JsonText : value !== undefined && isValue(value),
+  );
+}
+
 function isValue(value: unknown): boolean {
-  if (typeof value === "object") return value === null || value instanceof Decimal;
+  if (isList(value)) return value.every(isListedRow);
+  if (typeof value === "object")
+    return value === null || value instanceof Decimal || value instanceof Opaque;
   return typeof value !== "function" && typeof value !== "symbol";
 }

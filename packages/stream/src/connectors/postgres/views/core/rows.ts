@@ -1,12 +1,20 @@
 // The rows of a view, and when SQL takes two of their values to be equal.
+import { hash } from "node:crypto";
 import { StreamError } from "../../../../stream-error.ts";
 import { Decimal } from "./decimal.ts";
+import { Opaque } from "./opaque.ts";
 
-export type Value = string | number | bigint | boolean | Decimal | null;
-export type Row = Readonly<Record<string, Value>>;
+export type Value = string | number | bigint | boolean | Decimal | Opaque | readonly Row[] | null;
+export type Row = { readonly [column: string]: Value };
 
-/** Adds `weight` copies of a row, or removes them if it is negative. */
-export type Emit = (row: Row, weight: number) => void;
+/**
+ * Adds `weight` copies of a row, or removes them if it is negative. With `before`, they replace as
+ * many copies of that row. An update stays one change, so it ends where its two rows become equal.
+ */
+export type Emit = (row: Row, weight: number, before?: Row) => void;
+
+/** As long as a UUID. The start of a digest would reveal too much of a shorter text. */
+const MIN_DIGESTED_LENGTH = 36;
 
 /** A date or timestamp as PostgreSQL prints it in UTC. Within a year, the text sorts by time. */
 export const TIME: RegExp = /^(?:\d{4,}-\d\d-\d\d( [\d:.]+)?(\+00)?(?: BC)?|-?infinity)$/;
@@ -15,6 +23,16 @@ export function valueAt(row: Row, column: string): Value {
   const value = row[column];
   if (value !== undefined) return value;
   throw viewError(`a view has no column ${column}, only ${Object.keys(row).join(", ")}`);
+}
+
+/** Rejects a value whose equality in SQL is not known. */
+export function comparable(value: Value, column: string): Value {
+  if (typeof value !== "object" || value === null || value instanceof Decimal) return value;
+  const remedy =
+    value instanceof Opaque
+      ? `opaque. Convert it in select, as with ${column}.text, or ${column}.text.toLowerCase() for citext`
+      : "a list of rows. Use another column";
+  throw viewError(`cannot join, group, order or identify rows by ${column}, which is ${remedy}`);
 }
 
 /** Returns a key for a `Map`. Equal numbers of different types have the same one. */
@@ -28,8 +46,8 @@ export function keyOfValue(value: Value): unknown {
 }
 
 export function keyOf(row: Row, columns: readonly string[]): unknown {
-  if (columns.length === 1) return keyOfValue(valueAt(row, columns[0]!));
-  return columns.map((column) => encode(valueAt(row, column))).join();
+  if (columns.length === 1) return keyOfValue(comparable(valueAt(row, columns[0]!), columns[0]!));
+  return columns.map((column) => encode(comparable(valueAt(row, column), column))).join();
 }
 
 /** Identifies a row by its values. All rows of a view have their columns in the same order. */
@@ -41,13 +59,49 @@ export function idOf(row: Row): string {
 }
 
 export function isSameRow(left: Row, right: Row): boolean {
-  for (const column in left) {
-    const a = left[column];
-    const b = right[column];
-    if (a !== b && !(a instanceof Decimal && b instanceof Decimal && a.compare(b) === 0))
-      return false;
-  }
+  for (const column in left) if (!isSameValue(left[column]!, right[column]!)) return false;
   return true;
+}
+
+export function isSameValue(a: Value, b: Value): boolean {
+  if (a === b) return true;
+  if (typeof a !== "object" || typeof b !== "object") return Object.is(a, b);
+  return encode(a) === encode(b);
+}
+
+export function isList(value: unknown): value is readonly Row[] {
+  return Array.isArray(value);
+}
+
+/** As `to_jsonb` gives it. In a list, an opaque value is the text of a JSON column. */
+export function toJson(value: Value): string {
+  if (isList(value)) {
+    const field = ([name, each]: [string, Value]): string => `${toJson(name)}:${toJson(each)}`;
+    return `[${value.map((row) => `{${Object.entries(row).map(field).join()}}`).join()}]`;
+  }
+  if (typeof value === "number" && !Number.isFinite(value)) return `"${value}"`;
+  if (typeof value !== "string") return String(value);
+  // `slice` can leave half of a surrogate pair, which becomes U+FFFD, as in a query's parameter.
+  return JSON.stringify(value.replace(/\p{Surrogate}/gu, "\uFFFD"));
+}
+
+export function hasText(value: Value): boolean {
+  return typeof value === "string" || value instanceof Opaque || isList(value);
+}
+
+/** Helps to find a value, and reveals no text. */
+export function outlineOf(value: Value): string {
+  if (!hasText(value)) return String(value);
+  if (isList(value)) return `${value.length} rows`;
+  const text = String(value);
+  const length = Array.from(text).length;
+  const digest =
+    length < MIN_DIGESTED_LENGTH ? "" : ` whose md5 starts with ${hash("md5", text).slice(0, 4)}`;
+  return `text of length ${length}${digest}`;
+}
+
+export function outlineOfRow(row: Row, columns: readonly string[] = Object.keys(row)): string {
+  return `(${columns.map((column) => `${column}: ${outlineOf(row[column]!)}`).join(", ")})`;
 }
 
 /** False for a number that is printed with an exponent, or is beyond the safe integers. */
@@ -58,6 +112,8 @@ function isPlain(value: number): boolean {
 
 function encode(value: Value): string {
   if (typeof value === "string") return `${value.length}:${value}`;
+  if (value instanceof Opaque) return `~${encode(value.text)}`;
+  if (isList(value)) return toJson(value);
   return String(typeof value === "number" ? keyOfValue(value) : value);
 }
 

@@ -4,7 +4,16 @@
 import { StreamError } from "../../../../stream-error.ts";
 import { quoteName, quoteText, type Session } from "../../changes/session.ts";
 import type { Bag } from "../core/bag.ts";
-import { keyOf, negativeCount, type Row, type Value, valueAt } from "../core/rows.ts";
+import {
+  comparable,
+  isList,
+  keyOf,
+  negativeCount,
+  type Row,
+  toJson,
+  type Value,
+  valueAt,
+} from "../core/rows.ts";
 import { columnOf, type OutputTable } from "./output-checks.ts";
 import { setupError } from "./setup-error.ts";
 
@@ -22,7 +31,10 @@ interface Change {
 export async function replaceRows(sql: Session, table: OutputTable, bag: Bag): Promise<void> {
   const [first] = bag.values();
   if (!first) return void (await sql.command(`DELETE FROM ${table.sqlName}`));
-  for (const { weight } of bag.values()) if (weight < 0) throw negativeCount();
+  for (const { row, weight } of bag.values()) {
+    if (weight < 0) throw negativeCount();
+    for (const name of table.key) comparable(valueAt(row, name), name);
+  }
   const { names, keys, definition, update, insert, differs } = clausesOf(table, first.row);
   await sql.command(`CREATE TABLE ${STAGED} (${definition})`);
   for (const source of sourcesOf(bag.values(), names, definition))
@@ -125,9 +137,8 @@ function clausesOf(table: OutputTable, row: Row): Clauses {
   };
 }
 
-/** `slice` can leave half of a surrogate pair, which becomes U+FFFD, as in a query's parameter. */
 function jsonOf(value: Value): string {
-  return JSON.stringify(String(value).replace(/\p{Surrogate}/gu, "\uFFFD"));
+  return toJson(isList(value) ? toJson(value) : String(value));
 }
 
 function all(conditions: readonly string[]): string {
