@@ -1,13 +1,13 @@
-// SQL's equality and aggregates, computed from all rows. Only `Decimal` is shared with the views.
+// SQL's equality and aggregates, computed from all rows. Only the types of values are shared with the views.
 import { Decimal } from "../../src/connectors/postgres/views/core/decimal.ts";
-import type { Row, Value } from "../../src/connectors/postgres/views/core/rows.ts";
+import { isList, type Row, type Value } from "../../src/connectors/postgres/views/core/rows.ts";
 import { COLUMNS, type Family } from "./tables.ts";
 
 export type AggregateName = "count" | "countDistinct" | "sum" | "avg" | "min" | "max";
 
 /** Equal values have the same text. */
 export function textOf(value: Value): string {
-  if (Array.isArray(value)) return `[${value.map((row) => `(${lineOf(row)})`).join()}]`;
+  if (isList(value)) return `[${value.map((row) => `(${lineOf(row)})`).join()}]`;
   if (typeof value === "string") return JSON.stringify(value);
   return String(Number.isFinite(value) ? decimalOf(value) : value);
 }
@@ -17,7 +17,7 @@ export function lineOf(row: Row, columns: readonly string[] = Object.keys(row)):
 }
 
 export function decimalOf(value: Value): Decimal {
-  return Decimal.from(String(value));
+  return Decimal.from(String(value as Decimal));
 }
 
 export function groupsOf(rows: readonly Row[], columns: readonly string[]): (readonly Row[])[] {
@@ -38,11 +38,11 @@ export function aggregateOf(name: AggregateName, family: Family, all: readonly V
 }
 
 export function compare(family: Family, a: Value, b: Value): number {
-  if (family === "text") return Buffer.compare(Buffer.from(String(a)), Buffer.from(String(b)));
+  if (family === "text") return Buffer.compare(Buffer.from(a as string), Buffer.from(b as string));
   if (family === "bool") return Number(a) - Number(b);
   if (family === "whole" || family === "numeric") return decimalOf(a).compare(decimalOf(b));
   if (family === "float8")
     return Number(Number.isNaN(a)) - Number(Number.isNaN(b)) || Number(a) - Number(b) || 0;
   const { values } = COLUMNS.find((column) => column.family === family)!;
-  return values.indexOf(String(a)) - values.indexOf(String(b));
+  return values.indexOf(a as string) - values.indexOf(b as string);
 }

@@ -193,7 +193,7 @@ function collect(random: Random, input: Query): Query {
       .find(Boolean) ?? 0;
   const fieldOf = (row: Row, { name, family }: Column): Value =>
     family === "timestamptz" && row[name] !== null
-      ? String(row[name]).replace(/ (.*)/, "T$1:00")
+      ? (row[name] as string).replace(/ (.*)/, "T$1:00")
       : row[name]!;
   const keyOf = (row: Row): Row => Object.fromEntries(key.map((name) => [name, row[name]!]));
   const listOf = (rows: readonly Row[]): Row[] =>

@@ -103,7 +103,7 @@ function on(column: string, create: Unnamed["create"]): Unnamed {
   return { column, create };
 }
 
-function collect(types: Readonly<Record<string, string>>, options: unknown): Unnamed {
+function collect(types: Readonly<Record<string, string>>, options: never): Unnamed {
   validate.argument("the fields of collect", types, is.object('types such as { id: "numeric" }'));
   const fields = Object.entries(types);
   for (const [column, type] of fields)

@@ -11,8 +11,6 @@ export interface JoinDefinition {
   readonly build: RowFunction<Row>;
 }
 
-type Add = (this: Join, row: Row, weight: number, emit: Emit) => void;
-
 interface Side {
   readonly columns: readonly string[];
   readonly rows: Map<unknown, Bag>;
@@ -25,8 +23,8 @@ interface Side {
  */
 export class Join implements Operator {
   readonly inputs: readonly Emit[] = [
-    (row, weight, before) => this.#change(this.#addLeft, row, weight, before),
-    (row, weight, before) => this.#change(this.#addRight, row, weight, before),
+    (row, weight, before) => this.#change(this.#left, row, weight, before),
+    (row, weight, before) => this.#change(this.#right, row, weight, before),
   ];
   readonly #definition: JoinDefinition;
   readonly #emit: Emit;
@@ -43,19 +41,24 @@ export class Join implements Operator {
   }
 
   /** Emits the n-th added and the n-th removed row as one update, since they share a partner. */
-  #change(add: Add, row: Row, weight: number, before: Row | undefined): void {
-    const mayReplace = before || (add === this.#addRight && this.#definition.keepsUnmatched);
-    if (!mayReplace) return add.call(this, row, weight, this.#emit);
+  #change(side: Side, row: Row, weight: number, before: Row | undefined): void {
+    const mayReplace = before || (side === this.#right && this.#definition.keepsUnmatched);
+    if (!mayReplace) return this.#add(side, row, weight, this.#emit);
     const added: [Row, number][] = [];
     const removed: [Row, number][] = [];
     const hold: Emit = (pair, copies) => void (copies > 0 ? added : removed).push([pair, copies]);
     // Adding first keeps the row's key in place.
-    add.call(this, row, weight, hold);
-    if (before) add.call(this, before, -weight, hold);
+    this.#add(side, row, weight, hold);
+    if (before) this.#add(side, before, -weight, hold);
     let next = 0;
     for (const [pair, copies] of added)
       this.#emit(pair, copies, removed[next]?.[1] === -copies ? removed[next++]![0] : undefined);
     for (; next < removed.length; next++) this.#emit(...removed[next]!);
+  }
+
+  #add(side: Side, row: Row, weight: number, emit: Emit): void {
+    if (side === this.#left) this.#addLeft(row, weight, emit);
+    else this.#addRight(row, weight, emit);
   }
 
   #addLeft(row: Row, weight: number, emit: Emit): void {

@@ -91,8 +91,8 @@ export function hasText(value: Value): boolean {
 
 /** Helps to find a value, and reveals no text. */
 export function outlineOf(value: Value): string {
-  if (!hasText(value)) return String(value);
   if (isList(value)) return `${value.length} rows`;
+  if (!hasText(value)) return String(value);
   const text = String(value);
   const length = Array.from(text).length;
   const digest =
