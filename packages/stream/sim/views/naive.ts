@@ -17,7 +17,7 @@ export function lineOf(row: Row, columns: readonly string[] = Object.keys(row)):
 }
 
 export function decimalOf(value: Value): Decimal {
-  return Decimal.from(String(value as Decimal));
+  return Decimal.from(value as Decimal);
 }
 
 export function groupsOf(rows: readonly Row[], columns: readonly string[]): (readonly Row[])[] {
