@@ -34,8 +34,7 @@ interface Group {
 export class Grouping implements Operator {
   readonly inputs: readonly Emit[] = [
     (row, weight, before) => {
-      if (before && this.#reads.every((column) => isSameValue(row[column]!, before[column]!)))
-        return;
+      if (before && this.#readsSame(row, before)) return;
       this.#add(row, weight);
       if (before) this.#add(before, -weight);
     },
@@ -76,6 +75,11 @@ export class Grouping implements Operator {
       }
     }
     this.#changed.clear();
+  }
+
+  #readsSame(row: Row, before: Row): boolean {
+    for (const column of this.#reads) if (!isSameValue(row[column]!, before[column]!)) return false;
+    return true;
   }
 
   #add(row: Row, weight: number): void {

@@ -23,7 +23,10 @@ interface Side {
  */
 export class Join implements Operator {
   readonly inputs: readonly Emit[] = [
-    (row, weight, before) => this.#change(this.#left, row, weight, before),
+    (row, weight, before) =>
+      before && joinKeyOf(row, this.#left) !== joinKeyOf(before, this.#left)
+        ? this.#change(this.#left, row, weight, before)
+        : this.#addLeft(row, weight, this.#emit, before),
     (row, weight, before) => this.#change(this.#right, row, weight, before),
   ];
   readonly #definition: JoinDefinition;
@@ -42,8 +45,8 @@ export class Join implements Operator {
 
   /** Emits the n-th added and the n-th removed row as one update, since they share a partner. */
   #change(side: Side, row: Row, weight: number, before: Row | undefined): void {
-    const mayReplace = before || (side === this.#right && this.#definition.keepsUnmatched);
-    if (!mayReplace) return this.#add(side, row, weight, this.#emit);
+    if (!before && !this.#definition.keepsUnmatched)
+      return this.#add(side, row, weight, this.#emit);
     const added: [Row, number][] = [];
     const removed: [Row, number][] = [];
     const hold: Emit = (pair, copies) => void (copies > 0 ? added : removed).push([pair, copies]);
@@ -61,14 +64,17 @@ export class Join implements Operator {
     else this.#addRight(row, weight, emit);
   }
 
-  #addLeft(row: Row, weight: number, emit: Emit): void {
+  /** `before` must have the same key. */
+  #addLeft(row: Row, weight: number, emit: Emit, before?: Row): void {
     const { build, keepsUnmatched } = this.#definition;
     const key = joinKeyOf(row, this.#left);
     if (key !== undefined) this.#store(this.#left, key, row, weight);
+    if (key !== undefined && before) this.#store(this.#left, key, before, -weight);
     const matches = this.#right.rows.get(key);
     if (matches) {
-      for (const right of matches.values()) emit(build(row, right.row), weight * right.weight);
-    } else if (keepsUnmatched) emit(build(row), weight);
+      for (const right of matches.values())
+        emit(build(row, right.row), weight * right.weight, before && build(before, right.row));
+    } else if (keepsUnmatched) emit(build(row), weight, before && build(before));
   }
 
   #addRight(row: Row, weight: number, emit: Emit): void {

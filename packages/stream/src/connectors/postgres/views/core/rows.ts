@@ -112,9 +112,9 @@ function isPlain(value: number): boolean {
 
 function encode(value: Value): string {
   if (typeof value === "string") return `${value.length}:${value}`;
+  if (typeof value === "number") return String(keyOfValue(value));
   if (value instanceof Opaque) return `~${encode(value.text)}`;
-  if (isList(value)) return toJson(value);
-  return String(typeof value === "number" ? keyOfValue(value) : value);
+  return isList(value) ? toJson(value) : String(value);
 }
 
 /** An error in the definition of a view, which a rebuild would only repeat. */
