@@ -11,6 +11,7 @@ export class HeldRelay {
   readonly #heldStatements: { to: Socket; bytes: Buffer }[] = [];
   readonly #heldChanges: { to: Socket; bytes: Buffer }[] = [];
   #trap: { text: string; resolve: () => void } | undefined;
+  #replyTrap: { text: string; resolve: () => void } | undefined;
   #allowedBytes = Infinity;
 
   static async start(target: number): Promise<HeldRelay> {
@@ -24,6 +25,11 @@ export class HeldRelay {
   /** Resolves once a statement contains `text`. It and all later ones wait for `resumeStatements`. */
   holdStatementsAt(text: string): Promise<void> {
     return new Promise((resolve) => (this.#trap = { text, resolve }));
+  }
+
+  /** Resolves once the reply to a statement with `text` is waiting for `resumeStatements`. */
+  holdReplyTo(text: string): Promise<void> {
+    return new Promise((resolve) => (this.#replyTrap = { text, resolve }));
   }
 
   resumeStatements(): void {
@@ -44,17 +50,26 @@ export class HeldRelay {
   #forward(client: Socket, port: number): void {
     const server = connect({ host: "127.0.0.1", port, noDelay: true });
     let isReplication: boolean | undefined;
+    let onReply: (() => void) | undefined;
     this.#sockets.push(client, server);
     client.on("error", () => {}).on("close", () => server.destroy());
     server.on("error", () => {}).on("close", () => client.end());
     client.on("data", (bytes: Buffer) => {
       isReplication ??= bytes.includes("replication\0");
+      if (this.#replyTrap && bytes.includes(this.#replyTrap.text)) {
+        onReply = this.#replyTrap.resolve;
+        this.#replyTrap = undefined;
+      }
       if (isReplication) server.write(bytes);
       else this.#sendStatement(server, bytes);
     });
     server.on("data", (bytes: Buffer) => {
       if (isReplication) this.#sendChanges(client, bytes);
-      else client.write(bytes);
+      else if (onReply || this.#heldStatements.some(({ to }) => to === client)) {
+        this.#heldStatements.push({ to: client, bytes });
+        onReply?.();
+        onReply = undefined;
+      } else client.write(bytes);
     });
   }
 

@@ -28,6 +28,7 @@ const QUERIES = 5;
 /** Updating `ballast` sends at least this much, which is several replication batches. */
 const BALLAST_BYTES = 600_000;
 const BEGIN = "READ COMMITTED";
+const POLL = "statement_timestamp()";
 /** Statements at which a run is paused, before and after it has locked the status row. */
 const UNLOCKED = [BEGIN, "SET lsn"];
 const LOCKED = ["MERGE INTO", "COMMIT\0"];
@@ -154,6 +155,33 @@ class Deployment {
     relay.allowChanges(Infinity);
   }
 
+  /** The stream lags by one commit, which happens just before or after the server answers a poll. */
+  async lag(isAnswered: boolean): Promise<void> {
+    const { relay, run } = this.#live;
+    const { changes } = run.metrics();
+    const held = isAnswered ? relay.holdReplyTo(POLL) : relay.holdStatementsAt(POLL);
+    if (isAnswered) void run.caughtUp();
+    else await this.#commit([]);
+    await held;
+    if (!isAnswered) await expect.poll(() => run.metrics().changes).toBeGreaterThan(changes);
+    await this.#settle(relay);
+    relay.allowChanges(0);
+    await this.#commit();
+    const { rows } = await pool.query("SELECT now()::text AS time");
+    let isCaughtUp = false;
+    void run.caughtUp().then(() => (isCaughtUp = true));
+    relay.resumeStatements();
+    await this.#settle(relay);
+    const fresh = await pool.query("SELECT FROM quorate_stream_views WHERE as_of >= $1", [
+      rows[0].time,
+    ]);
+    assert.deepEqual(
+      { isCaughtUp, isFresh: fresh.rowCount === 1 },
+      { isCaughtUp: false, isFresh: false },
+    );
+    relay.allowChanges(Infinity);
+  }
+
   /** While no run is active, one column changes to and from NULL, or anything changes. */
   async restart(changesOnlyNulls: boolean): Promise<void> {
     await this.#live.run.stop();
@@ -265,6 +293,7 @@ function generateSteps(random: Random, deployment: Deployment): readonly (() => 
     ...[false, true].flatMap((variant) => [
       () => deployment.longTransaction(variant),
       () => deployment.restart(variant),
+      () => deployment.lag(variant),
     ]),
     () => deployment.takeover(pick(random, UNLOCKED), successor()),
     () => deployment.takeover(pick(random, LOCKED), successor()),
@@ -286,7 +315,7 @@ describe.skipIf(missing)(`a reader of generated views${missing}`, () => {
   });
 
   it.each(SEEDS)(
-    "sees one source commit, and never an earlier commit or run, through long transactions, restarts and takeovers (seed %i)",
+    "sees one source commit, and never an earlier commit or run, through lag, long transactions, restarts and takeovers (seed %i)",
     async (seed) => {
       const random = seededRandom(seed);
       const deployment = new Deployment(seed, random);

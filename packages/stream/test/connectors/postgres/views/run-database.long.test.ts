@@ -242,6 +242,12 @@ const CHANGES: [string, string, boolean][] = [
     "CREATE TABLE p PARTITION OF t DEFAULT; INSERT INTO t TABLE u; DROP TABLE p",
     true,
   ],
+  [
+    "a partition that is changed while it is detached",
+    `ALTER TABLE t DETACH PARTITION high; UPDATE high SET v = 0;
+      ALTER TABLE t ATTACH PARTITION high FOR VALUES FROM (10) TO (20)`,
+    true,
+  ],
   ["a detached partition", "ALTER TABLE t DETACH PARTITION high", true],
   ["a renamed enum value", "ALTER TYPE color RENAME VALUE 'red' TO 'pink'", true],
   [
