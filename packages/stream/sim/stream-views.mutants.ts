@@ -58,8 +58,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a left join loses a row with its last match",
       file: `${VIEWS}/core/join.ts`,
-      original: "addedKeys !== 0",
-      planted: "addedKeys > 0",
+      original: "addedKeys === 0",
+      planted: "addedKeys <= 0",
     },
     {
       bug: "an empty group keeps its row",

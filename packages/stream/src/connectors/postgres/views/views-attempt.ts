@@ -28,7 +28,7 @@ import type { ViewsProgress } from "./views-progress.ts";
 const POLL_MS = 1_000;
 const WARN_AT_RETAINED_BYTES = 2 ** 30;
 const SLICE_RECORDS = 8;
-const YIELD_MS = 50;
+const YIELD_MS = 20;
 const BEGIN = `BEGIN ISOLATION LEVEL READ COMMITTED; SET CONSTRAINTS ALL DEFERRED; SELECT ${DURABLE_COMMIT}`;
 
 /** The end of the WAL, and the calls of `caughtUp` that were made before it was read. */
@@ -51,8 +51,17 @@ export class ViewsAttempt {
   readonly #ended = new AbortController();
   #outputs: readonly OutputTable[] = [];
   #reader: ChangesReader | undefined;
+  #givesWay: boolean;
+  #yieldedAtMs = -Infinity;
 
-  constructor(settings: ViewsSettings, status: StatusRow, progress: ViewsProgress) {
+  /** @param rebuildGivesWay Whether the work up to the first commit gives way. Later work always does. */
+  constructor(
+    settings: ViewsSettings,
+    status: StatusRow,
+    progress: ViewsProgress,
+    rebuildGivesWay: boolean,
+  ) {
+    this.#givesWay = rebuildGivesWay;
     this.#settings = settings;
     this.#status = status;
     this.#progress = progress;
@@ -122,10 +131,9 @@ export class ViewsAttempt {
     }
   }
 
-  /** One change can affect many joined rows, and heartbeats must be sent meanwhile. */
+  /** Yields regularly, so that heartbeats and the check for blocked statements continue meanwhile. */
   async #apply({ records, committed }: ChangesBatch): Promise<void> {
     const { clock } = this.#settings;
-    let yieldedAtMs = clock.now();
     for (let at = 0; at <= records.length && !this.#ended.signal.aborted; at += SLICE_RECORDS) {
       const count = (committed?.records ?? -1) - at;
       this.#state.add({
@@ -134,9 +142,9 @@ export class ViewsAttempt {
         committed:
           count >= 0 && count < SLICE_RECORDS ? { ...committed!, records: count } : undefined,
       });
-      if (clock.now() - yieldedAtMs < YIELD_MS) continue;
+      if (clock.now() - this.#yieldedAtMs < YIELD_MS) continue;
       await setImmediate();
-      yieldedAtMs = clock.now();
+      this.#yieldedAtMs = clock.now();
     }
   }
 
@@ -144,6 +152,7 @@ export class ViewsAttempt {
     const { clock, commitIntervalMs, heartbeatMs } = this.#settings;
     const { signal } = this.#ended;
     let probe = await this.#takeOver();
+    this.#givesWay = true;
     let { timeMs } = probe;
     let polledAtMs = -Infinity;
     let committedAtMs = clock.now();
@@ -215,6 +224,7 @@ export class ViewsAttempt {
   }
 
   #givingWay<T>(work: Promise<T>, pid = (): string | undefined => this.#sql.pid): Promise<T> {
+    if (!this.#givesWay) return work;
     const holder: LockHolder = {
       pid,
       signal: this.#ended.signal,

@@ -36,6 +36,13 @@ export interface PostgresViewsOptions {
    * @default 60000
    */
   readonly timeoutMs?: number;
+  /**
+   * Longest time for which rebuilds give way to the application's locks, in ms. The next one then
+   * blocks them until it has finished.
+   *
+   * @default 300000
+   */
+  readonly maxGiveWayMs?: number;
   /** The delay before each rebuild. @default exponentialDelay() */
   readonly restart?: RestartStrategy;
 }
@@ -71,6 +78,7 @@ const RULES: OptionRules<PostgresViewsOptions> = {
   heartbeatMs: is.positiveNumber,
   maxStateBytes: is.number({ min: 1, max: Infinity }),
   timeoutMs: TIMEOUT,
+  maxGiveWayMs: is.number({ min: 0, max: Infinity }),
   restart: is.object("a restart strategy such as exponentialDelay()", ["delayMs"]),
 };
 
@@ -89,6 +97,7 @@ export function checkViewsOptions(options: PostgresViewsOptions): Required<Postg
     heartbeatMs: 10_000,
     maxStateBytes: Math.floor(Math.max(heapBytes - YOUNG_GENERATION_BYTES, heapBytes / 4) / 2),
     timeoutMs: 60_000,
+    maxGiveWayMs: 300_000,
     restart: exponentialDelay(),
     ...checked,
   };

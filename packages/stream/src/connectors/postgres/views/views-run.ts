@@ -71,13 +71,19 @@ export class ViewsRun implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    const { name, clock, restart } = this.#settings;
+    const { name, clock, restart, maxGiveWayMs } = this.#settings;
     const { signal } = this.#stopped;
     const progress = this.#progress;
     const status = new StatusRow(this.#settings);
+    let givesWayUntilMs = maxGiveWayMs > 0 ? Infinity : -Infinity;
     for (let failures = 0, concessions = 0; !signal.aborted;) {
       const startedAtMs = clock.now();
-      this.#attempt = new ViewsAttempt(this.#settings, status, progress);
+      this.#attempt = new ViewsAttempt(
+        this.#settings,
+        status,
+        progress,
+        startedAtMs < givesWayUntilMs,
+      );
       const error = withRemedy(await this.#attempt.run());
       const { gaveWayTo } = this.#attempt;
       // Being live for as long as the rebuild took resets the backoff.
@@ -85,6 +91,8 @@ export class ViewsRun implements AsyncDisposable {
       if (clock.now() - liveSinceMs >= liveSinceMs - startedAtMs) failures = concessions = 0;
       this.#attempt = progress.liveSinceMs = progress.size = undefined;
       if (signal.aborted) return;
+      if (liveSinceMs < Infinity && maxGiveWayMs > 0) givesWayUntilMs = Infinity;
+      if (gaveWayTo) givesWayUntilMs = Math.min(givesWayUntilMs, clock.now() + maxGiveWayMs);
       // A rebuild holds less than a bulk update does, and sees no row that was corrected since.
       const isOfViews = error.code === "record-failed" || error.code === "state-failed";
       if (isOfViews ? liveSinceMs === Infinity : isPermanent(error, progress.commits > 0))
@@ -98,7 +106,9 @@ export class ViewsRun implements AsyncDisposable {
         throw isOfViews ? error : new StreamError("restarts-exhausted", message, { cause: error });
       }
       progress.rebuilds++;
-      const reason = gaveWayTo ? `they gave way to the server process ${gaveWayTo}` : error.message;
+      let reason = gaveWayTo ? `they gave way to the server process ${gaveWayTo}` : error.message;
+      if (gaveWayTo && clock.now() + delayMs >= givesWayUntilMs)
+        reason += `. After maxGiveWayMs (${maxGiveWayMs}), this rebuild will block such statements`;
       const message = `the views "${name}" are not updated until they are rebuilt: ${reason}`;
       emitWarning("QUORATE_VIEWS_REBUILD", message, { views: name, delayMs });
       await pause(clock, delayMs, [signal]);

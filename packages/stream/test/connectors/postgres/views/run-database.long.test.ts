@@ -218,6 +218,12 @@ const CHANGES: [string, string, boolean][] = [
     true,
   ],
   [
+    "a filled partition whose columns are altered after it is attached",
+    `CREATE TABLE p (LIKE t); ${full("p")} INSERT INTO p TABLE u; ALTER TABLE t ATTACH PARTITION p DEFAULT;
+      GRANT SELECT (id, k, v) ON p TO PUBLIC`,
+    true,
+  ],
+  [
     "a new partition that is truncated",
     `CREATE TABLE p PARTITION OF t DEFAULT; ${full("p")} INSERT INTO t TABLE u; COMMIT; TRUNCATE p`,
     true,
@@ -372,7 +378,7 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
 
     it.for([
       ["reads", "WHERE true", "ALTER TABLE t ADD note text"],
-      ["reads", "WHERE true", "CREATE INDEX CONCURRENTLY ON u (v)"],
+      ["reads", "WHERE true", "CREATE INDEX CONCURRENTLY ON low (v)"],
       ["rebuilds an output", "ANALYZE pg_temp", "ALTER TABLE sums ADD note text"],
       ["updates an output", "s.weight = -1", "ALTER TABLE sums ADD note text"],
     ] as const)(
@@ -388,6 +394,37 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
         expect(warnings).toEqual([expect.stringContaining("gave way to the server process")]);
       },
     );
+
+    it("does not give way to an index build on another table", async () => {
+      const relay = await startRelay(() => server.port);
+      relay.hangAt = "WHERE true";
+      start(sums, { timeoutMs: 700 }, relay.port);
+      await expect.poll(() => relay.hangAt, WAIT).toBeUndefined();
+      const index = sql("CREATE INDEX CONCURRENTLY ON u (v)");
+      await expect.poll(() => warnings, WAIT).toEqual([expect.stringContaining("did not respond")]);
+      await sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'");
+      await index;
+    });
+
+    it("finishes a rebuild after maxGiveWayMs, although a lock interrupts every one", async () => {
+      const relay = await startRelay(() => server.port);
+      relay.hangAt = "WHERE true";
+      const run = start(sums, { maxGiveWayMs: 1, timeoutMs: 1_500 }, relay.port);
+      await expect.poll(() => relay.hangAt, WAIT).toBeUndefined();
+      relay.hangAt = "WHERE true";
+      await sql("BEGIN; LOCK t; COMMIT");
+      await expect.poll(() => relay.hangAt, WAIT).toBeUndefined();
+      const locking = sql("BEGIN; LOCK t; COMMIT");
+      await expect
+        .poll(() => warnings.slice(0, 2), WAIT)
+        .toEqual([
+          expect.stringContaining("will block"),
+          expect.stringContaining("did not respond"),
+        ]);
+      await sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'");
+      await locking;
+      await expectCurrent(run);
+    });
 
     it("is the one that ends a deadlock over rows of its output", async () => {
       const run = await live(sums, { restart: noRestart });

@@ -23,10 +23,7 @@ interface Side {
  */
 export class Join implements Operator {
   readonly inputs: readonly Emit[] = [
-    (row, weight, before) =>
-      before && joinKeyOf(row, this.#left) !== joinKeyOf(before, this.#left)
-        ? this.#change(this.#left, row, weight, before)
-        : this.#addLeft(row, weight, this.#emit, before),
+    (row, weight, before) => this.#change(this.#left, row, weight, before),
     (row, weight, before) => this.#change(this.#right, row, weight, before),
   ];
   readonly #definition: JoinDefinition;
@@ -43,28 +40,34 @@ export class Join implements Operator {
     this.#right = { columns: Object.values(definition.on), rows: new Map() };
   }
 
-  /** Emits the n-th added and the n-th removed row as one update, since they share a partner. */
   #change(side: Side, row: Row, weight: number, before: Row | undefined): void {
-    if (!before && !this.#definition.keepsUnmatched)
-      return this.#add(side, row, weight, this.#emit);
+    if (before && joinKeyOf(row, side) !== joinKeyOf(before, side))
+      this.#move(side, row, weight, before);
+    else this.#add(side, row, weight, this.#emit, before);
+  }
+
+  /** Emits the n-th added and the n-th removed pair as one update, since they may be equal. */
+  #move(side: Side, row: Row, weight: number, before: Row): void {
     const added: [Row, number][] = [];
     const removed: [Row, number][] = [];
-    const hold: Emit = (pair, copies) => void (copies > 0 ? added : removed).push([pair, copies]);
-    // Adding first keeps the row's key in place.
+    const hold: Emit = (pair, copies, old) => {
+      if (old) this.#emit(pair, copies, old);
+      else (copies > 0 ? added : removed).push([pair, copies]);
+    };
     this.#add(side, row, weight, hold);
-    if (before) this.#add(side, before, -weight, hold);
+    this.#add(side, before, -weight, hold);
     let next = 0;
     for (const [pair, copies] of added)
       this.#emit(pair, copies, removed[next]?.[1] === -copies ? removed[next++]![0] : undefined);
     for (; next < removed.length; next++) this.#emit(...removed[next]!);
   }
 
-  #add(side: Side, row: Row, weight: number, emit: Emit): void {
-    if (side === this.#left) this.#addLeft(row, weight, emit);
-    else this.#addRight(row, weight, emit);
+  /** `before` must have the same key. */
+  #add(side: Side, row: Row, weight: number, emit: Emit, before?: Row): void {
+    if (side === this.#left) this.#addLeft(row, weight, emit, before);
+    else this.#addRight(row, weight, emit, before);
   }
 
-  /** `before` must have the same key. */
   #addLeft(row: Row, weight: number, emit: Emit, before?: Row): void {
     const { build, keepsUnmatched } = this.#definition;
     const key = joinKeyOf(row, this.#left);
@@ -77,14 +80,22 @@ export class Join implements Operator {
     } else if (keepsUnmatched) emit(build(row), weight, before && build(before));
   }
 
-  #addRight(row: Row, weight: number, emit: Emit): void {
+  #addRight(row: Row, weight: number, emit: Emit, before?: Row): void {
     const { build, keepsUnmatched } = this.#definition;
     const key = joinKeyOf(row, this.#right);
     if (key === undefined) return;
     const addedKeys = this.#store(this.#right, key, row, weight);
+    if (before) this.#store(this.#right, key, before, -weight);
     for (const left of this.#left.rows.get(key)?.values() ?? []) {
-      emit(build(left.row, row), left.weight * weight);
-      if (keepsUnmatched && addedKeys !== 0) emit(build(left.row), -addedKeys * left.weight);
+      const pair = build(left.row, row);
+      if (!keepsUnmatched || addedKeys === 0) {
+        emit(pair, left.weight * weight, before && build(left.row, before));
+        continue;
+      }
+      // One copy of the pair replaces the unmatched row, or is replaced by it.
+      if (addedKeys > 0) emit(pair, left.weight, build(left.row));
+      else emit(build(left.row), left.weight, pair);
+      if (weight !== addedKeys) emit(pair, left.weight * (weight - addedKeys));
     }
   }
 

@@ -33,13 +33,15 @@ export async function givingWay<T>(
   };
   const watch = async (observer: Session): Promise<void> => {
     await observer.connect();
+    // Only the role that has logged in may terminate its processes.
+    await observer.command("SET ROLE NONE");
     do {
       const pid = holder.pid();
       const blocked = pid === undefined ? undefined : await blockedProcess(observer, pid);
       if (blocked === undefined || done.signal.aborted) continue;
       holder.onBlocking(blocked);
       // A process that waits for a lock would not notice a closed socket.
-      await observer.command(`SELECT pg_terminate_backend(${pid})`);
+      await observer.command(`SELECT pg_terminate_backend(${pid})`).catch(() => {});
       holder.onTerminated();
     } while (await isWorking());
   };

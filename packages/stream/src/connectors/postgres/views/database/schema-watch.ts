@@ -74,21 +74,21 @@ function factsQuery({ tables, outputs, publication }: ViewsSettings): string {
       SELECT *, to_regclass(name)::oid AS root
       FROM json_to_recordset(${quoteText(JSON.stringify(watched))})
         given (name text, columns name[], nullable name[])),
-    parts (name, is_input, relid, linked_by, linked_at) AS (
-      SELECT name, columns IS NOT NULL, inhrelid, i.xmin::text, i.cmin::text
+    parts (name, is_input, relid, linked_by) AS (
+      SELECT name, columns IS NOT NULL, inhrelid, i.xmin::text
         FROM watched JOIN pg_inherits i ON inhparent = root
-      UNION ALL SELECT name, is_input, inhrelid, i.xmin::text, i.cmin::text
+      UNION ALL SELECT name, is_input, inhrelid, i.xmin::text
         FROM parts JOIN pg_inherits i ON inhparent = relid),
     attributes AS (
       SELECT name, columns IS NOT NULL AS is_input, attname = ANY(nullable) AS is_nullable,
         attnum, attname, atttypid, atttypmod, attcollation, attnotnull
       FROM watched JOIN pg_attribute ON attrelid = root
       WHERE attnum > 0 AND NOT attisdropped AND (columns IS NULL OR attname = ANY(columns))),
-    types (name, is_element, type) AS (
-      SELECT name, false, atttypid FROM attributes
-      UNION SELECT name, is_element OR typtype <> 'd', greatest(typbasetype, typelem)
+    types (name, is_input, is_element, type) AS (
+      SELECT name, is_input, false, atttypid FROM attributes
+      UNION SELECT name, is_input, is_element OR typtype <> 'd', greatest(typbasetype, typelem)
         FROM types JOIN pg_type t ON t.oid = type WHERE greatest(typbasetype, typelem) > 0),
-    facts (name, fact, "isHarmless") AS (
+    facts (name, fact, "isHarmless") AS NOT MATERIALIZED (
       SELECT name, concat_ws('/', 'table', c.oid, relnamespace, relfilenode, (${MEMBERSHIP}
           WHERE pubname = ${quoteText(publication)})), false
         FROM watched LEFT JOIN pg_class c ON c.oid = root
@@ -101,7 +101,7 @@ function factsQuery({ tables, outputs, publication }: ViewsSettings): string {
               attnotnull OR is_nullable) END), NOT is_input
         FROM attributes
       UNION ALL SELECT name, unnest(ARRAY[enumlabel::text, concat_ws('/', 'label', e.oid, enumlabel)]),
-          NOT is_element
+          NOT (is_input AND is_element)
         FROM types JOIN pg_enum e ON enumtypid = type)
     SELECT digest, (SELECT json_agg(facts) FROM facts) AS facts
     FROM (SELECT md5(string_agg(name || fact, ',' ORDER BY name, fact COLLATE "C")) AS digest FROM facts) whole
@@ -115,11 +115,12 @@ const MEMBERSHIP = `SELECT (p.xmin,
 
 /**
  * Whether all rows of the partition `c` have had a replication message. `PARTITION OF` creates it
- * and its link in one transaction, whereas `ATTACH` writes its columns and the link in one command.
- * A truncation or rewrite gives it a file whose number is not its OID.
+ * and its link in one transaction. So can `ATTACH`, but that updates every column, which then no
+ * longer dates from the command that created the row type. A truncation or rewrite gives the
+ * partition a file whose number is not its OID.
  */
 const IS_BORN_EMPTY = `relispartition AND relpersistence = 'p'
   AND (relkind = 'p' OR relfilenode = c.oid AND (relreplident = 'f' OR NOT is_input))
-  AND EXISTS (SELECT FROM pg_type t WHERE t.oid = reltype AND t.xmin::text = linked_by)
-  AND NOT EXISTS (SELECT FROM pg_attribute a
-    WHERE attrelid = c.oid AND a.xmin::text = linked_by AND a.cmin::text = linked_at)`;
+  AND EXISTS (SELECT FROM pg_type t JOIN pg_attribute a ON a.xmin = t.xmin AND a.cmin = t.cmin
+    WHERE t.oid = reltype AND t.xmin::text = linked_by
+      AND attrelid = c.oid AND attnum > 0 AND NOT attisdropped)`;
