@@ -11,6 +11,7 @@ type Build = (row: Row | undefined) => Row;
 
 const busy = new View<Row>({ table: "busy", columns: ["k", "v", "busy"] });
 const calm = new View<Row>({ table: "calm", columns: ["k"] });
+const numbers = new View<Row>({ table: "numbers", columns: ["n"] });
 const keep: Build = (row) => ({
   k: row?.["k"] ?? null,
   v: row?.["v"] ?? null,
@@ -41,6 +42,12 @@ export function checkIdleWork(random: Random): void {
       .reduce((view, step, at) => STEPS[step]!(view, at < steps.length - 1 ? keep : drop), busy)
       .filter(() => Boolean(called.add(steps.join(", "))));
   });
+  // The busy column can also be a join's key, which moves a row to an equal partner.
+  for (const view of [
+    busy.join(numbers, { busy: "n" }, drop),
+    numbers.join(busy, { n: "busy" }, (_, row) => drop(row)),
+  ])
+    views.push(view.filter(() => Boolean(called.add("a moved row"))));
   const dataflow = new Dataflow(
     [busy, ...views].map(({ plan }) => plan),
     Infinity,
@@ -57,6 +64,7 @@ export function checkIdleWork(random: Random): void {
     dataflow.tables.get("busy")!(row, 1);
     dataflow.tables.get("calm")?.({ k: integerBetween(random, 1, 3) }, 1);
   }
+  for (let n = 0; n <= rows.length; n++) dataflow.tables.get("numbers")!({ n }, 1);
   dataflow.take();
   called.clear();
   for (const [at, before] of rows.entries()) {

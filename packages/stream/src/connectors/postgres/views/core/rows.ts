@@ -124,7 +124,7 @@ export function viewError(message: string, cause?: unknown): StreamError {
 
 export function negativeCount(): StreamError {
   const message =
-    "a row was removed from a view that did not have it. Unless a table was rewritten, check that " +
+    "a row was removed from a view that did not have it. Unless a migration changed its values, check that " +
     "its functions depend only on their arguments, and do not modify them";
   return new StreamError("position-lost", message);
 }
