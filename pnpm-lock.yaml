@@ -328,15 +328,24 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../../packages/simulation
+      '@quorate/transactions':
+        specifier: workspace:^
+        version: link:../../packages/transactions
       '@quorate/transport':
         specifier: workspace:^
         version: link:../../packages/transport
       '@quorate/zab':
         specifier: workspace:^
         version: link:../../packages/zab
+      '@types/pg':
+        specifier: ^8.23.1
+        version: 8.23.1
       ioredis:
         specifier: ^6.0.0
         version: 6.0.0(supports-color@7.2.0)
+      pg:
+        specifier: ^8.23.1
+        version: 8.23.1
 
   e2e/chaos:
     dependencies:

@@ -54,6 +54,7 @@ export { DECISIONS_TABLE, postgresDecisions } from "./postgres/postgres-decision
 export type { DeliveryContext, OutboxMessage } from "./postgres/outbox-batch.ts";
 export type { OutboxMetrics } from "./postgres/outbox-metrics.ts";
 export {
+  type BatchOutboxOptions,
   type Outbox,
   OUTBOX_TABLE,
   type OutboxOptions,

@@ -1,4 +1,4 @@
-// The rows of keeper and mapreduce are in those packages, whose test fixtures they need.
+// The rows of keeper, mapreduce and the outbox are in those packages, whose test fixtures they need.
 import { describe } from "vitest";
 import { type Rows, slowLinkCases } from "@quorate/test-kit/slow-link-cases";
 

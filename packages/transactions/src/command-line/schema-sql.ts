@@ -6,7 +6,7 @@ import type { MysqlUndo } from "../mysql/mysql-undo.ts";
 import { MYSQL_UNDO_SCHEMA } from "../mysql/undo-schema.ts";
 import { ACTIONS_INDEX, ACTIONS_TABLE } from "../postgres/postgres-actions.ts";
 import { DECISIONS_TABLE } from "../postgres/postgres-decisions.ts";
-import { OUTBOX_TABLE } from "../postgres/postgres-outbox.ts";
+import { OUTBOX_NONCE, OUTBOX_TABLE } from "../postgres/postgres-outbox.ts";
 import { guardTable, UNDO_SCHEMA } from "../postgres/undo-sql.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { loadExport } from "./user-module.ts";
@@ -34,7 +34,7 @@ const PARTS: Readonly<Record<Database, Readonly<Record<string, Part>>>> = {
   postgres: {
     decisions: { statements: [DECISIONS_TABLE], tables: ["quorate_decisions"] },
     actions: { statements: POSTGRES_ACTIONS, tables: ["quorate_actions"] },
-    outbox: { statements: [OUTBOX_TABLE], tables: ["quorate_outbox"] },
+    outbox: { statements: [OUTBOX_TABLE, OUTBOX_NONCE], tables: ["quorate_outbox"] },
     undo: {
       statements: [...POSTGRES_ACTIONS, UNDO_SCHEMA],
       tables: ["quorate_actions"],

@@ -6,10 +6,10 @@
  * requires. Delivered rows are deleted. A cursor would skip a message that has a low ID but commits
  * late.
  */
-import { createHash } from "node:crypto";
 import { type Clock, pause, withTimeout } from "@quorate/runtime";
 import { deadlineOf } from "../deadline.ts";
 import { decodeValue } from "../stored-value.ts";
+import type { PageReader, StoredMessage } from "./outbox-pages.ts";
 import { type PostgresClient, type PostgresPool, quoted } from "./postgres-client.ts";
 import { qualified, sourceOf } from "./postgres-connections.ts";
 
@@ -26,7 +26,7 @@ export interface OutboxMessage {
   readonly body: unknown;
 }
 
-/** The second argument of `deliver`. */
+/** The second argument of `deliver` and `deliverBatch`. */
 export interface DeliveryContext {
   /**
    * Aborts after `deliverTimeoutMs`, or when the connection that holds the outbox's lock is lost.
@@ -37,13 +37,19 @@ export interface DeliveryContext {
 
 export interface BatchOptions {
   readonly pool: PostgresPool;
+  readonly pages: PageReader;
   readonly deliver: (
-    message: Required<OutboxMessage>,
+    messages: readonly Required<OutboxMessage>[],
     context: DeliveryContext,
   ) => Promise<unknown>;
+  /**
+   * The number of messages in a call. It drops to 1 after a failure and doubles after a success, so
+   * a message that always fails ends up alone, with those before it delivered.
+   */
+  readonly callSize: { current: number; readonly max: number };
   readonly deliverTimeoutMs: number;
   readonly clock: Clock;
-  /** Ends the batch after the message in flight. */
+  /** Ends the batch after the call in flight. */
   readonly stopping: AbortSignal;
 }
 
@@ -51,15 +57,9 @@ export interface BatchResult {
   readonly delivered: number;
   /** The batch ended at one of its limits, so more messages may be waiting. */
   readonly isFull: boolean;
-  readonly failure?: { readonly error: unknown; readonly message: OutboxMessage };
+  readonly failure?: { readonly error: unknown; readonly messages: readonly OutboxMessage[] };
 }
 
-/** A row of the table. `body` is JSON text. */
-export interface StoredMessage extends Required<OutboxMessage> {
-  readonly body: string;
-}
-
-const MAX_BATCH_MESSAGES = 100;
 /** No further delivery starts after this time, so a lost connection causes few redeliveries. */
 const MAX_BATCH_MS = 1_000;
 /** During a slow delivery, a query at this interval keeps the transaction from being idle. */
@@ -68,28 +68,6 @@ const HEARTBEAT_MS = 1_000;
 const TAKEOVER_MARGIN_MS = 10_000;
 /** Timeout for getting a connection, and for each query. */
 const QUERY_TIMEOUT_MS = 30_000;
-
-/** Returns the oldest messages, as text so that the pool's type parsers do not apply. */
-export async function readMessages(
-  pool: PostgresPool,
-  client: PostgresClient,
-  limit: number,
-): Promise<readonly StoredMessage[]> {
-  // If the table has no `nonce`, that name refers to the column of `absent`.
-  const { rows } = await client.query(
-    `select id::text, topic, body::text, message.nonce::text
-     from (select null::text as nonce) absent, lateral (
-       select id, topic, body, nonce from ${qualified(pool, "quorate_outbox")} order by id limit $1
-     ) message order by message.id`,
-    [limit],
-  );
-  return rows.map(({ id, topic, body, nonce }) => {
-    const hash = createHash("sha256")
-      .update(JSON.stringify([id, nonce, topic]))
-      .update(String(body));
-    return { id, topic, body, idempotencyKey: hash.digest("hex").slice(0, 32) } as StoredMessage;
-  });
-}
 
 /**
  * Delivers the oldest messages, up to the first failure. Does nothing if another process holds the
@@ -114,11 +92,13 @@ export async function deliverBatch(options: BatchOptions): Promise<BatchResult> 
   };
   try {
     const hasLock = await beginAndLock(client, options);
+    if (!hasLock) options.pages.forget();
     const result = hasLock ? await deliverOldest(client, options) : { delivered: 0, isFull: false };
     await client.query("commit");
     lease.release(false);
     return result;
   } catch (error) {
+    options.pages.forget();
     lease.release(true);
     throw error;
   }
@@ -143,43 +123,42 @@ async function beginAndLock(client: PostgresClient, options: BatchOptions): Prom
 }
 
 async function deliverOldest(client: PostgresClient, options: BatchOptions): Promise<BatchResult> {
-  const { pool, clock, stopping } = options;
-  const messages = await readMessages(pool, client, MAX_BATCH_MESSAGES);
+  const { pool, pages, callSize, clock, stopping } = options;
+  const { messages, isFull } = await pages.read(client);
   const untilMs = clock.now() + MAX_BATCH_MS;
   const ids: string[] = [];
   let failure: BatchResult["failure"];
-  for (const message of messages) {
-    if (stopping.aborted || clock.now() > untilMs) break;
-    failure = await deliverOne(client, message, options);
-    if (failure) break;
-    ids.push(message.id);
+  while (ids.length < messages.length && !failure && !stopping.aborted && clock.now() <= untilMs) {
+    const call = messages.slice(ids.length, ids.length + callSize.current);
+    failure = await deliverCall(client, call, options);
+    callSize.current = failure ? 1 : Math.min(2 * callSize.current, callSize.max);
+    if (!failure) ids.push(...call.map(({ id }) => id));
   }
   if (ids.length > 0) {
     const table = qualified(pool, "quorate_outbox");
     await client.query(`delete from ${table} where id = any ($1::bigint[])`, [ids]);
   }
   if (failure) return { delivered: ids.length, isFull: false, failure };
-  const isFull = ids.length < messages.length || ids.length === MAX_BATCH_MESSAGES;
-  return { delivered: ids.length, isFull };
+  return { delivered: ids.length, isFull: isFull || ids.length < messages.length };
 }
 
 /** @throws If the connection is lost, but only once `deliver` has returned or timed out. */
-async function deliverOne(
+async function deliverCall(
   client: PostgresClient,
-  stored: StoredMessage,
+  stored: readonly StoredMessage[],
   { deliver, deliverTimeoutMs, clock }: BatchOptions,
 ): Promise<BatchResult["failure"]> {
   const controller = new AbortController();
-  let message: Required<OutboxMessage> = stored;
+  let messages: readonly Required<OutboxMessage>[] = stored;
   let isSettled = false;
   const delivery = withTimeout(clock, deliverTimeoutMs, new AbortController(), async (timeout) => {
     timeout.addEventListener("abort", () => controller.abort(timeout.reason));
-    message = { ...stored, body: decodeValue(stored.body) };
-    await deliver(message, { signal: controller.signal });
+    messages = stored.map((message) => ({ ...message, body: decodeValue(message.body) }));
+    await deliver([...messages], { signal: controller.signal });
   })
     .then(
       () => undefined,
-      (error: unknown) => ({ error, message }),
+      (error: unknown) => ({ error, messages }),
     )
     .finally(() => (isSettled = true));
   for (;;) {

@@ -6,13 +6,13 @@ import { decodeValue, encodeValue } from "../stored-value.ts";
 import { TransactionsError, validate } from "../transactions-error.ts";
 import {
   type BatchOptions,
+  type BatchResult,
   deliverBatch,
   type DeliveryContext,
   type OutboxMessage,
-  readMessages,
-  type StoredMessage,
 } from "./outbox-batch.ts";
 import { describeOutbox, type OutboxMetrics } from "./outbox-metrics.ts";
+import { PageReader, readMessages, type StoredMessage } from "./outbox-pages.ts";
 import type { PostgresClient, PostgresHandle, PostgresPool } from "./postgres-client.ts";
 import { qualified, withClient } from "./postgres-connections.ts";
 import { validatePool } from "./postgres-driver.ts";
@@ -46,6 +46,28 @@ export interface OutboxOptions<Message = OutboxMessage> {
   readonly onFailure?: (error: Error, message?: OutboxMessage) => void;
 }
 
+/** Options for `postgresOutbox`, with a receiver that takes several messages at once. */
+export interface BatchOutboxOptions extends Omit<OutboxOptions, "deliver" | "lookEveryMs"> {
+  /**
+   * Sends the oldest messages, which are in order. Resolve once all are delivered. If it throws or
+   * times out, they are retried in smaller batches, until one that keeps failing is alone.
+   * `onFailure` receives a message only then.
+   */
+  readonly deliverBatch: (
+    messages: readonly Required<OutboxMessage>[],
+    context: DeliveryContext,
+  ) => Promise<unknown>;
+  /**
+   * Limit for the messages in one call, from 1 to 10,000. A batch also ends with the message that
+   * brings its bodies to 1 MiB.
+   *
+   * @default 100
+   */
+  readonly maxBatchMessages?: number;
+}
+
+type AnyOptions = OutboxOptions<Required<OutboxMessage>> | BatchOutboxOptions;
+
 /** A transactional outbox. Messages are stored by a transaction and delivered after its commit. */
 export interface Outbox extends AsyncDisposable {
   /**
@@ -56,7 +78,7 @@ export interface Outbox extends AsyncDisposable {
    * if the role lacks `select` or `delete` on it.
    */
   start(): Promise<void>;
-  /** Stops delivering. Waits for the message in flight, for up to `deliverTimeoutMs`. */
+  /** Stops delivering. Waits for the call in flight, for up to `deliverTimeoutMs`. */
   stop(): Promise<void>;
   /**
    * Stores a message in a transaction.
@@ -101,24 +123,40 @@ export const OUTBOX_TABLE = `create table if not exists quorate_outbox (
   constraint not_within_postgres_undo check (coalesce(current_setting('quorate.branch', true), '') = '')
 )`;
 
-const RULES: OptionRules<OutboxOptions<Required<OutboxMessage>>> = {
-  deliver: required(is.function),
+/** Takes a lock only if the column is missing. */
+export const OUTBOX_NONCE = `do $$ begin
+  if not exists (select from pg_attribute where attrelid = 'quorate_outbox'::regclass and attname = 'nonce') then
+    alter table quorate_outbox add nonce text, alter nonce set default random()::text;
+  end if;
+end $$`;
+
+const LIMIT = is.integer({ min: 1, max: 10_000 });
+const COMMON_RULES = {
   deliverTimeoutMs: is.number({ min: 1, max: 86_400_000 }),
   pollIntervalMs: is.number({ min: 0 }),
-  lookEveryMs: is.number({ min: 0 }),
   onFailure: is.function,
+};
+const RULES: OptionRules<OutboxOptions<Required<OutboxMessage>>> = {
+  deliver: required(is.function),
+  lookEveryMs: is.number({ min: 0 }),
+  ...COMMON_RULES,
+};
+const BATCH_RULES: OptionRules<BatchOutboxOptions> = {
+  deliverBatch: required(is.function),
+  maxBatchMessages: LIMIT,
+  ...COMMON_RULES,
 };
 const DATABASE = is.object(
   "a transaction's handle, such as t.orders, a client of pg, or a transaction of Drizzle " +
     "(node-postgres), TypeORM or Prisma",
   ["query"],
 );
-const LIMIT = is.integer({ min: 1, max: 10_000 });
 const MESSAGE_ID = {
   expected: "the id of a message, which is a string of digits",
   accepts: (value: unknown) => typeof value === "string" && /^\d{1,19}$/.test(value),
 };
 const MAX_BACKOFF_MS = 10_000;
+const PAGE_MESSAGES = 100;
 
 /** Returns a client for the transaction that was passed to `put`. */
 function clientOf(db: any): PostgresClient {
@@ -133,6 +171,12 @@ function clientOf(db: any): PostgresClient {
   throw new TransactionsError("invalid-option", `db must be ${DATABASE.expected}`);
 }
 
+/** Creates an outbox that delivers several messages in each call. */
+export function postgresOutbox(
+  pool: PostgresPool,
+  options: BatchOutboxOptions,
+  dependencies?: { readonly clock?: Clock },
+): Outbox;
 /**
  * Creates an outbox in the pool's database. Every message of a committed transaction is delivered
  * at least once, and those of one transaction in order.
@@ -142,11 +186,15 @@ function clientOf(db: any): PostgresClient {
 export function postgresOutbox(
   pool: PostgresPool,
   options: OutboxOptions<Required<OutboxMessage>>,
+  dependencies?: { readonly clock?: Clock },
+): Outbox;
+export function postgresOutbox(
+  pool: PostgresPool,
+  options: AnyOptions,
   { clock = systemClock }: { readonly clock?: Clock } = {},
 ): Outbox {
   validatePool(pool);
-  const checked = validate.options("postgresOutbox", options, RULES);
-  const loop = new DeliveryLoop(pool, checked, clock);
+  const loop = new DeliveryLoop(pool, checkOptions(options), clock);
   let hasWarned = false;
   return {
     start: () => loop.start(),
@@ -187,6 +235,31 @@ export function postgresOutbox(
   };
 }
 
+interface Settings {
+  readonly options: Omit<OutboxOptions, "deliver">;
+  readonly deliver: BatchOptions["deliver"];
+  readonly pageMessages: number;
+  readonly callMessages: number;
+}
+
+/** `deliver` becomes a `deliverBatch` that receives one message at a time. */
+function checkOptions(given: AnyOptions): Settings {
+  const { deliver: single, deliverBatch: several } = Object(given) as Record<string, unknown>;
+  if (single === undefined && several !== undefined) {
+    const options = validate.options("postgresOutbox", given as BatchOutboxOptions, BATCH_RULES);
+    const { deliverBatch: deliver, maxBatchMessages = PAGE_MESSAGES } = options;
+    return { options, deliver, pageMessages: maxBatchMessages, callMessages: maxBatchMessages };
+  }
+  const options = validate.options(
+    "postgresOutbox",
+    given as OutboxOptions<Required<OutboxMessage>>,
+    RULES,
+  );
+  const { deliver: deliverOne } = options;
+  const deliver: Settings["deliver"] = ([message], context) => deliverOne(message!, context);
+  return { options, deliver, pageMessages: PAGE_MESSAGES, callMessages: 1 };
+}
+
 /** A body that cannot be decoded stays JSON text, so that its message can be seen and removed. */
 function decodeIfPossible(message: StoredMessage): OutboxMessage {
   try {
@@ -217,15 +290,21 @@ class DeliveryLoop {
   readonly #batch: Omit<BatchOptions, "stopping">;
   readonly #pollIntervalMs: number;
   readonly #report: (error: unknown, message?: OutboxMessage) => void;
+  /** Limits its warnings separately, so that they do not hide the one that names a message. */
+  readonly #reportBatch: (error: unknown) => void;
   readonly #counts = { delivered: 0, failures: 0, isBlocked: false };
   #current: { readonly stopping: AbortController; readonly ready: Promise<void> } | undefined;
   /** Resolves when every run so far has stopped. Never rejects. */
   #stopped: Promise<void> = Promise.resolve();
 
-  constructor(pool: PostgresPool, options: OutboxOptions<Required<OutboxMessage>>, clock: Clock) {
-    const { deliver, deliverTimeoutMs = 60_000, onFailure } = options;
-    this.#batch = { pool, deliver, deliverTimeoutMs, clock };
+  constructor(pool: PostgresPool, settings: Settings, clock: Clock) {
+    const { options, deliver, callMessages } = settings;
+    const { deliverTimeoutMs = 60_000, onFailure } = options;
+    const pages = new PageReader(pool, settings.pageMessages);
+    const callSize = { current: callMessages, max: callMessages };
+    this.#batch = { pool, pages, deliver, callSize, deliverTimeoutMs, clock };
     this.#pollIntervalMs = options.pollIntervalMs ?? options.lookEveryMs ?? 200;
+    this.#reportBatch = failureReporter(onFailure, clock);
     const report = failureReporter<[message?: OutboxMessage]>(onFailure, clock);
     this.#report = onFailure ? report : (error, message) => report(describeFailure(error, message));
   }
@@ -267,8 +346,12 @@ class DeliveryLoop {
         this.#count(delivered, failure !== undefined);
         if (delivered > 0 || !failure) backoff.reset();
         if (isFull) continue;
+        if (failure && failure.messages.length > 1) {
+          this.#reportBatch(describeBatchFailure(failure));
+          continue;
+        }
         if (failure) {
-          this.#report(failure.error, failure.message);
+          this.#report(failure.error, failure.messages[0]);
           delayMs = backoff.next();
         }
       } catch (error) {
@@ -286,6 +369,11 @@ class DeliveryLoop {
     this.#counts.isBlocked = hasFailed;
     if (hasFailed) this.#counts.failures++;
   }
+}
+
+function describeBatchFailure({ error, messages }: NonNullable<BatchResult["failure"]>): Error {
+  const subject = `the outbox retries a batch of ${messages.length} messages in smaller ones`;
+  return new Error(`${subject}: ${messageOf(error)}`, { cause: error });
 }
 
 function describeFailure(error: unknown, message: OutboxMessage | undefined): Error {

@@ -1,0 +1,93 @@
+/** Reads an outbox's messages, as text so that the pool's type parsers do not apply. */
+import { createHash } from "node:crypto";
+import type { PostgresClient, PostgresPool } from "./postgres-client.ts";
+import { qualified } from "./postgres-connections.ts";
+
+/** A row of the table. `body` is JSON text. */
+export interface StoredMessage {
+  readonly id: string;
+  readonly idempotencyKey: string;
+  readonly topic: string;
+  readonly body: string;
+}
+
+export interface Page {
+  readonly messages: readonly StoredMessage[];
+  /** Whether it ended at one of its limits. */
+  readonly isFull: boolean;
+}
+
+/** A page ends with the message that brings its bodies to this size. */
+const MAX_PAGE_BYTES = 2 ** 20;
+/** If the table lacks one of these columns, its name refers to this row instead. */
+const ABSENT = "(select null::text as nonce, null::xid as xmin) absent";
+
+/** Returns the oldest messages, whatever their size. */
+export async function readMessages(
+  pool: PostgresPool,
+  client: PostgresClient,
+  limit: number,
+): Promise<readonly StoredMessage[]> {
+  const { rows } = await client.query(
+    `select id::text, topic, body::text, message.nonce::text
+     from ${ABSENT}, lateral (
+       select id, topic, body, nonce from ${qualified(pool, "quorate_outbox")} order by id limit $1
+     ) message order by message.id`,
+    [limit],
+  );
+  return rows.map(messageOf);
+}
+
+/**
+ * Reads the oldest messages again and again. The table decides which they are, but the body of a
+ * row that is unchanged since the previous page is not transferred again.
+ */
+export class PageReader {
+  readonly #pool: PostgresPool;
+  readonly #maxMessages: number;
+  /** The previous page, by the version of each row. */
+  #known = new Map<unknown, StoredMessage>();
+
+  constructor(pool: PostgresPool, maxMessages: number) {
+    this.#pool = pool;
+    this.#maxMessages = maxMessages;
+  }
+
+  async read(client: PostgresClient): Promise<Page> {
+    const table = qualified(this.#pool, "quorate_outbox");
+    const known = this.#known;
+    // Unlike a running sum, the recursion does not decompress the rows after the page.
+    const { rows } = await client.query(
+      `with recursive page (last, count, bytes) as (
+         (select id, 1, octet_length(body::text)::bigint from ${table} order by id limit 1)
+         union all select id, count + 1, bytes + size from page, lateral (
+           select id, octet_length(body::text) as size from ${table} where id > last order by id limit 1
+         ) next where count < $1 and bytes < ${MAX_PAGE_BYTES})
+       select id::text, topic, message.nonce::text, version, bytes::text,
+         case when version <> all ($2::text[]) then body::text end as body
+       from ${ABSENT}, page, lateral (
+         select id, topic, body, nonce, concat_ws('/', id, xmin, nonce) as version
+         from ${table} where id = last limit 1
+       ) message order by last`,
+      [this.#maxMessages, [...known.keys()]],
+    );
+    this.#known = new Map(
+      rows.map((row) => [row["version"], known.get(row["version"]) ?? messageOf(row)]),
+    );
+    const isFull =
+      rows.length === this.#maxMessages || Number(rows.at(-1)?.["bytes"]) >= MAX_PAGE_BYTES;
+    return { messages: [...this.#known.values()], isFull };
+  }
+
+  /** Frees the previous page. Call it whenever the database may have been replaced. */
+  forget(): void {
+    this.#known = new Map();
+  }
+}
+
+function messageOf({ id, topic, body, nonce }: Readonly<Record<string, unknown>>): StoredMessage {
+  const hash = createHash("sha256")
+    .update(JSON.stringify([id, nonce, topic]))
+    .update(String(body));
+  return { id, topic, body, idempotencyKey: hash.digest("hex").slice(0, 32) } as StoredMessage;
+}
