@@ -163,7 +163,7 @@ class Deployment {
     if (isAnswered) void run.caughtUp();
     else await this.#commit([]);
     await held;
-    if (!isAnswered) await expect.poll(() => run.metrics().changes).toBeGreaterThan(changes);
+    if (!isAnswered) while (run.metrics().changes === changes) await this.read();
     await this.#settle(relay);
     relay.allowChanges(0);
     await this.#commit();
