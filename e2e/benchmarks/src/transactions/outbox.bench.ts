@@ -46,13 +46,13 @@ const bench: Bench = defineBench(async (options) => {
         case: "outbox to a queue of three nodes, backlog",
         unit: "messages/s",
         ours: rate(inBatches, options.quick ? 200 : 20_000),
-        peers: { "ours, by deliver": rate(oneByOne, options.quick ? 5 : 500) },
+        peers: { deliver: rate(oneByOne, options.quick ? 5 : 500) },
       }),
       await measured(options, {
         case: "outbox to a queue of three nodes, one message after the poll",
         unit: "ms",
         ours: delay(inBatches),
-        peers: { "ours, by deliver": delay(oneByOne) },
+        peers: { deliver: delay(oneByOne) },
       }),
     ];
   } finally {
