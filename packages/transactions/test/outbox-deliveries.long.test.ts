@@ -191,6 +191,40 @@ describe.skipIf(noPostgres)("an outbox", () => {
       expect((await pool.query("table quorate_outbox")).rows).toEqual([]);
     });
 
+    it("keeps a message that commits during the delivery of those around it", async () => {
+      const late = await pool.connect();
+      onTestFinished(() => late.release(true));
+      await insert([1]);
+      await late.query("begin");
+      await insert([2], late);
+      await insert([3]);
+      const seen: unknown[] = [];
+      await start(kind, {
+        async deliverBatch(messages) {
+          if (seen.length === 0) await late.query("commit");
+          seen.push(...messages.map(({ body }) => body));
+        },
+      });
+      await drained();
+      expect(seen).toEqual([1, 3, 2]);
+    });
+
+    it("retries with the bodies that were put, in batches that do not grow", async () => {
+      await insert(numbers(12).map(() => ({ text: "x".repeat(400_000) })));
+      const lengths: number[][] = [];
+      await start(kind, {
+        async deliverBatch(messages) {
+          const bodies = messages.map(({ body }) => body as { text: string });
+          lengths.push(bodies.map(({ text }) => text.length));
+          for (const body of bodies) body.text = "changed";
+          if (lengths.length < 5) throw new Error("it is down");
+        },
+      });
+      await drained();
+      expect(new Set(lengths.flat())).toEqual(new Set([400_000]));
+      expect(Math.max(...lengths.map(({ length }) => length))).toBeLessThanOrEqual(3);
+    });
+
     it("delivers the corrected body of a message that had failed", async () => {
       await insert(["wrong"]);
       const seen = new Set<unknown>();
