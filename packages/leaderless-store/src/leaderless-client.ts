@@ -8,6 +8,7 @@ import {
   required,
 } from "@quorate/runtime/options";
 import { type Transport, TransportError } from "@quorate/transport";
+import { wasNotSent } from "@quorate/transport/internal";
 import { isReadQuorum, majorityOf } from "./core/recovery.ts";
 import { type Context, contextOf, find, merge, NO_VERSIONS } from "./core/versions.ts";
 import { CONTEXT } from "./encoded-changes.ts";
@@ -100,15 +101,6 @@ interface WriteOptions extends CallOptions {
 /** A response and the node that sent it. */
 type From<Response> = Response & { readonly node: string };
 
-/** With these transport errors, the node definitely did not receive the request. */
-const NOT_SENT = new Set([
-  "unreachable",
-  "refused",
-  "no-handler",
-  "overloaded",
-  "unknown-peer",
-  "not-started",
-]);
 /** Pause before a read is repeated because some of the responding nodes are recovering. */
 const RECOVERY_POLL_MS = 50;
 
@@ -363,7 +355,7 @@ export class LeaderlessClient {
         const code = error instanceof TransportError ? error.code : "";
         if (code === "too-large") return this.#counted({ kind: "rejected", reason: code });
         this.#unresponsive.add(node);
-        if (!NOT_SENT.has(code)) return this.#counted({ kind: "unknown", copies: 0 });
+        if (!wasNotSent(error)) return this.#counted({ kind: "unknown", copies: 0 });
       }
     }
     return this.#counted({ kind: "rejected", reason: "unavailable" });

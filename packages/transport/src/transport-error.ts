@@ -52,3 +52,19 @@ export class TransportError extends QuorateError<TransportErrorCode> {
 
   override readonly name = "TransportError";
 }
+
+const NOT_SENT: ReadonlySet<TransportErrorCode> = new Set([
+  "invalid-option",
+  "not-started",
+  "unknown-peer",
+  "unreachable",
+  "too-large",
+  "overloaded",
+  "no-handler",
+  "refused",
+] as const);
+
+/** Whether a request's error proves that the other side's handler did not run. */
+export function wasNotSent(error: unknown): boolean {
+  return error instanceof TransportError && NOT_SENT.has(error.code);
+}

@@ -1,64 +1,119 @@
-import { createFileSystem, createStorageNode } from "@quorate/file-system";
-import { startLocalKv } from "@quorate/kv/local";
+import { createFileSystem, startFileSystemNode } from "@quorate/file-system";
+import { connectKv } from "@quorate/kv";
 import { pause } from "@quorate/runtime";
+import { addressOf, withAddresses } from "@quorate/test-kit/address-transport";
 import { expect } from "vitest";
 import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
 const MIB = 2 ** 20;
 
-/** The metadata does not cross the links. */
+/** Metadata and blocks share the nodes' connections. `leader` leads the metadata store. */
 async function start(lab: Lab, names) {
-  const metadata = await startLocalKv({}, { clock: lab.clock });
-  lab.defer(() => metadata[Symbol.asyncDispose]());
-  const dependencies = async (name) => ({
-    ...(await lab.process(name)),
-    kv: await metadata.client(),
-  });
+  const peers = names.map(addressOf);
   const disks = {};
-  for (const name of names) {
-    const own = await dependencies(name);
-    const node = createStorageNode({ directory: "/data" }, own);
-    lab.defer(() => node.stop());
-    await node.start();
-    disks[name] = own.fileSystem;
-  }
-  return { fs: createFileSystem({}, await dependencies("client")), disks };
+  const nodes = await Promise.all(
+    names.map(async (name) => {
+      const { transport, ...rest } = await lab.process(name);
+      disks[name] = rest.fileSystem;
+      return startFileSystemNode(
+        { directory: "/data", peers, listen: addressOf(name) },
+        { ...rest, createTransport: () => withAddresses(transport) },
+      );
+    }),
+  );
+  lab.defer(() => Promise.all(nodes.map((node) => node.stop())));
+  await Promise.all(nodes.map((node) => node.ready()));
+  const [leader, ...followers] = names
+    .map((name, at) => ({ name, node: nodes[at], disk: disks[name] }))
+    .toSorted((a, b) => Number(isLeader(b.node)) - Number(isLeader(a.node)));
+  return { peers, leader, followers, follower: followers[0] };
+}
+
+const isLeader = (node) => node.log.status().role === "leader";
+
+/** Connects a process without a node. As in the guide, its metadata has its own connections. */
+async function connect(lab: Lab, peers) {
+  const { transport: ofKv, clock, random } = await lab.process("client-kv");
+  const kv = await connectKv(peers, { clock, random, createTransport: () => withAddresses(ofKv) });
+  lab.defer(() => kv.stop());
+  const transport = withAddresses((await lab.process("client")).transport);
+  return createFileSystem({}, { kv, transport, clock, random });
 }
 
 const forFiles = (count, work) =>
   Promise.all(Array.from({ length: count }, (_, at) => work(`/${at}`)));
+
+const writeFiles = (fs, count, options = {}) =>
+  forFiles(count, (path) => fs.writeFile(path, Buffer.alloc(MIB), options));
+
+const readFiles = (fs, count) =>
+  forFiles(count, async (path) => expect((await fs.readFile(path)).length).toBe(MIB));
+
+function writing(count, role) {
+  return {
+    name: `writing ${count} files of 1 MiB at once on the ${role} of three nodes`,
+    bytes: 2 * count * MIB,
+    async prepare(lab) {
+      const { node } = (await start(lab, ["a", "b", "c"]))[role];
+      return () => writeFiles(node.files, count);
+    },
+  };
+}
 
 function writesWithout(name, breakNode) {
   return {
     name,
     withinMs: 10_500,
     async prepare(lab) {
-      const { fs, disks } = await start(lab, ["a", "b", "c"]);
+      const { peers, follower } = await start(lab, ["a", "b", "c"]);
+      const fs = await connect(lab, peers);
       await fs.writeFile("/first", Buffer.alloc(20_000));
-      breakNode(lab, disks);
-      return () => forFiles(4, (path) => fs.writeFile(path, Buffer.alloc(MIB)));
+      breakNode(lab, follower);
+      return () => writeFiles(fs, 4);
     },
   };
 }
 
 export const rows: Rows = {
   transfers: [
+    writing(12, "leader"),
+    writing(12, "follower"),
+    writing(20, "leader"),
+    writing(20, "follower"),
     {
-      name: "writing 12 files of 1 MiB at once to three nodes",
-      bytes: 3 * 12 * MIB,
+      name: "restoring 36 files of 1 MiB",
+      bytes: 2 * 36 * MIB,
       async prepare(lab) {
-        const { fs } = await start(lab, ["a", "b", "c"]);
-        return () => forFiles(12, (path) => fs.writeFile(path, Buffer.alloc(MIB)));
+        const { node } = (await start(lab, ["a", "b", "c"])).follower;
+        await writeFiles(node.files, 36);
+        await node.backup("/data/backup");
+        await forFiles(36, (path) => node.files.remove(path));
+        return async () => {
+          await node.restore("/data/backup");
+          await readFiles(node.files, 36);
+        };
       },
     },
     {
-      name: "writing and then reading 14 files of 1 MiB at once",
+      name: "a node that reads 36 files of 1 MiB at once, most from other nodes, and changes names",
+      bytes: 24 * MIB,
+      async prepare(lab) {
+        const { files } = (await start(lab, ["a", "b", "c"])).follower.node;
+        await writeFiles(files, 36, { copies: 1 });
+        const changeNames = async () => {
+          for (let at = 0; at < 5; at++) await files.makeDirectory(`/directory-${at}`);
+        };
+        return () => Promise.all([readFiles(files, 36), changeNames()]);
+      },
+    },
+    {
+      name: "a client that writes and then reads 14 files of 1 MiB at once",
       bytes: 2 * 14 * MIB,
       async prepare(lab) {
-        const { fs } = await start(lab, ["a"]);
+        const fs = await connect(lab, (await start(lab, ["a"])).peers);
         return async () => {
-          await forFiles(14, (path) => fs.writeFile(path, Buffer.alloc(MIB), { copies: 1 }));
-          await forFiles(14, async (path) => expect((await fs.readFile(path)).length).toBe(MIB));
+          await writeFiles(fs, 14, { copies: 1 });
+          await readFiles(fs, 14);
         };
       },
     },
@@ -66,11 +121,13 @@ export const rows: Rows = {
       name: "a block of 14 MiB that a spare node must fetch",
       bytes: 3 * 14 * MIB,
       async prepare(lab) {
-        const { fs, disks } = await start(lab, ["a", "b", "c"]);
+        const { peers, followers } = await start(lab, ["a", "b", "c"]);
+        const fs = await connect(lab, peers);
         async function* content() {
           yield Buffer.alloc(13 * MIB);
-          const countOf = async (name) => (await disks[name].list("/data")).length;
-          lab.freeze((await countOf("a")) >= (await countOf("b")) ? "a" : "b");
+          const [first, second] = followers;
+          const countOf = async ({ disk }) => (await disk.list("/data/blocks")).length;
+          lab.freeze(((await countOf(first)) >= (await countOf(second)) ? first : second).name);
           yield Buffer.alloc(MIB);
         }
         return () => fs.writeFile("/file", content(), { copies: 2 });
@@ -78,12 +135,24 @@ export const rows: Rows = {
     },
   ],
   freezes: [
-    writesWithout("a write over one slower link", (lab) => lab.limit("a", 150_000)),
-    writesWithout("a write", (lab) => lab.freeze("a")),
-    writesWithout("a write to a hung disk", (lab, disks) => {
+    writesWithout("a write over one slower link", (lab, { name }) => lab.limit(name, 150_000)),
+    writesWithout("a write", (lab, { name }) => lab.freeze(name)),
+    writesWithout("a write to a hung disk", (lab, { disk }) => {
       const repaired = new AbortController();
-      disks.a.onOperation = () => pause(lab.clock, 1e9, [repaired.signal]);
+      disk.onOperation = () => pause(lab.clock, 1e9, [repaired.signal]);
       lab.defer(async () => repaired.abort());
     }),
+    {
+      name: "the error of 12 writes without a majority",
+      withinMs: 5_500,
+      async prepare(lab) {
+        const { name, node } = (await start(lab, ["a", "b", "c"])).follower;
+        lab.freeze(name);
+        return () =>
+          forFiles(12, (path) =>
+            expect(node.files.writeFile(path, Buffer.alloc(MIB))).rejects.toThrow("metadata store"),
+          );
+      },
+    },
   ],
 };

@@ -1,21 +1,12 @@
 import type { TraceHeaders } from "@quorate/runtime/tracing";
-import { TransportError, type TransportErrorCode } from "@quorate/transport";
+import { TransportError } from "@quorate/transport";
+import { wasNotSent } from "@quorate/transport/internal";
 import { decodeResult } from "../codec/decode-result.ts";
 import type { CommandResult, DoneResult } from "../operation-result.ts";
 import type { Reply, Request } from "../protocol/protocol.ts";
 import type { Abandoned, Task } from "./attempts.ts";
 import type { ClientSession } from "./client-sessions.ts";
 import type { RejectedWrite, UnknownWrite, WriteOutcome } from "./write-outcome.ts";
-
-/** Transport errors that guarantee that the node did not run the request. */
-const NOTHING_DONE: ReadonlySet<TransportErrorCode> = new Set<TransportErrorCode>([
-  "not-started",
-  "unknown-peer",
-  "unreachable",
-  "too-large",
-  "overloaded",
-  "no-handler",
-]);
 
 /** The session expired and no attempt was accepted, so the write can restart in a new session. */
 const RESTART: { readonly kind: "restart" } = { kind: "restart" };
@@ -77,8 +68,7 @@ export class WriteTask implements Task<Written> {
   }
 
   onError(error: Error): Written | undefined {
-    const nothingDone = error instanceof TransportError && NOTHING_DONE.has(error.code);
-    if (!nothingDone) this.#maybeAccepted = true;
+    if (!wasNotSent(error)) this.#maybeAccepted = true;
     if (error instanceof TransportError && error.code === "too-large") {
       return this.#rejectAttempt("request-too-large");
     }

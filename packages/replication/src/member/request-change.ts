@@ -1,5 +1,6 @@
 import { type Clock, pause } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
+import { wasNotSent } from "@quorate/transport/internal";
 import { ReplicationError } from "../replication-error.ts";
 import { type Contacts, newestView } from "./contacts.ts";
 import {
@@ -100,9 +101,8 @@ async function attempt(link: ClusterLink, call: ChangeCall): Promise<ChangeRespo
   try {
     return decodeChangeResponse(await transport.request(leader, CHANGE_PROTOCOL, request, options));
   } catch (error) {
-    const wasNotSent = NOT_SENT.includes((error as { code?: unknown } | undefined)?.code);
     const reason = `the request to the leader ${leader} failed (${messageOf(error)})`;
-    return { kind: wasNotSent ? "retry" : "unknown", reason };
+    return { kind: wasNotSent(error) ? "retry" : "unknown", reason };
   } finally {
     signal?.removeEventListener("abort", abort);
     ended.abort();
@@ -139,6 +139,3 @@ async function abortOnceReplaced(
   }
   request.abort(new Error("it was replaced and did not respond"));
 }
-
-/** Transport errors after which the handler is known not to have run. */
-const NOT_SENT: readonly unknown[] = ["unreachable", "unknown-peer", "refused", "no-handler"];

@@ -2,12 +2,11 @@ import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { type RequestOptions, TransportError, withTraces } from "@quorate/transport";
+import { wasNotSent } from "@quorate/transport/internal";
 import type { MemberList } from "../../member/member-list.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import { CLIENT_PROTOCOL, EVENTS_PROTOCOL, type Problem, type Reply } from "./protocol.ts";
 
-/** After these transport errors, the node has not seen the request. */
-const NOT_SENT = new Set(["unknown-peer", "unreachable", "refused", "overloaded", "no-handler"]);
 /** A node that sends nothing for this long is left. */
 const SILENCE_MS = 2_500;
 const RETRY_BACKOFF = { minBackoffMs: 10, maxBackoffMs: 250 };
@@ -191,6 +190,6 @@ function replyFor(error: unknown, protocol: string = CLIENT_PROTOCOL): Reply {
   return {
     kind: "retry",
     problem: { code: "unavailable", message },
-    mayBeApplied: !NOT_SENT.has(code),
+    mayBeApplied: !wasNotSent(error),
   };
 }

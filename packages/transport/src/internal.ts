@@ -1,0 +1,6 @@
+/**
+ * Parts for sibling packages. They can change in any release.
+ *
+ * @packageDocumentation
+ */
+export { wasNotSent } from "./transport-error.ts";
