@@ -61,3 +61,16 @@ it("responds with an error and writes nothing to the log", async () => {
     expect((await send(request)).refusal.code).toMatch(/^(invalid-option|corrupt)$/);
   expect(queue.raft.status().appliedIndex).toBe(before);
 });
+
+it.for(["protocol-violation", "stream-reset", "connection-lost"])(
+  "reports a stored message as unknown if its response ends in %s",
+  async (lossCode) => {
+    const { app, run, queue } = await connected();
+    await run(app.client.topic("t").publish({ value: 1 }));
+    Object.assign(app, { lossCode, loses: () => true });
+    const outcome = await run(app.client.topic("t").publish({ value: 2 }));
+    const stored = await run(Array.fromAsync(queue.topic("t").read()));
+    expect(stored.map(({ value }) => value)).toEqual([1, 2]);
+    expect(outcome.kind).toBe("unknown");
+  },
+);

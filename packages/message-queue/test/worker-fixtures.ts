@@ -76,6 +76,7 @@ export async function virtualQueue(settings = {}, nodeOptions = {}) {
       warnings: [],
       rewrite: (argument) => argument,
       loses: (_name) => false,
+      lossCode: "timeout",
       transport,
       work: (options, handle) =>
         client.topic("t").work({ ...defaults, ...options }, (job) => handle(job, app)),
@@ -88,7 +89,7 @@ export async function virtualQueue(settings = {}, nodeOptions = {}) {
       const rewritten = pack([name, app.rewrite(argument)]);
       const response = await transport.request(node, protocol, rewritten, options);
       call.bytes += response.length;
-      if (app.loses(name)) throw new TransportError("timeout", "the response was lost");
+      if (app.loses(name)) throw new TransportError(app.lossCode, "the response was lost");
       return response;
     };
     const client = connectMessageQueue(

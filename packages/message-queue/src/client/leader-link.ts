@@ -1,6 +1,7 @@
 import { Backoff, pause } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
-import { type RequestHandler, type Transport, TransportError } from "@quorate/transport";
+import type { RequestHandler, Transport } from "@quorate/transport";
+import { wasNotSent } from "@quorate/transport/internal";
 import { setMaxListeners } from "node:events";
 import {
   type Argument,
@@ -43,7 +44,6 @@ interface LinkUser {
 /** How long a node may be silent. Must exceed a long poll, for transports without `maxTimeoutMs`. */
 const SILENCE_MS = 6_000;
 const RETRY_BACKOFF = { minBackoffMs: 5, maxBackoffMs: 250, jitter: 0 };
-const MAY_HAVE_ARRIVED = new Set(["timeout", "connection-lost", "stopped", "remote-error"]);
 /**
  * The incarnation ID of each transport. A transport starts only once and its node ID is unique, so
  * it identifies a run of a process.
@@ -228,10 +228,13 @@ export class LeaderLink {
       bytes = await this.#overdue.watch(node, request, timeoutMs);
     } catch (cause) {
       if (this.#leader === node) this.#leader = undefined;
-      const isUnsent = cause instanceof TransportError && !MAY_HAVE_ARRIVED.has(cause.code);
-      throw new QueueError(isUnsent ? "unavailable" : "unknown", (cause as Error).message, {
-        cause,
-      });
+      throw new QueueError(
+        wasNotSent(cause) ? "unavailable" : "unknown",
+        (cause as Error).message,
+        {
+          cause,
+        },
+      );
     }
     const response = unpack(bytes) as CallResponse & { readonly leader?: string };
     this.#leader = response.leader;
