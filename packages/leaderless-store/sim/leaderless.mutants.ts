@@ -60,6 +60,18 @@ const mutants: MutantsOfTarget = {
       original: "{ siblings: [], context: clock }",
       planted: "{ siblings: [], context: {} }",
     },
+    {
+      bug: "a node waits for a slow peer before it syncs with the next",
+      file: `${SOURCE}/anti-entropy.ts`,
+      original: "await pause(this.#clock, SYNC_TIMEOUT_MS, [], sync);",
+      planted: "await sync;",
+    },
+    {
+      bug: "a full copy waits for a slower one that is ahead",
+      file: `${SOURCE}/anti-entropy.ts`,
+      original: "/ other.pages <= 2 * pageMs",
+      planted: "/ other.pages >= 0",
+    },
   ],
 };
 

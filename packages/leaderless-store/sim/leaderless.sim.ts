@@ -23,6 +23,7 @@ const LARGE_VALUE_BYTES = 7_000;
 const SYNC_EVERY_MS = 300;
 const TIMEOUT_MS = 200;
 const MAX_CONVERGENCE_SECONDS = 12;
+const MAX_SLOW_RESPONSE_MS = 60_000;
 const COVERAGE = [
   "acknowledged",
   "majority read",
@@ -30,12 +31,14 @@ const COVERAGE = [
   "key larger than a message",
   "backup",
   "listing",
+  "slow peer",
 ] as const;
 
 /**
  * Runs three whole nodes through partitions, power failures and lost disks. A majority read, a
  * backup, and in the end each node must hold every value that a majority acknowledged and no writer
- * replaced, and no value whose replacement a majority acknowledged.
+ * replaced, and no value whose replacement a majority acknowledged. A slow peer must not keep a node from
+ * catching up with a fast one.
  */
 class NodesRun {
   readonly #random: Random;
@@ -62,6 +65,7 @@ class NodesRun {
       const steps = integerBetween(this.#random, 30, 70);
       for (; this.#step < steps; this.#step++) await this.#act();
       await this.#checkConvergence();
+      if (this.#random.next() < 0.5) await this.#checkSlowPeer();
     } catch (error) {
       failure = error as Error;
     }
@@ -220,12 +224,44 @@ class NodesRun {
     if (deleted !== undefined) throw new Error(`a listing has the deleted key "${deleted}"`);
   }
 
-  async #checkConvergence(): Promise<void> {
+  /** A node returns from a partition, perhaps with an empty disk, and reaches a slow peer first. */
+  async #checkSlowPeer(): Promise<void> {
+    const store = this.#store;
+    const node = pick(this.#random, NODES);
+    const others = NODES.filter((other) => other !== node);
+    const slow = pick(this.#random, others);
+    this.#cover("slow peer");
+    this.#isolate(node);
+    for (const key of KEYS) {
+      const value = `late ${key}.`;
+      const written = await store.run(store.clientAt(slow).put(key, value, { copies: 2 }));
+      if (written.kind === "written") this.#required.set(value, key);
+    }
+    if (this.#random.next() < 0.5) {
+      await store.crash([node]);
+      store.disks.delete(node);
+      await this.#start(node);
+    }
+    await store.clock.advance(11_000);
+    store.responseMs.set(slow, integerBetween(this.#random, 1_000, MAX_SLOW_RESPONSE_MS));
+    store.network.heal(node, slow);
+    await store.clock.advance(6_000);
+    await this.#checkConvergence(() => this.#checkNode(node));
+    const stopMs = store.clock.now();
+    await store.stop(node);
+    if (store.clock.now() - stopMs > 1_000)
+      throw new Error(`${node} waits for a slow peer to stop`);
+    store.responseMs.clear();
+    await this.#start(node);
+    await this.#checkConvergence();
+  }
+
+  async #checkConvergence(check = () => this.#checkEachNode()): Promise<void> {
     this.#store.network.heal();
     for (let second = 1; ; second++) {
       await this.#store.clock.advance(1_000);
       try {
-        return await this.#checkEachNode();
+        return await check();
       } catch (error) {
         if (second === MAX_CONVERGENCE_SECONDS) throw error;
       }
@@ -235,12 +271,12 @@ class NodesRun {
   /** Reads each node alone, so that no read repair can hide a failure of anti-entropy. */
   async #checkEachNode(): Promise<void> {
     if (this.#isAnyRecovering) throw new Error("a node has not caught up");
-    for (const node of NODES) {
-      const client = this.#store.clientAt(node, { nodes: [node] });
-      for (const key of KEYS) {
-        this.#check(node, key, (await this.#store.run(client.get(key))).values);
-      }
-    }
+    for (const node of NODES) await this.#checkNode(node);
+  }
+
+  async #checkNode(node: string): Promise<void> {
+    const client = this.#store.clientAt(node, { nodes: [node] });
+    for (const key of KEYS) this.#check(node, key, (await this.#store.run(client.get(key))).values);
   }
 
   #check(reader: string, key: string, values: readonly Uint8Array[]): void {

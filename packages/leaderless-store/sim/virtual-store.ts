@@ -1,6 +1,11 @@
 import { pause, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
-import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
+import {
+  createMemoryNetwork,
+  type MemoryNetwork,
+  type Transport,
+  TransportError,
+} from "@quorate/transport";
 import {
   createLeaderlessClient,
   type LeaderlessClient,
@@ -26,6 +31,8 @@ export class VirtualStore {
   readonly network: MemoryNetwork;
   readonly disks: Map<string, MemoryFileSystem> = new Map();
   readonly running: Map<string, { node: LeaderlessNode; transport: Transport }> = new Map();
+  /** The time that each response of a node takes. The node still responds to pings. */
+  readonly responseMs: Map<string, number> = new Map();
   readonly #random: Random;
   readonly #sizes: Sizes;
 
@@ -81,6 +88,19 @@ export class VirtualStore {
   async connect(name: string): Promise<Transport> {
     const transport = this.network.transport(name);
     await this.run(transport.start());
+    const request = transport.request.bind(transport);
+    transport.request = (peer, protocol, message, options = {}) => {
+      const response = request(peer, protocol, message, options);
+      const delayMs = this.responseMs.get(peer);
+      if (delayMs === undefined) return response;
+      const limitMs = options.maxTimeoutMs ?? options.timeoutMs ?? Infinity;
+      return response.then(async (bytes) => {
+        await pause(this.clock, Math.min(delayMs, limitMs), [options.signal]);
+        options.signal?.throwIfAborted();
+        if (delayMs > limitMs) throw new TransportError("timeout", `${peer} is too slow`);
+        return bytes;
+      });
+    };
     return transport;
   }
 

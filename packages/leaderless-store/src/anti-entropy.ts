@@ -7,14 +7,14 @@ import { Recovery } from "./core/recovery.ts";
 import { type Change, type Context, coversAll, NO_CONTEXT } from "./core/versions.ts";
 import { LeaderlessError } from "./leaderless-error.ts";
 import type { MissingResponse } from "./protocol.ts";
-import type { Pace, RemoteNodes } from "./remote-nodes.ts";
+import type { RemoteNodes } from "./remote-nodes.ts";
 import type { StoredReplica } from "./stored-replica.ts";
 
-/** A sync leaves a peer that is silent for this long. */
+/** A sync leaves a peer that is silent for this long. A longer sync continues beside the next. */
 export const SYNC_TIMEOUT_MS = 5_000;
 /** Number of consecutive failed syncs with a peer that `explain` reports. */
 const REPORTED_FAILURES = 3;
-/** Longest pause between two syncs while the node is recovering. */
+/** Longest pause between two syncs while the node is recovering, and that of an outpaced copy. */
 const RECOVERY_INTERVAL_MS = 100;
 /** A peer that requests no page for this long is assumed to have abandoned its full copy. */
 const COPY_IDLE_MS = 60_000;
@@ -27,7 +27,7 @@ interface Dependencies {
   readonly signal: AbortSignal;
 }
 
-/** Periodically fetches the writes that this node is missing, from one peer after another. */
+/** Periodically fetches the writes that this node is missing, with at most one sync per peer. */
 export class AntiEntropy {
   readonly #stored: StoredReplica;
   readonly #remote: RemoteNodes;
@@ -40,6 +40,10 @@ export class AntiEntropy {
   readonly #copiers = new Map<string, number>();
   /** The peers whose latest syncs failed. */
   readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
+  readonly #syncs = new Map<string, Promise<unknown>>();
+  /** The progress of this node's running full copies. */
+  readonly #copies = new Set<{ readonly startMs: number; pages: number }>();
+  #finishedCopies = 0;
   #hasWarned = false;
 
   constructor({ stored, remote, clock, signal }: Dependencies) {
@@ -56,6 +60,7 @@ export class AntiEntropy {
       const maxMs = this.#stored.isRecovering ? RECOVERY_INTERVAL_MS : Infinity;
       await pause(this.#clock, Math.min(intervalMs, maxMs), [this.#signal]);
     }
+    await Promise.all(this.#syncs.values());
   }
 
   explain(): string[] {
@@ -94,11 +99,16 @@ export class AntiEntropy {
   async #runRound(round: number): Promise<void> {
     const { replica } = this.#stored;
     const { peers } = this.#remote;
+    const idle = peers.filter((each) => !this.#syncs.has(each));
     if (this.#stored.isRecovering) {
-      for (const peer of peers) this.#probe(peer).catch((error) => this.#report(error));
+      for (const peer of idle) this.#probe(peer).catch((error) => this.#report(error));
     }
     const peer = peers[round % peers.length];
-    if (peer) await this.#trySync(peer);
+    if (peer && idle.includes(peer)) {
+      const sync = this.#trySync(peer).finally(() => this.#syncs.delete(peer));
+      this.#syncs.set(peer, sync);
+      await pause(this.#clock, SYNC_TIMEOUT_MS, [], sync);
+    }
     for (const each of this.#failures.keys())
       if (!peers.includes(each)) this.#failures.delete(each);
     this.#finishRecoveryIfComplete();
@@ -138,45 +148,60 @@ export class AntiEntropy {
     }
   }
 
-  /** A slow peer loses one turn, because another may send the same data faster. */
-  #paceOf(peer: string): Pace {
-    return this.#failures.has(peer) ? "any" : "fast";
-  }
-
   async #syncWith(peer: string): Promise<void> {
     for (;;) {
-      const response = await this.#remote.missing(
-        peer,
-        this.#stored.replica.seen,
-        this.#paceOf(peer),
-      );
+      const finishedCopies = this.#finishedCopies;
+      const response = await this.#remote.missing(peer, this.#stored.replica.seen);
       const { changes, isLast, recovering } = response;
       if (changes) await this.#apply(changes);
-      else await this.#copyFrom(peer, response);
+      else await this.#copyFrom(peer, response, () => this.#finishedCopies > finishedCopies);
       if (isLast || changes?.length === 0) return this.#recovery.recordSync(peer, recovering);
       if (!changes) return;
       await this.#nextTurn();
     }
   }
 
-  async #copyFrom(peer: string, start: MissingResponse): Promise<void> {
+  /** Copies from several peers race, and the first that finishes makes the others obsolete. */
+  async #copyFrom(peer: string, start: MissingResponse, isObsolete: () => boolean): Promise<void> {
     const stored = this.#stored;
     const copy = new FullCopy(start.seen.upTo, start);
-    for (let after: string | undefined; !copy.isComplete;) {
-      let page = await this.#remote.copy(peer, after, undefined, this.#paceOf(peer));
-      if (page.incarnation === undefined && page.changes.length === 0) {
-        page = { ...page, ...(await this.#confirmEnd(peer, after, copy.upTo)) };
+    const progress = { startMs: this.#clock.now(), pages: 0 };
+    this.#copies.add(progress);
+    try {
+      for (let after: string | undefined; !copy.isComplete && !isObsolete();) {
+        const requestMs = this.#clock.now();
+        let page = await this.#remote.copy(peer, after);
+        if (page.incarnation === undefined && page.changes.length === 0) {
+          page = { ...page, ...(await this.#confirmEnd(peer, after, copy.upTo)) };
+        }
+        if (!copy.add(page, page)) throw interrupted(peer);
+        await this.#apply(page.changes);
+        after = page.changes.at(-1)?.key ?? after;
+        await this.#nextTurn();
+        const pageMs = this.#clock.now() - requestMs;
+        progress.pages++;
+        while (this.#isOutpaced(progress.pages, pageMs)) await this.#nextTurn(RECOVERY_INTERVAL_MS);
       }
-      if (!copy.add(page, page)) throw interrupted(peer);
-      await this.#apply(page.changes);
-      after = page.changes.at(-1)?.key ?? after;
-      await this.#nextTurn();
+      if (isObsolete()) return;
+      // Outpaces all others, because a replica can finish only one copy at a time.
+      progress.pages = Infinity;
+      for (const keys of stored.replica.finishCopy(copy)) {
+        await stored.save(keys.map((key) => stored.replica.toLogged(key)));
+        await this.#nextTurn();
+      }
+      this.#finishedCopies++;
+      await stored.saveClock();
+    } finally {
+      this.#copies.delete(progress);
     }
-    for (const keys of stored.replica.finishCopy(copy)) {
-      await stored.save(keys.map((key) => stored.replica.toLogged(key)));
-      await this.#nextTurn();
-    }
-    await stored.saveClock();
+  }
+
+  /** Whether a copy is ahead, and its average page took at most twice `pageMs`. */
+  #isOutpaced(pages: number, pageMs: number): boolean {
+    const nowMs = this.#clock.now();
+    return [...this.#copies].some(
+      (other) => other.pages > pages && (nowMs - other.startMs) / other.pages <= 2 * pageMs,
+    );
   }
 
   /**
@@ -200,8 +225,8 @@ export class AntiEntropy {
   }
 
   /** Lets the event loop run between two steps. Throws if the node is stopping. */
-  async #nextTurn(): Promise<void> {
-    await pause(this.#clock, 0, [this.#signal]);
+  async #nextTurn(delayMs = 0): Promise<void> {
+    await pause(this.#clock, delayMs, [this.#signal]);
     this.#signal.throwIfAborted();
   }
 

@@ -1,7 +1,6 @@
 import { is, type Rule } from "@quorate/runtime/options";
 import type { RequestOptions, Transport } from "@quorate/transport";
 import { decode, encode } from "./codec.ts";
-import { PAGE_BYTES } from "./core/page.ts";
 import type { SeenState } from "./core/seen.ts";
 import type { Change, Sibling } from "./core/versions.ts";
 import { OMITTED, parseObject } from "./encoded-changes.ts";
@@ -26,12 +25,6 @@ type NodeNames = readonly string[] | (() => readonly string[]);
 
 /** Longest wait for a page or value from a live node. It allows 16 MiB at 0.5 Mbit/s. */
 export const MAX_TRANSFER_MS = 300_000;
-
-/** It allows 16 MiB at 8 Mbit/s. */
-const LARGE_KEY = { maxTimeoutMs: 20_000 };
-
-/** With `fast`, a page must arrive within the timeout, and a key of over 1 MiB within `LARGE_KEY`. */
-export type Pace = "fast" | "any";
 
 const NAMES = is.arrayOf(is.nonEmptyString);
 export const NODES: Rule = is.either({ ...NAMES, expected: "an array of names" }, is.function);
@@ -98,21 +91,16 @@ export class RemoteNodes {
     await this.#request(node, { kind: "take", changes }, limits);
   }
 
-  async missing(node: string, seen: SeenState, pace: Pace = "any"): Promise<MissingResponse> {
+  async missing(node: string, seen: SeenState): Promise<MissingResponse> {
     const maxBytes = this.maxMessageBytes;
     const request: Request = { kind: "missing", seen, deflate: true, maxBytes };
-    const response = await this.#page(node, request, parseMissingResponse, pace);
+    const response = parseMissingResponse(await this.#request(node, request, this.#transfer));
     if (!response.changes) return response;
     return { ...response, changes: await this.#complete(node, response.changes) };
   }
 
   /** Requests the page of keys that follows `after`, or the first page. */
-  async copy(
-    node: string,
-    after: string | undefined,
-    keysOnly?: true,
-    pace: Pace = "any",
-  ): Promise<CopyResponse> {
+  async copy(node: string, after: string | undefined, keysOnly?: true): Promise<CopyResponse> {
     const request: Request = {
       kind: "copy",
       after: after ?? "",
@@ -122,27 +110,13 @@ export class RemoteNodes {
       deflate: true,
       maxBytes: this.maxMessageBytes,
     };
-    const response = await this.#page(node, request, parseCopyResponse, keysOnly ? "fast" : pace);
+    const limits = keysOnly ? undefined : this.#transfer;
+    const response = parseCopyResponse(await this.#request(node, request, limits));
     return { ...response, changes: await this.#complete(node, response.changes) };
   }
 
   async status(node: string, recoveringAs?: string): Promise<StatusResponse> {
     return parseStatusResponse(await this.#request(node, { kind: "status", recoveringAs }));
-  }
-
-  async #page<Page extends Pick<MissingResponse, "changes">>(
-    node: string,
-    request: Request & { readonly kind: "missing" | "copy" },
-    parse: (response: unknown) => Page,
-    pace: Pace,
-  ): Promise<Page> {
-    if (pace === "fast") {
-      // A node omits the values of a key that takes over half of `maxBytes`.
-      const maxBytes = Math.min(this.maxMessageBytes, 2 * PAGE_BYTES);
-      const page = parse(await this.#request(node, { ...request, maxBytes }));
-      if (!page.changes?.some(({ versions }) => hasOmitted(versions.siblings))) return page;
-    }
-    return parse(await this.#request(node, request, pace === "fast" ? LARGE_KEY : this.#transfer));
   }
 
   async #complete(node: string, changes: readonly Change[]): Promise<readonly Change[]> {

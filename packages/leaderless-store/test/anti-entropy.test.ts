@@ -1,6 +1,7 @@
 import { pause } from "@quorate/runtime";
 import { beforeEach, expect, it } from "vitest";
 import { NODES, VirtualStore } from "../sim/virtual-store.ts";
+import { decode } from "../src/codec.ts";
 import { DEFAULT_SIZES } from "../src/stored-replica.ts";
 
 const KEYS = 20;
@@ -47,4 +48,44 @@ it.for([
   };
   await store.clock.advance(withinMs);
   expect(nodeOf("n3").size).toBe(KEYS);
+});
+
+/** Starts n3, and counts the pages of full copies that it requests from each peer. */
+async function countCopiedPages(responseMs) {
+  const pages = { n1: 0, n2: 0 };
+  for (const [peer, ms] of Object.entries(responseMs)) store.responseMs.set(peer, ms);
+  await store.start("n3");
+  const { transport } = store.running.get("n3");
+  const request = transport.request.bind(transport);
+  transport.request = (peer, protocol, message, options) => {
+    if (decode(message).kind === "copy") pages[peer]++;
+    return request(peer, protocol, message, options);
+  };
+  return pages;
+}
+
+it("copies only one page from a second peer that is no faster", async () => {
+  const pages = await countCopiedPages({ n1: 2_000, n2: 2_000 });
+  await store.clock.advance(40_000);
+  expect(nodeOf("n3")).toMatchObject({ size: KEYS, isRecovering: false });
+  expect(pages).toEqual({ n1: 10, n2: 1 });
+});
+
+it("abandons a slow full copy once a faster peer has sent everything", async () => {
+  const pages = await countCopiedPages({ n1: 2_000 });
+  await store.clock.advance(6_000);
+  expect(nodeOf("n3").size).toBe(KEYS);
+  await store.clock.advance(30_000);
+  expect(nodeOf("n3").isRecovering).toBe(false);
+  expect(pages).toEqual({ n1: 2, n2: 10 });
+});
+
+it("stops without waiting for its full copies, and requests no further page", async () => {
+  const pages = await countCopiedPages({ n1: 2_000, n2: 2_000 });
+  await store.clock.advance(11_000);
+  const before = { ...pages, nowMs: store.clock.now() };
+  await store.run(nodeOf("n3").stop());
+  expect(store.clock.now() - before.nowMs).toBeLessThan(100);
+  await store.clock.advance(30_000);
+  expect(before).toMatchObject(pages);
 });

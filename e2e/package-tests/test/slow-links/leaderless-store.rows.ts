@@ -80,6 +80,24 @@ export const rows: Rows = {
   ],
   freezes: [
     {
+      name: "a sync after an outage, with one slow member,",
+      withinMs: 20_000,
+      async prepare(lab) {
+        const keys = Array.from({ length: 30 }, (_, at) => `k${at}`);
+        const { startNode } = await start(lab, keys, 100_000);
+        lab.freeze("a");
+        lab.freeze("b");
+        const node = await startNode("c");
+        await pause(lab.clock, 20_000);
+        return async () => {
+          lab.limit("a", 20_000);
+          await pause(lab.clock, 6_000);
+          lab.limit("b", 1_000_000);
+          while (node.size < keys.length) await pause(lab.clock, 100);
+        };
+      },
+    },
+    {
       name: "a sync with a nearly dead link",
       withinMs: 6_000,
       async prepare(lab) {
