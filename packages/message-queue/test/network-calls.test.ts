@@ -69,8 +69,9 @@ it.for(["protocol-violation", "stream-reset", "connection-lost"])(
     await run(app.client.topic("t").publish({ value: 1 }));
     Object.assign(app, { lossCode, loses: () => true });
     const outcome = await run(app.client.topic("t").publish({ value: 2 }));
-    const stored = await run(Array.fromAsync(queue.topic("t").read()));
-    expect(stored.map(({ value }) => value)).toEqual([1, 2]);
+    const stored = [];
+    for await (const { value } of queue.topic("t").read()) stored.push(value);
+    expect(stored).toEqual([1, 2]);
     expect(outcome.kind).toBe("unknown");
   },
 );

@@ -228,13 +228,8 @@ export class LeaderLink {
       bytes = await this.#overdue.watch(node, request, timeoutMs);
     } catch (cause) {
       if (this.#leader === node) this.#leader = undefined;
-      throw new QueueError(
-        wasNotSent(cause) ? "unavailable" : "unknown",
-        (cause as Error).message,
-        {
-          cause,
-        },
-      );
+      const code = wasNotSent(cause) ? "unavailable" : "unknown";
+      throw new QueueError(code, (cause as Error).message, { cause });
     }
     const response = unpack(bytes) as CallResponse & { readonly leader?: string };
     this.#leader = response.leader;
