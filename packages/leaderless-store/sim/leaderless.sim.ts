@@ -23,7 +23,8 @@ const LARGE_VALUE_BYTES = 7_000;
 const SYNC_EVERY_MS = 300;
 const TIMEOUT_MS = 200;
 const MAX_CONVERGENCE_SECONDS = 12;
-const MAX_SLOW_RESPONSE_MS = 60_000;
+/** Just under the time after which a node turns to its next peer, and far over it. */
+const SLOW_RESPONSE_MS = [4_000, 60_000];
 const COVERAGE = [
   "acknowledged",
   "majority read",
@@ -234,7 +235,8 @@ class NodesRun {
     this.#isolate(node);
     for (const key of KEYS) {
       const value = `late ${key}.`;
-      const written = await store.run(store.clientAt(slow).put(key, value, { copies: 2 }));
+      const page = value.padEnd(SIZES.pageBytes);
+      const written = await store.run(store.clientAt(slow).put(key, page, { copies: 2 }));
       if (written.kind === "written") this.#required.set(value, key);
     }
     if (this.#random.next() < 0.5) {
@@ -243,9 +245,9 @@ class NodesRun {
       await this.#start(node);
     }
     await store.clock.advance(11_000);
-    store.responseMs.set(slow, integerBetween(this.#random, 1_000, MAX_SLOW_RESPONSE_MS));
+    store.responseMs.set(slow, pick(this.#random, SLOW_RESPONSE_MS));
     store.network.heal(node, slow);
-    await store.clock.advance(6_000);
+    await store.clock.advance(integerBetween(this.#random, 6_000, 16_000));
     await this.#checkConvergence(() => this.#checkNode(node));
     const stopMs = store.clock.now();
     await store.stop(node);

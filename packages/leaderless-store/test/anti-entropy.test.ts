@@ -1,7 +1,8 @@
 import { pause } from "@quorate/runtime";
-import { beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { NODES, VirtualStore } from "../sim/virtual-store.ts";
 import { decode } from "../src/codec.ts";
+import { Replica } from "../src/core/replica.ts";
 import { DEFAULT_SIZES } from "../src/stored-replica.ts";
 
 const KEYS = 20;
@@ -88,4 +89,32 @@ it("stops without waiting for its full copies, and requests no further page", as
   expect(store.clock.now() - before.nowMs).toBeLessThan(100);
   await store.clock.advance(30_000);
   expect(before).toMatchObject(pages);
+});
+
+it("finishes only one of two full copies that complete together", async () => {
+  store = new VirtualStore();
+  for (const name of NODES) await store.start(name);
+  await store.run(store.clientAt("n1").put("key", "soup"));
+  await store.clock.advance(5_000);
+  await store.stop("n3");
+  store.disks.delete("n3");
+  const original = Replica.prototype.finishCopy;
+  // A large store takes many steps.
+  const finishCopy = vi.spyOn(Replica.prototype, "finishCopy").mockImplementation(function* (copy) {
+    for (let step = 0; step < 50; step++) yield ["key"];
+    yield* original.call(this, copy);
+  });
+  onTestFinished(() => finishCopy.mockRestore());
+  await store.start("n3");
+  const { transport } = store.running.get("n3");
+  const request = transport.request.bind(transport);
+  const gate = pause(store.clock, 8_000);
+  transport.request = async (peer, protocol, message, options) => {
+    const response = await request(peer, protocol, message, options);
+    if (decode(message).kind === "copy") await gate;
+    return response;
+  };
+  await store.clock.advance(12_000);
+  expect(nodeOf("n3")).toMatchObject({ size: 1, isRecovering: false });
+  expect(finishCopy).toHaveBeenCalledTimes(1);
 });
