@@ -98,13 +98,14 @@ it("finishes only one of two full copies that complete together", async () => {
   await store.clock.advance(5_000);
   await store.stop("n3");
   store.disks.delete("n3");
-  const original = Replica.prototype.finishCopy;
+  const original = Reflect.get(Replica.prototype, "finishCopy");
   // A large store takes many steps.
   const finishCopy = vi.spyOn(Replica.prototype, "finishCopy").mockImplementation(function* (copy) {
     for (let step = 0; step < 50; step++) yield ["key"];
     yield* original.call(this, copy);
   });
   onTestFinished(() => finishCopy.mockRestore());
+  store.responseMs.set("n1", 500);
   await store.start("n3");
   const { transport } = store.running.get("n3");
   const request = transport.request.bind(transport);
