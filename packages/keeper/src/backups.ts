@@ -9,6 +9,7 @@ import {
   pause,
   type Random,
 } from "@quorate/runtime";
+import { readChunks } from "@quorate/runtime/internal";
 import { is, messageOf } from "@quorate/runtime/options";
 import { createHash } from "node:crypto";
 import { encodeEntry, type RestoreStep } from "./core/entries.ts";
@@ -168,16 +169,8 @@ async function readSource(fileSystem: FileSystem, path: string): Promise<Source>
 
 async function readBackup(fileSystem: FileSystem, path: string): Promise<Source> {
   const file = await fileSystem.open(path, { readOnly: true });
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    const size = await file.size();
-    for (let at = 0; at < size; at += CHUNK_BYTES) {
-      const chunk = new Uint8Array(Math.min(CHUNK_BYTES, size - at));
-      await file.read(chunk, at);
-      yield chunk;
-    }
-  }
   try {
-    const { tree, zxid } = await readSnapshot(chunks());
+    const { tree, zxid } = await readSnapshot(readChunks(file));
     return { nodes: tree.nodes, zxid, warnings: [] };
   } finally {
     await file.close();

@@ -6,6 +6,7 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
+import { readChunks } from "@quorate/runtime/internal";
 import { critical, is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import {
   ADDRESS,
@@ -98,7 +99,6 @@ export interface ListeningLeaderlessNode extends LeaderlessNode {
 export type ListeningDependencies = Omit<LeaderlessNodeDependencies, "transport">;
 
 const WILDCARD_HOST = /^(0\.0\.0\.0|[0:]+)$/;
-const READ_BYTES = 262_144;
 
 const { nodes: _nodes, ...REPLICA_RULES } = OPTION_RULES;
 const { transport: _transport, ...LISTENING_DEPENDENCY_RULES } = DEPENDENCY_RULES;
@@ -179,13 +179,7 @@ function nameOf(option: string, given: NetworkAddress): string {
 async function* chunksOf(fileSystem: FileSystem, path: string): AsyncGenerator<Uint8Array> {
   const file = await fileSystem.open(path, { readOnly: true });
   try {
-    for (let position = 0; ;) {
-      const buffer = new Uint8Array(READ_BYTES);
-      const length = await file.read(buffer, position);
-      if (length === 0) return;
-      position += length;
-      yield buffer.subarray(0, length);
-    }
+    yield* readChunks(file);
   } finally {
     await file.close();
   }

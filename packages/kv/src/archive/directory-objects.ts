@@ -9,13 +9,13 @@ import {
   replaceFile,
   systemFileSystem,
 } from "@quorate/runtime";
+import { readChunks } from "@quorate/runtime/internal";
 import { is, type Rule } from "@quorate/runtime/options";
 import { KvError, validate } from "../kv-error.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
 
 /** The suffix of a file that is still being written. */
 const UNFINISHED = ".unfinished";
-const READ_BYTES = 262_144;
 /** The number of files whose size `list` reads concurrently. */
 const LIST_CONCURRENCY = 32;
 
@@ -65,13 +65,7 @@ export function directoryObjects(
       const file = await unlessNotFound(reader.open(pathOf(name)));
       if (!file) throw new KvError("not-found", `object ${name} not found in ${directory}`);
       try {
-        const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
-        for (let at = 0; ;) {
-          const bytes = await file.read(buffer, at);
-          if (bytes === 0) return;
-          yield new Uint8Array(buffer.subarray(0, bytes));
-          at += bytes;
-        }
+        yield* readChunks(file);
       } finally {
         await file.close();
       }

@@ -1,14 +1,13 @@
 /** A backup file is one full part, as in a cluster's backup. */
 import { createFile, type FileSystem } from "@quorate/runtime";
 import { BackupRecordsError } from "@quorate/runtime/backup-records";
+import { readChunks } from "@quorate/runtime/internal";
 import type { LeaderLink } from "../client/leader-link.ts";
 import { hasCode, QueueError } from "../queue-error.ts";
 import { parseState } from "./captured-state.ts";
 import { capture, exportRecords } from "./export-queue.ts";
 import { importParts } from "./import-queue.ts";
 import { writePart } from "./part-records.ts";
-
-const READ_BYTES = 1_024 * 1_024;
 
 export function backUpToFile(
   link: LeaderLink,
@@ -28,16 +27,8 @@ export async function restoreFromFile(
   path: string,
 ): Promise<Record<string, number>> {
   const file = await fileSystem.open(path, { readOnly: true });
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    const size = await file.size();
-    for (let at = 0; at < size; at += READ_BYTES) {
-      const chunk = new Uint8Array(Math.min(READ_BYTES, size - at));
-      await file.read(chunk, at);
-      yield chunk;
-    }
-  }
   try {
-    return await importParts(link, [chunks]);
+    return await importParts(link, [() => readChunks(file)]);
   } catch (cause) {
     if (!hasCode(cause, "corrupt") && !(cause instanceof BackupRecordsError)) throw cause;
     const message = `${path} cannot be restored: ${(cause as Error).message}`;
