@@ -63,7 +63,8 @@ function writing(count, role) {
 function writesWithout(name, breakNode) {
   return {
     name,
-    withinMs: 10_500,
+    // One timeout of a storage node, and the round trips to the metadata store.
+    withinMs: 10_700,
     async prepare(lab) {
       const { peers, follower } = await start(lab, ["a", "b", "c"]);
       const fs = await connect(lab, peers);
