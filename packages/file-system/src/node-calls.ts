@@ -17,8 +17,10 @@ import { RequestDeadlines } from "./request-deadlines.ts";
 import type { Store } from "./store.ts";
 
 interface Patience {
+  /** Block bytes in the request or its response, for which it waits for room on the link. */
+  readonly bytes?: number;
   /** Number of packets that a live node may fetch first, each with its own timeout. */
-  readonly packets?: number;
+  readonly packets?: number | undefined;
   /** Whether prompt nodes can take over, so that a slow one gets no extra time. */
   readonly hasAlternative?: () => boolean;
 }
@@ -45,7 +47,7 @@ export class NodeCalls {
   constructor(store: Store) {
     this.#store = store;
     this.#protocol = protocolOf(store.options.prefix);
-    this.#deadlines = new RequestDeadlines(store.dependencies.clock);
+    this.#deadlines = RequestDeadlines.of(store.dependencies.transport, store.dependencies.clock);
   }
 
   /** @param workBytes Bytes that the node must read or write, which extend the timeout. */
@@ -53,16 +55,21 @@ export class NodeCalls {
     node: string,
     request: Request | Buffer,
     workBytes: number = 0,
-    { packets = 0, hasAlternative }: Patience = {},
+    { bytes = 0, packets = 0, hasAlternative }: Patience = {},
   ): Promise<Buffer> {
-    const { clock } = this.#store.dependencies;
+    const { clock, transport } = this.#store.dependencies;
     const message = Buffer.isBuffer(request) ? request : encodeRequest(request);
     const timeoutMs = this.#store.options.timeoutMs + workBytes / BYTES_PER_MS;
     this.counts.nodeRequests++;
     try {
       const limitMs = timeoutMs + packets * this.#store.options.timeoutMs;
-      const response = await this.#deadlines.run(node, limitMs, hasAlternative, (signal) =>
-        this.#request(node, message, { timeoutMs, maxTimeoutMs: Infinity, signal }),
+      const linkBytes = node === transport.nodeId ? 0 : bytes;
+      const response = await this.#deadlines.run(
+        node,
+        linkBytes,
+        limitMs,
+        hasAlternative,
+        (signal) => this.#request(node, message, { timeoutMs, maxTimeoutMs: Infinity, signal }),
       );
       this.#avoidUntilMs.delete(node);
       return asBuffer(response);
@@ -174,7 +181,10 @@ export class NodeCalls {
         ordered.slice(at + 1).some((other) => !other.isDamaged && this.isPrompt(other.node));
       try {
         const request = { kind: "read", block, token, chunk, chunks } as const;
-        const frames = await this.call(node, request, 0, { hasAlternative });
+        const frames = await this.call(node, request, 0, {
+          bytes: chunks * FRAME_BYTES,
+          hasAlternative,
+        });
         const intact = intactPrefix(block, chunk, frames);
         if (intact.length > 0) return intact;
         this.counts.corruptReads++;

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { TransportError } from "@quorate/transport";
+import { type Transport, TransportError } from "@quorate/transport";
+import { PacketWindow } from "./packet-window.ts";
 
 interface Pending {
   readonly node: string;
@@ -12,11 +13,21 @@ interface Pending {
  * transport's pings cannot do that alone, because a node with a hung disk responds to them.
  */
 export class RequestDeadlines {
+  static readonly #shared = new WeakMap<Transport, RequestDeadlines>();
   readonly #clock: Clock;
   /** In the order of sending. */
   readonly #pending = new Set<Pending>();
   /** By node, the duration of its last successful request. */
   readonly #lastMs = new Map<string, number>();
+  readonly #windows = new Map<string, PacketWindow>();
+
+  /** Clients, restores and repairs that share a transport wait behind each other's packets. */
+  static of(transport: Transport | undefined, clock: Clock): RequestDeadlines {
+    const found = transport && this.#shared.get(transport);
+    const deadlines = found && found.#clock === clock ? found : new RequestDeadlines(clock);
+    if (transport) this.#shared.set(transport, deadlines);
+    return deadlines;
+  }
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -31,9 +42,12 @@ export class RequestDeadlines {
   /**
    * Aborts `send` when neither it nor an earlier request to `node` succeeds for `timeoutMs`. Earlier
    * requests do not count if the caller `hasAlternative`.
+   *
+   * @param linkBytes Block bytes that cross the link. A request without any never waits for room.
    */
   async run<T>(
     node: string,
+    linkBytes: number,
     timeoutMs: number,
     hasAlternative: (() => boolean) | undefined,
     send: (signal: AbortSignal) => Promise<T>,
@@ -50,13 +64,21 @@ export class RequestDeadlines {
     let timer: Timer = clock.setTimer(timeoutMs, check);
     this.#pending.add(request);
     try {
-      const response = await send(controller.signal);
+      const { signal } = controller;
+      const response = await (linkBytes > 0
+        ? this.#windowOf(node).run(linkBytes, signal, () => send(signal))
+        : send(signal));
       this.#extendAfter(request);
       return response;
     } finally {
       timer.cancel();
       this.#pending.delete(request);
     }
+  }
+
+  #windowOf(node: string): PacketWindow {
+    if (!this.#windows.has(node)) this.#windows.set(node, new PacketWindow(this.#clock));
+    return this.#windows.get(node)!;
   }
 
   #extendAfter(finished: Pending): void {

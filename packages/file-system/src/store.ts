@@ -33,7 +33,7 @@ export interface SharedOptions {
   readonly prefix?: string;
   /**
    * Timeout for one request to a storage node, in ms. It restarts whenever that node completes an
-   * earlier request of the same client, unless faster nodes can take over.
+   * earlier request over the same transport, unless faster nodes can take over.
    *
    * @default 10_000
    */

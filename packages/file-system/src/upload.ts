@@ -253,17 +253,22 @@ class BlockWriter {
     if (this.#holders.length < this.#wanted) this.#calls.hint(this.#nodes, [this.#id]);
   }
 
-  async #addHolders(count: number, message: Buffer, packets: number = 0): Promise<void> {
+  async #addHolders(count: number, message: Buffer, packets?: number): Promise<void> {
     while (this.#holders.length < count && this.#spares.length > 0) {
       const nodes = this.#spares.splice(0, count - this.#holders.length);
       // A slow fetch looks like a hung disk, so only the last spare gets time for each packet.
-      const allowed = this.#spares.length === 0 ? packets : 0;
+      const allowed = packets && (this.#spares.length === 0 ? packets : 0);
       this.#holders.push(...(await this.#sendTo(nodes, message, allowed)));
     }
   }
 
-  /** Returns the nodes that accepted the message. */
-  async #sendTo(nodes: readonly string[], message: Buffer, packets: number = 0): Promise<string[]> {
+  /**
+   * Returns the nodes that accepted the message.
+   *
+   * @param packets Given only for a fetch, which sends no frames and so takes no room on the link.
+   */
+  async #sendTo(nodes: readonly string[], message: Buffer, packets?: number): Promise<string[]> {
+    const bytes = packets === undefined ? message.length : 0;
     const hasAlternative = (): boolean => {
       const isPrompt = (node: string): boolean => this.#calls.isPrompt(node);
       // A spare needs a holder to fetch the earlier packets from.
@@ -272,7 +277,7 @@ class BlockWriter {
     };
     const results = await Promise.allSettled(
       nodes.map((node) =>
-        this.#calls.call(node, message, this.#length, { packets, hasAlternative }),
+        this.#calls.call(node, message, this.#length, { bytes, packets, hasAlternative }),
       ),
     );
     for (const result of results)

@@ -1,0 +1,65 @@
+import { pause } from "@quorate/runtime";
+import { VirtualClock } from "@quorate/runtime/testing";
+import type { Transport } from "@quorate/transport";
+import { expect, it } from "vitest";
+import { RequestDeadlines } from "../src/request-deadlines.ts";
+
+const MIB = 2 ** 20;
+const TIMEOUT_MS = 10_000;
+
+/** A process whose links each carry one packet in `packetMs`. Every request has a new client. */
+function processWith(packetMs: number, latencyMs: number) {
+  const clock = new VirtualClock();
+  const transport = {} as Transport;
+  const link = { packetMs, freeAtMs: 0, longestQueueMs: 0 };
+  const request = (node: string, bytes: number, send: (signal: AbortSignal) => Promise<unknown>) =>
+    RequestDeadlines.of(transport, clock)
+      .run(node, bytes, TIMEOUT_MS, undefined, send)
+      .then(() => clock.now());
+  const carry = () => {
+    link.freeAtMs = Math.max(link.freeAtMs, clock.now()) + link.packetMs;
+    link.longestQueueMs = Math.max(link.longestQueueMs, link.freeAtMs - clock.now());
+    return pause(clock, link.freeAtMs - clock.now() + latencyMs);
+  };
+  /** Resolves to the time that the packets took. */
+  const burst = async (count: number): Promise<number> => {
+    const startMs = clock.now();
+    const ends = Promise.all(Array.from({ length: count }, () => request("a", MIB, carry)));
+    await clock.advance(count * (link.packetMs + latencyMs));
+    return Math.max(...(await ends)) - startMs;
+  };
+  return { clock, link, request, burst };
+}
+
+it.each([
+  [1, 1],
+  [10, 100],
+  [100, 20],
+  [1_000, 20],
+])("a link of %i ms per packet and %i ms of latency is kept busy", async (packetMs, latencyMs) => {
+  const { link, burst } = processWith(packetMs, latencyMs);
+  expect(await burst(200)).toBeLessThanOrEqual(1.05 * 200 * packetMs + 6 * latencyMs);
+  expect(link.longestQueueMs).toBeLessThanOrEqual(1_000 + packetMs);
+});
+
+it("a link that has become slow since the last burst is not flooded", async () => {
+  const { link, burst } = processWith(1, 1);
+  await burst(200);
+  link.packetMs = 1_000;
+  await burst(20);
+  expect(link.longestQueueMs).toBeLessThanOrEqual(2_000);
+});
+
+it("a frozen node delays no other request, and all its packets expire together", async () => {
+  const { clock, request } = processWith(1, 1);
+  const startMs = clock.now();
+  const hang = (signal: AbortSignal) =>
+    pause(clock, 1e9, [signal]).then(() => signal.throwIfAborted());
+  const packets = Array.from({ length: 20 }, () =>
+    request("a", MIB, hang).catch(() => clock.now()),
+  );
+  expect(await request("b", MIB, async () => {})).toBe(startMs);
+  expect(await request("a", 0, async () => {})).toBe(startMs);
+  await clock.advance(TIMEOUT_MS);
+  expect(new Set(await Promise.all(packets))).toEqual(new Set([startMs + TIMEOUT_MS]));
+});
