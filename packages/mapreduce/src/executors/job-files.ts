@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 
 const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
 const SPECIFIER = /(?<!["'])\b(?:from|import|(?:import|require)\s*\()\s*["'](.+?)["']/g;
-/** What CommonJS and TypeScript may append to a specifier. */
+/** The suffixes that CommonJS and TypeScript may append to a specifier. */
 const SUFFIXES = [".ts", ".js", ".json", "/index.ts", "/index.js"];
 const PRESERVE_FLAG = /--preserve[-_]symlinks(?![-_])/;
 /** 48 bits in base64. Each task of a cluster job carries the digests of all its files. */

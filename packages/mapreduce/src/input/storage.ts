@@ -7,8 +7,8 @@ import { recoverOutput } from "../output/recover-output.ts";
 import { s3PathOf } from "../s3/buckets.ts";
 import type { S3Disk } from "../s3/s3-disk.ts";
 import { s3File } from "../s3/s3-file.ts";
-import type { Split } from "./input.ts";
 import { versionOf } from "./file-version.ts";
+import type { Split } from "./input.ts";
 import { type ClosableFile, openedFile } from "./opened-file.ts";
 
 /** Where the files of one scheme are: on a disk, in the distributed file system or in S3. */

@@ -56,8 +56,8 @@ export async function requireS3Output(output: string, options: S3OutputOptions):
 }
 
 /**
- * Uploads the local result of a job to `s3://BUCKET/PREFIX` and commits it. Each file's name gets the ID of
- * this run. `runJob` does this automatically for such an output.
+ * Uploads the local result of a job to `s3://BUCKET/PREFIX` and commits it. Each file's name gets
+ * the ID of this run. `runJob` does this automatically for such an output.
  *
  * @throws {MapReduceError} `invalid-job`, `output-exists`, `output-failed` or `aborted`.
  * @example

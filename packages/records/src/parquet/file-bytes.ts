@@ -2,7 +2,7 @@
 import type { AsyncBuffer } from "hyparquet";
 import type { RandomAccess } from "../record-start.ts";
 
-/** What the columns of a remote file's row group may read ahead together. */
+/** The total read-ahead for the columns of a remote file's row group. */
 const READ_AHEAD_BYTES = 32 * 2 ** 20;
 
 type Slice = (start: number, end: number) => ArrayBuffer;

@@ -1,4 +1,4 @@
-/** What to do about a permanent error, in the terms of the entry point that the user called. */
+/** The remedies for permanent errors. They name the settings of the entry point that was called. */
 export interface Advice {
   readonly region: string;
   readonly bucket: string;

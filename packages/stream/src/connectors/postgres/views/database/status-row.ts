@@ -29,6 +29,8 @@ export interface WalPoint {
  */
 export class StatusRow {
   readonly #table: string;
+  readonly #views: string;
+  /** `#views` as a literal. */
   readonly #name: string;
   readonly #clock: Clock;
   readonly #startedAtMs: number;
@@ -40,6 +42,7 @@ export class StatusRow {
     this.#clock = clock;
     this.#startedAtMs = clock.now();
     this.#table = statusTable;
+    this.#views = name;
     this.#name = quoteText(name);
   }
 
@@ -141,7 +144,7 @@ export class StatusRow {
       WHERE name = ${this.#name} AND c.oid NOT IN (${kept})`);
     for (const { table } of retired) {
       const release = `UPDATE ${this.#table} SET outputs = array_remove(outputs, ${quoteText(table)})`;
-      const message = `the views ${this.#name.slice(1)} no longer keep ${table}, so as_of does not apply to it. Drop it, or run: ${release};`;
+      const message = `the views "${this.#views}" no longer keep ${table}, so as_of does not apply to it. Drop it, or run: ${release};`;
       emitWarning("QUORATE_VIEWS_STALE_OUTPUT", message, { table });
     }
   }
