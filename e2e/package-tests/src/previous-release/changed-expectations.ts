@@ -35,8 +35,20 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
       "It runs the snippets of today's page with a fixed list of imports, which lacks drainProxy. " +
       "The shutdown of that release's snippets still works",
   },
-  ...["s3-location.long", "s3-objects.long", "s3-signature"].map((name) => ({
+  {
+    file: "packages/kv/test/archive/s3-location.long.test.ts",
+    tests: [
+      ["https://s3.eu-central-1.amazonaws.com", "https://s3.eu-central-1.amazonaws.com/shop/"],
+      ["http://backups.internal:8333/s3/", "http://backups.internal:8333/s3/shop/"],
+      ["https://oss-cn-hangzhou.aliyuncs.com", "https://shop.oss-cn-hangzhou.aliyuncs.com/"],
+      ["https://cos.ap-guangzhou.myqcloud.com", "https://shop.cos.ap-guangzhou.myqcloud.com/"],
+    ].map(
+      ([endpoint, url]) => `addressing > by default, a bucket at ${endpoint} has the URL ${url}`,
+    ),
+    reason: "They call the private function bucketUrl, which is now in runtime",
+  },
+  ...["s3-objects.long", "s3-signature"].map((name) => ({
     file: `packages/kv/test/archive/${name}.test.ts`,
-    reason: "It imports private modules of the S3 client, which is now in runtime with its tests",
+    reason: "It imports private modules of the S3 client, which is now in runtime",
   })),
 ];

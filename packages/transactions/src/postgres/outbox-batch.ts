@@ -138,6 +138,7 @@ async function deliverOldest(client: PostgresClient, options: BatchOptions): Pro
     const table = qualified(pool, "quorate_outbox");
     await client.query(`delete from ${table} where id = any ($1::bigint[])`, [ids]);
   }
+  if (ids.length === messages.length) pages.forget();
   if (failure) return { delivered: ids.length, isFull: false, failure };
   return { delivered: ids.length, isFull: isFull || ids.length < messages.length };
 }

@@ -56,19 +56,19 @@ export class PageReader {
   async read(client: PostgresClient): Promise<Page> {
     const table = qualified(this.#pool, "quorate_outbox");
     const known = this.#known;
+    const next = (condition: string): string => `${ABSENT}, lateral (
+      select id, topic, body, nonce, xmin, octet_length(body::text)::bigint as size
+      from ${table} ${condition} order by id limit 1) next`;
+    const columns = "next.id, next.topic, next.body, next.nonce, next.xmin";
     // Unlike a running sum, the recursion does not decompress the rows after the page.
     const { rows } = await client.query(
-      `with recursive page (last, count, bytes) as (
-         (select id, 1, octet_length(body::text)::bigint from ${table} order by id limit 1)
-         union all select id, count + 1, bytes + size from page, lateral (
-           select id, octet_length(body::text) as size from ${table} where id > last order by id limit 1
-         ) next where count < $1 and bytes < ${MAX_PAGE_BYTES})
-       select id::text, topic, message.nonce::text, version, bytes::text,
+      `with recursive page (last, topic, body, page_nonce, page_xmin, count, bytes) as (
+         select ${columns}, 1, size from ${next("")}
+         union all select ${columns}, count + 1, bytes + size from page, ${next("where id > last")}
+           where count < $1 and bytes < ${MAX_PAGE_BYTES})
+       select last::text as id, topic, page_nonce::text as nonce, version, bytes::text,
          case when version <> all ($2::text[]) then body::text end as body
-       from ${ABSENT}, page, lateral (
-         select id, topic, body, nonce, concat_ws('/', id, xmin, nonce) as version
-         from ${table} where id = last limit 1
-       ) message order by last`,
+       from page, concat_ws('/', last, page_xmin, page_nonce) version order by last`,
       [this.#maxMessages, [...known.keys()]],
     );
     this.#known = new Map(
@@ -79,7 +79,7 @@ export class PageReader {
     return { messages: [...this.#known.values()], isFull };
   }
 
-  /** Frees the previous page. Call it whenever the database may have been replaced. */
+  /** Frees the previous page. Call it once that is delivered, or if the database may be another. */
   forget(): void {
     this.#known = new Map();
   }
