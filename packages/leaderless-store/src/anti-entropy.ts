@@ -4,17 +4,17 @@ import { TransportError } from "@quorate/transport";
 import { FullCopy } from "./core/full-copy.ts";
 import type { Page } from "./core/page.ts";
 import { Recovery } from "./core/recovery.ts";
-import { type Change, type Context, coversAll, NO_CONTEXT } from "./core/versions.ts";
+import { type Change, type Context, coversAll, find, NO_CONTEXT } from "./core/versions.ts";
 import { LeaderlessError } from "./leaderless-error.ts";
 import type { MissingResponse } from "./protocol.ts";
-import type { RemoteNodes } from "./remote-nodes.ts";
+import { MAX_TRANSFER_MS, type Parts, type RemoteNodes } from "./remote-nodes.ts";
 import type { StoredReplica } from "./stored-replica.ts";
 
 /** A sync leaves a peer that is silent for this long. A longer sync continues beside the next. */
 export const SYNC_TIMEOUT_MS = 5_000;
 /** Number of consecutive failed syncs with a peer that `explain` reports. */
 const REPORTED_FAILURES = 3;
-/** Longest pause between two syncs while the node is recovering, and that of an outpaced copy. */
+/** Longest pause between two syncs while the node is recovering, and that of an outpaced sync. */
 const RECOVERY_INTERVAL_MS = 100;
 /** A peer that requests no page for this long is assumed to have abandoned its full copy. */
 const COPY_IDLE_MS = 60_000;
@@ -25,6 +25,21 @@ interface Dependencies {
   readonly clock: Clock;
   /** Stops `run`. */
   readonly signal: AbortSignal;
+}
+
+/** The progress of a running sync. A part of a large value counts as a page. */
+interface Progress {
+  readonly startMs: number;
+  pages: number;
+  /** When the sync began to fetch its current page. */
+  pageStartMs: number;
+}
+
+interface Failure {
+  readonly count: number;
+  readonly reason: string;
+  /** Whether the last sync took long enough for a transfer to time out. */
+  readonly isOverdue: boolean;
 }
 
 /** Periodically fetches the writes that this node is missing, with at most one sync per peer. */
@@ -39,10 +54,11 @@ export class AntiEntropy {
   /** The peers that are copying this node, with the time of their last request. */
   readonly #copiers = new Map<string, number>();
   /** The peers whose latest syncs failed. */
-  readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
+  readonly #failures = new Map<string, Failure>();
   readonly #syncs = new Map<string, Promise<unknown>>();
-  /** The progress of this node's running full copies. */
-  readonly #copies = new Set<{ readonly startMs: number; pages: number }>();
+  readonly #progress = new Set<Progress>();
+  /** The last of the queued syncs with overdue peers. */
+  #overdueSyncs = Promise.resolve();
   #finishedCopies = 0;
   #hasWarned = false;
 
@@ -105,7 +121,7 @@ export class AntiEntropy {
     }
     const peer = peers[round % peers.length];
     if (peer && idle.includes(peer)) {
-      const sync = this.#trySync(peer).finally(() => this.#syncs.delete(peer));
+      const sync = this.#startSync(peer).finally(() => this.#syncs.delete(peer));
       this.#syncs.set(peer, sync);
       await pause(this.#clock, SYNC_TIMEOUT_MS, [], sync);
     }
@@ -137,71 +153,103 @@ export class AntiEntropy {
     this.#stored.finishRecovery().catch(() => {});
   }
 
+  /** Overdue peers take turns, because their transfers may have timed out by sharing a link. */
+  #startSync(peer: string): Promise<void> {
+    if (!this.#failures.get(peer)?.isOverdue) return this.#trySync(peer);
+    this.#overdueSyncs = this.#overdueSyncs.then(() => this.#trySync(peer));
+    return this.#overdueSyncs;
+  }
+
   async #trySync(peer: string): Promise<void> {
+    const startMs = this.#clock.now();
+    const progress = { startMs, pages: 0, pageStartMs: startMs };
+    this.#progress.add(progress);
     try {
-      await this.#syncWith(peer);
+      await this.#syncWith(peer, progress);
       this.#failures.delete(peer);
     } catch (error) {
       const count = (this.#failures.get(peer)?.count ?? 0) + 1;
-      this.#failures.set(peer, { count, reason: messageOf(error) });
+      const isOverdue = this.#clock.now() - startMs >= MAX_TRANSFER_MS;
+      this.#failures.set(peer, { count, reason: messageOf(error), isOverdue });
       this.#report(error);
+    } finally {
+      this.#progress.delete(progress);
     }
   }
 
-  async #syncWith(peer: string): Promise<void> {
+  async #syncWith(peer: string, progress: Progress): Promise<void> {
     for (;;) {
       const finishedCopies = this.#finishedCopies;
-      const response = await this.#remote.missing(peer, this.#stored.replica.seen);
+      const isObsolete = (): boolean => this.#finishedCopies > finishedCopies;
+      const response = await this.#remote.missing(
+        peer,
+        this.#stored.replica.seen,
+        this.#partsOf(progress),
+      );
       const { changes, isLast, recovering } = response;
       if (changes) await this.#apply(changes);
-      else await this.#copyFrom(peer, response, () => this.#finishedCopies > finishedCopies);
+      else await this.#copyFrom(peer, response, progress, isObsolete);
       if (isLast || changes?.length === 0) return this.#recovery.recordSync(peer, recovering);
       if (!changes) return;
-      await this.#nextTurn();
+      await this.#finishPage(progress);
     }
   }
 
   /** Copies from several peers race, and the first that finishes makes the others obsolete. */
-  async #copyFrom(peer: string, start: MissingResponse, isObsolete: () => boolean): Promise<void> {
+  async #copyFrom(
+    peer: string,
+    start: MissingResponse,
+    progress: Progress,
+    isObsolete: () => boolean,
+  ): Promise<void> {
     const stored = this.#stored;
     const copy = new FullCopy(start.seen.upTo, start);
-    const progress = { startMs: this.#clock.now(), pages: 0 };
-    this.#copies.add(progress);
-    try {
-      for (let after: string | undefined; !copy.isComplete && !isObsolete();) {
-        const requestMs = this.#clock.now();
-        let page = await this.#remote.copy(peer, after);
-        if (page.incarnation === undefined && page.changes.length === 0) {
-          page = { ...page, ...(await this.#confirmEnd(peer, after, copy.upTo)) };
-        }
-        if (!copy.add(page, page)) throw interrupted(peer);
-        await this.#apply(page.changes);
-        after = page.changes.at(-1)?.key ?? after;
-        await this.#nextTurn();
-        const pageMs = this.#clock.now() - requestMs;
-        progress.pages++;
-        while (this.#isOutpaced(progress.pages, pageMs)) await this.#nextTurn(RECOVERY_INTERVAL_MS);
+    for (let after: string | undefined; !copy.isComplete && !isObsolete();) {
+      let page = await this.#remote.copy(peer, after, this.#partsOf(progress));
+      if (page.incarnation === undefined && page.changes.length === 0) {
+        page = { ...page, ...(await this.#confirmEnd(peer, after, copy.upTo)) };
       }
-      if (isObsolete()) return;
-      // Outpaces all others, because a replica can finish only one copy at a time.
-      progress.pages = Infinity;
-      for (const keys of stored.replica.finishCopy(copy)) {
-        await stored.save(keys.map((key) => stored.replica.toLogged(key)));
-        await this.#nextTurn();
-      }
-      this.#finishedCopies++;
-      await stored.saveClock();
-    } finally {
-      this.#copies.delete(progress);
+      if (!copy.add(page, page)) throw interrupted(peer);
+      await this.#apply(page.changes);
+      after = page.changes.at(-1)?.key ?? after;
+      await this.#finishPage(progress);
     }
+    // A replica can finish only one copy at a time.
+    while ([...this.#progress].some(({ pages }) => pages === Infinity))
+      await this.#nextTurn(RECOVERY_INTERVAL_MS);
+    if (isObsolete()) return;
+    progress.pages = Infinity;
+    for (const keys of stored.replica.finishCopy(copy)) {
+      await stored.save(keys.map((key) => stored.replica.toLogged(key)));
+      await this.#nextTurn();
+    }
+    this.#finishedCopies++;
+    await stored.saveClock();
   }
 
-  /** Whether a copy is ahead, and its average page took at most twice `pageMs`. */
-  #isOutpaced(pages: number, pageMs: number): boolean {
+  #partsOf(progress: Progress): Parts {
+    return {
+      find: (key, dot) => find(this.#stored.replica.get(key), dot)?.value,
+      onPart: () => this.#finishPage(progress),
+    };
+  }
+
+  /** Counts a page, and waits while the next would only compete with another sync. */
+  async #finishPage(progress: Progress): Promise<void> {
+    await this.#nextTurn();
+    const pageMs = this.#clock.now() - progress.pageStartMs;
+    progress.pages++;
+    while (this.#isOutpaced(progress, pageMs)) await this.#nextTurn(RECOVERY_INTERVAL_MS);
+    progress.pageStartMs = this.#clock.now();
+  }
+
+  /** Whether a sync is ahead, or level and older, and its average page took at most twice `pageMs`. */
+  #isOutpaced({ pages, startMs }: Progress, pageMs: number): boolean {
     const nowMs = this.#clock.now();
-    return [...this.#copies].some(
-      (other) => other.pages > pages && (nowMs - other.startMs) / other.pages <= 2 * pageMs,
-    );
+    return [...this.#progress].some((other) => {
+      const isAhead = other.pages === pages ? other.startMs < startMs : other.pages > pages;
+      return isAhead && (nowMs - other.startMs) / other.pages <= 2 * pageMs;
+    });
   }
 
   /**

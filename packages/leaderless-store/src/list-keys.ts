@@ -20,7 +20,7 @@ export async function readKeyPage(
 ): Promise<KeyPage> {
   // A page does not say whether its node is recovering, and a run never returns to that state.
   const { incarnation, recovering } = await remote.status(node);
-  const page = await remote.copy(node, after, true);
+  const page = await remote.keys(node, after);
   if (page.incarnation === incarnation) return { ...page, recovering };
   throw new LeaderlessError("interrupted", `node ${node} restarted while it listed its keys`);
 }

@@ -66,7 +66,13 @@ export type Request =
   | ({ readonly kind: "missing"; readonly seen: SeenState } & Accepts)
   | CopyRequest
   /** Version 2: requests a value that a response omitted. */
-  | { readonly kind: "value"; readonly key: string; readonly dot: Dot }
+  | {
+      readonly kind: "value";
+      readonly key: string;
+      readonly dot: Dot;
+      /** Asks for one page of the value, from this byte. */
+      readonly offset?: number | undefined;
+    }
   /** Version 2. A recovering node passes its own incarnation. */
   | { readonly kind: "status"; readonly recoveringAs?: string | undefined };
 
@@ -110,7 +116,7 @@ const WRITTEN = is.oneOf("written");
 /** @throws {LeaderlessError} `invalid-data`, like the other parsers. */
 export function parseRequest(message: unknown): Request {
   const fields = parseObject("a request", message);
-  const { kind, deflate, maxBytes, value, diskTimeoutMs } = fields;
+  const { kind, deflate, maxBytes, value, diskTimeoutMs, offset } = fields;
   const accepts: Accepts = {
     deflate: deflate === true,
     maxBytes: maxBytes === undefined ? undefined : parseNumber("maxBytes", maxBytes),
@@ -141,7 +147,12 @@ export function parseRequest(message: unknown): Request {
         ...accepts,
       };
     case "value":
-      return { kind, key: parseKey(fields["key"]), dot: parseDot(fields["dot"]) };
+      return {
+        kind,
+        key: parseKey(fields["key"]),
+        dot: parseDot(fields["dot"]),
+        offset: offset === undefined ? undefined : parseNumber("offset", offset),
+      };
     case "status":
       return { kind, recoveringAs: parseIncarnation(fields["recoveringAs"]) };
     default:

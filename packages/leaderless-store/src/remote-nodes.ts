@@ -1,9 +1,10 @@
 import { is, type Rule } from "@quorate/runtime/options";
 import type { RequestOptions, Transport } from "@quorate/transport";
 import { decode, encode } from "./codec.ts";
+import { PAGE_BYTES } from "./core/page.ts";
 import type { SeenState } from "./core/seen.ts";
-import type { Change, Sibling } from "./core/versions.ts";
-import { OMITTED, parseObject } from "./encoded-changes.ts";
+import type { Change, Dot, Sibling } from "./core/versions.ts";
+import { OMITTED, parseNumber, parseObject } from "./encoded-changes.ts";
 import { LeaderlessError, validate } from "./leaderless-error.ts";
 import {
   type CopyResponse,
@@ -21,10 +22,25 @@ import {
   type WriteResponse,
 } from "./protocol.ts";
 
+type PageRequest = Request & { readonly kind: "missing" | "copy" };
 type NodeNames = readonly string[] | (() => readonly string[]);
 
 /** Longest wait for a page or value from a live node. It allows 16 MiB at 0.5 Mbit/s. */
 export const MAX_TRANSFER_MS = 300_000;
+
+/**
+ * A node that adds the values to a listing has this long for a large key before it counts as
+ * unresponsive. It allows 16 MiB at 8 Mbit/s. The listing itself keeps the client's deadline.
+ */
+const LISTED_KEY_MS = 20_000;
+
+/** Lets a sync take a large key in parts, so that it can give way to another sync between them. */
+export interface Parts {
+  /** Returns the value if this node already has it. */
+  find(key: string, dot: Dot): Uint8Array | undefined;
+  /** Called after each part. The next request waits for it. */
+  onPart(): Promise<void>;
+}
 
 const NAMES = is.arrayOf(is.nonEmptyString);
 export const NODES: Rule = is.either({ ...NAMES, expected: "an array of names" }, is.function);
@@ -91,61 +107,131 @@ export class RemoteNodes {
     await this.#request(node, { kind: "take", changes }, limits);
   }
 
-  async missing(node: string, seen: SeenState): Promise<MissingResponse> {
-    const maxBytes = this.maxMessageBytes;
-    const request: Request = { kind: "missing", seen, deflate: true, maxBytes };
-    const response = parseMissingResponse(await this.#request(node, request, this.#transfer));
-    if (!response.changes) return response;
-    return { ...response, changes: await this.#complete(node, response.changes) };
+  async missing(node: string, seen: SeenState, parts?: Parts): Promise<MissingResponse> {
+    const request: Request = { kind: "missing", seen, deflate: true };
+    return this.#page(node, request, parseMissingResponse, parts);
   }
 
   /** Requests the page of keys that follows `after`, or the first page. */
-  async copy(node: string, after: string | undefined, keysOnly?: true): Promise<CopyResponse> {
-    const request: Request = {
-      kind: "copy",
-      after: after ?? "",
-      resume: after !== undefined,
-      keysOnly,
-      diskTimeoutMs: this.#options.timeoutMs,
-      deflate: true,
-      maxBytes: this.maxMessageBytes,
-    };
-    const limits = keysOnly ? undefined : this.#transfer;
-    const response = parseCopyResponse(await this.#request(node, request, limits));
-    return { ...response, changes: await this.#complete(node, response.changes) };
+  async copy(node: string, after: string | undefined, parts?: Parts): Promise<CopyResponse> {
+    return this.#page(node, this.#copyRequest(after), parseCopyResponse, parts);
+  }
+
+  /** Like `copy`, but only a node of an earlier version sends the values. */
+  async keys(node: string, after: string | undefined): Promise<CopyResponse> {
+    const request = { ...this.#copyRequest(after), keysOnly: true };
+    const page = parseCopyResponse(await this.#request(node, this.#withoutLargeKeys(request)));
+    if (!page.changes.some(({ versions }) => hasOmitted(versions.siblings))) return page;
+    const maxTimeoutMs = Math.max(LISTED_KEY_MS, this.#options.timeoutMs ?? 0);
+    const whole = { ...request, maxBytes: this.maxMessageBytes };
+    return this.#complete(
+      node,
+      parseCopyResponse(await this.#request(node, whole, { maxTimeoutMs })),
+    );
   }
 
   async status(node: string, recoveringAs?: string): Promise<StatusResponse> {
     return parseStatusResponse(await this.#request(node, { kind: "status", recoveringAs }));
   }
 
-  async #complete(node: string, changes: readonly Change[]): Promise<readonly Change[]> {
-    const complete = [...changes];
-    for (const [at, { key, dots, versions }] of changes.entries()) {
-      if (!hasOmitted(versions.siblings)) continue;
-      const siblings = await this.#fetchOmitted(node, key, versions.siblings, this.#transfer);
-      complete[at] = { key, dots, versions: { siblings, context: versions.context } };
-    }
-    return complete;
+  #copyRequest(after: string | undefined): PageRequest & { readonly kind: "copy" } {
+    const diskTimeoutMs = this.#options.timeoutMs;
+    return {
+      kind: "copy",
+      after: after ?? "",
+      resume: after !== undefined,
+      diskTimeoutMs,
+      deflate: true,
+    };
   }
 
-  /** Fetches the values of a key that is larger than a message, one request per value. */
+  /** A node omits the values of a key that takes over half of `maxBytes`. */
+  #withoutLargeKeys(request: PageRequest): PageRequest {
+    return { ...request, maxBytes: Math.min(this.maxMessageBytes, 2 * PAGE_BYTES) };
+  }
+
+  async #page<Page extends Pick<MissingResponse, "changes">>(
+    node: string,
+    request: PageRequest,
+    parse: (response: unknown) => Page,
+    parts?: Parts,
+  ): Promise<Page> {
+    const sized = parts
+      ? this.#withoutLargeKeys(request)
+      : { ...request, maxBytes: this.maxMessageBytes };
+    const page = parse(await this.#request(node, sized, this.#transfer));
+    try {
+      return await this.#complete(node, page, parts);
+    } catch (error) {
+      const isReplaced = error instanceof LeaderlessError && error.code === "interrupted";
+      if (!parts || !isReplaced) throw error;
+      // A key that is replaced this often can only arrive in one response.
+      return this.#page(node, request, parse);
+    }
+  }
+
+  async #complete<Page extends Pick<MissingResponse, "changes">>(
+    node: string,
+    page: Page,
+    parts?: Parts,
+  ): Promise<Page> {
+    if (!page.changes) return page;
+    const changes = [...page.changes];
+    for (const [at, { key, dots, versions }] of changes.entries()) {
+      if (!hasOmitted(versions.siblings)) continue;
+      const siblings = await this.#fetchOmitted(
+        node,
+        key,
+        versions.siblings,
+        this.#transfer,
+        parts,
+      );
+      changes[at] = { key, dots, versions: { siblings, context: versions.context } };
+    }
+    return { ...page, changes };
+  }
+
+  /** Fetches the values that a response omitted, one after another. */
   async #fetchOmitted(
     node: string,
     key: string,
     omitted: readonly Sibling[],
     limits?: RequestOptions,
+    parts?: Parts,
   ): Promise<Sibling[]> {
     const siblings: Sibling[] = [];
     for (const { dot } of omitted) {
-      const response = await this.#request(node, { kind: "value", key, dot }, limits);
-      const { value } = parseObject("a response", response);
+      siblings.push({ dot, value: await this.#fetchValue(node, key, dot, limits, parts) });
+    }
+    return siblings;
+  }
+
+  /** A node of an earlier version ignores `offset`, and sends the whole value without a `length`. */
+  async #fetchValue(
+    node: string,
+    key: string,
+    dot: Dot,
+    limits?: RequestOptions,
+    parts?: Parts,
+  ): Promise<Uint8Array> {
+    const received: Uint8Array[] = [];
+    for (let offset = 0; ;) {
+      const known = parts?.find(key, dot);
+      if (known) return known;
+      const request: Request = { kind: "value", key, dot, offset: parts && offset };
+      const { value, length } = parseObject(
+        "a response",
+        await this.#request(node, request, limits),
+      );
       if (!(value instanceof Uint8Array)) {
         throw new LeaderlessError("interrupted", `a value on ${node} was replaced during the read`);
       }
-      siblings.push({ dot, value });
+      await parts?.onPart();
+      if (length === undefined) return value;
+      received.push(value);
+      offset += value.length;
+      if (offset >= parseNumber("length", length)) return Buffer.concat(received);
     }
-    return siblings;
   }
 
   async #request(node: string, request: Request, limits?: RequestOptions): Promise<unknown> {

@@ -74,7 +74,7 @@ export class RequestHandler {
       case "copy":
         return request.keysOnly ? this.#keys(request) : this.#copy(from, request);
       case "value":
-        return { value: find(stored.replica.get(request.key), request.dot)?.value };
+        return this.#value(request);
       case "status":
         return this.#status(from, request.recoveringAs);
     }
@@ -88,6 +88,12 @@ export class RequestHandler {
       context: versions.context,
       recovering: this.#stored.isRecovering || undefined,
     };
+  }
+
+  #value({ key, dot, offset }: Request & { readonly kind: "value" }): object {
+    const value = find(this.#stored.replica.get(key), dot)?.value;
+    if (!value || offset === undefined) return { value };
+    return { value: value.subarray(offset, offset + this.#limits.pageBytes), length: value.length };
   }
 
   async #write({ key, value, context, copies, timeoutMs }: WriteRequest): Promise<WriteResponse> {

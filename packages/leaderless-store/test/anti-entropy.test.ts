@@ -1,7 +1,8 @@
 import { pause } from "@quorate/runtime";
+import { TransportError } from "@quorate/transport";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { NODES, VirtualStore } from "../sim/virtual-store.ts";
-import { decode } from "../src/codec.ts";
+import { decode, encode } from "../src/codec.ts";
 import { Replica } from "../src/core/replica.ts";
 import { DEFAULT_SIZES } from "../src/stored-replica.ts";
 
@@ -118,4 +119,55 @@ it("finishes only one of two full copies that complete together", async () => {
   await store.clock.advance(12_000);
   expect(nodeOf("n3")).toMatchObject({ size: 1, isRecovering: false });
   expect(finishCopy).toHaveBeenCalledTimes(1);
+});
+
+/** Writes a key of several parts, and starts n3, whose requests pass through `intercept`. */
+async function catchUpWithLargeKey(intercept) {
+  store = new VirtualStore();
+  for (const name of ["n1", "n2"]) await store.start(name);
+  const value = Buffer.alloc(2_500_000, "leek soup");
+  await store.run(store.clientAt("n1").put("key", value));
+  for (const peer of ["n1", "n2"]) store.network.partition("n3", peer);
+  await store.start("n3");
+  const { transport } = store.running.get("n3");
+  const request = transport.request.bind(transport);
+  transport.request = (peer, protocol, message, options) =>
+    intercept(decode(message), (sent) => request(peer, protocol, encode(sent), options), options);
+  store.network.heal();
+  await store.clock.advance(700_000);
+  const { values } = await store.run(store.clientAt("n3", { nodes: ["n3"] }).get("key"));
+  expect(values.map((each) => value.equals(each))).toEqual([true]);
+}
+
+it("assembles a large value from its parts", async () => {
+  const offsets: number[] = [];
+  await catchUpWithLargeKey((request, send) => {
+    if (request.kind === "value") offsets.push(request.offset);
+    return send(request);
+  });
+  expect(offsets).toEqual([0, 2 ** 20, 2 ** 21]);
+});
+
+it("fetches a large key that is always replaced before its second part", async () => {
+  await catchUpWithLargeKey((request, send) =>
+    send(request.offset > 0 ? { ...request, dot: ["replaced", 1] } : request),
+  );
+  expect(nodeOf("n3").isRecovering).toBe(false);
+});
+
+it("fetches a whole value from earlier versions over a link that can carry only one in time", async () => {
+  let transfers = 0;
+  await catchUpWithLargeKey(async (request, send, { maxTimeoutMs }) => {
+    if (request.kind !== "value") return send(request);
+    transfers++;
+    let leftMs = 200_000;
+    for (let ms = 0; ms < maxTimeoutMs && leftMs > 0; ms += 1_000) {
+      await pause(store.clock, 1_000);
+      leftMs -= 1_000 / transfers;
+    }
+    transfers--;
+    if (leftMs > 0) throw new TransportError("timeout", "the link is too slow");
+    return send({ ...request, offset: undefined });
+  });
+  expect(nodeOf("n3").size).toBe(1);
 });

@@ -102,3 +102,11 @@ it("lists the same keys from nodes that ignore keysOnly", async () => {
   const client = clientWith((request, send) => send({ ...request, keysOnly: undefined }));
   expect(await list(client)).toEqual(KEYS.toSpliced(3, 1));
 });
+
+it("allows 20 s for a large key from nodes that ignore keysOnly", async () => {
+  await putAll(["large"], "x".repeat(2_000_000));
+  const sent = vi.spyOn(store.running.get("n2").transport, "request");
+  const client = clientWith((request, send) => send({ ...request, keysOnly: undefined }));
+  expect(await list(client)).toEqual(["large"]);
+  expect(sent.mock.lastCall[3]).toMatchObject({ maxTimeoutMs: 20_000 });
+});

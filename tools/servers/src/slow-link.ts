@@ -7,6 +7,9 @@ const STEP_MS = 20;
 /** Iterations of the event loop in which a chunk and its reply cross the loopback interface. */
 const TURNS_PER_STEP = 4;
 
+/** Connections with the same medium divide their bandwidth among those that have bytes to carry. */
+type Medium = () => string | undefined;
+
 /**
  * A TCP proxy on loopback whose bandwidth is measured in virtual time. It buffers without limit, so
  * a sender's socket shows no backpressure.
@@ -17,7 +20,7 @@ export class SlowLink implements Disposable {
   bytesCarried = 0;
   readonly #clock: VirtualClock;
   readonly #servers: Server[] = [];
-  readonly #queues = new Map<Socket, { chunks: Buffer[]; rate: () => number }>();
+  readonly #queues = new Map<Socket, { chunks: Buffer[]; rate: () => number; medium: Medium }>();
 
   constructor(clock: VirtualClock, bytesPerSecond: number) {
     this.#clock = clock;
@@ -29,11 +32,15 @@ export class SlowLink implements Disposable {
    *
    * @param rate The bandwidth of each connection to that address.
    */
-  async open(port: number, rate: () => number = () => this.bytesPerSecond): Promise<string> {
+  async open(
+    port: number,
+    rate: () => number = () => this.bytesPerSecond,
+    medium: Medium = () => undefined,
+  ): Promise<string> {
     const server = createServer({ noDelay: true }, (near) => {
       const far = connect({ host: "127.0.0.1", port, noDelay: true });
-      this.#forward(near, far, rate);
-      this.#forward(far, near, rate);
+      this.#forward(near, far, rate, medium);
+      this.#forward(far, near, rate, medium);
     });
     this.#servers.push(server);
     await once(server.listen(0, "127.0.0.1"), "listening");
@@ -45,7 +52,14 @@ export class SlowLink implements Disposable {
     const progress = { isSettled: false };
     void Promise.allSettled([work]).then(() => (progress.isSettled = true));
     while (!progress.isSettled) {
-      for (const [to, { chunks, rate }] of this.#queues) this.#carry(chunks, to, rate());
+      const busy = [...this.#queues].filter(([, { chunks }]) => chunks.length > 0);
+      for (const [to, { chunks, rate, medium }] of busy) {
+        const sharers =
+          medium() === undefined
+            ? 1
+            : busy.filter(([, other]) => other.medium() === medium()).length;
+        this.#carry(chunks, to, rate() / sharers);
+      }
       for (let at = 0; at < TURNS_PER_STEP; at++) await turn();
       await this.#clock.advance(STEP_MS);
     }
@@ -57,9 +71,9 @@ export class SlowLink implements Disposable {
     for (const socket of this.#queues.keys()) socket.destroy();
   }
 
-  #forward(from: Socket, to: Socket, rate: () => number): void {
+  #forward(from: Socket, to: Socket, rate: () => number, medium: Medium): void {
     const queue: Buffer[] = [];
-    this.#queues.set(to, { chunks: queue, rate });
+    this.#queues.set(to, { chunks: queue, rate, medium });
     from.on("data", (chunk: Buffer) => queue.push(chunk));
     from.on("error", () => {}).on("close", () => to.destroy());
   }

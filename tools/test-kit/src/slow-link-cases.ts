@@ -34,6 +34,7 @@ export class Lab {
   readonly link: SlowLink = new SlowLink(this.clock, Infinity);
   readonly #transports: { transport: TcpTransport; port: number }[] = [];
   readonly #limits = new Map<string, number>();
+  readonly #shared = new Set<string>();
   readonly #cleanups: (() => unknown)[] = [];
 
   /** Returns the dependencies of a new process. Its transport has started, and knows all others. */
@@ -50,8 +51,10 @@ export class Lab {
       const { nodeId } = other.transport;
       const rate = (): number =>
         this.#limits.get(name) ?? this.#limits.get(nodeId) ?? link.bytesPerSecond;
-      transport.addPeer(nodeId, await link.open(other.port, rate));
-      other.transport.addPeer(name, await link.open(port, rate));
+      const medium = (): string | undefined =>
+        [name, nodeId].find((each) => this.#shared.has(each));
+      transport.addPeer(nodeId, await link.open(other.port, rate, medium));
+      other.transport.addPeer(name, await link.open(port, rate, medium));
     }
     return { transport, clock, random, fileSystem: new MemoryFileSystem() };
   }
@@ -64,6 +67,12 @@ export class Lab {
   /** Gives the links of one process another bandwidth. */
   limit(name: string, bytesPerSecond: number): void {
     this.#limits.set(name, bytesPerSecond);
+  }
+
+  /** Gives one process a bandwidth that all of its links share. */
+  share(name: string, bytesPerSecond: number): void {
+    this.limit(name, bytesPerSecond);
+    this.#shared.add(name);
   }
 
   /** Runs `cleanup` at the end, before those that were added earlier. */

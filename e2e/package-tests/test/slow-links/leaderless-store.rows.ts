@@ -7,17 +7,14 @@ import { pause } from "@quorate/runtime";
 import { expect } from "vitest";
 import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
-const nodes = ["a", "b", "c"];
-
-/** Starts two of the three nodes, and writes a value for each of `keys`. */
-async function start(lab: Lab, keys, size, options = {}) {
+/** Starts all nodes but c, and writes a value for each of `keys`. */
+async function start(lab: Lab, keys, size, options = {}, nodes = ["a", "b", "c"]) {
   const startNode = async (name) => {
     const node = await startLeaderlessNode({ directory: "/data", nodes }, await lab.process(name));
     lab.defer(() => node.stop());
     return node;
   };
-  await startNode("a");
-  await startNode("b");
+  for (const name of nodes) if (name !== "c") await startNode(name);
   const client = createLeaderlessClient({ nodes, ...options }, await lab.process("client"));
   const write = async (key) =>
     expect(await client.put(key, Buffer.alloc(size))).toMatchObject({ kind: "written" });
@@ -38,10 +35,25 @@ function catchUpWith(siblings, size) {
   };
 }
 
+function catchUpOnSharedLink(count, size) {
+  return {
+    name: `a new node's copy of ${count} × ${size} bytes on one slow link to four peers`,
+    bytes: count * size,
+    async prepare(lab) {
+      const keys = Array.from({ length: count }, (_, at) => `k${at}`);
+      const { catchUp } = await start(lab, keys, size, {}, ["a", "b", "c", "d", "e"]);
+      lab.share("c", 125_000);
+      return catchUp;
+    },
+  };
+}
+
 export const rows: Rows = {
   transfers: [
     catchUpWith(6, 2 ** 20),
     catchUpWith(1, 16_000_000),
+    catchUpOnSharedLink(1, 12_000_000),
+    catchUpOnSharedLink(40, 200_000),
     {
       name: "a new node's copy of small keys at an eighth of that rate",
       bytes: 3_000_000,
@@ -95,6 +107,15 @@ export const rows: Rows = {
           lab.limit("b", 1_000_000);
           while (node.size < keys.length) await pause(lab.clock, 100);
         };
+      },
+    },
+    {
+      name: "a sync of a large value, with one slow member,",
+      withinMs: 20_000,
+      async prepare(lab) {
+        const { catchUp } = await start(lab, ["key"], 12_000_000);
+        lab.limit("a", 20_000);
+        return catchUp;
       },
     },
     {
