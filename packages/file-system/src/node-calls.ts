@@ -63,13 +63,11 @@ export class NodeCalls {
     this.counts.nodeRequests++;
     try {
       const limitMs = timeoutMs + packets * this.#store.options.timeoutMs;
-      const linkBytes = node === transport.nodeId ? 0 : bytes;
-      const response = await this.#deadlines.run(
-        node,
-        linkBytes,
-        limitMs,
-        hasAlternative,
-        (signal) => this.#request(node, message, { timeoutMs, maxTimeoutMs: Infinity, signal }),
+      const isRead = !Buffer.isBuffer(request) && request.kind === "read";
+      const probe = async (): Promise<boolean> => (await this.statusOf(node)) !== undefined;
+      const load = bytes > 0 && node !== transport.nodeId ? { bytes, isRead, probe } : undefined;
+      const response = await this.#deadlines.run(node, load, limitMs, hasAlternative, (signal) =>
+        this.#request(node, message, { timeoutMs, maxTimeoutMs: Infinity, signal }),
       );
       this.#avoidUntilMs.delete(node);
       return asBuffer(response);

@@ -1,53 +1,152 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, pause } from "@quorate/runtime";
+import { FRAME_BYTES, PACKET_CHUNKS } from "./chunks.ts";
 
 /** The time for which a small request should wait behind packets. The metadata store allows 5 s. */
 const TARGET_MS = 1_000;
-/** The initial and smallest limit. A full packet exceeds it, and so travels alone. */
-const MIN_BYTES = 512 * 1_024;
+/** The initial and smallest limit: one full packet, and small ones beside it. */
+const MIN_BYTES = 1.5 * PACKET_CHUNKS * FRAME_BYTES;
+/** Maximum growth per round trip, so that a link that passes a short burst is not overrated. */
+const MAX_GROWTH = 4;
+/** The pause before each probe, while packets wait for room. */
+const PROBE_MS = 50;
+/** An idle link's latency is measured again after this long. */
+const LATENCY_AGE_MS = 10_000;
+/** Any more of a round trip is taken for a queue of the node's own packets. */
+const MAX_LATENCY_MS = 2_000;
+
+/** Block bytes that cross the link. */
+export interface Load {
+  readonly bytes: number;
+  /** Whether they are in the response, and so reach the link only after the node's disk. */
+  readonly isRead: boolean;
+  /** Sends a small request that uses no disk. Resolves to whether the node responded. */
+  readonly probe: () => Promise<boolean>;
+}
+
+interface Flight extends Load {
+  readonly sentMs: number;
+  /** Its own bytes and those ahead of it. */
+  readonly queuedBytes: number;
+  /** The earliest time at which the bytes can have reached the link. */
+  sinceMs: number;
+  takesRoom: boolean;
+}
 
 /**
- * Limits the block bytes in flight to and from one node to what its link carries in `TARGET_MS`,
- * plus one packet. Metadata calls and Raft share the connection, and cannot overtake those bytes.
+ * Limits the block bytes on the link to one node to what it carries in `TARGET_MS`, plus one
+ * packet. Metadata calls and Raft share the connection, and cannot overtake those bytes. Nor can a
+ * probe, so its response tells the time on the link from the time at the node's disk.
  */
 export class PacketWindow {
-  /** Starts each waiting request, in the order of arrival. */
-  readonly #waiting = new Set<() => void>();
+  /** By the function that starts it, each waiting load, in the order of arrival. */
+  readonly #waiting = new Map<() => void, Load>();
+  /** The packets that are not known to have crossed the link. */
+  readonly #flights = new Set<Flight>();
   readonly #clock: Clock;
-  #inFlight = 0;
+  #bytes = 0;
   #limit = MIN_BYTES;
+  #latencyMs = 0;
+  #measuredMs = -Infinity;
+  #isProbing = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   /** Calls `send` when there is room, unless `signal` aborts first. */
-  run<T>(bytes: number, signal: AbortSignal, send: () => Promise<T>): Promise<T> {
-    if (this.#inFlight < this.#limit) return this.#send(bytes, send);
+  run<T>(load: Load, signal: AbortSignal, send: () => Promise<T>): Promise<T> {
+    if (this.#flights.size === 0) this.#restart(load);
+    if (this.#waiting.size === 0 && this.#fits(load)) return this.#send(load, send);
     return new Promise((resolve, reject) => {
-      const start = (): void => resolve(this.#send(bytes, send));
-      this.#waiting.add(start);
+      const start = (): void => resolve(this.#send(load, send));
+      this.#waiting.set(start, load);
       signal.addEventListener("abort", () => this.#waiting.delete(start) && reject(signal.reason));
+      if (!this.#isProbing) void this.#probeWhileFull(load);
     });
   }
 
-  async #send<T>(bytes: number, send: () => Promise<T>): Promise<T> {
-    const carried = (this.#inFlight += bytes);
+  /** The link may have changed while it was idle. */
+  #restart({ probe }: Load): void {
+    this.#limit = MIN_BYTES;
     const sentMs = this.#clock.now();
+    if (sentMs - this.#measuredMs < LATENCY_AGE_MS) return;
+    this.#measuredMs = sentMs;
+    void probe().then((hasResponded) => {
+      this.#latencyMs = hasResponded ? Math.min(MAX_LATENCY_MS, this.#clock.now() - sentMs) : 0;
+    });
+  }
+
+  #fits({ bytes }: Load): boolean {
+    return this.#bytes === 0 || this.#bytes + bytes <= this.#limit;
+  }
+
+  async #send<T>(load: Load, send: () => Promise<T>): Promise<T> {
+    const sentMs = this.#clock.now();
+    const queuedBytes = (this.#bytes += load.bytes);
+    const flight = { ...load, sentMs, queuedBytes, sinceMs: sentMs, takesRoom: true };
+    this.#flights.add(flight);
     try {
       const response = await send();
-      // At most doubling keeps a link that passes a short burst from being overrated.
-      const factor = Math.min(2, TARGET_MS / (this.#clock.now() - sentMs));
-      this.#limit = Math.max(carried * factor, factor < 1 ? MIN_BYTES : this.#limit);
+      this.#crossed(flight, load.bytes);
       return response;
     } finally {
-      this.#inFlight -= bytes;
-      for (const start of this.#waiting) {
-        if (this.#inFlight >= this.#limit) break;
-        this.#waiting.delete(start);
-        start();
+      this.#flights.delete(flight);
+      this.#release(flight);
+      this.#startWaiting();
+    }
+  }
+
+  async #probeWhileFull({ probe }: Load): Promise<void> {
+    this.#isProbing = true;
+    for (;;) {
+      await pause(this.#clock, PROBE_MS);
+      if (this.#waiting.size === 0) break;
+      const ahead = [...this.#flights];
+      const sentMs = this.#clock.now();
+      if (!(await probe())) continue;
+      this.#latencyMs = Math.min(this.#latencyMs, this.#clock.now() - sentMs);
+      let written = ahead.reduce((sum, { bytes, isRead }) => sum + (isRead ? 0 : bytes), 0);
+      for (const flight of ahead) {
+        if (!flight.isRead) {
+          this.#crossed(flight, written);
+          written -= flight.bytes;
+        } else {
+          // It is still at the disk. Its bytes may yet come, so it keeps its room for one turn.
+          flight.sinceMs = sentMs;
+          if (sentMs - flight.sentMs >= TARGET_MS) this.#release(flight);
+        }
       }
-      // The link may be slower when it is next used.
-      if (this.#inFlight === 0) this.#limit = MIN_BYTES;
+      this.#startWaiting();
+    }
+    this.#isProbing = false;
+  }
+
+  /**
+   * Scales the packet's share of the limit to what would have taken `TARGET_MS`.
+   *
+   * @param bytes Its own, and those of later packets that have crossed too.
+   */
+  #crossed(flight: Flight, bytes: number): void {
+    if (!this.#flights.delete(flight)) return;
+    const linkMs = Math.max(0, this.#clock.now() - flight.sinceMs - this.#latencyMs);
+    const factor = Math.min(this.#waiting.size > 0 ? MAX_GROWTH : 1, TARGET_MS / linkMs);
+    // Packets from a shorter queue keep arriving after the limit has reached the link's rate.
+    const rate = Math.max(bytes / linkMs, flight.queuedBytes / (linkMs + this.#latencyMs));
+    const ceiling = Math.max(this.#limit, rate * (TARGET_MS + this.#latencyMs));
+    this.#limit = Math.max(MIN_BYTES, Math.min(ceiling, this.#limit + flight.bytes * (factor - 1)));
+    this.#release(flight);
+  }
+
+  #release(flight: Flight): void {
+    if (flight.takesRoom) this.#bytes -= flight.bytes;
+    flight.takesRoom = false;
+  }
+
+  #startWaiting(): void {
+    for (const [start, load] of this.#waiting) {
+      if (!this.#fits(load)) break;
+      this.#waiting.delete(start);
+      start();
     }
   }
 }

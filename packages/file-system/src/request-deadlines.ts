@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { type Transport, TransportError } from "@quorate/transport";
-import { PacketWindow } from "./packet-window.ts";
+import { type Load, PacketWindow } from "./packet-window.ts";
 
 interface Pending {
   readonly node: string;
@@ -43,11 +43,11 @@ export class RequestDeadlines {
    * Aborts `send` when neither it nor an earlier request to `node` succeeds for `timeoutMs`. Earlier
    * requests do not count if the caller `hasAlternative`.
    *
-   * @param linkBytes Block bytes that cross the link. A request without any never waits for room.
+   * @param load A request without one never waits for room.
    */
   async run<T>(
     node: string,
-    linkBytes: number,
+    load: Load | undefined,
     timeoutMs: number,
     hasAlternative: (() => boolean) | undefined,
     send: (signal: AbortSignal) => Promise<T>,
@@ -65,8 +65,8 @@ export class RequestDeadlines {
     this.#pending.add(request);
     try {
       const { signal } = controller;
-      const response = await (linkBytes > 0
-        ? this.#windowOf(node).run(linkBytes, signal, () => send(signal))
+      const response = await (load
+        ? this.#windowOf(node).run(load, signal, () => send(signal))
         : send(signal));
       this.#extendAfter(request);
       return response;

@@ -1,35 +1,75 @@
 import { pause } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import type { Transport } from "@quorate/transport";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { RequestDeadlines } from "../src/request-deadlines.ts";
 
 const MIB = 2 ** 20;
 const TIMEOUT_MS = 10_000;
 
 /** A process whose links each carry one packet in `packetMs`. Every request has a new client. */
-function processWith(packetMs: number, latencyMs: number) {
+function processWith(packetMs: number, latencyMs: number, diskMs = 0, isRead = false) {
   const clock = new VirtualClock();
   const transport = {} as Transport;
   const link = { packetMs, freeAtMs: 0, longestQueueMs: 0 };
-  const request = (node: string, bytes: number, send: (signal: AbortSignal) => Promise<unknown>) =>
-    RequestDeadlines.of(transport, clock)
-      .run(node, bytes, TIMEOUT_MS, undefined, send)
-      .then(() => clock.now());
-  const carry = () => {
-    link.freeAtMs = Math.max(link.freeAtMs, clock.now()) + link.packetMs;
+  const carry = (ms: number) => {
+    link.freeAtMs = Math.max(link.freeAtMs, clock.now()) + ms;
     link.longestQueueMs = Math.max(link.longestQueueMs, link.freeAtMs - clock.now());
     return pause(clock, link.freeAtMs - clock.now() + latencyMs);
+  };
+  const probe = () => carry(0).then(() => true);
+  const request = (node: string, bytes: number, send: (signal: AbortSignal) => Promise<unknown>) =>
+    RequestDeadlines.of(transport, clock)
+      .run(node, bytes > 0 ? { bytes, isRead, probe } : undefined, TIMEOUT_MS, undefined, send)
+      .then(() => clock.now());
+  const packet = async () => {
+    if (isRead) await pause(clock, diskMs);
+    await carry(link.packetMs);
+    if (!isRead) await pause(clock, diskMs);
   };
   /** Resolves to the time that the packets took. */
   const burst = async (count: number): Promise<number> => {
     const startMs = clock.now();
-    const ends = Promise.all(Array.from({ length: count }, () => request("a", MIB, carry)));
-    await clock.advance(count * (link.packetMs + latencyMs));
+    const ends = Promise.all(Array.from({ length: count }, () => request("a", MIB, packet)));
+    await clock.advance(count * (link.packetMs + latencyMs + diskMs + 50));
     return Math.max(...(await ends)) - startMs;
   };
   return { clock, link, request, burst };
 }
+
+describe.each([
+  ["writes", false],
+  ["reads", true],
+])("%s", (_, isRead) => {
+  it.each([
+    [1, 1_100, 0],
+    [1, 1, 600],
+    [1, 1, 3_000],
+    [100, 1_100, 600],
+    [1_000, 20, 600],
+    [1_000, 20, 3_000],
+  ])(
+    "at %i ms per packet, %i ms of latency and %i ms at the disk neither crawl nor flood the link",
+    async (packetMs, latencyMs, diskMs) => {
+      const { link, burst } = processWith(packetMs, latencyMs, diskMs, isRead);
+      const roundsMs = 5 * (latencyMs + (isRead ? diskMs : 50));
+      // A slow link carries one read at a time, and is idle for up to a second while the disk works.
+      const eachMs = packetMs * (isRead && packetMs >= 1_000 ? 2 : 1.25);
+      expect(await burst(64)).toBeLessThanOrEqual(64 * eachMs + diskMs + roundsMs);
+      expect(link.longestQueueMs).toBeLessThanOrEqual(2_500);
+    },
+  );
+});
+
+it("a hung read holds up no small read, and a full packet for about a second", async () => {
+  const { clock, request } = processWith(1, 1, 0, true);
+  const startMs = clock.now();
+  void request("a", MIB, () => new Promise(() => {}));
+  expect(await request("a", 20_000, async () => {})).toBe(startMs);
+  const full = request("a", MIB, async () => {});
+  await clock.advance(TIMEOUT_MS);
+  expect((await full) - startMs).toBeLessThanOrEqual(1_100);
+});
 
 it.each([
   [1, 1],

@@ -75,6 +75,16 @@ function writesWithout(name, breakNode) {
   };
 }
 
+/** Delays the operations on blocks that `isSlow` selects. */
+function slowDown(lab: Lab, disk, ms, isSlow) {
+  const repaired = new AbortController();
+  lab.defer(async () => repaired.abort());
+  disk.onOperation = (...operation) => {
+    const text = JSON.stringify(operation);
+    if (text.includes("/blocks") && isSlow(text)) return pause(lab.clock, ms, [repaired.signal]);
+  };
+}
+
 export const rows: Rows = {
   transfers: [
     writing(12, "leader"),
@@ -143,6 +153,36 @@ export const rows: Rows = {
       disk.onOperation = () => pause(lab.clock, 1e9, [repaired.signal]);
       lab.defer(async () => repaired.abort());
     }),
+    {
+      name: "reading 12 small files beside a hung read",
+      withinMs: 600,
+      async prepare(lab) {
+        const { peers, leader } = await start(lab, ["a"]);
+        const fs = await connect(lab, peers);
+        await fs.writeFile("/large", Buffer.alloc(MIB), { copies: 1 });
+        await forFiles(12, (path) => fs.writeFile(path, Buffer.alloc(20_000), { copies: 1 }));
+        return async () => {
+          let operations = 0;
+          slowDown(lab, leader.disk, 60_000, () => operations++ === 0);
+          fs.readFile("/large").catch(() => {});
+          await forFiles(12, (path) => fs.readFile(path));
+        };
+      },
+    },
+    {
+      name: "writing 24 files over fast links to disks that sync in 600 ms",
+      withinMs: 3_000,
+      async prepare(lab) {
+        const { peers, leader, followers } = await start(lab, ["a", "b", "c"]);
+        const fs = await connect(lab, peers);
+        return () => {
+          lab.link.bytesPerSecond = Infinity;
+          for (const { disk } of [leader, ...followers])
+            slowDown(lab, disk, 600, (operation) => /sync/i.test(operation));
+          return writeFiles(fs, 24);
+        };
+      },
+    },
     {
       name: "the error of 12 writes without a majority",
       withinMs: 5_500,
