@@ -23,7 +23,7 @@ export interface Load {
   readonly probe: () => Promise<boolean>;
 }
 
-interface Flight extends Load {
+interface Flight extends Omit<Load, "probe"> {
   readonly sentMs: number;
   /** Its own bytes and those ahead of it. */
   readonly queuedBytes: number;
@@ -80,14 +80,14 @@ export class PacketWindow {
     return this.#bytes === 0 || this.#bytes + bytes <= this.#limit;
   }
 
-  async #send<T>(load: Load, send: () => Promise<T>): Promise<T> {
+  async #send<T>({ bytes, isRead }: Load, send: () => Promise<T>): Promise<T> {
     const sentMs = this.#clock.now();
-    const queuedBytes = (this.#bytes += load.bytes);
-    const flight = { ...load, sentMs, queuedBytes, sinceMs: sentMs, takesRoom: true };
+    const queuedBytes = (this.#bytes += bytes);
+    const flight = { bytes, isRead, sentMs, queuedBytes, sinceMs: sentMs, takesRoom: true };
     this.#flights.add(flight);
     try {
       const response = await send();
-      this.#crossed(flight, load.bytes);
+      this.#crossed(flight, bytes);
       return response;
     } finally {
       this.#flights.delete(flight);
