@@ -45,37 +45,35 @@ export async function readMessages(
 export class PageReader {
   readonly #pool: PostgresPool;
   readonly #maxMessages: number;
+  /** The server decompresses this many rows to measure them, so it follows the size of the pages. */
+  #limit: number;
   /** The previous page, by the version of each row. */
   #known = new Map<unknown, StoredMessage>();
 
   constructor(pool: PostgresPool, maxMessages: number) {
     this.#pool = pool;
-    this.#maxMessages = maxMessages;
+    this.#maxMessages = this.#limit = maxMessages;
   }
 
   async read(client: PostgresClient): Promise<Page> {
     const table = qualified(this.#pool, "quorate_outbox");
     const known = this.#known;
-    const next = (condition: string): string => `${ABSENT}, lateral (
-      select id, topic, body, nonce, xmin, octet_length(body::text)::bigint as size
-      from ${table} ${condition} order by id limit 1) next`;
-    const columns = "next.id, next.topic, next.body, next.nonce, next.xmin";
-    // Unlike a running sum, the recursion does not decompress the rows after the page.
     const { rows } = await client.query(
-      `with recursive page (last, topic, body, page_nonce, page_xmin, count, bytes) as (
-         select ${columns}, 1, size from ${next("")}
-         union all select ${columns}, count + 1, bytes + size from page, ${next("where id > last")}
-           where count < $1 and bytes < ${MAX_PAGE_BYTES})
-       select last::text as id, topic, page_nonce::text as nonce, version, bytes::text,
+      `select id::text, topic, message.nonce::text, version, (bytes + size)::text as total,
          case when version <> all ($2::text[]) then body::text end as body
-       from page, concat_ws('/', last, page_xmin, page_nonce) version order by last`,
-      [this.#maxMessages, [...known.keys()]],
+       from ${ABSENT}, lateral (
+         select *, sum(size) over (order by id rows unbounded preceding) - size as bytes from (
+           select id, topic, body, nonce, concat_ws('/', id, xmin, nonce) as version,
+             octet_length(body::text) as size
+           from ${table} order by id limit $1) oldest
+       ) message where bytes < ${MAX_PAGE_BYTES} order by message.id`,
+      [this.#limit, [...known.keys()]],
     );
     this.#known = new Map(
       rows.map((row) => [row["version"], known.get(row["version"]) ?? messageOf(row)]),
     );
-    const isFull =
-      rows.length === this.#maxMessages || Number(rows.at(-1)?.["bytes"]) >= MAX_PAGE_BYTES;
+    const isFull = rows.length === this.#limit || Number(rows.at(-1)?.["total"]) >= MAX_PAGE_BYTES;
+    if (isFull) this.#limit = Math.min(2 * rows.length, this.#maxMessages);
     return { messages: [...this.#known.values()], isFull };
   }
 
