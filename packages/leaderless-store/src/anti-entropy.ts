@@ -243,12 +243,16 @@ export class AntiEntropy {
     progress.pageStartMs = this.#clock.now();
   }
 
-  /** Whether a sync is ahead, or level and older, and its average page took at most twice `pageMs`. */
+  /**
+   * Whether a sync is ahead, or level and older, and both its average page and its current page
+   * take at most twice `pageMs`.
+   */
   #isOutpaced({ pages, startMs }: Progress, pageMs: number): boolean {
     const nowMs = this.#clock.now();
     return [...this.#progress].some((other) => {
       const isAhead = other.pages === pages ? other.startMs < startMs : other.pages > pages;
-      return isAhead && (nowMs - other.startMs) / other.pages <= 2 * pageMs;
+      const currentMs = other.pages === Infinity ? 0 : nowMs - other.pageStartMs;
+      return isAhead && Math.max((nowMs - other.startMs) / other.pages, currentMs) <= 2 * pageMs;
     });
   }
 

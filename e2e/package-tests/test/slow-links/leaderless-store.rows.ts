@@ -110,6 +110,22 @@ export const rows: Rows = {
       },
     },
     {
+      name: "a sync whose leading member turns slow",
+      withinMs: 45_000,
+      async prepare(lab) {
+        const keys = Array.from({ length: 500 }, (_, at) => `k${at}`);
+        const { startNode } = await start(lab, keys, 200_000);
+        return async () => {
+          lab.limit("a", 5_000_000);
+          lab.limit("b", 2_000_000);
+          const node = await startNode("c");
+          while (node.size < keys.length * 0.8) await pause(lab.clock, 100);
+          lab.limit("a", 30_000);
+          while (node.size < keys.length) await pause(lab.clock, 100);
+        };
+      },
+    },
+    {
       name: "a sync of a large value, with one slow member,",
       withinMs: 20_000,
       async prepare(lab) {
