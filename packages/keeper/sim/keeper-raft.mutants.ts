@@ -64,7 +64,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a node without a quorum keeps its clients",
       file: `${SRC}/server/connection.ts`,
-      original: "nowMs - waitingSinceMs > patienceMs",
+      original: "nowMs - waitingSinceMs > patienceMs || stalledMs > MAX_PATIENCE_MS",
       planted: "nowMs - waitingSinceMs > patienceMs * 100",
     },
   ],

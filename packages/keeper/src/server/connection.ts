@@ -177,8 +177,10 @@ export class Connection implements Watcher {
       renewalDueMs ?? Infinity,
       this.#isWaiting ? this.#progressAtMs : Infinity,
     );
-    const patienceMs = Math.min(Math.max(this.#timeoutMs / 2, MIN_PATIENCE_MS), MAX_PATIENCE_MS);
-    if (nowMs - waitingSinceMs > patienceMs)
+    const patienceMs = Math.max(this.#timeoutMs / 2, MIN_PATIENCE_MS);
+    // While the node's writes commit, it has a quorum, and a renewal only waits behind them.
+    const stalledMs = nowMs - Math.max(waitingSinceMs, this.#server.writes.busyAtMs);
+    if (nowMs - waitingSinceMs > patienceMs || stalledMs > MAX_PATIENCE_MS)
       this.close(new KeeperError("unavailable", "a majority of the nodes did not respond in time"));
     else if (nowMs >= (renewalDueMs ?? Infinity)) this.#server.renew(this);
     else this.#flush();

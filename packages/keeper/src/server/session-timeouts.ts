@@ -11,7 +11,7 @@ import { Reader, Writer } from "../protocol/jute.ts";
 
 export const TICK_MS = 100;
 const PROTOCOL = "quorate/keeper/1/renew";
-/** A renewal can wait behind large writes. No connection waits longer than this for it. */
+/** A renewal can wait behind large writes. Later ones are sent in the meantime. */
 const RENEW_TIMEOUT_MS = 5_000;
 /** The size of the container paths at which a cleanup ends. */
 const CLEANUP_BYTES = 256 * 1_024;
