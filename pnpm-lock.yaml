@@ -1122,7 +1122,7 @@ importers:
         specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
       sorted-btree:
         specifier: 2.1.0
@@ -1180,10 +1180,10 @@ importers:
   packages/leaderless-store:
     dependencies:
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
       '@quorate/wal':
         specifier: workspace:^
@@ -1405,7 +1405,7 @@ importers:
         specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
       commander:
         specifier: ^14.0.3
@@ -1721,7 +1721,7 @@ importers:
         specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
     devDependencies:
       fast-check:

@@ -69,8 +69,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a full copy waits for a slower one that is ahead",
       file: `${SOURCE}/anti-entropy.ts`,
-      original: "/ other.pages <= 2 * pageMs",
-      planted: "/ other.pages >= 0",
+      original: "currentMs) <= 2 * pageMs",
+      planted: "currentMs) >= 0",
     },
   ],
 };
