@@ -58,12 +58,16 @@ export async function stageFiles(
 
 /** Returns relative paths, with slashes on every platform. */
 async function filesBelow(directory: string): Promise<string[]> {
-  const entries = await readdir(directory, { withFileTypes: true });
-  const nested = await concurrently(entries, 1, async (entry) => {
-    if (!entry.isDirectory()) return [entry.name];
-    return (await filesBelow(join(directory, entry.name))).map((name) => `${entry.name}/${name}`);
-  });
-  return nested.flat();
+  const names: string[] = [];
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    if (!entry.isDirectory()) {
+      names.push(entry.name);
+      continue;
+    }
+    for (const name of await filesBelow(join(directory, entry.name)))
+      names.push(`${entry.name}/${name}`);
+  }
+  return names;
 }
 
 async function readPart(path: string, start: number, length: number): Promise<Uint8Array> {
