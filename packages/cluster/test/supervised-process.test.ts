@@ -178,3 +178,62 @@ describe("a supervised process", () => {
     expect(await ended).toMatchObject({ reason: "its process ended with exit code 0" });
   });
 });
+
+describe("a requested restart", () => {
+  async function restartInto(...moods: string[]) {
+    const clock = new VirtualClock();
+    const worker = supervise(() => ["w", moods.shift() ?? "well"], { clock, onOutput: () => {} });
+    await worker.start();
+    const restart = async (): Promise<void> => {
+      const ended = next(worker, "ended");
+      await worker.request("restart");
+      await ended;
+      await clock.advance(100);
+    };
+    return { clock, worker, restart };
+  }
+
+  it("is counted separately, and has no growing delay", async () => {
+    const { worker, restart } = await restartInto();
+    for (const count of [1, 2, 3]) {
+      const up = next(worker, "up");
+      await restart();
+      expect(worker).toMatchObject({ restarts: count, requestedRestarts: count });
+      expect(worker.isRestarting).toBe(true);
+      await up;
+      expect(worker.isRestarting).toBe(false);
+    }
+  });
+
+  it("has failed once the next process exits", async () => {
+    const { clock, worker, restart } = await restartInto("well", "broken");
+    await restart();
+    await next(worker, "ended");
+    expect(worker.isRestarting).toBe(false);
+    await clock.advance(1_000);
+    expect(worker).toMatchObject({ restarts: 2, requestedRestarts: 1 });
+    await next(worker, "up");
+  });
+
+  it("has failed once the next process has been starting for 60 s", async () => {
+    const { clock, worker, restart } = await restartInto("well", "hangs");
+    await restart();
+    await clock.advance(59_000);
+    expect(worker.isRestarting).toBe(true);
+    await clock.advance(1_000);
+    expect(worker.isRestarting).toBe(false);
+  });
+
+  it("has failed once the stop exceeds its limit, and then counts as a crash", async () => {
+    const { clock, worker } = await restartInto("stuck");
+    await worker.request("restart");
+    expect(worker.isRestarting).toBe(true);
+    await clock.advance(15_000);
+    expect(worker.isRestarting).toBe(false);
+    worker.kill();
+    await next(worker, "ended");
+    await clock.advance(100);
+    expect(worker).toMatchObject({ restarts: 1, requestedRestarts: 0, isRestarting: false });
+    await next(worker, "up");
+  });
+});

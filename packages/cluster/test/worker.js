@@ -8,6 +8,7 @@ await runSupervised(async (supervisor) => {
   if (mood === "broken") throw new Error("no soup", { cause: new Error("the disk is full") });
   if (mood === "misconfigured") throw new ClusterError("invalid-option", "bad port");
   if (mood === "damaged") await supervisor.halt([DAMAGE], new Error("a file is damaged"));
+  if (mood === "hangs") await new Promise(() => setInterval(() => {}, 1_000));
   if (mood === "exits") {
     console.error("an earlier warning");
     process.exit(7);
@@ -18,6 +19,9 @@ await runSupervised(async (supervisor) => {
     [mood === "deprecated" ? "told" : "onMessage"]: (message) => void messages.push(message),
     [mood === "deprecated" ? "asked" : "onRequest"]: async (request) => {
       if (request === "fail") supervisor.fail(new Error("told to fail"));
+      if (request === "restart") {
+        process.send({ restartsWithinMs: 15_000 }, () => process.emit("SIGTERM"));
+      }
       if (request === "refuse") throw new Error("not today");
       if (request === "supervised") return isSupervised();
       if (request === "log") {

@@ -6,7 +6,7 @@
 import { KvError, modRevision, remove } from "@quorate/kv";
 import { pause, systemClock } from "@quorate/runtime";
 import type { JoinedCluster, Part } from "../nodes/parts.ts";
-import { hooksOf, isSupervised } from "../supervisor/supervised-program.ts";
+import { hooksOf, isSupervised, send } from "../supervisor/supervised-program.ts";
 
 export const RESTART_REQUESTS = "quorate/restart/";
 const POLL_INTERVAL_MS = 1_000;
@@ -69,10 +69,10 @@ async function followRequests(
 
 /** Stops this process as SIGTERM does, but so that whatever runs it starts it again. */
 export function stopForRestart(requestTimeoutMs: number): void {
-  if (!isSupervised()) {
-    process.once("exit", (code) => void (process.exitCode = code || EXIT_RESTART));
-  }
-  setTimeout(() => process.exit(EXIT_RESTART), requestTimeoutMs + STOP_GRACE_MS).unref();
+  const timeoutMs = requestTimeoutMs + STOP_GRACE_MS;
+  setTimeout(() => process.exit(EXIT_RESTART), timeoutMs).unref();
+  if (isSupervised()) void send({ restartsWithinMs: timeoutMs });
+  else process.once("exit", (code) => void (process.exitCode = code || EXIT_RESTART));
   // On Windows, a real signal would end the process without calling its listeners.
   process.emit("SIGTERM", "SIGTERM");
 }

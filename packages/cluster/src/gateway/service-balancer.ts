@@ -7,6 +7,7 @@ import {
   type LoadBalancer,
   type LoadBalancerOptions,
 } from "@quorate/load-balancer";
+import { type RequestedRestarts, requestedRestartsOf } from "./core/availability.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { RepeatGuard } from "./repeat-guard.ts";
 
@@ -169,6 +170,10 @@ export interface ServiceStatus {
   readonly priority?: number;
   readonly pid: number | undefined;
   readonly restarts: number;
+  /** How many of `restarts` an operator requested. Absent if none, or on another machine. */
+  readonly requestedRestarts?: number;
+  /** True during a requested restart, until it has succeeded or failed. Absent on another machine. */
+  readonly isRestarting?: boolean;
   /** The reason why the process is down, if known. */
   readonly reason?: string;
   /** Number of attempts sent to this instance. */
@@ -202,7 +207,8 @@ export interface ServiceLatency {
  * @internal
  */
 export type ServiceProcess = Pick<SupervisedProcess, "id"> &
-  Partial<Pick<SupervisedProcess, "pid" | "isUp" | "restarts" | "lastWords">>;
+  Partial<Pick<SupervisedProcess, "pid" | "isUp" | "restarts" | "lastWords">> &
+  RequestedRestarts;
 
 /**
  * Latency totals of all requests since the start.
@@ -230,7 +236,7 @@ const UNREGISTERED: Registered = {
 
 function stateOf(
   process: Partial<ServiceProcess> = {},
-): Pick<ServiceStatus, "pid" | "restarts" | "reason"> {
+): Pick<ServiceStatus, "pid" | "restarts" | "reason"> & RequestedRestarts {
   const { pid, restarts = 0, isUp = true, lastWords = "starting" } = process;
-  return isUp ? { pid, restarts } : { pid, restarts, reason: lastWords };
+  return { pid, restarts, ...requestedRestartsOf(process), ...(!isUp && { reason: lastWords }) };
 }

@@ -10,8 +10,8 @@ export const HEALTHY_AFTER_MS = 10_000;
 const MAX_TURN_MS = 5_000;
 
 /**
- * Computes restart delays: 0.1 s if the process was up for 10 s or was killed while it was up.
- * Otherwise 1 s, doubling with each consecutive failure up to 8 s.
+ * Computes restart delays: 0.1 s if the process was up for 10 s or was killed or restarted on
+ * request while it was up. Otherwise 1 s, doubling with each consecutive failure up to 8 s.
  *
  * @internal
  */
@@ -29,11 +29,11 @@ export class RestartBackoff {
   }
 
   /** Records an exit and returns the delay before the next start, in ms. */
-  ended(nowMs: number, wasKilled: boolean): number {
+  ended(nowMs: number, wasEndedByOthers: boolean): number {
     const upSinceMs = this.#upSinceMs;
     this.#upSinceMs = undefined;
     const wasHealthy =
-      upSinceMs !== undefined && (wasKilled || nowMs - upSinceMs >= HEALTHY_AFTER_MS);
+      upSinceMs !== undefined && (wasEndedByOthers || nowMs - upSinceMs >= HEALTHY_AFTER_MS);
     if (wasHealthy) {
       this.#backoff.reset();
       return DELAY_MS.healthy;

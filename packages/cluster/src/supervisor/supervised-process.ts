@@ -11,6 +11,8 @@ import {
 } from "./supervised-program.ts";
 
 const REQUEST_TIMEOUT_MS = 600_000;
+/** A process that starts for longer than this after a requested restart counts as down. */
+const RESTART_TIMEOUT_MS = 60_000;
 
 /** The program to supervise, and how to start it. */
 export interface ProcessOptions {
@@ -87,6 +89,9 @@ export class SupervisedProcess implements AsyncDisposable {
   #isHeldDown = false;
   #lastReport: LastReport | undefined;
   #restarts = 0;
+  #requestedRestarts = 0;
+  /** The current step of a requested restart, and the time at which that step has failed. */
+  #requested: { readonly step: "stop" | "start"; readonly untilMs: number } | undefined;
   #lastRequestNumber = 0;
   #exited: Promise<void> | undefined;
   #restartTimer: Timer | undefined;
@@ -115,6 +120,19 @@ export class SupervisedProcess implements AsyncDisposable {
   /** The number of restarts so far. */
   get restarts(): number {
     return this.#restarts;
+  }
+
+  /** How many of `restarts` an operator requested. A stop that failed or was cut does not count. */
+  get requestedRestarts(): number {
+    return this.#requestedRestarts;
+  }
+
+  /**
+   * True from the stop for a requested restart until the next process is up. It becomes false
+   * earlier if the stop fails or exceeds its limit, or if the next process exits or starts for 60 s.
+   */
+  get isRestarting(): boolean {
+    return this.#requested !== undefined && this.#clock.now() < this.#requested.untilMs;
   }
 
   /** Why the process is down or restarting, if known. Undefined while it is up. */
@@ -342,7 +360,7 @@ export class SupervisedProcess implements AsyncDisposable {
         if (message === "ready") resolve(true);
       });
       this.#exited = child.exited.then((reason) => {
-        this.#onExit(reason, child.process.signalCode !== null);
+        this.#onExit(reason, child.process);
         resolve(false);
       });
     });
@@ -355,6 +373,7 @@ export class SupervisedProcess implements AsyncDisposable {
     if (message === "ready" && pid !== undefined) {
       this.#lastReport = { atMs };
       this.#isUp = true;
+      this.#requested = undefined;
       this.#backoff.up(atMs);
       this.#listeners.emit({ kind: "up", pid });
     }
@@ -365,18 +384,26 @@ export class SupervisedProcess implements AsyncDisposable {
       this.#listeners.emit({ kind: "reported", report: message.report });
     }
     if ("halt" in message) this.#halted = message.halt;
+    if ("restartsWithinMs" in message) {
+      this.#requested = { step: "stop", untilMs: atMs + message.restartsWithinMs };
+    }
   }
 
-  #onExit(reason: string, wasKilled: boolean): void {
+  #onExit(reason: string, { exitCode, signalCode }: Child["process"]): void {
+    const nowMs = this.#clock.now();
+    const wasRequested = this.#requested?.step === "stop" && exitCode === 0;
+    const untilMs = nowMs + RESTART_TIMEOUT_MS;
+    this.#requested = wasRequested ? { step: "start", untilMs } : undefined;
     this.#exitReason = reason;
     this.#child = undefined;
     this.#isUp = false;
     this.#lastReport = undefined;
-    const delayMs = this.#backoff.ended(this.#clock.now(), wasKilled);
+    const delayMs = this.#backoff.ended(nowMs, wasRequested || signalCode !== null);
     const hasHalted = this.#halted !== undefined;
     if (!this.#isStopping && !this.#isReloading && !this.#isHeldDown && !hasHalted) {
       this.#restartTimer = this.#clock.setTimer(delayMs, () => {
         this.#restarts++;
+        if (wasRequested) this.#requestedRestarts++;
         void this.#launch();
       });
     }

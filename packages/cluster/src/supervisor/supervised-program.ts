@@ -16,6 +16,8 @@ export type ProgramMessage =
   | "ready"
   | { readonly report: unknown }
   | { readonly halt: unknown }
+  /** The program stops, within this time, because an operator requested a restart. */
+  | { readonly restartsWithinMs: number }
   | { readonly answer: unknown; readonly to: number }
   | { readonly failure: string; readonly to: number };
 
@@ -168,7 +170,7 @@ async function respond(
 }
 
 /** Resolves once the message is sent, so the process may exit immediately afterwards. */
-function send(message: ProgramMessage): Promise<void> {
+export function send(message: ProgramMessage): Promise<void> {
   return new Promise((resolve) => {
     if (process.connected) process.send?.(message, undefined, undefined, () => resolve());
     else resolve();

@@ -3,7 +3,11 @@ import { critical, is, type OptionRules, required, secret } from "@quorate/runti
 import type { FastifyInstance } from "fastify";
 import { validate } from "../../cluster-error.ts";
 import { Access, type KnownToken, type Role } from "../../nodes/machines/access.ts";
-import { type BackgroundStatus, unavailableServices } from "../core/availability.ts";
+import {
+  type BackgroundStatus,
+  requestedRestartsOf,
+  unavailableServices,
+} from "../core/availability.ts";
 import { Drills } from "../drills.ts";
 import { EventLog } from "../event-log.ts";
 import type { ClusterHealth, HealthLimits } from "../health-rules.ts";
@@ -42,7 +46,7 @@ import { type AuditedWrites, WriteAudit } from "./write-audit.ts";
  * @internal
  */
 export type OtherProcess = Pick<SupervisedProcess, "id" | "isUp" | "restarts" | "lastWords"> &
-  Partial<Pick<SupervisedProcess, "onEvent">>;
+  Partial<Pick<SupervisedProcess, "onEvent" | "requestedRestarts" | "isRestarting">>;
 
 /**
  * The nodes: `ClusterNodes`, or `RemoteCluster` on several machines.
@@ -257,9 +261,11 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
 
   #backgroundProcesses(): readonly BackgroundStatus[] {
     const { others = [] } = this.#options;
-    return others.map(({ id, isUp, restarts, lastWords: reason = "its process is starting" }) =>
-      isUp ? { id, state: "up", restarts } : { id, state: "down", restarts, reason },
-    );
+    return others.map((process) => {
+      const { id, isUp, restarts, lastWords: reason = "its process is starting" } = process;
+      const known = { restarts, ...requestedRestartsOf(process) };
+      return isUp ? { id, state: "up", ...known } : { id, state: "down", ...known, reason };
+    });
   }
 
   #supervised(): readonly SupervisedProcess[] {

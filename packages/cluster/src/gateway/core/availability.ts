@@ -11,8 +11,24 @@ export interface BackgroundStatus {
   readonly state: "up" | "down";
   /** Always 0 for a process on another machine. */
   readonly restarts: number;
+  /** How many of `restarts` an operator requested. Absent if none, or on another machine. */
+  readonly requestedRestarts?: number;
+  /** True during a requested restart, until it has succeeded or failed. Absent on another machine. */
+  readonly isRestarting?: boolean;
   /** Why the process is down. */
   readonly reason?: string;
+}
+
+/** The fields of a status that describe requested restarts. */
+export type RequestedRestarts = Pick<BackgroundStatus, "requestedRestarts" | "isRestarting">;
+
+/** Returns those fields of a process, without the ones that are 0 or false. */
+export function requestedRestartsOf(process: RequestedRestarts): RequestedRestarts {
+  const { requestedRestarts = 0, isRestarting } = process;
+  return {
+    ...(requestedRestarts > 0 && { requestedRestarts }),
+    ...(isRestarting && { isRestarting }),
+  };
 }
 
 /** Returns the names of the services that have no healthy instance. */
