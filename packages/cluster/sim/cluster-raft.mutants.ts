@@ -1,6 +1,7 @@
 import type { MutantsOfTarget } from "@quorate/sim";
 
 const NODES = "packages/cluster/src/nodes";
+const DIAGNOSIS = "packages/cluster/src/gateway/core";
 
 const mutants: MutantsOfTarget = {
   target: "cluster-raft",
@@ -59,6 +60,19 @@ const mutants: MutantsOfTarget = {
       file: `${NODES}/plan-change.ts`,
       original: "change?.leaves ?? [], ",
       planted: "",
+    },
+    {
+      bug: "a node that has yet to join counts against the majority",
+      file: `${DIAGNOSIS}/diagnosis.ts`,
+      original:
+        "const logs = votesOfLogs(status.nodes);\n  const nodes = status.nodes.filter((node) => !isAbsentAsPlanned(node, status, logs));",
+      planted: "const logs: Votes[] = [];\n  const { nodes } = status;",
+    },
+    {
+      bug: "a replica that has no leader shows that its log has a majority",
+      file: `${DIAGNOSIS}/majority.ts`,
+      original: "logs.some(({ leader }) => leader !== undefined)",
+      planted: "logs.length > 0",
     },
   ],
 };

@@ -22,6 +22,7 @@ import { RemoteCluster } from "../src/nodes/machines/remote-cluster.ts";
 import { fetchStanding, type ShardNode } from "../src/nodes/node-votes.ts";
 import { toleratedLosses, type WantedChange } from "../src/nodes/plan-change.ts";
 import { CONFIG } from "../src/nodes/shared-config.ts";
+import { checkHealth } from "./health-check.ts";
 import { ADDRESS, DATA, ownProcess, simulatedTransport } from "./simulated-process.ts";
 import { Volume } from "./volume.ts";
 import { Workload } from "./workload.ts";
@@ -41,6 +42,7 @@ const OPENINGS = [
   "restarts of an empty replica after an initial voter has left",
   "cancelled replacements of a dead node",
   "cancelled joins of a leader",
+  "replacements that wait for the new machine",
 ] as const;
 export type Opening = (typeof OPENINGS)[number];
 
@@ -50,6 +52,8 @@ const GATEWAYS = 2;
 const MIN_NODES = 3;
 const MAX_NODES = 5;
 const OPERATOR_INTERVAL_MS = 1_500;
+/** Longer than `checkHealth` tolerates a wrong diagnosis. */
+const OUTAGE_MS = 13_000;
 
 class ClusterRun implements SwarmRun<Process> {
   readonly #context: SwarmContext<Process>;
@@ -71,8 +75,8 @@ class ClusterRun implements SwarmRun<Process> {
   #unreached: string | undefined;
   /** A joining node that receives no messages of the last log, so that its join cannot finish. */
   #stuck: string | undefined;
-  /** A node whose machine never returns. */
-  #dead: string | undefined;
+  /** The nodes whose machines are switched off. */
+  readonly #off = new Set<string>();
   /** A node that starts with the first cluster file. */
   #outdated: string | undefined;
   #members: Members;
@@ -239,6 +243,7 @@ class ClusterRun implements SwarmRun<Process> {
         this.#restartEmptyReplica(),
       "cancelled replacements of a dead node": () => this.#cancelReplacement(),
       "cancelled joins of a leader": () => this.#cancelJoinOfLeader(),
+      "replacements that wait for the new machine": () => this.#replaceSlowly(),
     }[opening]();
     this.#outdated = this.#unreached = this.#stuck = undefined;
     if (isComplete) this.#context.cover(opening);
@@ -269,7 +274,7 @@ class ClusterRun implements SwarmRun<Process> {
   async #cancelReplacement(): Promise<boolean> {
     const [dead, other] = this.#founders as [string, string];
     const newNode = this.#setUpSpare();
-    this.#dead = dead;
+    this.#off.add(dead);
     this.#stuck = newNode.id;
     this.#restart(dead);
     this.#wanted = { joins: true, newNode, leaves: dead };
@@ -299,6 +304,33 @@ class ClusterRun implements SwarmRun<Process> {
     if (!this.#wanted) return false;
     await this.#cancelJoin(newNode.id);
     return true;
+  }
+
+  /** While the new machine is off, the other members are a majority until a second one fails. */
+  async #replaceSlowly(): Promise<boolean> {
+    const [dead, other] = this.#founders as [string, string];
+    const { world } = this.#context;
+    const newNode = this.#setUpSpare();
+    this.#off.add(dead).add(newNode.id);
+    this.#restart(dead);
+    this.#wanted = { joins: true, newNode, leaves: dead };
+    const isRecorded = await this.#operateUntil(() => this.#members.change !== undefined);
+    if (isRecorded) {
+      await world.sleep(OUTAGE_MS);
+      this.#off.add(other);
+      this.#restart(other);
+      await world.sleep(OUTAGE_MS);
+    }
+    for (const id of [other, newNode.id]) this.#off.delete(id);
+    return isRecorded;
+  }
+
+  /** Whether at least half of the members are off, and no joining node can have replaced one. */
+  #isMajorityOff(): boolean {
+    const { nodeIds, change } = this.#members;
+    const isOff = (id: string): boolean => this.#off.has(id) || !this.#node(id).instance;
+    if (change && !this.#off.has(change.joins ?? "")) return false;
+    return 2 * nodeIds.filter(isOff).length >= nodeIds.length;
   }
 
   #cancelJoin(id: string): Promise<void> {
@@ -447,7 +479,7 @@ class ClusterRun implements SwarmRun<Process> {
     const { world } = this.#context;
     const { name, clock } = environment;
     const mayRun = (): boolean =>
-      name !== this.#dead && this.#files.has(name) && !this.#members.formerIds.includes(name);
+      !this.#off.has(name) && this.#files.has(name) && !this.#members.formerIds.includes(name);
     while (!mayRun()) await pause(clock, OPERATOR_INTERVAL_MS);
     const fileSystem = this.#volumes.get(name)!.mount(environment.fileSystem);
     const exit = (): void => this.#context.replace(name, (process) => process.logs === logs);
@@ -499,7 +531,10 @@ class ClusterRun implements SwarmRun<Process> {
     );
     cluster.start();
     process.cluster = cluster;
-    await this.#workload.run(cluster, environment);
+    await Promise.all([
+      this.#workload.run(cluster, environment),
+      checkHealth(this.#context, cluster, environment, () => this.#isMajorityOff()),
+    ]);
   }
 }
 
@@ -519,6 +554,7 @@ export function clusterTarget(
       "recovered nodes",
       "membership changes",
       "added stores",
+      "reported losses of a majority",
       ...OPENINGS,
     ],
     faults: ["crash", "kill", "pause", "partition", "clog", "disconnect", "leader-cut-off"],

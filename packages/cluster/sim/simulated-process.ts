@@ -38,8 +38,10 @@ export function simulatedTransport(
     random: random.fork(String(random.next())),
     fileSystem,
     pid: 1,
+    usage: () => ({ residentBytes: 0, cpuSeconds: 0 }),
     generateStorageId: () => String(random.next()),
   });
   // The simulated network connects all processes, so it needs no addresses.
-  return Object.assign(transport, { addPeer() {}, removePeer() {} }) as unknown as TcpTransport;
+  const tcp = { addPeer() {}, removePeer() {}, metrics: () => ({}), explain: () => [] };
+  return Object.assign(transport, tcp) as unknown as TcpTransport;
 }

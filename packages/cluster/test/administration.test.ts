@@ -319,6 +319,35 @@ describe("Administration", () => {
     expect(body).toContain('quorate_restarts_total{node="n2"} 4');
   });
 
+  it("has no metric for a node that is awaited, and one for the majority", async () => {
+    administer();
+    const series = async (...states) => {
+      const nodes = states.map((state, at) => ({ id: `n${at + 1}`, state, restarts: 0 }));
+      status = { ...LED, nodes: [...nodes, { id: "n4", state: "down", isAwaited: true }] };
+      return (await gateway.inject("/metrics")).body.match(/^quorate_(up|has_majority).*/gm);
+    };
+    expect(await series("down", "up", "up")).toEqual([
+      "quorate_has_majority 1",
+      'quorate_up{node="n1"} 0',
+      'quorate_up{node="n2"} 1',
+      'quorate_up{node="n3"} 1',
+    ]);
+    expect(await series("down", "down", "up")).toContain("quorate_has_majority 0");
+  });
+
+  it("records the exit of a process as an outage, unless a restart was requested", async () => {
+    let emit;
+    const mailer = { id: "mailer", isRestarting: true, onEvent: (listener) => (emit = listener) };
+    const { events } = administer({ others: [mailer] });
+    emit({ kind: "ended", reason: "exit code 0" });
+    mailer.isRestarting = false;
+    emit({ kind: "ended", reason: "exit code 1" });
+    expect(events.after()).toMatchObject([
+      { level: "info", text: "mailer is restarting" },
+      { level: "warning", text: "mailer exited: exit code 1" },
+    ]);
+  });
+
   it("serves the dashboard and its state, with drills only in a demo", async () => {
     status = { ...LED, nodes: [{ id: "n1", state: "up", pid: 1, restarts: 0 }] };
     administer({ page: { title: "Stock", state: async () => ({ noodles: 40 }) } });

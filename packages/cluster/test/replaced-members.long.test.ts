@@ -19,6 +19,11 @@ it.each([
     "cancelled replacements of a dead node",
   ],
   ...(["multi-raft", "raft", "paxos"] as const).map((replication) => [
+    `the status is right about the majority while a replacement waits on ${replication}`,
+    replication,
+    "replacements that wait for the new machine",
+  ]),
+  ...(["multi-raft", "raft", "paxos"] as const).map((replication) => [
     `a join can be cancelled while the new node leads a log on ${replication}`,
     replication,
     "cancelled joins of a leader",

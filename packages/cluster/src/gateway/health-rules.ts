@@ -23,6 +23,8 @@ const RULES: OptionRules<HealthLimits> = {
   quotaPercent: is.number({ min: 0, max: Infinity }),
   errorPercent: is.number({ min: 0, max: Infinity }),
   restarts: is.number({ min: 0, max: Infinity }),
+  deadLetters: is.number({ min: 1, max: Infinity }),
+  stalledSeconds: is.number({ min: 1, max: Infinity }),
 };
 
 type HealthRule = AlertRule<ClusterHealth>;
@@ -81,17 +83,20 @@ function restartRule(limit: number): HealthRule {
     forMs: 0,
     resolveAfterMs: MINUTE_MS,
     find: ({ processes }, ago) => {
-      const before = new Map(
-        ago(5 * MINUTE_MS).processes?.map(({ id, restarts }) => [id, restarts]),
-      );
-      return findProblems(processes, ({ id, restarts }) => {
-        const count = restarts - (before.get(id) ?? restarts);
+      const before = new Map(ago(5 * MINUTE_MS).processes?.map((each) => [each.id, each]));
+      return findProblems(processes, (process) => {
+        const { id } = process;
+        const count = crashesOf(process) - crashesOf(before.get(id) ?? process);
         return count >= limit
           ? [id, `${id} was restarted ${count} times within 5 minutes`]
           : undefined;
       });
     },
   };
+}
+
+function crashesOf(process: NonNullable<ClusterHealth["processes"]>[number]): number {
+  return process.restarts - (process.requestedRestarts ?? 0);
 }
 
 function lagRule(maxEntries: number): HealthRule {

@@ -97,9 +97,10 @@ export class MetricsSnapshot {
   /** Adds the metrics of one service instance. */
   service({ id, state, latency, ...status }: ServiceStatus): void {
     const labels = { service: id };
-    const { restarts, picks, failures, retries, ejections } = status;
+    const { restarts, requestedRestarts = 0, picks, failures, retries, ejections } = status;
     this.gauges("quorate_service", labels, { healthy: state === "healthy" ? 1 : 0 });
-    this.counters("quorate_service", labels, { restarts, picks, failures, retries, ejections });
+    this.counters("quorate_service", labels, { restarts, requestedRestarts });
+    this.counters("quorate_service", labels, { picks, failures, retries, ejections });
     const { queueMs, processingMs, transmissionMs, meanMs, p99Ms } = latency;
     this.gauges("quorate_service_mean", labels, {
       queueSeconds: queueMs / 1_000,
@@ -111,9 +112,9 @@ export class MetricsSnapshot {
   }
 
   /** Adds the metrics of one background process. @internal */
-  backgroundProcess({ id, state, restarts }: BackgroundStatus): void {
+  backgroundProcess({ id, state, restarts, requestedRestarts = 0 }: BackgroundStatus): void {
     this.gauges("quorate_background", { process: id }, { up: state === "up" ? 1 : 0 });
-    this.counters("quorate_background", { process: id }, { restarts });
+    this.counters("quorate_background", { process: id }, { restarts, requestedRestarts });
   }
 
   /** Adds the metrics of a stream pipeline's process, such as `PREFIX_up`. */

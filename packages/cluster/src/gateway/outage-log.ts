@@ -6,7 +6,8 @@ import type { ProcessEvent, SupervisedProcess } from "../supervisor/supervised-p
 
 export type { LeadsReport };
 
-type Watched = Pick<SupervisedProcess, "id"> & Partial<Pick<SupervisedProcess, "onEvent">>;
+type Watched = Pick<SupervisedProcess, "id"> &
+  Partial<Pick<SupervisedProcess, "onEvent" | "isRestarting">>;
 
 /** Records process failures, recoveries and failovers in an event log. */
 export class OutageLog {
@@ -31,7 +32,7 @@ export class OutageLog {
   watch(process: Watched): void {
     if (this.#watched.has(process)) return;
     this.#watched.add(process);
-    process.onEvent?.((event) => this.#handleEvent(process.id, event));
+    process.onEvent?.((event) => this.#handleEvent(process, event));
   }
 
   /**
@@ -60,9 +61,10 @@ export class OutageLog {
     this.#isStopped = true;
   }
 
-  #handleEvent(id: string, event: ProcessEvent): void {
+  #handleEvent({ id, isRestarting }: Watched, event: ProcessEvent): void {
     const nowMs = this.#clock.now();
     if (event.kind === "up") this.#record(this.#outages.returned(id, nowMs, false));
+    else if (event.kind === "ended" && isRestarting) this.#record(`${id} is restarting`);
     else if (event.kind !== "reported") this.failed(id, causeOf(event));
     else if (isLeadsReport(event.report)) {
       this.#record(this.#outages.elected(event.report.leads, id, nowMs));

@@ -1,4 +1,5 @@
 import type { StoreSize } from "./node-report.ts";
+import type { Backlog } from "./queue-backlog.ts";
 
 /** The measurements that health rules evaluate. A field is absent while its value is unknown. */
 export interface ClusterHealth {
@@ -29,8 +30,12 @@ export interface ClusterHealth {
     readonly id: string;
     readonly isUp: boolean;
     readonly restarts: number;
+    /** How many of `restarts` an operator requested. */
+    readonly requestedRestarts?: number;
     readonly reason?: string | undefined;
   }[];
+  /** The queue's unfinished jobs, for each topic and group of workers. */
+  readonly backlog?: readonly Backlog[];
 }
 
 /** Thresholds at which health rules raise alerts. */
@@ -43,8 +48,12 @@ export interface HealthLimits {
   readonly quotaPercent?: number;
   /** Maximum share of failed requests in one minute, in percent. @default 5 */
   readonly errorPercent?: number;
-  /** Number of restarts of one process within five minutes that raises an alert. @default 3 */
+  /** Number of crashes of one process within five minutes that raises an alert. @default 3 */
   readonly restarts?: number;
+  /** Number of dead letters in one topic that raises an alert. @default 1 */
+  readonly deadLetters?: number;
+  /** Maximum time that a job may wait for a worker while the backlog does not shrink. @default 300 */
+  readonly stalledSeconds?: number;
 }
 
 /** The report that a node sends to its supervisor when it is elected leader of a shard. */

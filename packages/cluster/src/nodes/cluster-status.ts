@@ -1,8 +1,10 @@
 import type { Transport } from "@quorate/transport";
+import { environmentOf } from "./environment.ts";
 import type { PendingChange } from "./member-changes.ts";
 import type { Numbers, ShardReport } from "./node-report.ts";
 import {
   askNodes,
+  hasBeenUp,
   type NodeProcess,
   type NodeStatus,
   type ShardStatus,
@@ -36,7 +38,11 @@ export async function fetchClusterStatus<N extends Numbers = Numbers>(
   names: readonly string[],
   change?: PendingChange,
 ): Promise<ClusterStatus<N>> {
-  const nodes = await askNodes<N>(transport, processes);
+  const all = await askNodes<N>(transport, processes, environmentOf(transport).clock);
+  const nodes = all.map((node, at): NodeStatus<N> => {
+    const isAwaited = node.id === change?.joins && !hasBeenUp(processes[at]!);
+    return isAwaited ? { ...node, isAwaited } : node;
+  });
   const shards = shardsOf(nodes, names);
   const [first] = countLeaders(shards);
   const areAllLed = shards.every(({ leader }) => leader !== undefined);

@@ -15,6 +15,7 @@ export interface Environment {
   readonly random: Random;
   readonly fileSystem: FileSystem;
   readonly pid: number;
+  readonly usage: () => { readonly residentBytes: number; readonly cpuSeconds: number };
   readonly generateStorageId: () => string;
 }
 
@@ -23,6 +24,10 @@ const SYSTEM: Environment = {
   random: systemRandom,
   fileSystem: systemFileSystem,
   pid: process.pid,
+  usage: () => {
+    const { user, system } = process.cpuUsage();
+    return { residentBytes: process.memoryUsage.rss(), cpuSeconds: (user + system) / 1_000_000 };
+  },
   generateStorageId: randomUUID,
 };
 

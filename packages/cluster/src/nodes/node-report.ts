@@ -5,6 +5,7 @@ import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { TcpTransport, TcpTransportMetrics } from "@quorate/transport/tcp";
 import { is } from "@quorate/runtime/options";
 import { COORDINATION } from "./coordination.ts";
+import { environmentOf } from "./environment.ts";
 import { NAMES, parseMessage, type Shape } from "./json-message.ts";
 import type { Backlog } from "./queue-backlog.ts";
 
@@ -125,7 +126,7 @@ async function reportOf(sources: ReportSources): Promise<NodeReport> {
   const { shards, coordination, config, transport, count } = sources;
   // Gateways export every field as a counter.
   const { peers: _, certificateExpiryTimestampMs: __, ...counters } = transport.metrics();
-  const { user, system } = process.cpuUsage();
+  const { pid, usage } = environmentOf(transport);
   const reasons = [...shards, [COORDINATION, coordination] as const].flatMap(([name, log]) =>
     [...log.explain(), ...log.machine.explain()].map((reason) => `${name}: ${reason}`),
   );
@@ -138,19 +139,13 @@ async function reportOf(sources: ReportSources): Promise<NodeReport> {
   const { revision } = (config.seen ?? {}) as { readonly revision?: number };
   const partsWithoutVote = sources.partsWithoutVote?.() ?? [];
   return {
-    pid: process.pid,
+    pid,
     shards: await Promise.all([...shards].map(([name, log]) => shardReportOf(name, log, count))),
     otherParts,
     ...(revision !== undefined && { configRevision: revision }),
     explain: [...reasons, ...transport.explain()],
     ...(partsWithoutVote.length > 0 && { partsWithoutVote }),
-    metrics: {
-      transport: counters,
-      process: {
-        residentBytes: process.memoryUsage.rss(),
-        cpuSeconds: (user + system) / 1_000_000,
-      },
-    },
+    metrics: { transport: counters, process: usage() },
   };
 }
 

@@ -28,6 +28,8 @@ export interface NodeStatus<N extends Numbers = Numbers> {
   readonly state: "up" | "down";
   /** Set if the node is up but has not responded yet, so that `report` is its previous one. */
   readonly isSlow?: true;
+  /** Set if the node is joining, and has not been up yet. */
+  readonly isAwaited?: true;
   readonly pid: number | undefined;
   readonly restarts: number;
   /** Why the node is down, if known. */
@@ -73,6 +75,11 @@ export function askNodes<N extends Numbers = Numbers>(
 ): Promise<NodeStatus<N>[]> {
   const statuses = processes.map((process) => fetchNodeStatus(transport, process, clock));
   return Promise.all(statuses) as Promise<NodeStatus<N>[]>;
+}
+
+/** Whether `askNodes` has ever found this process up. */
+export function hasBeenUp(process: NodeProcess): boolean {
+  return latest.has(process);
 }
 
 async function fetchNodeStatus(

@@ -3,11 +3,8 @@ import { critical, is, type OptionRules, required, secret } from "@quorate/runti
 import type { FastifyInstance } from "fastify";
 import { validate } from "../../cluster-error.ts";
 import { Access, type KnownToken, type Role } from "../../nodes/machines/access.ts";
-import {
-  type BackgroundStatus,
-  requestedRestartsOf,
-  unavailableServices,
-} from "../core/availability.ts";
+import { type BackgroundStatus, requestedRestartsOf } from "../core/availability.ts";
+import { diagnose, subjectsOf } from "../core/diagnosis.ts";
 import { Drills } from "../drills.ts";
 import { EventLog } from "../event-log.ts";
 import type { ClusterHealth, HealthLimits } from "../health-rules.ts";
@@ -16,13 +13,13 @@ import type { Log } from "../../supervisor/log.ts";
 import { MetricsSnapshot } from "../metrics.ts";
 import { type ConnectedNodes, WatchedConfig } from "../../nodes/index.ts";
 import { OutageLog } from "../outage-log.ts";
-import { partsWithoutLeader } from "../part-status.ts";
 import type { BalancedServices, ServiceProcess } from "../services.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { ADMIN_PATH } from "../http/service-protocol.ts";
 import { excludeFromTraces, isApplicationRequest } from "../http/request-tracing.ts";
 import { backupRoutes } from "./backup-routes.ts";
 import { guard, rejectCrossSite } from "./guard.ts";
+import { sampleOf } from "./health-sample.ts";
 import type { HealthSummary } from "./health-summary.ts";
 import { drillRoutes, type PageOptions, pageRoutes } from "./page-routes.ts";
 import { PageStates } from "./page-state.ts";
@@ -277,28 +274,8 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     this.#watchProcesses();
     const { nodes } = this.#options;
     const [status, disks] = await Promise.all([this.#status(), nodes.processes.disks()]);
-    const { shards, services } = status;
-    const replicas = status.nodes.flatMap(({ id: node, report }) =>
-      (report?.shards ?? []).map(({ name: group, log }) => {
-        const { commitIndex = 0 } = shards.find(({ name }) => name === group) ?? {};
-        return { node, group, behind: commitIndex - log.appliedIndex };
-      }),
-    );
-    const processes = [
-      ...[...status.nodes, ...this.#backgroundProcesses()].map((each) => ({
-        ...each,
-        isUp: each.state === "up",
-      })),
-      ...services.map((service) => ({ ...service, isUp: service.state !== "unregistered" })),
-    ];
-    return {
-      groups: [...shards, ...partsWithoutLeader(status.nodes)],
-      replicas,
-      processes,
-      disks,
-      requests: this.traffic.totals,
-      unavailableServices: unavailableServices(services),
-    };
+    const sample = sampleOf({ ...status, backgroundProcesses: this.#backgroundProcesses() });
+    return { ...sample, disks, requests: this.traffic.totals };
   }
 
   /** Subscribes to the events of processes that were added since the last call. */
@@ -329,7 +306,10 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       const status = await this.#status();
       // A new snapshot per request drops removed nodes and keeps concurrent scrapes apart.
       const snapshot = new MetricsSnapshot();
-      for (const node of status.nodes) snapshot.node(node);
+      const diagnosis = diagnose(status);
+      const hasMajority = Number(subjectsOf(diagnosis, "no-majority").length === 0);
+      snapshot.gauges("quorate", {}, { hasMajority });
+      for (const node of diagnosis.nodes) snapshot.node(node);
       for (const service of status.services) snapshot.service(service);
       for (const process of this.#backgroundProcesses()) snapshot.backgroundProcess(process);
       this.#options.metrics?.(snapshot, status);

@@ -1,7 +1,7 @@
-import { unavailableServices } from "../core/availability.ts";
+import { diagnose, isOutage, type Observed, type Problem, subjectOf } from "../core/diagnosis.ts";
+import { majorityOf, spareVotes, type Votes } from "../core/majority.ts";
 import { listed, type Outage, seconds } from "../core/outages.ts";
-import { partsWithoutLeader } from "../part-status.ts";
-import type { AdministeredStatus } from "./status.ts";
+import { describeProblem, remedyForNodes } from "../core/remedies.ts";
 
 /** A human-readable summary of the cluster's health. */
 export interface HealthSummary {
@@ -14,8 +14,6 @@ export interface HealthSummary {
 export interface HealthContext {
   /** Outages of all processes, ordered by start time. */
   readonly outages: readonly Outage[];
-  /** The background processes that are down. Those on other machines have no outage. */
-  readonly downOthers: readonly string[];
   /** A plural noun for what clients write, such as "orders". */
   readonly writes: string;
   /** The application's own notice, which is shown unless there is an outage. */
@@ -23,99 +21,99 @@ export interface HealthContext {
   readonly alerts: readonly { readonly text: string }[];
 }
 
-type Snapshot = Pick<AdministeredStatus, "nodes" | "shards" | "services">;
-
 /** Describes the most severe current problem, or reports that the cluster is healthy. */
-export function summarizeHealth(status: Snapshot, context: HealthContext): HealthSummary {
+export function summarizeHealth(status: Observed, context: HealthContext): HealthSummary {
+  if (status.nodes.length === 0) {
+    return { level: "warning", headline: "Waiting for the status of the nodes", explanation: "" };
+  }
   const seen = withOutages(status, context);
-  return (
-    withoutMajority(seen, context) ??
-    withoutInstances(seen) ??
-    withoutLeader(seen, context) ??
-    withoutNodes(seen, context) ??
-    withoutServices(seen) ??
-    withoutOthers(seen, context) ??
-    context.own ??
-    withAlerts(context) ??
-    healthy(seen, context)
-  );
+  const { problems, planned, votes } = diagnose(seen);
+  const [worst] = problems;
+  // A notice or an alert says more than a node's own words.
+  const notice = context.own ?? withAlerts(context);
+  if (!worst || (notice && worst.kind === "reported")) {
+    return notice ?? healthy(votes, planned, context);
+  }
+  // An election is over within a second.
+  const isBad = problems.some((problem) => isOutage(problem) && problem.kind !== "no-leader");
+  const [headline, explanation] = describe(worst, seen, votes, context);
+  return { level: isBad ? "bad" : "warning", headline, explanation };
 }
 
 /** Applies ongoing outages to the status, because the supervisor notices failures first. */
-function withOutages({ nodes, shards, services }: Snapshot, { outages }: HealthContext): Snapshot {
-  const ongoing = outages.filter(({ backAfterMs }) => backAfterMs === undefined);
-  const away = namesOf(ongoing);
+function withOutages(status: Observed, { outages }: HealthContext): Observed {
+  const { nodes, shards, services = [], backgroundProcesses = [] } = status;
+  const away = outages.filter(({ backAfterMs }) => backAfterMs === undefined).map(({ id }) => id);
+  const others = away.filter((id) => ![...nodes, ...services].some((known) => known.id === id));
   return {
-    services,
+    ...status,
     nodes: nodes.map((node) => (away.includes(node.id) ? { ...node, state: "down" } : node)),
     shards: shards.map(({ leader, ...shard }) =>
       leader === undefined || away.includes(leader) ? shard : { ...shard, leader },
     ),
+    backgroundProcesses: [
+      ...backgroundProcesses.filter(({ id }) => !others.includes(id)),
+      ...others.map((id) => ({ id, state: "down" })),
+    ],
   };
 }
 
-function withoutMajority(
-  { nodes }: Snapshot,
-  { writes }: HealthContext,
-): HealthSummary | undefined {
-  if (nodes.length === 0) {
-    return { level: "warning", headline: "Waiting for the status of the nodes", explanation: "" };
-  }
-  const down = namesOf(nodes.filter(({ state }) => state === "down"));
-  const majority = majorityOf(nodes.length);
-  const up = nodes.length - down.length;
-  if (up >= majority) return undefined;
-  return {
-    level: "bad",
-    headline: `${listed(down)} ${areOrIs(down)} down: no ${writes} are accepted`,
-    explanation:
-      `Only ${up} of ${nodes.length} nodes ${up === 1 ? "is" : "are"} up, which is not a majority. ` +
+type Wording = readonly [headline: string, explanation: string];
+
+function describe(problem: Problem, seen: Observed, votes: Votes, context: HealthContext): Wording {
+  const { kind, subjects } = problem;
+  if (kind === "no-majority") return withoutMajority(votes, context);
+  if (kind === "no-leader") return withoutLeader(subjects, context);
+  if (kind === "no-instance") return withoutInstances(subjects, seen);
+  if (kind === "nodes-down") return withoutNodes(subjects, seen, votes, context);
+  if (kind !== "out-of-service") return describeProblem(problem, seen);
+  return withoutServices(subjects, seen) ?? withoutOthers(subjects, context);
+}
+
+function withoutMajority({ voters, missing }: Votes, { writes }: HealthContext): Wording {
+  const majority = majorityOf(voters);
+  const up = voters.length - missing.length;
+  return [
+    `${subjectOf(missing)} down: no ${writes} are accepted`,
+    `Only ${up} of ${voters.length} nodes ${up === 1 ? "is" : "are"} up, which is not a majority. ` +
       `Acknowledged ${writes} are safe, but new ones cannot be committed. ` +
       `The cluster resumes when ${majority} ${majority === 1 ? "node is" : "nodes are"} up.`,
-  };
+  ];
 }
 
-function withoutLeader(
-  { nodes, shards }: Snapshot,
-  { outages, writes }: HealthContext,
-): HealthSummary | undefined {
-  const without = [...shards, ...partsWithoutLeader(nodes)]
-    .filter(({ leader }) => leader === undefined)
-    .map(({ name }) => name);
-  if (without.length === 0) return undefined;
-  const cause = outages.findLast(({ led }) => led.some(({ group }) => without.includes(group)));
+function withoutLeader(names: readonly string[], { outages, writes }: HealthContext): Wording {
+  const cause = outages.findLast(({ led }) => led.some(({ group }) => names.includes(group)));
   const why = cause ? `The previous leader ${cause.id} ${cause.cause}. ` : "";
-  return {
-    level: "warning",
-    headline: `${listed(without)} ${without.length > 1 ? "are electing new leaders" : "is electing a new leader"}`,
-    explanation: `${why}An election takes about half a second. Pending ${writes} wait for it and are applied once.`,
-  };
+  return [
+    `${subjectOf(names)} electing ${names.length > 1 ? "new leaders" : "a new leader"}`,
+    `${why}An election takes about half a second. Pending ${writes} wait for it and are applied once.`,
+  ];
 }
 
 function withoutNodes(
-  { nodes }: Snapshot,
+  down: readonly string[],
+  { nodes, change }: Observed,
+  votes: Votes,
   { outages, writes }: HealthContext,
-): HealthSummary | undefined {
-  const down = nodes.filter(({ state }) => state === "down");
-  if (down.length === 0) return undefined;
-  const names = namesOf(down);
-  const up = nodes.length - down.length;
+): Wording {
   const outage = outages.findLast(
-    ({ id, backAfterMs }) => names.includes(id) && backAfterMs === undefined,
+    ({ id, backAfterMs }) => down.includes(id) && backAfterMs === undefined,
   );
-  const tolerates = up - majorityOf(nodes.length);
-  return {
-    level: "warning",
-    headline:
-      (outage && describeSuccession(outage)) ??
-      `${listed(names)} ${areOrIs(names)} down: ${writes} continue`,
-    explanation:
-      `${up} of ${nodes.length} nodes are a majority, so ${writes} continue` +
-      (tolerates > 0
-        ? `, and ${tolerates} more may fail. `
-        : ", but another failure would stop them. ") +
-      describeRecovery(outage, names),
-  };
+  return [
+    (outage && describeSuccession(outage)) ?? `${subjectOf(down)} down: ${writes} continue`,
+    `${describeMajority(votes, writes)} ` +
+      (change ? remedyForNodes(down, nodes, change) : describeRecovery(outage, down)),
+  ];
+}
+
+function describeMajority(votes: Votes, writes: string): string {
+  const spare = spareVotes(votes);
+  if (spare < 0) return "This gateway reaches no majority, but the nodes still have a leader.";
+  const { voters, missing } = votes;
+  return (
+    `${voters.length - missing.length} of ${voters.length} nodes are a majority, so ${writes} continue` +
+    (spare > 0 ? `, and ${spare} more may fail.` : ", but another failure would stop them.")
+  );
 }
 
 /** Returns text such as "n3 took over from n1 after 0.9 s", if a successor has been elected. */
@@ -134,55 +132,39 @@ function describeRecovery(outage: Outage | undefined, down: readonly string[]): 
   if (outage?.cause === "is cut off") {
     return `${outage.id} is running but cannot reach the other nodes, so it cannot commit anything.`;
   }
-  return `${listed(down)} ${areOrIs(down)} being restarted and will catch up.`;
+  return `${subjectOf(down)} being restarted and will catch up.`;
 }
 
-function withoutInstances({ services }: Snapshot): HealthSummary | undefined {
-  const names = unavailableServices(services);
-  if (names.length === 0) return undefined;
-  return {
-    level: "bad",
-    headline: services.some(({ state }) => state === "healthy")
+function withoutInstances(names: readonly string[], { services = [] }: Observed): Wording {
+  return [
+    services.some(({ state }) => state === "healthy")
       ? `No instance of ${listed(names)} is healthy`
       : "No service is healthy",
-    explanation: "Registered instances still get requests, in case the health checks are wrong.",
-  };
+    "Registered instances still get requests, in case the health checks are wrong.",
+  ];
 }
 
-function withoutServices({ services }: Snapshot): HealthSummary | undefined {
-  const unhealthy = services.filter(({ state }) => state !== "healthy");
-  if (unhealthy.length === 0) return undefined;
-  const away = namesOf(unhealthy);
-  const affected = new Set(unhealthy.map(({ service }) => service));
-  const left = services.filter(({ service }) => affected.has(service)).length - away.length;
-  return {
-    level: "warning",
-    headline: `${listed(away)} ${areOrIs(away)} out of the rotation`,
-    explanation:
-      `${left === 1 ? "The other one gets" : `The other ${left} get`} all requests. Requests in flight are ` +
-      `retried where that is safe. Services are stateless, so no data is lost.`,
-  };
+function withoutServices(ids: readonly string[], { services = [] }: Observed): Wording | undefined {
+  const away = services.filter(({ id }) => ids.includes(id));
+  if (away.length === 0) return undefined;
+  const affected = new Set(away.map(({ service }) => service));
+  const left = services.filter((each) => affected.has(each.service) && each.state === "healthy");
+  return [
+    `${subjectOf(away.map(({ id }) => id))} out of the rotation`,
+    `${left.length === 1 ? "The other one gets" : `The other ${left.length} get`} all requests. ` +
+      "Requests in flight are retried where that is safe. Services are stateless, so no data is lost.",
+  ];
 }
 
-/** Describes an outage of a background process. */
-function withoutOthers(
-  { nodes, services }: Snapshot,
-  { outages, downOthers, writes }: HealthContext,
-): HealthSummary | undefined {
-  const known = namesOf([...nodes, ...services]);
-  const outage = outages.findLast(({ id, backAfterMs }) => {
-    return backAfterMs === undefined && !known.includes(id);
-  });
-  if (!outage && downOthers.length === 0) return undefined;
-  const problem = outage
-    ? `${outage.id} ${outage.cause}`
-    : `${listed(downOthers)} ${areOrIs(downOthers)} down`;
-  return {
-    level: "warning",
-    headline: `${problem}: ${writes} continue`,
-    explanation:
-      "The work of a background process waits until it returns, unless another instance takes over.",
-  };
+/** Describes an outage of background processes. Those on other machines have no recorded cause. */
+function withoutOthers(ids: readonly string[], { outages, writes }: HealthContext): Wording {
+  const outage = outages.findLast(
+    ({ id, backAfterMs }) => backAfterMs === undefined && ids.includes(id),
+  );
+  return [
+    `${outage ? `${outage.id} ${outage.cause}` : `${subjectOf(ids)} down`}: ${writes} continue`,
+    "The work of a background process waits until it returns, unless another instance takes over.",
+  ];
 }
 
 function withAlerts({ alerts }: HealthContext): HealthSummary | undefined {
@@ -196,32 +178,25 @@ function withAlerts({ alerts }: HealthContext): HealthSummary | undefined {
   };
 }
 
-function healthy({ nodes }: Snapshot, { outages, writes }: HealthContext): HealthSummary {
-  const majority = majorityOf(nodes.length);
-  const spare = nodes.length - majority;
+function healthy(
+  votes: Votes,
+  planned: readonly string[],
+  { outages, writes }: HealthContext,
+): HealthSummary {
+  const { voters } = votes;
+  const spare = spareVotes(votes);
   const last = outages.at(-1);
   const succession = last && describeSuccession(last);
   const back = `, and it was back after ${seconds(last?.backAfterMs ?? 0)}. `;
+  const well = last ? "All is well again" : "All is well";
   return {
     level: "good",
-    headline: last ? "All is well again" : "All is well",
+    headline: planned.length > 0 ? `All is well: ${planned.join(", ")}` : well,
     explanation:
       (succession ? succession + back : "") +
-      (spare === 0
+      (spare <= 0
         ? `No ${writes} are accepted while a node is down. Run three nodes to tolerate a failure.`
-        : `Acknowledged ${writes} are stored on at least ${majority} of ${nodes.length} nodes, ` +
+        : `Acknowledged ${writes} are stored on at least ${majorityOf(voters)} of ${voters.length} nodes, ` +
           `so any ${spare === 1 ? "one" : spare} of them may fail.`),
   };
-}
-
-function majorityOf(nodes: number): number {
-  return Math.floor(nodes / 2) + 1;
-}
-
-function namesOf(all: readonly { readonly id: string }[]): readonly string[] {
-  return all.map(({ id }) => id);
-}
-
-function areOrIs(names: readonly string[]): string {
-  return names.length === 1 ? "is" : "are";
 }

@@ -119,21 +119,24 @@ export class PageStates {
     const { outages, story } = this.#recent();
     const known = new Set([...nodes, ...services].map(({ id }) => id));
     const others = processes().filter(({ id }) => !known.has(id));
-    const downOthers = others.filter(({ isUp }) => isUp === false).map(({ id }) => id);
+    const backgroundProcesses = others.map(({ id, isUp = true, isRestarting = false }) => {
+      return { id, state: isUp ? "up" : "down", isRestarting };
+    });
     return {
       ...own,
       time: new Date(clock.wallTime()).toISOString(),
       health: summarizeHealth(
-        { nodes, shards, services },
-        { outages, downOthers, writes, own: notice(), alerts: firing },
+        { ...status, nodes, shards, services, backgroundProcesses },
+        { outages, writes, own: notice(), alerts: firing },
       ),
       story,
       nodes: nodes.map((node) => ({ ...nodeView(node, shards), ...drillOf(node.id) })),
       shards: shards.map(({ name, term }) => ({ name, term })),
       nodeParts: partsOf(nodes),
       services: services.map((service) => ({ ...service, ...drillOf(service.id) })),
-      others: others.map(({ id, isUp = true, lastWords = "starting" }) => {
-        return { id, state: isUp ? "up" : lastWords, ...drillOf(id) };
+      others: others.map(({ id, isUp = true, isRestarting, lastWords = "starting" }) => {
+        const problem = isRestarting ? "restarting" : lastWords;
+        return { id, state: isUp ? "up" : problem, ...drillOf(id) };
       }),
       ...(locks && { locks }),
       ...(config.seen !== undefined && { config: config.seen }),

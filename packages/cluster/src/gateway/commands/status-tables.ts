@@ -26,6 +26,8 @@ export interface ShownStatus extends Pick<ClusterStatus, "change"> {
 }
 
 type ShownShard = ShownStatus["shards"][number];
+type ShownProcess = Pick<NodeStatus, "id" | "reason" | "isSlow" | "isAwaited"> &
+  Pick<BackgroundStatus, "isRestarting"> & { readonly state: string };
 
 /** Maximum number of shards listed in a node's row. The shard table shows every leader. */
 const MAX_LISTED_SHARDS = 6;
@@ -46,10 +48,7 @@ export function statusTables(
   more: readonly string[] = [],
 ): string {
   const reasons = nodes.flatMap(({ report }) => report?.explain ?? []);
-  // An operator cannot call a log's methods. The health line names the command instead.
-  const waiting = reasons.map(
-    (reason) => `currently: ${reason.replace(/; to add it, call .*/, "")}`,
-  );
+  const waiting = reasons.map((reason) => `currently: ${reason}`);
   const changing = change
     ? [`${change.what}: ${change.failure ?? change.steps.at(-1) ?? "starting"}`]
     : [];
@@ -157,34 +156,35 @@ function countOf(shard: ShownShard, counted: string): number {
 }
 
 function nodeTable(nodes: readonly NodeStatus[]): string {
-  const rows = nodes.map(({ id, state, isSlow, restarts, pid, report }) => {
+  const rows = nodes.map((node) => {
+    const { id, restarts, pid, report } = node;
     const led = report?.shards.filter(({ log }) => log.role === "leader") ?? [];
     const names = led.slice(0, MAX_LISTED_SHARDS).map(({ name }) => name.replace(/^shard-/, ""));
     if (led.length > MAX_LISTED_SHARDS) names.push(`${led.length - MAX_LISTED_SHARDS} more`);
     const config = String(report?.configRevision ?? "");
-    const shown = isSlow ? pc.yellow("slow") : coloured(state);
-    return [id, shown, names.join(", "), config, grouped(restarts), String(pid ?? "")];
+    return [id, stateOf(node), names.join(", "), config, grouped(restarts), String(pid ?? "")];
   });
   const head = ["node", "state", "leads shards", "config", "restarts", "pid"];
   return [tableOf(head, rows), ...downReasons(nodes)].join("\n");
 }
 
 function backgroundTable(processes: readonly BackgroundStatus[]): string {
-  const rows = processes.map(({ id, state, restarts }) => [id, coloured(state), grouped(restarts)]);
+  const rows = processes.map((each) => [each.id, stateOf(each), grouped(each.restarts)]);
   return [tableOf(["process", "state", "restarts"], rows), ...downReasons(processes)].join("\n");
 }
 
-function downReasons(processes: readonly (NodeStatus | BackgroundStatus)[]): string[] {
-  return processes.flatMap(({ id, state, reason }) =>
-    state === "up" || reason === undefined ? [] : [pc.red(`${id}: ${reason}`)],
-  );
+function downReasons(processes: readonly ShownProcess[]): string[] {
+  return processes.flatMap(({ id, state, reason, isAwaited, isRestarting }) => {
+    if (state === "up" || reason === undefined || isRestarting) return [];
+    return [(isAwaited ? pc.yellow : pc.red)(`${id}: ${reason}`)];
+  });
 }
 
 /** Formats two tables: the request counts of each service, and its latency by phase. */
 function serviceTable(services: readonly ServiceStatus[]): string {
   const counts = services.map((service) => {
     const [picks = "", ...others] = COUNTS.map((field) => grouped(service[field]));
-    return [service.id, coloured(service.state), picks, percent(service.share), ...others];
+    return [service.id, stateOf(service), picks, percent(service.share), ...others];
   });
   const [picks = "", ...others] = COUNTS.map((field) =>
     grouped(services.reduce((sum, service) => sum + service[field], 0)),
@@ -204,8 +204,10 @@ function serviceTable(services: readonly ServiceStatus[]): string {
   ].join("\n");
 }
 
-/** Green for a node that is `up` or a service that is `healthy`, otherwise red. */
-function coloured(state: string): string {
+function stateOf({ state, isSlow, isAwaited, isRestarting }: ShownProcess): string {
+  if (isRestarting) return pc.yellow("restarting");
+  if (isAwaited) return pc.yellow("awaited");
+  if (isSlow) return pc.yellow("slow");
   return state === "up" || state === "healthy" ? pc.green(state) : pc.red(state);
 }
 

@@ -96,6 +96,8 @@ const COMMON_SETTINGS: Readonly<Record<string, Setting>> = {
     quota_percent: PERCENT,
     error_percent: PERCENT,
     restarts: COUNT,
+    dead_letters: COUNT,
+    stalled_seconds: COUNT,
   }),
 };
 

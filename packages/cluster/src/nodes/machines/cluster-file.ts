@@ -175,8 +175,6 @@ function toClusterFile<Kind extends string>(
 ): ClusterFile<Kind> {
   const { cluster, data = "data", certificates, keys, listen, tokens = [], log } = document;
   const { alerts = {}, rate_limit: limit, route_roles: routeRoles } = document;
-  const { webhook, lag_entries, disk_free_percent, quota_percent, error_percent, restarts } =
-    alerts;
   const places = Object.keys(kinds).map((kind) => {
     const entries = Object.entries((document[kind] ?? {}) as Readonly<Record<string, string>>);
     return [kind, Object.fromEntries(entries.map(([name, address]) => [name, placeOf(address)]))];
@@ -191,14 +189,9 @@ function toClusterFile<Kind extends string>(
     tokens,
     ...(routeRoles && { routeRoles }),
     logLevel: log?.level ?? "info",
-    alerts: {
-      ...(webhook !== undefined && { webhook }),
-      ...(lag_entries !== undefined && { lagEntries: lag_entries }),
-      ...(disk_free_percent !== undefined && { diskFreePercent: disk_free_percent }),
-      ...(quota_percent !== undefined && { quotaPercent: quota_percent }),
-      ...(error_percent !== undefined && { errorPercent: error_percent }),
-      ...(restarts !== undefined && { restarts }),
-    },
+    alerts: Object.fromEntries(
+      Object.entries(alerts).map(([key, value]) => [camelCase(key), value]),
+    ),
     ...(limit && {
       rateLimit: { requests: limit.requests, windowMs: limit.window_ms ?? DEFAULT_RATE_WINDOW_MS },
     }),
@@ -207,6 +200,10 @@ function toClusterFile<Kind extends string>(
 }
 
 /** Finds invalid hosts and ports, and names or addresses that are used twice. */
+function camelCase(name: string): string {
+  return name.replaceAll(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
+}
+
 function addressProblems({ places, listen, alerts }: ClusterFile): Problem[] {
   const problems: Problem[] = [];
   const add = (key: string, text: string): void => void problems.push({ key, text });

@@ -111,7 +111,7 @@ function membershipTrouble({ isVoter, nodeId, voters, learners }: PaxosLogStatus
     ? "has lost its data"
     : "was removed, or has not been added yet";
   return [
-    `${nodeId} does not vote because it ${reason}; to add it, call reconfigure({ add: "${nodeId}" }) on the leader`,
+    `${nodeId} does not vote because it ${reason}, and waits for a reconfiguration that adds it`,
   ];
 }
 
