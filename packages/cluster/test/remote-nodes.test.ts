@@ -10,6 +10,8 @@ import {
   type ServedProcess,
   serveProcess,
 } from "../src/nodes/machines/remote-nodes.ts";
+import { MemberChanges } from "../src/nodes/member-changes.ts";
+import { serveVotes } from "../src/nodes/node-votes.ts";
 import type { ProcessEvent } from "../src/supervisor/supervised-process.ts";
 
 const at = (port: number) => ({ host: "127.0.0.1", port });
@@ -86,6 +88,37 @@ describe("the address in a request to add a node", () => {
     await members.read();
     expect(members.addresses).toEqual({ n1: at(7_001), n2: expected });
   });
+});
+
+it("a new node's address is stored with its change, and never by a rejected request", async () => {
+  await using store = await startLocalKv();
+  const members = new MemberList(await store.client(), ["n1"], FOUNDED.addresses);
+  const network = createMemoryNetwork();
+  await using n1 = network.transport("n1");
+  await using transport = network.transport("g1");
+  await Promise.all([n1.start(), transport.start()]);
+  serveProcess({ report: () => ({ isUp: true }) }, tmpdir(), n1);
+  serveVotes(new Map(), { votes: true }, n1);
+  const nodes = new RemoteNodes({ members, founders: ["n1"] }, "cluster", transport);
+  await nodes.processes[0].look();
+  const changes = new MemberChanges({ nodes, transport, stores: new Map() });
+  const stored = [];
+  members.onChange(({ change, addresses }) => stored.push({ change, addresses }));
+  const request = async (id, leaves?) => {
+    const newNode = { id, address: at(7_002) };
+    await nodes.expect(newNode);
+    return changes.change({ joins: true, newNode, leaves });
+  };
+
+  await expect(request("n2", "n9")).rejects.toThrow("n9 is not a member");
+  const joining = request("n3").catch(({ message }) => message);
+  await members.until(({ change }) => change !== undefined);
+  await expect(request("n4")).rejects.toThrow("n3 is joining");
+  await changes.stop();
+  expect(await joining).toContain("the cluster is stopping");
+  expect(stored.slice(1)).toEqual([
+    { change: { joins: "n3" }, addresses: { n1: at(7_001), n3: at(7_002) } },
+  ]);
 });
 
 describe("the process of a node on another machine", () => {

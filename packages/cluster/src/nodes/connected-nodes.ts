@@ -30,7 +30,7 @@ export interface ConnectedProcesses extends Omit<MemberDependencies["nodes"], "p
   readonly processes: readonly (MemberDependencies["nodes"]["processes"][number] &
     NodeProcess & { onEvent(listener: (event: ProcessEvent) => void): () => void })[];
   /**
-   * Prepares for a joining node.
+   * Checks the joining node of a request.
    *
    * @throws {ClusterError} `invalid-option` if `newNode` is missing on several machines, or given
    *   for a local cluster.

@@ -4,7 +4,7 @@ import { messageOf } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import { abortUnless } from "./abort-unless.ts";
-import type { MemberChange } from "./cluster-directory.ts";
+import type { ClusterDirectory, MemberChange } from "./cluster-directory.ts";
 import type { NodeProcesses } from "./node-processes.ts";
 import { askMembers, fetchStanding, requestRemoval, type Standing } from "./node-votes.ts";
 import { QUEUE } from "./part-list.ts";
@@ -44,8 +44,9 @@ export interface PendingChange extends MemberChange {
   readonly failure?: string;
 }
 
-type ChangingNodes = Pick<NodeProcesses, "folder" | "keep" | "end"> &
+type ChangingNodes = Pick<NodeProcesses, "folder" | "end"> &
   RepairedNodes & {
+    keep(changed: Partial<ClusterDirectory>, newNode?: WantedChange["newNode"]): Promise<void>;
     /** `signal` aborts when the change is cancelled. */
     start(id: string, signal: AbortSignal): Promise<void>;
   };
@@ -339,7 +340,7 @@ export class MemberChanges {
     // Another gateway may have recorded a change in the meantime.
     if (pending && !cancels(wanted, pending)) throw conflictWith(pending);
     const change = planChange(nodes.folder, wanted, voting);
-    await nodes.keep({ change });
+    await nodes.keep({ change }, wanted.newNode);
     return change;
   }
 

@@ -1,4 +1,5 @@
 import { statfs } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
 import { type Clock, Listeners, pause, systemClock, usesSystemPaths } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { is, messageOf } from "@quorate/runtime/options";
@@ -281,20 +282,25 @@ export class RemoteNodes {
     return `the data directory of ${id}`;
   }
 
-  async keep({ nodeIds, formerIds, ...rest }: Partial<ClusterDirectory>): Promise<void> {
+  /** The address of `newNode` is stored in the same write, so a rejected request leaves none. */
+  async keep(
+    { nodeIds, formerIds, ...rest }: Partial<ClusterDirectory>,
+    newNode?: WantedChange["newNode"],
+  ): Promise<void> {
     // A node that never responded has never voted, so its name can still be used.
     // A recorded name stays, because that node may have responded to another gateway.
-    const recorded = this.#members.known.formerIds;
+    const { formerIds: recorded, addresses } = this.#members.known;
     const gone = formerIds?.filter((id) => recorded.includes(id) || !this.#absent.has(id));
     await this.#members.keep({
       ...(nodeIds && { nodeIds }),
       ...(gone && { formerIds: gone }),
       ...("change" in rest && { change: rest.change }),
+      ...(newNode && { addresses: { ...addresses, [newNode.id]: newNode.address } }),
     });
   }
 
   /**
-   * Publishes the address of a joining node to all processes.
+   * Corrects the address of a node that is already joining.
    *
    * @throws {ClusterError} `invalid-option` if `newNode` is missing.
    */
@@ -304,13 +310,9 @@ export class RemoteNodes {
         "this cluster runs on several machines: specify the new node's name and address";
       throw new ClusterError("invalid-option", message);
     }
-    const { id, address } = newNode;
-    const { nodeIds, change, addresses } = await this.#members.read();
-    // A request with a name in use is about to be rejected, and must not move that node.
-    if (nodeIds.includes(id) || id === change?.leaves) return;
-    const { host, port } = addresses[id] ?? {};
-    if (host === address.host && port === address.port) return;
-    await this.#members.keep({ addresses: { ...addresses, [id]: address } });
+    const { change, addresses } = await this.#members.read();
+    const isMoved = !isDeepStrictEqual(addresses[newNode.id], newNode.address);
+    if (newNode.id === change?.joins && isMoved) await this.keep({}, newNode);
   }
 
   /**
