@@ -38,6 +38,7 @@ describe("a cluster file", () => {
       role = "write"
       sha256 = "${sha256}"
       [alerts]
+      stalled_seconds = 60
       disk_free_percent = 5
     `);
     expect(file).toEqual({
@@ -52,7 +53,7 @@ describe("a cluster file", () => {
       },
       tokens: [{ name: "shop", role: "write", sha256 }],
       logLevel: "info",
-      alerts: { diskFreePercent: 5 },
+      alerts: { diskFreePercent: 5, stalledSeconds: 60 },
       settings: { shards: 3 },
     });
   });

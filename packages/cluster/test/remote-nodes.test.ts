@@ -1,6 +1,7 @@
 import { tmpdir } from "node:os";
 import { startLocalKv } from "@quorate/kv/local";
 import { systemClock } from "@quorate/runtime";
+import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it, vi } from "vitest";
 import { MemberList, type Members } from "../src/nodes/machines/member-list.ts";
@@ -11,6 +12,7 @@ import {
   serveProcess,
 } from "../src/nodes/machines/remote-nodes.ts";
 import { MemberChanges } from "../src/nodes/member-changes.ts";
+import { askNodes } from "../src/nodes/node-status.ts";
 import { serveVotes } from "../src/nodes/node-votes.ts";
 import type { ProcessEvent } from "../src/supervisor/supervised-process.ts";
 
@@ -122,6 +124,32 @@ it("a new node's address is stored with its change, and never by a rejected requ
 });
 
 describe("the process of a node on another machine", () => {
+  it("counts a restart as requested only after a stop that it has announced", async () => {
+    const network = createMemoryNetwork();
+    const clock = new VirtualClock();
+    await using gateway = network.transport("g1");
+    await gateway.start();
+    const members = new MemberList(undefined, ["n1"], FOUNDED.addresses);
+    const nodes = new RemoteNodes({ members, founders: ["n1"] }, "cluster", gateway, clock);
+    const [seen] = nodes.processes;
+    nodes.watch();
+    const history = [];
+    for (const isRequested of [true, false, true, true, false]) {
+      await using node = network.transport("n1");
+      await node.start();
+      const announceStop = serveProcess({ report: () => ({ isUp: true }) }, tmpdir(), node, clock);
+      await seen.look();
+      history.push(`${seen.requestedRestarts} of ${seen.restarts}`);
+      if (isRequested) announceStop();
+      await seen.look();
+      expect(seen.lastWords).toBe(isRequested ? "it was stopped" : undefined);
+      await clock.advance(1);
+    }
+    await nodes.stop();
+    expect(history).toEqual(["0 of 0", "1 of 1", "1 of 2", "2 of 3", "3 of 4"]);
+    expect(await askNodes(gateway, [seen])).toMatchObject([{ restarts: 4, requestedRestarts: 3 }]);
+  });
+
   it("is observed starting, leading, losing its data, being repaired and going silent", async () => {
     const network = createMemoryNetwork();
     const [node, gateway] = [network.transport("n1"), network.transport("g1")];

@@ -19,7 +19,8 @@ import {
 export type NodeProcess = Pick<
   SupervisedProcess,
   "id" | "pid" | "isUp" | "restarts" | "lastWords" | "halted"
->;
+> &
+  Partial<Pick<SupervisedProcess, "requestedRestarts">>;
 
 /** A snapshot of one node. */
 export interface NodeStatus<N extends Numbers = Numbers> {
@@ -32,6 +33,8 @@ export interface NodeStatus<N extends Numbers = Numbers> {
   readonly isAwaited?: true;
   readonly pid: number | undefined;
   readonly restarts: number;
+  /** How many of `restarts` followed a requested stop. Absent if none did. */
+  readonly requestedRestarts?: number;
   /** Why the node is down, if known. */
   readonly reason?: string;
   /** Corruption that must be repaired before the node can start. Absent if there is none. */
@@ -89,7 +92,8 @@ async function fetchNodeStatus(
 ): Promise<NodeStatus> {
   const result = process.isUp ? await reportOrPrevious(transport, process, clock) : undefined;
   const { id, pid, restarts, lastWords: reason = "its process is starting" } = process;
-  const known = { id, pid, restarts };
+  const { requestedRestarts = 0 } = process;
+  const known = { id, pid, restarts, ...(requestedRestarts > 0 && { requestedRestarts }) };
   if (!result || !process.isUp) {
     const damages = damagesOf(process);
     if (damages.length === 0) return { ...known, state: "down", reason };

@@ -55,6 +55,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
   readonly #options: MachineNodeOptions<S, C>;
   #state: ReturnType<ServedProcess["report"]> = { isUp: false, reason: "the node is starting" };
   #entered: { readonly entry: Entry; readonly members: MemberList } | undefined;
+  #announceStop: (() => void) | undefined;
   #onDown: (() => unknown) | undefined;
   #stop: () => Promise<unknown> = async () => {};
 
@@ -80,11 +81,12 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
       startAgain: () => void this.#startAgain(environment).catch(this.#options.fail),
       leave: this.#options.leave,
     };
-    serveProcess(served, this.#directory, transport, environment.clock);
+    this.#announceStop = serveProcess(served, this.#directory, transport, environment.clock);
     this.#enter(nodes).catch(this.#options.fail);
   }
 
   async stop(): Promise<void> {
+    this.#announceStop?.();
     await this.#stop();
   }
 

@@ -52,13 +52,17 @@ export interface ServedProcess {
 type ProcessRequest = "report" | "rejoin" | "start-again" | "leave";
 
 const PROTOCOL = "quorate/cluster/process";
+const STOP_PROTOCOL = "quorate/cluster/stopping";
 const POLL_INTERVAL_MS = 500;
 /** Timeout for a repaired node to start. It has little data to read. */
 const START_TIMEOUT_MS = 60_000;
 /** Time for an operator to start a joining node. */
 const JOIN_TIMEOUT_MS = 600_000;
 
-/** Handles the requests of `RemoteNodes`. `directory` is the node's data directory. */
+/**
+ * Handles the requests of `RemoteNodes`. `directory` is the node's data directory. The returned
+ * function tells the gateways that the process stops on request, so its restart is not a crash.
+ */
 export function serveProcess(
   process: ServedProcess,
   directory: string,
@@ -67,7 +71,9 @@ export function serveProcess(
 ): Unsubscribe {
   const { pid, fileSystem } = environmentOf(transport);
   const own = { pid, startedAtMs: clock.wallTime() };
-  return transport.onRequest(PROTOCOL, async (_from, bytes) => {
+  const gateways = new Set<string>();
+  const unsubscribe = transport.onRequest(PROTOCOL, async (from, bytes) => {
+    gateways.add(from);
     const request = new TextDecoder().decode(bytes) as ProcessRequest;
     if (request === "rejoin") process.startAgain();
     if (request === "leave") process.leave();
@@ -75,6 +81,16 @@ export function serveProcess(
     const report: ProcessReport = { ...own, ...process.report(), ...(disk && { disk }) };
     return new TextEncoder().encode(JSON.stringify(report));
   });
+  return () => {
+    unsubscribe();
+    for (const gateway of gateways) {
+      try {
+        transport.send(gateway, STOP_PROTOCOL, new Uint8Array(0));
+      } catch {
+        // The gateway has left, or the transport has stopped.
+      }
+    }
+  };
 }
 
 function diskUsage(directory: string): Promise<ProcessReport["disk"]> {
@@ -96,6 +112,8 @@ export class RemoteProcess {
   #lastReport: ProcessReport | undefined;
   #failure: string | undefined = "the node has not responded yet";
   #restarts = 0;
+  #requestedRestarts = 0;
+  #isStopAnnounced = false;
   #lastElection = 0;
   readonly #listeners = new Listeners<[event: ProcessEvent]>();
 
@@ -116,6 +134,16 @@ export class RemoteProcess {
   /** The number of restarts that polling has observed. */
   get restarts(): number {
     return this.#restarts;
+  }
+
+  /** How many of `restarts` followed a stop that the process had announced. */
+  get requestedRestarts(): number {
+    return this.#requestedRestarts;
+  }
+
+  /** Records that the process stops on request. */
+  announceStop(): void {
+    this.#isStopAnnounced = true;
   }
 
   get lastWords(): string | undefined {
@@ -179,12 +207,14 @@ export class RemoteProcess {
       });
       if (this.#lastReport && this.#lastReport.startedAtMs !== report.startedAtMs) {
         this.#restarts++;
+        if (this.#isStopAnnounced) this.#requestedRestarts++;
+        this.#isStopAnnounced = false;
         this.#lastElection = 0;
       }
       this.#lastReport = report;
       this.#failure = undefined;
     } catch (error) {
-      this.#failure = (error as Error).message;
+      this.#failure = this.#isStopAnnounced ? "it was stopped" : (error as Error).message;
     }
   }
 
@@ -349,10 +379,14 @@ export class RemoteNodes {
   }
 
   async #poll(): Promise<void> {
+    const unsubscribe = this.#transport.onMessage(STOP_PROTOCOL, (from) =>
+      this.#processes.get(from)?.announceStop(),
+    );
     while (!this.#stopping.signal.aborted) {
       await Promise.all(this.processes.map((process) => process.look()));
       await pause(this.#clock, POLL_INTERVAL_MS, [this.#stopping.signal]);
     }
+    unsubscribe();
   }
 
   #processOf(id: string): RemoteProcess {
