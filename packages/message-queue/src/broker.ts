@@ -2,8 +2,15 @@ import type { RaftNode } from "@quorate/raft";
 import { type ProposeOptions, ReplicationError } from "@quorate/replication";
 import type { VersionGate } from "@quorate/replication/driver";
 import { type Clock, FileSystemError, pause, type Random } from "@quorate/runtime";
-import { type BackupCalls, captureBackup, readBackup } from "./backup/backup-source.ts";
+import {
+  type BackupCalls,
+  captureBackup,
+  fetchBackup,
+  readBackup,
+  retainBackup,
+} from "./backup/backup-source.ts";
 import { CompactionHolds } from "./backup/compaction-holds.ts";
+import { RetainedCaptures } from "./backup/retained-captures.ts";
 import * as commands from "./core/commands.ts";
 import { type Assignment, type Heartbeat, unchangedBy } from "./core/consumer-group.ts";
 import { Deadlines } from "./core/deadlines.ts";
@@ -87,6 +94,7 @@ export class Broker {
   /** Tests and the simulation lower it. */
   maxUnfinishedJobs: number = MAX_UNFINISHED_JOBS;
   readonly compactionHolds: CompactionHolds = new CompactionHolds();
+  readonly retainedCaptures: RetainedCaptures = new RetainedCaptures();
   readonly dispatchers: Dispatchers = new Dispatchers(this);
   readonly #waiting = new Map<string, Set<() => void>>();
   /** By topic ID, for the topics that members watch. */
@@ -159,6 +167,8 @@ export class Broker {
     if (name === "countJobs") return countJobs(this, argument);
     if (name === "findJob") return findJob(this, argument);
     if (name === "captureBackup") return captureBackup(this, timeoutMs);
+    if (name === "retainBackup") return retainBackup(this, timeoutMs, randomId(this.env.random));
+    if (name === "fetchBackup") return fetchBackup(this, argument["token"]);
     if (name === "readBackup") return readBackup(this, argument);
     if (name === "findTime") {
       const { key, timeMs } = argument;

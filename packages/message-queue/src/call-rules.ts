@@ -168,6 +168,7 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
   },
   findTime: { key: TEXT, timeMs: is.number() },
   readJobs: { group: TEXT, key: TEXT, from: COUNT, limit: COUNT },
+  fetchBackup: { token: TEXT },
   readBackup: { key: TEXT, offset: COUNT, end: COUNT },
   resolvedDeadLetters: { key: TEXT },
   topic: { name: SCALAR },

@@ -75,6 +75,7 @@ export class Upkeep {
         .catch(this.#fail)
         .finally(() => (this.#resizing = undefined));
     }
+    broker.retainedCaptures.expire(broker.env.clock.now());
     if (!broker.leads) return;
     broker.dispatchers.prune();
     const { members, transactions } = broker.deadlines.tick(broker.state, elapsedMs);

@@ -4,12 +4,21 @@ import type { Broker } from "../broker.ts";
 import type { PartitionKey } from "../core/state.ts";
 import type { Fetched } from "../fetch.ts";
 import { QueueError } from "../queue-error.ts";
-import { type CapturedPosition, capturePosition, captureState } from "./captured-state.ts";
+import {
+  type CapturedPosition,
+  capturePosition,
+  captureState,
+  type Serialize,
+} from "./captured-state.ts";
 
 /** The calls that the leader serves for a backup. */
 export interface BackupCalls {
   /** Returns the `CapturedState` as deflated JSON. */
   captureBackup(_: unknown, none: object): Uint8Array;
+  /** Same as `captureBackup`, but the leader retains the state, and returns a token for it. */
+  retainBackup(_: unknown, none: object): string;
+  /** Returns null if this node does not have the token's state. */
+  fetchBackup(_: unknown, request: { readonly token: string }): Uint8Array | null;
   readBackup(_: unknown, request: PageRequest): BackupPage;
 }
 
@@ -38,12 +47,33 @@ const PAGE_BYTES = 1_024 * 1_024;
 /** Half of the transport's default limit for a message. */
 const MAX_CAPTURE_BYTES = 8 * 1_024 * 1_024;
 
-/** Reads the state atomically and linearizably, and delays compaction for the export. */
 export async function captureBackup(broker: Broker, timeoutMs: number): Promise<Uint8Array> {
+  return compress(await (await copyState(broker, timeoutMs))(broker.env.clock));
+}
+
+export async function retainBackup(
+  broker: Broker,
+  timeoutMs: number,
+  token: string,
+): Promise<string> {
+  broker.retainedCaptures.add(token, await copyState(broker, timeoutMs), broker.env.clock.now());
+  return token;
+}
+
+export async function fetchBackup(broker: Broker, token: string): Promise<Uint8Array | null> {
+  const serialize = broker.retainedCaptures.get(token);
+  return serialize ? compress(await serialize(broker.env.clock)) : null;
+}
+
+/** Reads the state atomically and linearizably, and delays compaction for the export. */
+async function copyState(broker: Broker, timeoutMs: number): Promise<Serialize> {
   const state = await broker.current(timeoutMs);
   broker.compactionHolds.add(state, broker.env.clock.now());
-  const json = Buffer.concat(await captureState(state)(broker.env.clock));
-  const captured = await promisify(deflateRaw)(json, { level: 1 });
+  return captureState(state);
+}
+
+async function compress(json: readonly Buffer[]): Promise<Uint8Array> {
+  const captured = await promisify(deflateRaw)(Buffer.concat(json), { level: 1 });
   if (captured.length <= MAX_CAPTURE_BYTES) return captured;
   throw new QueueError(
     "too-large",

@@ -73,8 +73,11 @@ export interface CapturedPosition {
 
 const VERSION = 1;
 
-/** Captures the state immediately, and returns a function that writes its JSON in short steps. */
-export function captureState(state: QueueState): (clock: Clock) => Promise<Buffer[]> {
+/** Writes the JSON of a captured state in short steps. */
+export type Serialize = (clock: Clock) => Promise<Buffer[]>;
+
+/** Captures the state immediately. Jobs are immutable, so only references to them are copied. */
+export function captureState(state: QueueState): Serialize {
   const writer = new StepwiseWriter();
   const captureLater = (key: PartitionKey, position: Position): unknown => {
     const offsets = Array.from(position.jobs?.keys() ?? []);

@@ -9,7 +9,7 @@
  */
 import { isDeepStrictEqual, promisify } from "node:util";
 import { inflateRaw } from "node:zlib";
-import type { LeaderLink } from "../client/leader-link.ts";
+import { isUnknownCall, type LeaderLink } from "../client/leader-link.ts";
 import { countOf, headerOf, splitBatches, withoutProducer } from "../core/record-batch.ts";
 import { keyOf, type PartitionKey } from "../core/state.ts";
 import { hasCode, QueueError } from "../queue-error.ts";
@@ -29,8 +29,30 @@ const MAX_RESTARTS = 3;
 
 /** Reads the queue's state atomically, as JSON that `parseState` accepts. */
 export async function capture(link: LeaderLink): Promise<unknown> {
-  const json = await promisify(inflateRaw)(await link.call("captureBackup", {}));
-  return parseCapture(json, link.options.clock);
+  return inflate(link, await link.call("captureBackup", {}));
+}
+
+/**
+ * Same as `capture`, but only fixes the instant. The returned function fetches the state, or returns
+ * undefined if the leader no longer has it. A leader of an earlier version sends it immediately.
+ */
+export async function captureInTwoSteps(link: LeaderLink): Promise<() => Promise<unknown>> {
+  const token = await link.call("retainBackup", {}).catch(ignoreUnknownCall);
+  const sent = token === undefined ? await link.call("captureBackup", {}) : undefined;
+  return async () => {
+    const captured = token
+      ? await link.call("fetchBackup", { token }).catch(ignoreUnknownCall)
+      : sent;
+    return captured ? inflate(link, captured) : undefined;
+  };
+}
+
+function ignoreUnknownCall(error: unknown): undefined {
+  if (!isUnknownCall(error)) throw error;
+}
+
+async function inflate(link: LeaderLink, captured: Uint8Array): Promise<unknown> {
+  return parseCapture(await promisify(inflateRaw)(captured), link.options.clock);
 }
 
 /**

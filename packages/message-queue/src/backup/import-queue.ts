@@ -12,7 +12,8 @@ import { QueueError } from "../queue-error.ts";
 import { recordsOf } from "../records.ts";
 import { type CapturedState, partitionsOf } from "./captured-state.ts";
 import { JobIdWriter, JOBS_PER_COMMAND } from "./job-id-writer.ts";
-import { corruptPart, digestOf, readPart } from "./part-records.ts";
+import { corruptPart, digestOf, type FirstRecord, readPart } from "./part-records.ts";
+import { stateAfter, verifyState } from "./state-changes.ts";
 
 /** Opens a part. It may be called more than once. */
 export type OpenPart = () => AsyncIterable<Uint8Array>;
@@ -80,17 +81,19 @@ export async function importParts(
 
 async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
   let state: CapturedState | undefined;
+  let first: FirstRecord | undefined;
   const runs: (Run & { readonly offset: number })[] = [];
   const starts = new Map<PartitionKey, number>();
   for (const [index, open] of parts.entries()) {
     let isFirst = true;
     for await (const record of readPart(open())) {
-      if (isFirst !== (record.type === "state")) throw corruptPart("its records are out of order");
+      if (isFirst !== "continues" in record) throw corruptPart("its records are out of order");
       isFirst = false;
-      if (record.type === "state") {
+      if ("continues" in record) {
         if (record.continues !== (state ? digestOf(state) : null))
           throw corruptPart(`part ${index + 1} does not continue the parts before it`);
-        ({ state } = record);
+        state = stateAfter(state, record);
+        first = record;
       } else if (record.type === "run") {
         runs.push({ key: record.key, offset: record.offset, replacedFrom: Infinity });
       } else {
@@ -103,6 +106,7 @@ async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
     if (isFirst) throw corruptPart(`part ${index + 1} is empty`);
   }
   if (!state) throw corruptPart("the backup has no parts");
+  verifyState(state, first);
 
   const lowest = new Map<PartitionKey, number>();
   for (const run of runs.toReversed()) {

@@ -5,22 +5,27 @@ import type { PartitionKey } from "../core/state.ts";
 import { captureForPacking, pack, unpack } from "../packing.ts";
 import { QueueError } from "../queue-error.ts";
 import { type CapturedState, parseState, partitionsOf } from "./captured-state.ts";
+import type { Delta } from "./json-delta.ts";
 
-/** A part is one `state` record followed by runs. `batches` and `start` belong to the last `run`. */
+export type FirstRecord = {
+  /** Digest of the state that this part continues; null in a full part. */
+  readonly continues: string | null;
+} & (
+  | { readonly type: "state"; readonly state: CapturedState }
+  /** The difference from the previous part's state, and the hash of the resulting JSON. */
+  | { readonly type: "changes"; readonly delta: Delta; readonly sha256: string }
+);
+
+/** A part is its first record followed by runs. `batches` and `start` belong to the last `run`. */
 export type PartRecord =
-  | {
-      readonly type: "state";
-      readonly state: CapturedState;
-      /** Digest of the state that this part continues; null in a full part. */
-      readonly continues: string | null;
-    }
+  | FirstRecord
   /** Replaces what earlier runs, in any part, hold of the partition from this offset on. */
   | { readonly type: "run"; readonly key: PartitionKey; readonly offset: number }
   | { readonly type: "batches"; readonly batches: Buffer }
   /** Retention removed the messages before this offset during the export. */
   | { readonly type: "start"; readonly offset: number };
 
-const KIND = "queue";
+export const KIND = "queue";
 
 /** Identifies the messages of a state, which is all that a later part depends on. */
 export function digestOf(state: CapturedState): string {
@@ -53,6 +58,7 @@ export async function* readPart(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
 }
 
 function isValid(record: Exclude<PartRecord, { type: "state" }>): boolean {
+  if (record.type === "changes") return typeof record.delta === "object";
   if (record.type === "batches") return record.batches instanceof Uint8Array;
   if (!Number.isSafeInteger(record.offset)) return false;
   return record.type === "start" || (record.type === "run" && typeof record.key === "string");

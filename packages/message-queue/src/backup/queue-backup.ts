@@ -2,7 +2,7 @@ import type { Clock } from "@quorate/runtime";
 import { QueueClient } from "../client/queue-client.ts";
 import { pacer } from "../stepwise-json.ts";
 import { type CapturedState, isSameState, parseState } from "./captured-state.ts";
-import { canContinue, capture, exportRecords } from "./export-queue.ts";
+import { canContinue, capture, captureInTwoSteps, exportRecords } from "./export-queue.ts";
 import { findUsedTopic, importParts, type OpenPart } from "./import-queue.ts";
 import { writePart } from "./part-records.ts";
 
@@ -76,6 +76,11 @@ export function queueBackup(client: QueueClient): QueueBackup {
     isEmpty: async () => (await findUsedTopic(link)) === undefined,
     import: (parts) => importParts(link, parts),
   };
+}
+
+/** The first step of `QueueBackup.capture`, which transfers no jobs. See `captureInTwoSteps`. */
+export function markQueue(client: QueueClient): Promise<() => Promise<unknown>> {
+  return captureInTwoSteps(QueueClient.linkOf(client));
 }
 
 /** Validates a state, and yields to the event loop afterwards if the state is large. */

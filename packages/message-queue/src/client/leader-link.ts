@@ -56,6 +56,8 @@ const lives = new WeakMap<object, string>();
  */
 const NEWER_CALLS: ReadonlySet<keyof Calls> = new Set([
   "captureBackup",
+  "retainBackup",
+  "fetchBackup",
   "readBackup",
   "restoreBatches",
   "restorePosition",

@@ -18,6 +18,11 @@ export interface SectionLayout {
   readonly mayLag: boolean;
   /** Whether every change needs a full export, so that slow exports must be spaced out. */
   readonly isAlwaysFull: boolean;
+  /**
+   * Set for the queue, whose position is its whole state. Parts then hold the changes to that state,
+   * and manifests omit it. A gateway of an earlier version cannot restore such parts.
+   */
+  readonly storesChanges?: true | undefined;
 }
 
 /** The state of a whole cluster at one instant. */

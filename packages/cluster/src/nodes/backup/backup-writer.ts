@@ -7,6 +7,7 @@ import {
   type Position,
   type StoredObject,
 } from "@quorate/kv/archive";
+import type { ChainEnd } from "@quorate/message-queue/internal";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options";
 import { isDeepStrictEqual } from "node:util";
@@ -67,6 +68,8 @@ interface Chain {
   readonly last: StoredSectionPart;
   /** The cost of the incremental parts that may still follow before a full part is due. */
   readonly budgetBytes: number;
+  /** The state that the parts hold, if the section has `storesChanges`. */
+  readonly end?: ChainEnd | undefined;
 }
 
 /** The fixed cost of one more part, expressed in bytes. */
@@ -79,6 +82,8 @@ const REST_FACTOR = 9;
 const RELOAD_AFTER_MS = GRACE_MS / 6;
 /** A restore point may be dated this much later than the clock, to keep the times in order. */
 const CLOCK_TOLERANCE_MS = 1_000;
+
+const loadQueue = () => import("@quorate/message-queue/internal");
 
 /** Adds restore points to a place, one at a time. */
 export class BackupWriter implements AsyncDisposable {
@@ -154,7 +159,12 @@ export class BackupWriter implements AsyncDisposable {
       identity: cut.identity,
       placement,
       stores: Object.fromEntries([...stores].map(([name, { atCut }]) => [name, atCut])),
-      sections: Object.fromEntries([...sections].map(([name, { saved }]) => [name, saved])),
+      sections: Object.fromEntries(
+        layout.sections.map(({ name, storesChanges }) => {
+          const { saved } = sections.get(name)!;
+          return [name, storesChanges ? { ...saved, position: undefined } : saved];
+        }),
+      ),
       notIncluded,
       fullPartBytes: this.#fullPartBytes,
     };
@@ -197,11 +207,15 @@ export class BackupWriter implements AsyncDisposable {
       await this.#place.plain.put(startName(startMs), (async function* () {})());
     }
     this.#newestMs = Math.max(this.#newestMs, newest?.timeMs ?? 0, newestPart?.madeAtMs ?? 0);
+    const known = new Map(this.#chains);
     this.#chains.clear();
     this.#identity = this.#last?.identity;
     for (const [name, saved] of Object.entries(this.#last?.sections ?? {})) {
       const parts = await unlessBroken(async () => catalog.chainTo(saved.part));
-      const chain = parts && (await this.#chainToExtend(name, saved, parts, catalog));
+      let chain = parts && (await this.#chainToExtend(name, saved, parts, catalog));
+      if (chain && layout.sections.some((each) => each.name === name && each.storesChanges)) {
+        chain = await this.#withState(chain, catalog, known.get(name));
+      }
       if (chain) this.#chains.set(name, chain);
     }
     this.#layout = layout;
@@ -293,6 +307,24 @@ export class BackupWriter implements AsyncDisposable {
     return base?.part === full.name ? { saved: base, last: full, budgetBytes } : undefined;
   }
 
+  /** Adds the position that the manifest omits. Returns undefined if the parts cannot be read. */
+  async #withState(chain: Chain, catalog: Catalog, known?: Chain): Promise<Chain | undefined> {
+    const { name } = chain.last;
+    try {
+      const parts = catalog.chainTo(name).map((part) => () => this.#place.reading.get(part.name));
+      const end =
+        (known?.last.name === name && known.end) || (await (await loadQueue()).readChainEnd(parts));
+      return { ...chain, end, saved: { ...chain.saved, position: end.state } };
+    } catch (error) {
+      if (isProgrammingError(error)) throw error;
+      this.#options.onWarning?.(
+        `${name} cannot be continued (${messageOf(error)}), so a full backup of the queue is made. ` +
+          "Run `backup verify` to see which restore points are affected.",
+      );
+      return undefined;
+    }
+  }
+
   async #addStore(
     name: string,
     revision: number,
@@ -351,7 +383,7 @@ export class BackupWriter implements AsyncDisposable {
       if (fallback && startedMs < (this.#restUntilMs.get(name) ?? -Infinity)) {
         return { saved: fallback, lag: "its export is slow, and is repeated less often" };
       }
-      const added = await this.#export(name, chain, position, timeMs);
+      const added = await this.#export(section, chain, position, timeMs);
       const endedMs = this.#clock.now();
       if (isAlwaysFull) this.#restUntilMs.set(name, endedMs + REST_FACTOR * (endedMs - startedMs));
       return added;
@@ -362,7 +394,7 @@ export class BackupWriter implements AsyncDisposable {
   }
 
   async #export(
-    name: string,
+    { name, storesChanges }: SectionLayout,
     chain: Chain | undefined,
     position: unknown,
     timeMs: number,
@@ -371,11 +403,14 @@ export class BackupWriter implements AsyncDisposable {
     const exported = await this.#cluster.exportSection(name, position, base?.saved.position);
     if (base && exported.isEmpty) return this.#keep(name, base, position, timeMs);
     const before = exported.isFull ? undefined : base;
+    const { chunks, end } = storesChanges
+      ? (await loadQueue()).extendChain(before?.end, position, exported.chunks)
+      : { chunks: exported.chunks, end: undefined };
     const named = newSectionPart(name, this.#newestMs, before?.last.id);
     const { onProgress } = this.#options;
     let bytes = 0;
     async function* counted(): AsyncGenerator<Uint8Array> {
-      for await (const chunk of exported.chunks) {
+      for await (const chunk of chunks) {
         yield chunk;
         bytes += chunk.length;
         onProgress?.(name, bytes, 0);
@@ -387,7 +422,7 @@ export class BackupWriter implements AsyncDisposable {
     const budgetBytes = before
       ? before.budgetBytes - bytes - PART_BYTES
       : Math.max(bytes, MIN_BUDGET_BYTES);
-    this.#chains.set(name, { saved, last: part, budgetBytes });
+    this.#chains.set(name, { saved, last: part, budgetBytes, end });
     return { saved, part };
   }
 

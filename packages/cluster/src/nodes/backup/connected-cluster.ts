@@ -74,6 +74,11 @@ const LOST_QUEUE =
   "the queue, which has no majority because its voters are down or have left the cluster";
 /** Long enough for an election, or for nodes that are busy. */
 const CALL = { timeoutMs: 30_000 };
+/** A cut is repeated if a section's state at that instant can no longer be fetched. */
+const MAX_CUTS = 3;
+const LOST = {
+  failure: `its state was lost after each of ${MAX_CUTS} cuts, because its leader changed or too many backups run concurrently; try again`,
+};
 
 /** Backs up and restores a cluster through the clients of its nodes. */
 export class ConnectedCluster implements BackupCluster {
@@ -90,7 +95,12 @@ export class ConnectedCluster implements BackupCluster {
     const sections = await this.#data.sections();
     return {
       shards: [...this.#data.shards.keys()],
-      sections: sections.map(({ name, mayLag, isAlwaysFull }) => ({ name, mayLag, isAlwaysFull })),
+      sections: sections.map(({ name, mayLag, isAlwaysFull, storesChanges }) => ({
+        name,
+        mayLag,
+        isAlwaysFull,
+        storesChanges,
+      })),
       placement: this.#options.placement,
       notIncluded: [
         ...NOT_INCLUDED,
@@ -122,25 +132,27 @@ export class ConnectedCluster implements BackupCluster {
     await requireNoRestore(coordination);
     await this.#data.refresh?.();
     const sections = await this.#data.sections();
-    const capture = (hasHistory: boolean, revisions: ReadonlyMap<string, number>) =>
+    const mark = (hasHistory: boolean, revisions: ReadonlyMap<string, number>) =>
       Promise.all(
         sections
           .filter((each) => each.hasHistory === hasHistory)
-          .map(async ({ name, section }) => {
-            return [name, await positionOf(section, revisions.get(COORDINATION) ?? 0)] as const;
-          }),
+          .map((each) => markSection(each, revisions.get(COORDINATION) ?? 0)),
       );
-    const { revisions, captured } = await consistentCut(
-      new Map([...shards, [COORDINATION, coordination]]),
-      { ...CALL, during: (current) => capture(true, current) },
-    );
-    // Writes are delayed during the cut, so it includes only the sections that gain from it.
-    const later = await capture(false, revisions);
-    return {
-      identity: coordination.storeId ?? "",
-      revisions: Object.fromEntries(revisions),
-      sections: Object.fromEntries([...captured, ...later]),
-    };
+    for (let attempt = 1; ; attempt++) {
+      const { revisions, captured } = await consistentCut(
+        new Map([...shards, [COORDINATION, coordination]]),
+        { ...CALL, during: (current) => mark(true, current) },
+      );
+      // Writes are delayed during the cut, so it includes only the sections that gain from it.
+      const marks = [...captured, ...(await mark(false, revisions))];
+      const positions = await Promise.all(marks.map((fetch) => fetch()));
+      if (attempt < MAX_CUTS && positions.some(([, position]) => position === LOST)) continue;
+      return {
+        identity: coordination.storeId ?? "",
+        revisions: Object.fromEntries(revisions),
+        sections: Object.fromEntries(positions),
+      };
+    }
   }
 
   exportSection(name: string, position: unknown, since?: unknown): Promise<SectionPart> {
@@ -213,11 +225,20 @@ export class ConnectedCluster implements BackupCluster {
   }
 }
 
-async function positionOf(section: Section, revision: number): Promise<Cut["sections"][string]> {
-  try {
-    return { position: await section.capture(revision) };
-  } catch (error) {
-    if (isProgrammingError(error)) throw error;
-    return { failure: messageOf(error) };
-  }
+/** Fixes the instant of a section. Returns a function that fetches its name and position. */
+async function markSection(
+  { name, section, mark }: NamedSection,
+  revision: number,
+): Promise<() => Promise<readonly [string, Cut["sections"][string]]>> {
+  const result = await (
+    mark ? mark() : section.capture(revision).then((position) => ({ position }))
+  ).catch(failureOf);
+  if (typeof result !== "function") return async () => [name, result];
+  const wrap = (position: unknown) => (position === undefined ? LOST : { position });
+  return async () => [name, await result().then(wrap, failureOf)];
+}
+
+function failureOf(error: unknown): { failure: string } {
+  if (isProgrammingError(error)) throw error;
+  return { failure: messageOf(error) };
 }

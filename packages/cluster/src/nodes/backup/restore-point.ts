@@ -22,7 +22,7 @@ export interface RestorePoint {
 export interface SavedSection {
   /** The name of the last part of its chain. */
   readonly part: string;
-  /** The position from which the next export continues. */
+  /** The position from which the next export continues. Undefined if the parts hold it. */
   readonly position: unknown;
   /** The time of this state. It is before the restore point's if the export lagged. */
   readonly timeMs: number;

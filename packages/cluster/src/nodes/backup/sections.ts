@@ -13,7 +13,7 @@ import type { Counts, SectionLayout, SectionPart, SectionParts } from "./backup-
 export interface Section {
   /** Descriptions of the data that `import` does not bring back. */
   readonly notIncluded?: readonly string[];
-  /** Returns small JSON that identifies the current state. */
+  /** Returns JSON that identifies the current state. */
   capture(coordinationRevision: number): Promise<unknown>;
   export(position: unknown, since?: unknown): Promise<SectionPart>;
   /** Whether `import` would accept the target. */
@@ -23,6 +23,11 @@ export interface Section {
 
 export interface NamedSection extends SectionLayout {
   readonly section: Section;
+  /**
+   * Replaces a slow `capture` inside the cut. It fixes the instant, and returns a function that
+   * fetches the position afterwards, or returns undefined if that state is no longer available.
+   */
+  readonly mark?: () => Promise<() => Promise<unknown>>;
   /** Whether it can export an earlier state. Only then is it captured inside the cut. */
   readonly hasHistory: boolean;
 }
@@ -47,8 +52,16 @@ export async function sectionsOf(
   if (queue) {
     const { connectMessageQueue, queueBackup } = await import("@quorate/message-queue");
     const client = connectMessageQueue({ nodes, timeoutMs: TIMEOUT_MS }, { transport });
-    const section = queueBackup(client);
-    sections.push({ name: QUEUE, section, hasHistory: true, mayLag: false, isAlwaysFull: false });
+    const { markQueue } = await import("@quorate/message-queue/internal");
+    sections.push({
+      name: QUEUE,
+      section: queueBackup(client),
+      mark: () => markQueue(client),
+      hasHistory: true,
+      mayLag: false,
+      isAlwaysFull: false,
+      storesChanges: true,
+    });
   }
   if (files) {
     const options = nodes().length === 1 ? { maxCopies: 1 } : {};

@@ -1,0 +1,72 @@
+/**
+ * Stores the state of an incremental part as its difference from the previous part's. The program
+ * that writes a chain does this, because only it can always read the previous state.
+ */
+import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
+import { hash } from "node:crypto";
+import { pack } from "../packing.ts";
+import { type CapturedState, parseState } from "./captured-state.ts";
+import type { OpenPart } from "./import-queue.ts";
+import { applyDelta, deltaOf } from "./json-delta.ts";
+import { corruptPart, digestOf, type FirstRecord, KIND, readPart } from "./part-records.ts";
+
+/** The state at the end of a chain of parts. */
+export interface ChainEnd {
+  readonly state: unknown;
+  /** The number of parts after the last one that holds a whole state. */
+  readonly depth: number;
+}
+
+/** Limits the parts that `readChainEnd` opens. The next part holds the whole state again. */
+export const MAX_DEPTH = 500;
+
+/** Returns the state of a part, given that of the part before it. It is not verified. */
+export function stateAfter(before: CapturedState | undefined, record: FirstRecord): CapturedState {
+  return record.type === "state"
+    ? record.state
+    : (applyDelta(before, record.delta) as CapturedState);
+}
+
+/** @throws {QueueError} `corrupt` unless `state` is the one for which `record` was written. */
+export function verifyState(state: CapturedState | undefined, record?: FirstRecord): void {
+  if (record?.type === "changes" && record.sha256 !== hash("sha256", JSON.stringify(state ?? null)))
+    throw corruptPart("the changes in its last part do not continue the parts before it");
+}
+
+/** @throws {QueueError} `corrupt`; {BackupRecordsError} as `readRecords`. */
+export async function readChainEnd(parts: readonly OpenPart[]): Promise<ChainEnd> {
+  const records: FirstRecord[] = [];
+  for (const open of parts.toReversed()) {
+    for await (const record of readPart(open())) {
+      if ("continues" in record) records.unshift(record);
+      break;
+    }
+    if (records[0]?.type === "state") break;
+  }
+  const state = records.reduce<CapturedState | undefined>(stateAfter, undefined);
+  verifyState(state, records.at(-1));
+  return { state: parseState(state), depth: records.length - 1 };
+}
+
+/** Rewrites the exported part of `state` to hold only the changes after `base`, if that is smaller. */
+export function extendChain(
+  base: ChainEnd | undefined,
+  state: unknown,
+  chunks: AsyncIterable<Uint8Array>,
+): { readonly end: ChainEnd; readonly chunks: AsyncIterable<Uint8Array> } {
+  const whole = { end: { state, depth: 0 }, chunks };
+  if (!base || base.depth >= MAX_DEPTH) return whole;
+  const json = JSON.stringify(state);
+  const changes = pack({
+    type: "changes",
+    delta: deltaOf(base.state, state),
+    sha256: hash("sha256", json),
+    continues: digestOf(base.state as CapturedState),
+  } satisfies FirstRecord);
+  if (changes.length >= json.length) return whole;
+  async function* records(): AsyncGenerator<Uint8Array> {
+    let index = 0;
+    for await (const record of readRecords(KIND, chunks)) yield index++ === 0 ? changes : record;
+  }
+  return { end: { state, depth: base.depth + 1 }, chunks: writeRecords(KIND, records()) };
+}
