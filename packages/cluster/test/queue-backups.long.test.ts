@@ -37,7 +37,7 @@ async function startCluster(jobs: number) {
   const place = await openPlace(await mkdtemp(join(tmpdir(), "backups-")));
   const config = { get: async () => ({}), replace: async () => {} };
   const clients = { known: { transport, ids: () => ["n1"] }, coordination, config };
-  const sections = await sectionsOf(clients as never, { queue: true } as never);
+  const sections = await sectionsOf(clients as never, { queue: true });
   const data = { shards: new Map(), coordination, sections: async () => sections };
   const cluster = {
     place,
@@ -203,7 +203,7 @@ describe("restore points of a queue with many delayed jobs", () => {
     await cluster.topic().publish({ value: "done" });
     const { point } = await cluster.add();
     await truncate(join(cluster.place.name, point.sections["queue"]!.part), 40);
-    const onWarning = vi.fn();
+    const onWarning = vi.fn<(message: string) => void>();
     const added = await cluster.add({ onWarning });
     expect(onWarning.mock.calls).toEqual([[expect.stringMatching(/truncated.*full backup/)]]);
     expect(await cluster.restored(added.point)).toEqual(await stateOf(cluster.queue));
