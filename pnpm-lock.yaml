@@ -672,7 +672,7 @@ importers:
         specifier: workspace:^
         version: link:../load-balancer
       '@quorate/message-queue':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../message-queue
       '@quorate/paxos':
         specifier: workspace:^

@@ -1,4 +1,4 @@
-import { Exposition, MetricWriter } from "@quorate/runtime/metrics";
+import { censusOf } from "@quorate/message-queue/internal";
 
 export const JOB_STATES = ["waiting", "running", "delayed", "retrying"] as const;
 
@@ -18,23 +18,11 @@ export interface Backlog extends Readonly<Record<(typeof JOB_STATES)[number], nu
  * @returns `undefined` unless the node is the leader and has finished a count.
  */
 export function backlogOf(metrics: object): Backlog[] | undefined {
-  const groups = new Map<string, Backlog>();
-  const deadLetters = new Map<string, number>();
-  let isCounted = false;
-  const collector = new Exposition();
-  collector.set = (name, _type, _help, { topic = "", group, state = "" }, value) => {
-    const key = JSON.stringify([topic, group]);
-    const add = (field: string): void =>
-      void groups.set(key, { topic, group, ...groups.get(key), [field]: value } as Backlog);
-    if (name === "quorate_queue_jobs") add(state);
-    if (name === "quorate_queue_oldest_waiting_seconds") add("oldestWaitingSeconds");
-    if (name === "quorate_queue_dead_letters") deadLetters.set(topic, Number(value));
-    if (name === "quorate_queue_jobs_age_seconds") isCounted = true;
-  };
-  new MetricWriter(collector, {}).include(metrics);
-  if (!isCounted) return undefined;
-  return [...groups.values()].map((row) => ({
-    ...row,
-    deadLetters: deadLetters.get(row.topic) ?? 0,
+  const census = censusOf(metrics);
+  return census?.groups.map(([scope, { oldestWaitingMs, ...counts }]) => ({
+    ...scope,
+    ...counts,
+    oldestWaitingSeconds: oldestWaitingMs / 1_000,
+    deadLetters: census.deadLetters.get(scope.topic) ?? 0,
   }));
 }

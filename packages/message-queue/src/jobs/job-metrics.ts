@@ -4,6 +4,7 @@ import type { Broker } from "../broker.ts";
 import { resolvedDeadLetters } from "../core/dead-letters.ts";
 import { keysOf, partitionOf, type QueueState } from "../core/state.ts";
 import { hasCode } from "../queue-error.ts";
+import type { Census, Scope } from "./census.ts";
 import { countJobs, type JobCounts } from "./job-lookup.ts";
 
 /** Pairs of a topic and a group that are counted. The rest are reported only as a number. */
@@ -28,17 +29,6 @@ const COUNTING: MetricTable<{ jobsAgeMs: number; uncountedGroups: number }> = {
   uncountedGroups: ["gauge", "Pairs of a topic and a group beyond the limit of the job counts."],
 };
 
-interface Scope {
-  readonly topic: string;
-  readonly group: string;
-}
-
-interface Census {
-  readonly atMs: number;
-  readonly groups: readonly (readonly [Scope, JobCounts])[];
-  readonly uncountedGroups: number;
-}
-
 /**
  * Reports the job counts of the whole queue. Only the leader does, so a sum over all nodes is
  * correct. Counting reads from files and `metrics()` is synchronous, so each scrape gets the counts
@@ -46,7 +36,7 @@ interface Census {
  */
 export class JobMetrics {
   readonly #broker: Broker;
-  #census: Census | undefined;
+  #census: Omit<Census, "deadLetters"> | undefined;
   /** Infinity while a count is in progress. */
   #nextCountAtMs = -Infinity;
 
@@ -54,24 +44,34 @@ export class JobMetrics {
     this.#broker = broker;
   }
 
-  write(writer: MetricWriter): void {
+  /** Returns the last counts, and starts the next count if it is due. */
+  latest(): Census | undefined {
     const { leads, env, state } = this.#broker;
-    if (!leads) return void (this.#census = undefined);
+    if (!leads) return (this.#census = undefined);
     const nowMs = env.clock.now();
     if (nowMs >= this.#nextCountAtMs) void outsideTraces(() => this.#refresh());
-    if (!this.#census || nowMs - this.#census.atMs > MAX_AGE_MS) return;
-    const { atMs, groups, uncountedGroups } = this.#census;
-    writer.table("quorate_queue", COUNTING, { jobsAgeMs: nowMs - atMs, uncountedGroups });
+    if (!this.#census || nowMs - this.#census.atMs > MAX_AGE_MS) return undefined;
+    const deadLetters = new Map<string, number>();
+    for (const topic of new Set(this.#census.groups.map(([scope]) => scope.topic))) {
+      const count = countDeadLetters(state, `${topic}.dead`);
+      if (count !== undefined) deadLetters.set(topic, count);
+    }
+    return { ...this.#census, deadLetters };
+  }
+
+  write(writer: MetricWriter): void {
+    const census = this.latest();
+    if (!census) return;
+    const { atMs, groups, uncountedGroups } = census;
+    const jobsAgeMs = this.#broker.env.clock.now() - atMs;
+    writer.table("quorate_queue", COUNTING, { jobsAgeMs, uncountedGroups });
     for (const [scope, counts] of groups) {
       for (const each of STATES)
         writer.table("quorate_queue", JOBS, { jobs: counts[each] }, { ...scope, state: each });
       writer.table("quorate_queue", OLDEST, counts, { ...scope });
     }
-    for (const topic of new Set(groups.map(([scope]) => scope.topic))) {
-      const deadLetters = countDeadLetters(state, `${topic}.dead`);
-      if (deadLetters !== undefined)
-        writer.table("quorate_queue", DEAD, { deadLetters }, { topic });
-    }
+    for (const [topic, deadLetters] of census.deadLetters)
+      writer.table("quorate_queue", DEAD, { deadLetters }, { topic });
   }
 
   async #refresh(): Promise<void> {
@@ -86,7 +86,7 @@ export class JobMetrics {
     this.#nextCountAtMs = clock.now() + pauseMs;
   }
 
-  async #count(atMs: number): Promise<Census> {
+  async #count(atMs: number): Promise<Omit<Census, "deadLetters">> {
     const state = await this.#broker.current();
     const scopes = [...state.groups].flatMap(([group, { dispatches }]) =>
       [...(dispatches?.keys() ?? [])]

@@ -2,6 +2,7 @@ import type { RaftNode } from "@quorate/raft";
 import type { StateMachine } from "@quorate/replication";
 import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
 import type { QueueClientMetrics } from "../client/metrics.ts";
+import { CENSUS_SOURCES } from "../jobs/census.ts";
 import type { JobMetrics } from "../jobs/job-metrics.ts";
 
 type LogMetrics = ReturnType<RaftNode<StateMachine>["metrics"]>;
@@ -22,10 +23,12 @@ export function nodeMetrics(
   problems: number,
   jobs: JobMetrics,
 ): QueueMetrics {
-  return describeMetrics({ ...log, problems, ...client }, (writer) => {
+  const metrics = describeMetrics({ ...log, problems, ...client }, (writer) => {
     writer.include(log);
     writer.table("quorate_node", NODE, { problems });
     writer.include(client);
     jobs.write(writer);
   });
+  CENSUS_SOURCES.set(metrics, jobs);
+  return metrics;
 }
