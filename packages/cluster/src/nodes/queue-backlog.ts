@@ -9,6 +9,8 @@ export interface Backlog extends Readonly<Record<(typeof JOB_STATES)[number], nu
   readonly oldestWaitingSeconds: number;
   /** Unresolved dead letters of the whole topic, so all its groups have the same number. */
   readonly deadLetters: number;
+  /** The topics that hold these letters. Absent if there is none, and from older nodes. */
+  readonly deadLetterTopics?: readonly string[] | undefined;
 }
 
 /**
@@ -23,6 +25,7 @@ export function backlogOf(metrics: object): Backlog[] | undefined {
     ...scope,
     ...counts,
     oldestWaitingSeconds: oldestWaitingMs / 1_000,
-    deadLetters: census.deadLetters.get(scope.topic) ?? 0,
+    deadLetters: census.deadLetters.get(scope.topic)?.count ?? 0,
+    deadLetterTopics: census.deadLetters.get(scope.topic)?.topics,
   }));
 }

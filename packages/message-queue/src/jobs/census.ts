@@ -10,8 +10,11 @@ export interface Census {
   readonly atMs: number;
   readonly groups: readonly (readonly [Scope, JobCounts])[];
   readonly uncountedGroups: number;
-  /** Unresolved dead letters, by the topic of their jobs. */
-  readonly deadLetters: ReadonlyMap<string, number>;
+  /** By the topic of the jobs: its unresolved dead letters, if any, and the topics that hold them. */
+  readonly deadLetters: ReadonlyMap<
+    string,
+    { readonly count: number; readonly topics: readonly string[] }
+  >;
 }
 
 /** The source of the counts for each result of a node's `metrics()`. */

@@ -1,10 +1,9 @@
 import type { MetricTable, MetricWriter } from "@quorate/runtime/metrics";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Broker } from "../broker.ts";
-import { resolvedDeadLetters } from "../core/dead-letters.ts";
-import { keysOf, partitionOf, type QueueState } from "../core/state.ts";
 import { hasCode } from "../queue-error.ts";
 import type { Census, Scope } from "./census.ts";
+import { DeadLetterCounter } from "./dead-letter-counter.ts";
 import { countJobs, type JobCounts } from "./job-lookup.ts";
 
 /** Pairs of a topic and a group that are counted. The rest are reported only as a number. */
@@ -22,7 +21,7 @@ const OLDEST: MetricTable<Pick<JobCounts, "oldestWaitingMs">> = {
   oldestWaitingMs: ["gauge", "Time for which the oldest waiting job has been due."],
 };
 const DEAD: MetricTable<{ deadLetters: number }> = {
-  deadLetters: ["gauge", "Dead letters in TOPIC.dead that were neither retried nor discarded."],
+  deadLetters: ["gauge", "Dead letters of a topic's jobs that were neither retried nor discarded."],
 };
 const COUNTING: MetricTable<{ jobsAgeMs: number; uncountedGroups: number }> = {
   jobsAgeMs: ["gauge", "Time since the jobs were counted."],
@@ -36,27 +35,23 @@ const COUNTING: MetricTable<{ jobsAgeMs: number; uncountedGroups: number }> = {
  */
 export class JobMetrics {
   readonly #broker: Broker;
-  #census: Omit<Census, "deadLetters"> | undefined;
+  readonly #deadLetters: DeadLetterCounter;
+  #census: Census | undefined;
   /** Infinity while a count is in progress. */
   #nextCountAtMs = -Infinity;
 
   constructor(broker: Broker) {
     this.#broker = broker;
+    this.#deadLetters = new DeadLetterCounter(broker);
   }
 
   /** Returns the last counts, and starts the next count if it is due. */
   latest(): Census | undefined {
-    const { leads, env, state } = this.#broker;
+    const { leads, env } = this.#broker;
     if (!leads) return (this.#census = undefined);
     const nowMs = env.clock.now();
     if (nowMs >= this.#nextCountAtMs) void outsideTraces(() => this.#refresh());
-    if (!this.#census || nowMs - this.#census.atMs > MAX_AGE_MS) return undefined;
-    const deadLetters = new Map<string, number>();
-    for (const topic of new Set(this.#census.groups.map(([scope]) => scope.topic))) {
-      const count = countDeadLetters(state, `${topic}.dead`);
-      if (count !== undefined) deadLetters.set(topic, count);
-    }
-    return { ...this.#census, deadLetters };
+    return this.#census && nowMs - this.#census.atMs <= MAX_AGE_MS ? this.#census : undefined;
   }
 
   write(writer: MetricWriter): void {
@@ -70,8 +65,10 @@ export class JobMetrics {
         writer.table("quorate_queue", JOBS, { jobs: counts[each] }, { ...scope, state: each });
       writer.table("quorate_queue", OLDEST, counts, { ...scope });
     }
-    for (const [topic, deadLetters] of census.deadLetters)
+    for (const topic of new Set(groups.map(([scope]) => scope.topic))) {
+      const deadLetters = census.deadLetters.get(topic)?.count ?? 0;
       writer.table("quorate_queue", DEAD, { deadLetters }, { topic });
+    }
   }
 
   async #refresh(): Promise<void> {
@@ -86,7 +83,7 @@ export class JobMetrics {
     this.#nextCountAtMs = clock.now() + pauseMs;
   }
 
-  async #count(atMs: number): Promise<Omit<Census, "deadLetters">> {
+  async #count(atMs: number): Promise<Census> {
     const state = await this.#broker.current();
     const scopes = [...state.groups].flatMap(([group, { dispatches }]) =>
       [...(dispatches?.keys() ?? [])]
@@ -101,20 +98,8 @@ export class JobMetrics {
         if (!hasCode(error, "unknown-topic", "unknown-group")) throw error;
       }
     }
-    return { atMs, groups, uncountedGroups: Math.max(0, scopes.length - MAX_COUNTED_GROUPS) };
+    const uncountedGroups = Math.max(0, scopes.length - MAX_COUNTED_GROUPS);
+    const deadLetters = groups.length > 0 ? await this.#deadLetters.count() : new Map();
+    return { atMs, groups, uncountedGroups, deadLetters };
   }
-}
-
-/** Returns undefined if the dead-letter topic does not exist. */
-function countDeadLetters(state: QueueState, name: string): number | undefined {
-  const topic = state.topics.get(name);
-  if (!topic) return undefined;
-  let count = 0;
-  for (const key of keysOf(topic)) {
-    const { start, end } = partitionOf(state, key);
-    count += end - start;
-    for (const [first, next] of resolvedDeadLetters(state, { key }))
-      count -= next - Math.max(first, start);
-  }
-  return count;
 }
