@@ -1,3 +1,4 @@
+import type { PublishOutcome } from "@quorate/message-queue";
 import {
   type ApiResponse,
   problem,
@@ -10,6 +11,8 @@ interface Uncommitted {
   readonly reason: string;
 }
 
+type Published = Extract<PublishOutcome, { readonly kind: "committed" }>;
+
 /** The rejections that a retry would meet again, so that they must not get 503. */
 const PERMANENT: Readonly<Record<string, number>> = {
   "request-too-large": 413,
@@ -20,13 +23,15 @@ const PERMANENT: Readonly<Record<string, number>> = {
 };
 
 /**
- * Returns the result of a write. If it did not commit, throws an error that becomes the response
- * of `uncommitted`, both in a Hono app and in a plain handler.
+ * Returns the result of a store's write, or the outcome of a queue's `publish`. If it did not
+ * commit, throws an error that becomes the response of `uncommitted`, both in a Hono app and in a
+ * plain handler.
  */
-export function committed<Result>(
-  outcome: { readonly kind: "committed"; readonly result: Result } | Uncommitted,
+export function committed<Result = Published>(
+  outcome: { readonly kind: "committed"; readonly result: Result } | Published | Uncommitted,
 ): Result {
-  if (outcome.kind === "committed") return outcome.result;
+  if (outcome.kind === "committed")
+    return "result" in outcome ? outcome.result : (outcome as Result);
   throw new UncommittedWrite(outcome.reason, uncommitted(outcome));
 }
 

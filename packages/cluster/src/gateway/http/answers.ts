@@ -1,4 +1,5 @@
 import { KvError } from "@quorate/kv";
+import type { QueueErrorCode } from "@quorate/message-queue";
 import { QuorateError } from "@quorate/runtime/errors";
 import { messageOf } from "@quorate/runtime/options";
 import type { FastifyReply } from "fastify";
@@ -42,6 +43,21 @@ const TRANSIENT_LOCK_ERRORS: readonly unknown[] = [
   "overloaded",
   "stopped",
 ];
+/** Queue errors that the application must correct, as opposed to an outage or a full queue. */
+const QUEUE_USAGE_ERRORS: readonly unknown[] = [
+  "invalid-option",
+  "invalid-name",
+  "invalid-partitions",
+  "unknown-topic",
+  "unknown-group",
+  "topic-exists",
+  "group-in-use",
+  "other-protocol",
+  "not-empty",
+  "out-of-range",
+  "undecodable",
+  "corrupt",
+] satisfies QueueErrorCode[];
 
 /**
  * Creates a response with `value` as its JSON body. `undefined` gives an empty body. A `Map` is
@@ -145,7 +161,11 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
   const { method, url, isReadOnly = false, log } = route;
   const { code, statusCode } = Object(error) as { code?: unknown; statusCode?: unknown };
   const isRead = isReadOnly || isReadMethod(method);
+  // Checks the name instead of the class, so that this module does not load the queue package.
+  const isQueueError = error instanceof QuorateError && error.name === "QueueError";
+  if (isQueueError && code === "too-large") return problem(413, error.message);
   const isStoreFailure =
+    (isQueueError && !QUEUE_USAGE_ERRORS.includes(code)) ||
     code === "unavailable" ||
     isTransientLockError(error) ||
     (error instanceof QuorateError && code === "unknown") ||
@@ -178,10 +198,10 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
 }
 
 /**
- * Converts what a handler threw into a problem document. If a store or a lock is unavailable, a
- * read gets 503, and a write gets 504 because it may have been applied. An error with a
- * `getResponse` method, such as Hono's `HTTPException`, supplies its own response. Any other error
- * is logged and gives 500.
+ * Converts what a handler threw into a problem document. If a store, the queue or a lock is
+ * unavailable, a read gets 503, and a write gets 504 because it may have been applied. A message that
+ * is too large for the queue gives 413. An error with a `getResponse` method, such as Hono's
+ * `HTTPException`, supplies its own response. Any other error is logged and gives 500.
  *
  * @example
  * ```ts fragment
