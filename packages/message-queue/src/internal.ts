@@ -3,4 +3,11 @@
  *
  * @packageDocumentation
  */
+export {
+  formatLetter,
+  type LetterFilter,
+  requireKnownNames,
+  type ShownLetter,
+  shownLetter,
+} from "./commands/shown-letter.ts";
 export { censusOf } from "./jobs/census.ts";

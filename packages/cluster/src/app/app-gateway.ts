@@ -22,6 +22,7 @@ import type {
   GatewayExtensions,
 } from "./gateway-context.ts";
 import { holdRequests } from "./hold-requests.ts";
+import { jobRoutes } from "./job-routes.ts";
 import { restartRoute } from "./restart-route.ts";
 import type { InstanceState, RestartTarget } from "./rolling-restart.ts";
 import { storeRoutes } from "./store-routes.ts";
@@ -146,6 +147,7 @@ function standardGateway(
     return { ...serviceTarget(name, balancer), createSpare: createSpare?.bind(undefined, name) };
   });
   storeRoutes(server, nodes.stores);
+  jobRoutes(server, nodes);
   const { files } = nodes;
   const prefix = format.adminPath ?? "";
   if (files) void server.register(async (scope) => fileRoutes(scope, files), { prefix });

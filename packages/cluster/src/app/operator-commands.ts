@@ -1,4 +1,6 @@
 /** The commands that need the standard gateway of a declared cluster. */
+import type { DeadLetterResult } from "@quorate/message-queue";
+import { formatLetter, type LetterFilter } from "@quorate/message-queue/internal";
 import { ADMIN_PATH } from "../gateway/http/service-protocol.ts";
 import {
   asJson,
@@ -12,22 +14,28 @@ import {
 } from "../gateway/commands/index.ts";
 import type { FileFormat } from "../nodes/machines/index.ts";
 import { escapeControls } from "../supervisor/terminal-text.ts";
+import { invalid } from "./cluster-plan.ts";
+import type { LetterList } from "./job-routes.ts";
 import type { ShownEntry } from "./store-routes.ts";
 
 type Flags = GatewayOptions & { readonly json?: true };
 type RestartFlags = Flags & { readonly wait?: number; readonly allowDowntime?: true };
+type JobFlags = Flags & LetterFilter & { readonly limit?: number; readonly all?: true };
 
 /** The gateway limits the wait for each instance. Ctrl-C ends the command, but not the restart. */
 const RESTART_TIMEOUT_MS = 24 * 3_600_000;
 /** Longer than the timeouts of its three store operations. */
 const RECLAIM_TIMEOUT_MS = 30_000;
+/** The gateway limits each of its calls to the queue, but their number grows with the letters. */
+const DEAD_LETTERS_TIMEOUT_MS = 3_600_000;
 
-/** Adds `restart` and `store`, unless the application has a process, and so a command, of that name. */
+/** Adds `restart`, `store` and `jobs`, unless a process, and so a command, has that name. */
 export function addOperatorCommands(program: Command, given: FileFormat<string>): void {
   const format = { ...given, adminPath: ADMIN_PATH };
   const isFree = (name: string): boolean => program.commands.every((each) => each.name() !== name);
   if (isFree("restart")) addRestart(program, format);
   if (isFree("store")) addStore(program, format);
+  if (isFree("jobs")) addJobs(program, format);
 }
 
 function addRestart(program: Command, format: FileFormat<string>): void {
@@ -94,4 +102,57 @@ function addStore(program: Command, format: FileFormat<string>): void {
       );
     },
   );
+}
+
+function addJobs(program: Command, format: FileFormat<string>): void {
+  const parent = program
+    .command("jobs")
+    .description("List, retry and discard the queue's failed jobs.")
+    .command("dead")
+    .description("List, retry and discard jobs that have used all their attempts.");
+  const command = (name: string, description: string): Command =>
+    gatewayCommand(parent, name)
+      .description(description)
+      .argument("<topic>", "the topic of the jobs")
+      .option("--group <group>", "only the jobs that failed in this group")
+      .option("--dead-letters <topic>", "the dead-letter topic (default: those that status counts)")
+      .option("--json", "print the result as one JSON object");
+  const limits = { timeoutMs: DEAD_LETTERS_TIMEOUT_MS, namesResource: true };
+
+  command("list", "List the dead letters of a topic's jobs, with their errors.")
+    .option("--limit <count>", "the maximum number of letters (default: 100)", wholeNumber(1))
+    .action(async (topic: string, { group, deadLetters, limit, json, ...gateway }: JobFlags) => {
+      const query = new URLSearchParams({ topic });
+      for (const [name, value] of Object.entries({ group, deadLetters, limit }))
+        if (value !== undefined) query.set(name, String(value));
+      const path = `/jobs/dead?${query.toString()}`;
+      const list = await askGateway<LetterList>(gateway, format, path, "letters", limits);
+      process.stdout.write(json ? `${asJson(list)}\n` : formatLetters(list));
+    });
+  for (const [action, done, description] of [
+    ["retry", "retried", "Run jobs again, in the group that failed."],
+    ["discard", "discarded", "Remove dead letters from the list."],
+  ] as const) {
+    command(action, description)
+      .argument("[ids...]", "IDs from `jobs dead list`")
+      .option("--all", `${action} all dead letters instead of the given IDs`)
+      .action(async (topic: string, ids: readonly string[], flags: JobFlags) => {
+        const { group, deadLetters, all, json } = flags;
+        if (all ? ids.length > 0 : ids.length === 0)
+          throw invalid("give either IDs from `jobs dead list` or --all");
+        const body = { topic, group, deadLetters, ids: all ? "all" : ids };
+        const call = { ...limits, method: "POST", body };
+        const path = `/jobs/dead/${action}`;
+        const result = await askGateway<DeadLetterResult>(flags, format, path, "resolved", call);
+        show(json, result, ({ resolved }) => `${resolved} ${done}`);
+        const skipped = escapeControls(result.skipped.join(" "));
+        if (skipped) throw invalid(`not found or already resolved: ${skipped}`);
+      });
+  }
+}
+
+function formatLetters({ letters, hasMore, searched }: LetterList): string {
+  if (letters.length === 0) return `no dead letters in ${escapeControls(searched.join(", "))}\n`;
+  const more = "there are more: raise --limit, or retry or discard these first\n";
+  return letters.map(formatLetter).join("") + (hasMore ? more : "");
 }

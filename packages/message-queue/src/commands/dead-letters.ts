@@ -1,21 +1,17 @@
 // The command `dead-letters`.
 import type { Command } from "commander";
-import type { DeadLetter } from "../client/dead-letter-records.ts";
 import type { DeadLetters } from "../client/dead-letters.ts";
 import { bytes } from "../client/messages.ts";
 import type { QueueClient } from "../client/queue-client.ts";
 import { parseNonEmpty } from "./flags.ts";
-import { type JsonFlag, printable, printLine, valueFields, write } from "./output.ts";
+import { type JsonFlag, printLine, write } from "./output.ts";
+import { formatLetter, type LetterFilter, requireKnownNames, shownLetter } from "./shown-letter.ts";
 import type { WithQueue } from "./topics.ts";
 
-interface Flags extends JsonFlag {
-  readonly deadLetters?: string;
-  readonly group?: string;
+interface Flags extends JsonFlag, LetterFilter {
   readonly all?: true;
 }
 
-/** Longer values are truncated, except in JSON. */
-const MAX_VALUE_CHARACTERS = 200;
 const ACTIONS = [
   { action: "retry", done: "retried", description: "Run jobs again, in the group that failed." },
   { action: "discard", done: "discarded", description: "Remove dead letters from the list." },
@@ -66,41 +62,14 @@ function deadLettersOf(queue: QueueClient, name: string, flags: Flags): DeadLett
   });
 }
 
-/** Throws for a misspelled flag, which must not look like an empty list. */
-async function requireKnownNames(queue: QueueClient, { deadLetters, group }: Flags): Promise<void> {
-  if (deadLetters !== undefined) await queue.describeTopic(deadLetters);
-  if (group !== undefined) await queue.lag(group);
-}
-
 async function list(queue: QueueClient, name: string, flags: Flags): Promise<void> {
   let count = 0;
   for await (const letter of deadLettersOf(queue, name, flags).list()) {
     count++;
-    await (flags.json ? printLine(toJson(letter)) : write(toText(letter)));
+    const shown = shownLetter(letter);
+    await (flags.json ? printLine(JSON.stringify(shown)) : write(formatLetter(shown)));
   }
   if (count === 0) await requireKnownNames(queue, flags);
   if (count > 0 || flags.json) return;
   await printLine(`no dead letters of "${name}" in "${flags.deadLetters ?? `${name}.dead`}"`);
-}
-
-function toJson(letter: DeadLetter<unknown>): string {
-  const { id, valueBytes, keyBytes: _keyBytes, ...fields } = letter;
-  return JSON.stringify({ id, ...fields, ...valueFields(valueBytes) });
-}
-
-function toText(letter: DeadLetter<unknown>): string {
-  const { id, group, attempts, origin, jobId, key, error } = letter;
-  const value = valueFields(letter.valueBytes).value ?? "null";
-  const isLong = value.length > MAX_VALUE_CHARACTERS;
-  const lines = [
-    id,
-    `  origin:   ${origin.topic}, partition ${origin.partition}, offset ${origin.offset}`,
-    `  group:    ${group}`,
-    `  attempts: ${attempts}`,
-    ...(jobId === undefined ? [] : [`  job ID:   ${jobId}`]),
-    ...(key === undefined ? [] : [`  key:      ${key}`]),
-    `  error:    ${error}`,
-    `  value:    ${isLong ? `${value.slice(0, MAX_VALUE_CHARACTERS)}... (see --json)` : value}`,
-  ];
-  return lines.map((line) => `${printable(line)}\n`).join("");
 }

@@ -1,7 +1,7 @@
 import { emitWarning } from "@quorate/runtime";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { Access, Role } from "../../nodes/machines/access.ts";
-import { withoutAdminPath } from "../http/service-protocol.ts";
+import { DEAD_JOBS_PATH, withoutAdminPath } from "../http/service-protocol.ts";
 import { sendProblem } from "../http/answers.ts";
 import { forwardingOf, tableRoutesOf } from "../http/forwarded-route.ts";
 import { isReadMethod } from "../http/route-name.ts";
@@ -85,6 +85,8 @@ function roleFor(request: FastifyRequest, roles: RouteRoles): Role | undefined {
     const chosen = forwarded.isRaw ? undefined : chosenRole(roles, method, url);
     return chosen ?? (forwarded.isPublic ? undefined : usual);
   }
+  // Jobs are stored data. Without the prefix, the same path would belong to the application.
+  if (url.startsWith(DEAD_JOBS_PATH)) return "admin";
   const route = withoutAdminPath(url);
   if (PUBLIC_ROUTES.includes(route)) return undefined;
   return isAdministration(method, route) ? "admin" : usual;

@@ -4,6 +4,8 @@
 export const ADMIN_PATH = "/_cluster";
 /** The health check of a `fetch` service. Gateways forward no client request to it. */
 export const READY_PATH: string = `${ADMIN_PATH}/ready`;
+/** The routes for dead letters. They have the prefix on every gateway. */
+export const DEAD_JOBS_PATH: string = `${ADMIN_PATH}/jobs/dead`;
 
 /** Response header that names the instance that handled the request. */
 export const SERVED_BY = "quorate-served-by";

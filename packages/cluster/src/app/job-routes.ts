@@ -1,0 +1,125 @@
+/** The routes of the `jobs dead` commands. They need the admin role, because jobs are stored data. */
+import type { DeadLetterResult } from "@quorate/message-queue";
+import {
+  type LetterFilter,
+  requireKnownNames,
+  type ShownLetter,
+  shownLetter,
+} from "@quorate/message-queue/internal";
+import { CleanupStack } from "@quorate/runtime";
+import type { FastifyInstance } from "fastify";
+import { sendProblem } from "../gateway/http/answers.ts";
+import { DEAD_JOBS_PATH } from "../gateway/http/service-protocol.ts";
+import { partsOf } from "../gateway/part-status.ts";
+import { type ConnectedNodes, QUEUE } from "../nodes/index.ts";
+import { invalid } from "./cluster-plan.ts";
+import { openQueue } from "./open-queue.ts";
+
+/** The response of `GET /_cluster/jobs/dead`. */
+export interface LetterList {
+  readonly letters: readonly ShownLetter[];
+  /** Whether further letters exceed the limit of the list's length or size. */
+  readonly hasMore: boolean;
+  /** The dead-letter topics that were searched. */
+  readonly searched: readonly string[];
+}
+
+type Scope = LetterFilter & { readonly topic: string };
+
+const DEFAULT_LETTERS = 100;
+const MAX_LETTERS = 10_000;
+/** A list ends with the letter that takes its JSON beyond this length. */
+const MAX_LIST_CHARACTERS = 16 * 2 ** 20;
+const STATUSES: Readonly<Record<string, number>> = {
+  "invalid-option": 400,
+  "invalid-name": 400,
+  "unknown-topic": 404,
+  "unknown-group": 404,
+};
+const NAME = { type: "string", minLength: 1 };
+const scopeWith = (properties: object, ...required: string[]): object => ({
+  type: "object",
+  required: ["topic", ...required],
+  additionalProperties: false,
+  properties: { topic: NAME, group: NAME, deadLetters: NAME, ...properties },
+});
+const querystring = scopeWith({
+  limit: { type: "string", pattern: "^[1-9]\\d*$", description: "a positive integer" },
+});
+/** The queue validates `ids`. */
+const body = scopeWith({ ids: {} }, "ids");
+
+/** The routes always have the admin prefix, so that they cannot collide with those of a service. */
+export function jobRoutes(
+  gateway: FastifyInstance,
+  nodes: Pick<ConnectedNodes, "known" | "status">,
+): void {
+  const cleanup = new CleanupStack();
+  let opened: ReturnType<typeof openQueue> | undefined;
+  gateway.addHook("onClose", () => cleanup.run());
+
+  /** Without `deadLetters`, selects the default topic and those in which letters were counted. */
+  const open = async ({ topic, group, deadLetters }: Scope) => {
+    const parts = partsOf((await nodes.status()).nodes);
+    const part = parts.find(({ name }) => name === QUEUE);
+    if (!part && parts.length > 0)
+      throw invalid("this cluster has no queue, and so no jobs; declare it with `queue: true`");
+    const counted = part?.backlog?.find((row) => row.topic === topic)?.deadLetterTopics ?? [];
+    const searched = deadLetters ? [deadLetters] : [...new Set([`${topic}.dead`, ...counted])];
+    const { queue } = await (opened ??= openQueue(nodes.known, cleanup));
+    const jobs = queue.topic(topic, (await import("@quorate/message-queue")).bytes());
+    const sources = searched.map((name) =>
+      jobs.deadLetters({ topic: name, ...(group && { group }) }),
+    );
+    return { queue, searched, sources };
+  };
+
+  void gateway.register(async (routes) => {
+    routes.setErrorHandler((error: Error & { readonly code?: string }, _request, reply) => {
+      const status = error.name === "QueueError" && STATUSES[error.code!];
+      if (!status) throw error;
+      return sendProblem(reply, status, error.message);
+    });
+    routes.get<{ Querystring: Scope & { readonly limit?: string } }>(
+      DEAD_JOBS_PATH,
+      { schema: { querystring } },
+      async ({ query }, reply): Promise<LetterList> => {
+        const limit = Number(query.limit ?? DEFAULT_LETTERS);
+        if (limit > MAX_LETTERS)
+          throw invalid(`limit must be ${MAX_LETTERS} or less, not ${limit}`);
+        void reply.header("cache-control", "no-store");
+        const { queue, searched, sources } = await open(query);
+        const letters: ShownLetter[] = [];
+        let characters = 0;
+        for (const source of sources) {
+          for await (const letter of source.list()) {
+            if (letters.length === limit || characters > MAX_LIST_CHARACTERS)
+              return { letters, hasMore: true, searched };
+            letters.push(shownLetter(letter));
+            characters += JSON.stringify(letters.at(-1)).length;
+          }
+        }
+        if (letters.length === 0) await requireKnownNames(queue, query);
+        return { letters, hasMore: false, searched };
+      },
+    );
+    for (const action of ["retry", "discard"] as const) {
+      routes.post<{ Body: Scope & { readonly ids: string | readonly string[] } }>(
+        `${DEAD_JOBS_PATH}/${action}`,
+        { schema: { body } },
+        async ({ body: { ids, ...scope } }): Promise<DeadLetterResult> => {
+          const { queue, sources } = await open(scope);
+          let resolved = 0;
+          let skipped: readonly string[] | undefined;
+          for (const source of sources) {
+            const result = await source[action](ids === "all" ? ids : (skipped ?? ids));
+            resolved += result.resolved;
+            skipped = result.skipped;
+          }
+          if (resolved === 0) await requireKnownNames(queue, scope);
+          return { resolved, skipped: skipped ?? [] };
+        },
+      );
+    }
+  });
+}

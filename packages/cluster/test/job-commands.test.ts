@@ -1,0 +1,136 @@
+import { QueueError } from "@quorate/message-queue";
+import { Command } from "commander";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { addOperatorCommands } from "../src/app/operator-commands.ts";
+import { guard, rejectCrossSite } from "../src/gateway/administration/guard.ts";
+import { runProgram } from "../src/gateway/commands/index.ts";
+import { Access, generateToken } from "../src/nodes/machines/access.ts";
+import { gatewayWithQueue } from "./dead-jobs.ts";
+
+const FORMAT = { kinds: { nodes: "peers", gateways: "public" }, required: [] } as const;
+const LIST = "/_cluster/jobs/dead?topic=mail";
+
+async function commandLine() {
+  const fixture = await gatewayWithQueue();
+  const { port } = new URL(await fixture.gateway.listen({ host: "127.0.0.1", port: 0 }));
+  onTestFinished(() => void (process.exitCode = undefined));
+  const run = async (...args: string[]) => {
+    const result = { out: "", error: "" };
+    using _out = vi
+      .spyOn(process.stdout, "write")
+      .mockImplementation((text) => (result.out += text) !== "");
+    using _error = vi
+      .spyOn(process.stderr, "write")
+      .mockImplementation((text) => (result.error += text) !== "");
+    const program = new Command("app");
+    addOperatorCommands(program, FORMAT);
+    process.exitCode = undefined;
+    await runProgram(program, ["node", "app", "jobs", "dead", ...args, "--port", port]);
+    expect(process.exitCode).toBe(result.error ? 2 : undefined);
+    return result;
+  };
+  const list = async (...args: string[]) =>
+    JSON.parse((await run("list", "mail", "--json", ...args)).out);
+  return { ...fixture, run, list };
+}
+
+it("dead letters are found in any topic, and each is retried or discarded once", async () => {
+  const { topic, fail, run, list } = await commandLine();
+  expect((await run("list", "mail")).out).toBe("no dead letters in mail.dead\n");
+  await fail(["a"]);
+  await fail(["b", "c", "d"], { deadLetters: "failed-jobs" });
+  const { letters, ...rest } = await list();
+  expect(rest).toEqual({ hasMore: false, searched: ["mail.dead", "failed-jobs"] });
+  expect(letters.map(({ value }) => value)).toEqual(['"a"', '"b"', '"c"', '"d"']);
+  expect((await list("--dead-letters", "failed-jobs")).letters).toEqual(letters.slice(1));
+  const [a, b, c] = letters.map(({ id }) => id);
+
+  expect(await run("retry", "mail", a, b)).toEqual({ out: "2 retried\n", error: "" });
+  expect(await run("discard", "mail", b, c, "--json")).toEqual({
+    out: `{"resolved":1,"skipped":["${b}"]}\n`,
+    error: expect.stringContaining(`not found or already resolved: ${b}`),
+  });
+  expect((await run("retry", "mail", "--all", "--group", "send")).out).toBe("1 retried\n");
+  expect((await list()).letters).toEqual([]);
+  const ran = [];
+  topic.work({ group: "send", concurrency: 1 }, ({ value }) => ran.push(value));
+  await expect.poll(() => ran).toEqual(["a", "b", "d"]);
+});
+
+it("a list is limited in length and in size, and says when there are more", async () => {
+  const { fail, run, list } = await commandLine();
+  await fail(Array.from({ length: 20 }, () => "x".repeat(1_000_000)));
+  expect(await list("--limit", "2")).toMatchObject({ letters: { length: 2 }, hasMore: true });
+  expect(await list()).toMatchObject({ letters: { length: 17 }, hasMore: true });
+  expect((await run("list", "mail", "--limit", "1")).out).toMatch(/--json\)\nthere are more/);
+});
+
+it("a job's contents cannot control the terminal", async () => {
+  const { fail, run, list } = await commandLine();
+  const value = "\u001b[2J\u009b2J\u202e\r\nforged";
+  await fail([value]);
+  for (const flags of [[], ["--json"]]) {
+    const { out } = await run("list", "mail", ...flags);
+    expect(out).toContain("\\u001b[2J\\u009b2J\\u202e");
+    expect(out).not.toMatch(/[^\P{Cc}\n]|\u202e|\nforged/u);
+  }
+  expect(JSON.parse((await list()).letters[0].value)).toBe(value);
+});
+
+it.each([
+  ["list mial", 'the topic "mial" does not exist'],
+  ["list a/b", "a/b"],
+  ["list mail --group snd", 'the group "snd" does not exist'],
+  ["list mail --limit 10001", "limit must be 10000 or less"],
+  ["retry mail --all --dead-letters faild", 'the topic "faild" does not exist'],
+  ["retry mail", "give either IDs"],
+  ["discard mail 0-0-00000000 --all", "give either IDs"],
+  ["discard mail all", "a dead letter's ID looks like"],
+])("`jobs dead %s` fails with its cause", async (line, message) => {
+  const { run } = await commandLine();
+  expect((await run(...line.split(" "))).error).toContain(message);
+});
+
+it("a cluster without a queue says so", async () => {
+  const { nodes, run } = await commandLine();
+  const report = { otherParts: [{ name: "coordination" }] };
+  nodes.status = async () => ({ nodes: [{ id: "n1", state: "up", report }] });
+  expect((await run("list", "mail")).error).toContain("this cluster has no queue");
+});
+
+it("a retry that times out has an unknown outcome", async () => {
+  const { topic, fail, run } = await commandLine();
+  await fail(["a"]);
+  using _retry = vi
+    .spyOn(Object.getPrototypeOf(topic.deadLetters()), "retry")
+    .mockRejectedValue(new QueueError("unknown", "the queue did not respond in time"));
+  expect((await run("retry", "mail", "--all")).error).toContain("the outcome is unknown");
+});
+
+it("the job routes need the admin role, and an application's own /jobs routes do not", async () => {
+  const [admin, writer] = [generateToken("ada", "admin"), generateToken("bob", "write")];
+  const { gateway } = await gatewayWithQueue((server) => {
+    guard(server, new Access([admin.known, writer.known]));
+    server.get("/jobs/dead", () => ({}));
+  });
+  const statusOf = async (url: string, { token }: typeof admin, payload?: object) => {
+    const headers = { authorization: `Bearer ${token}` };
+    const method = payload ? "POST" : "GET";
+    return (await gateway.inject({ method, url, headers, payload })).statusCode;
+  };
+  expect(await statusOf("/jobs/dead", writer)).toBe(200);
+  expect([await statusOf(LIST, writer), await statusOf(LIST, admin)]).toEqual([403, 200]);
+  for (const action of ["retry", "discard"]) {
+    const url = `/_cluster/jobs/dead/${action}`;
+    expect(await statusOf(url, writer, { topic: "mail", ids: "all" })).toBe(403);
+    expect(await statusOf(url, admin, { topic: "mail", ids: "all" })).toBe(200);
+    for (const ids of [undefined, null, 1, [1], ""])
+      expect(await statusOf(url, admin, { topic: "mail", ids })).toBe(400);
+  }
+});
+
+it("without tokens, another website cannot call the job routes", async () => {
+  const { gateway } = await gatewayWithQueue(rejectCrossSite);
+  const headers = { "sec-fetch-site": "cross-site" };
+  expect((await gateway.inject({ url: LIST, headers })).statusCode).toBe(403);
+});
