@@ -52,11 +52,12 @@ export function guard(
         `token ${name} has the ${role} role, but this request requires ${needed}`,
       );
     }
-    // Basic makes a browser prompt for a password, where the user enters the token.
-    void reply.header(
-      "www-authenticate",
-      'Bearer, Basic realm="Quorate: enter a token as the password"',
-    );
+    // Basic makes a browser prompt for a password, where the user enters the token. Chromium
+    // reads only one challenge from each header line.
+    void reply.header("www-authenticate", [
+      "Bearer",
+      'Basic realm="Quorate: enter a token as the password"',
+    ]);
     sendProblem(
       reply,
       401,
