@@ -30,6 +30,7 @@ export async function gatewayWithQueue(prepare = (_gateway) => {}) {
   });
   const untilCounted = (deadLetters) =>
     expect.poll(backlog, { timeout: 10_000 }).toMatchObject([{ deadLetters }]);
+  await untilCounted(0);
   let died = 0;
   /** Publishes jobs that fail with their own value as the error. */
   const fail = async (values, options = {}) => {

@@ -63,7 +63,7 @@ it("a list is limited in length and in size, and says when there are more", asyn
   expect(await list("--limit", "2")).toMatchObject({ letters: { length: 2 }, hasMore: true });
   expect(await list()).toMatchObject({ letters: { length: 17 }, hasMore: true });
   expect((await run("list", "mail", "--limit", "1")).out).toMatch(/--json\)\nthere are more/);
-});
+}, 30_000);
 
 it("a job's contents cannot control the terminal", async () => {
   const { fail, run, list } = await commandLine();
@@ -96,6 +96,16 @@ it("a cluster without a queue says so", async () => {
   const report = { otherParts: [{ name: "coordination" }] };
   nodes.status = async () => ({ nodes: [{ id: "n1", state: "up", report }] });
   expect((await run("list", "mail")).error).toContain("this cluster has no queue");
+});
+
+it("before the letters are counted, --all does not pass over a named topic in silence", async () => {
+  const { nodes, fail, run } = await commandLine();
+  await fail(["a"], { deadLetters: "failed-jobs" });
+  const report = { otherParts: [{ name: "queue" }] };
+  nodes.status = async () => ({ nodes: [{ id: "n1", state: "up", report }] });
+  expect((await run("retry", "mail", "--all")).error).toContain("has not counted its dead letters");
+  const { out } = await run("retry", "mail", "--all", "--dead-letters", "failed-jobs");
+  expect(out).toBe("1 retried\n");
 });
 
 it("a retry that times out has an unknown outcome", async () => {

@@ -8,6 +8,7 @@ import {
 } from "@quorate/message-queue/internal";
 import { CleanupStack } from "@quorate/runtime";
 import type { FastifyInstance } from "fastify";
+import { ChangeRejected } from "../cluster-error.ts";
 import { sendProblem } from "../gateway/http/answers.ts";
 import { DEAD_JOBS_PATH } from "../gateway/http/service-protocol.ts";
 import { partsOf } from "../gateway/part-status.ts";
@@ -64,6 +65,10 @@ export function jobRoutes(
     const part = parts.find(({ name }) => name === QUEUE);
     if (!part && parts.length > 0)
       throw invalid("this cluster has no queue, and so no jobs; declare it with `queue: true`");
+    if (part && !part.backlog && !deadLetters) {
+      const problem = "the queue has no leader, or has not counted its dead letters yet";
+      throw new ChangeRejected(`${problem}; try again, or name their topic with --dead-letters`);
+    }
     const counted = part?.backlog?.find((row) => row.topic === topic)?.deadLetterTopics ?? [];
     const searched = deadLetters ? [deadLetters] : [...new Set([`${topic}.dead`, ...counted])];
     const { queue } = await (opened ??= openQueue(nodes.known, cleanup));
@@ -76,6 +81,7 @@ export function jobRoutes(
 
   void gateway.register(async (routes) => {
     routes.setErrorHandler((error: Error & { readonly code?: string }, _request, reply) => {
+      if (error instanceof ChangeRejected) return sendProblem(reply, 503, error.message);
       const status = error.name === "QueueError" && STATUSES[error.code!];
       if (!status) throw error;
       return sendProblem(reply, status, error.message);
