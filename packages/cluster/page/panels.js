@@ -21,8 +21,9 @@ const BUTTONS = { name: "", className: "buttons" };
  * @param {Actions} actions
  * @param {import("./parts.js").Content} own The application's panels.
  * @param {Readonly<Record<string, string>>} labels Display names of settings.
+ * @param {import("./parts.js").Content} deadLetters The panel of dead letters.
  */
-export function clusterPanels(state, events, actions, own, labels) {
+export function clusterPanels(state, events, actions, own, labels, deadLetters) {
   const narrow = { className: "narrow" };
   const { services, others, nodeParts = [] } = state;
   const queue = nodeParts.find(({ name }) => name === "queue");
@@ -36,7 +37,7 @@ export function clusterPanels(state, events, actions, own, labels) {
     }
     ${own} ${queue ? panel("Jobs", jobTable(queue), { className: "wide" }) : nothing}
     ${nodeParts.length > 0 ? panel("Other parts", partTable(state), narrow) : nothing}
-    ${panel("Locks", lockTable(state), narrow)}
+    ${deadLetters} ${panel("Locks", lockTable(state), narrow)}
     ${others.length > 0 ? panel("Other processes", otherTable(state, actions), narrow) : nothing}
     ${panel("Settings", settings(state, actions, labels), narrow)}
   `;

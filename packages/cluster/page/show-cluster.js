@@ -1,5 +1,6 @@
 import { html, nothing, render } from "lit-html";
 import { Changes } from "./changes.js";
+import { DeadLetters } from "./dead-letters.js";
 import { follow } from "./follow.js";
 import { clock } from "./format.js";
 import { clusterPanels, facts, demoButton } from "./panels.js";
@@ -39,6 +40,7 @@ export function showCluster({
   let trouble;
   const traffic = new TrafficCharts();
   const { prefix = "" } = document.documentElement.dataset;
+  const deadLetters = new DeadLetters(show);
 
   const refresh = follow(
     () => `${prefix}/dashboard?event=${events[0]?.id ?? 0}&second=${traffic.lastSecond}`,
@@ -46,6 +48,7 @@ export function showCluster({
       trouble = undefined;
       last = state;
       events = [...state.events.toReversed(), ...events].slice(0, MAX_EVENTS);
+      deadLetters.update(state);
       show();
       traffic.add(state.traffic, events);
     },
@@ -84,7 +87,7 @@ export function showCluster({
     const buttons = html`${last ? demoButton(last, actions) : nothing} ${changes.notice}`;
     const rest = last
       ? html`${traffic.elements(last.services.length > 0)}
-        ${clusterPanels(last, events, actions, panels(last), settings)}`
+        ${clusterPanels(last, events, actions, panels(last), settings, deadLetters.panel)}`
       : nothing;
     render(frame(head, html`${healthPanel(health, buttons)} ${rest}`), document.body);
   }
