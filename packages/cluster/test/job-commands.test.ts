@@ -15,17 +15,13 @@ async function commandLine() {
   const { port } = new URL(await fixture.gateway.listen({ host: "127.0.0.1", port: 0 }));
   onTestFinished(() => void (process.exitCode = undefined));
   const run = async (...args: string[]) => {
-    const result = { out: "", error: "" };
-    using _out = vi
-      .spyOn(process.stdout, "write")
-      .mockImplementation((text) => (result.out += text) !== "");
-    using _error = vi
-      .spyOn(process.stderr, "write")
-      .mockImplementation((text) => (result.error += text) !== "");
+    using out = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+    using error = vi.spyOn(process.stderr, "write").mockReturnValue(true);
     const program = new Command("app");
     addOperatorCommands(program, FORMAT);
     process.exitCode = undefined;
     await runProgram(program, ["node", "app", "jobs", "dead", ...args, "--port", port]);
+    const result = { out: out.mock.calls.join(""), error: error.mock.calls.join("") };
     expect(process.exitCode).toBe(result.error ? 2 : undefined);
     return result;
   };
@@ -111,10 +107,11 @@ it("before the letters are counted, --all does not pass over a named topic in si
 it("a retry that times out has an unknown outcome", async () => {
   const { topic, fail, run } = await commandLine();
   await fail(["a"]);
-  using _retry = vi
+  using retry = vi
     .spyOn(Object.getPrototypeOf(topic.deadLetters()), "retry")
     .mockRejectedValue(new QueueError("unknown", "the queue did not respond in time"));
   expect((await run("retry", "mail", "--all")).error).toContain("the outcome is unknown");
+  expect(retry).toHaveBeenCalledOnce();
 });
 
 it("the job routes need the admin role, and an application's own /jobs routes do not", async () => {

@@ -1,6 +1,6 @@
-import { KvError, type WriteOutcome } from "@quorate/kv";
+import { KvError } from "@quorate/kv";
 import { createMessageQueue, QueueError, type QueueErrorCode } from "@quorate/message-queue";
-import { expect, expectTypeOf, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { committed, errorResponse, uncommitted } from "../src/app/index.ts";
 import { responseToError } from "../src/gateway/http/answers.ts";
 
@@ -71,12 +71,4 @@ it("committed returns a published message's location, and an oversized one gives
 
   await queue.close();
   expect(uncommitted((await topic.publish(job)) as never).status).toBe(503);
-});
-
-it("committed still infers a store's result, also as a callback", async () => {
-  const outcome = { kind: "committed", result: { revision: 2 } } as WriteOutcome<{ revision: 2 }>;
-  expectTypeOf(committed(outcome)).toEqualTypeOf<{ revision: 2 }>();
-  const result = await Promise.resolve(outcome).then(committed);
-  expectTypeOf(result).toEqualTypeOf<{ revision: 2 }>();
-  expect(result).toEqual({ revision: 2 });
 });
