@@ -1,7 +1,13 @@
 /**
- * Parts for sibling packages. They can change in any release.
+ * Parts for sibling packages. They can change in any release. Importing them does not load the queue.
  *
  * @packageDocumentation
  */
-export { markQueue } from "./backup/queue-backup.ts";
-export { type ChainEnd, extendChain, readChainEnd } from "./backup/state-changes.ts";
+export {
+  formatLetter,
+  type LetterFilter,
+  requireKnownNames,
+  type ShownLetter,
+  shownLetter,
+} from "./commands/shown-letter.ts";
+export { censusOf } from "./jobs/census.ts";

@@ -1,9 +1,9 @@
 import type { MetricTable, MetricWriter } from "@quorate/runtime/metrics";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Broker } from "../broker.ts";
-import { resolvedDeadLetters } from "../core/dead-letters.ts";
-import { keysOf, partitionOf, type QueueState } from "../core/state.ts";
 import { hasCode } from "../queue-error.ts";
+import type { Census, Scope } from "./census.ts";
+import { DeadLetterCounter } from "./dead-letter-counter.ts";
 import { countJobs, type JobCounts } from "./job-lookup.ts";
 
 /** Pairs of a topic and a group that are counted. The rest are reported only as a number. */
@@ -21,23 +21,12 @@ const OLDEST: MetricTable<Pick<JobCounts, "oldestWaitingMs">> = {
   oldestWaitingMs: ["gauge", "Time for which the oldest waiting job has been due."],
 };
 const DEAD: MetricTable<{ deadLetters: number }> = {
-  deadLetters: ["gauge", "Dead letters in TOPIC.dead that were neither retried nor discarded."],
+  deadLetters: ["gauge", "Dead letters of a topic's jobs that were neither retried nor discarded."],
 };
 const COUNTING: MetricTable<{ jobsAgeMs: number; uncountedGroups: number }> = {
   jobsAgeMs: ["gauge", "Time since the jobs were counted."],
   uncountedGroups: ["gauge", "Pairs of a topic and a group beyond the limit of the job counts."],
 };
-
-interface Scope {
-  readonly topic: string;
-  readonly group: string;
-}
-
-interface Census {
-  readonly atMs: number;
-  readonly groups: readonly (readonly [Scope, JobCounts])[];
-  readonly uncountedGroups: number;
-}
 
 /**
  * Reports the job counts of the whole queue. Only the leader does, so a sum over all nodes is
@@ -46,31 +35,39 @@ interface Census {
  */
 export class JobMetrics {
   readonly #broker: Broker;
+  readonly #deadLetters: DeadLetterCounter;
   #census: Census | undefined;
   /** Infinity while a count is in progress. */
   #nextCountAtMs = -Infinity;
 
   constructor(broker: Broker) {
     this.#broker = broker;
+    this.#deadLetters = new DeadLetterCounter(broker);
+  }
+
+  /** Returns the last counts, and starts the next count if it is due. */
+  latest(): Census | undefined {
+    const { leads, env } = this.#broker;
+    if (!leads) return (this.#census = undefined);
+    const nowMs = env.clock.now();
+    if (nowMs >= this.#nextCountAtMs) void outsideTraces(() => this.#refresh());
+    return this.#census && nowMs - this.#census.atMs <= MAX_AGE_MS ? this.#census : undefined;
   }
 
   write(writer: MetricWriter): void {
-    const { leads, env, state } = this.#broker;
-    if (!leads) return void (this.#census = undefined);
-    const nowMs = env.clock.now();
-    if (nowMs >= this.#nextCountAtMs) void outsideTraces(() => this.#refresh());
-    if (!this.#census || nowMs - this.#census.atMs > MAX_AGE_MS) return;
-    const { atMs, groups, uncountedGroups } = this.#census;
-    writer.table("quorate_queue", COUNTING, { jobsAgeMs: nowMs - atMs, uncountedGroups });
+    const census = this.latest();
+    if (!census) return;
+    const { atMs, groups, uncountedGroups } = census;
+    const jobsAgeMs = this.#broker.env.clock.now() - atMs;
+    writer.table("quorate_queue", COUNTING, { jobsAgeMs, uncountedGroups });
     for (const [scope, counts] of groups) {
       for (const each of STATES)
         writer.table("quorate_queue", JOBS, { jobs: counts[each] }, { ...scope, state: each });
       writer.table("quorate_queue", OLDEST, counts, { ...scope });
     }
     for (const topic of new Set(groups.map(([scope]) => scope.topic))) {
-      const deadLetters = countDeadLetters(state, `${topic}.dead`);
-      if (deadLetters !== undefined)
-        writer.table("quorate_queue", DEAD, { deadLetters }, { topic });
+      const deadLetters = census.deadLetters.get(topic)?.count ?? 0;
+      writer.table("quorate_queue", DEAD, { deadLetters }, { topic });
     }
   }
 
@@ -101,20 +98,8 @@ export class JobMetrics {
         if (!hasCode(error, "unknown-topic", "unknown-group")) throw error;
       }
     }
-    return { atMs, groups, uncountedGroups: Math.max(0, scopes.length - MAX_COUNTED_GROUPS) };
+    const uncountedGroups = Math.max(0, scopes.length - MAX_COUNTED_GROUPS);
+    const deadLetters = groups.length > 0 ? await this.#deadLetters.count() : new Map();
+    return { atMs, groups, uncountedGroups, deadLetters };
   }
-}
-
-/** Returns undefined if the dead-letter topic does not exist. */
-function countDeadLetters(state: QueueState, name: string): number | undefined {
-  const topic = state.topics.get(name);
-  if (!topic) return undefined;
-  let count = 0;
-  for (const key of keysOf(topic)) {
-    const { start, end } = partitionOf(state, key);
-    count += end - start;
-    for (const [first, next] of resolvedDeadLetters(state, { key }))
-      count -= next - Math.max(first, start);
-  }
-  return count;
 }

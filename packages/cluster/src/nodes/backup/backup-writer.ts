@@ -7,7 +7,7 @@ import {
   type Position,
   type StoredObject,
 } from "@quorate/kv/archive";
-import type { ChainEnd } from "@quorate/message-queue/internal";
+import type { ChainEnd } from "@quorate/message-queue/backup/internal";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options";
 import { isDeepStrictEqual } from "node:util";
@@ -83,7 +83,7 @@ const RELOAD_AFTER_MS = GRACE_MS / 6;
 /** A restore point may be dated this much later than the clock, to keep the times in order. */
 const CLOCK_TOLERANCE_MS = 1_000;
 
-const loadQueue = () => import("@quorate/message-queue/internal");
+const loadQueue = () => import("@quorate/message-queue/backup/internal");
 
 /** Adds restore points to a place, one at a time. */
 export class BackupWriter implements AsyncDisposable {

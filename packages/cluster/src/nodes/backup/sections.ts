@@ -52,7 +52,7 @@ export async function sectionsOf(
   if (queue) {
     const { connectMessageQueue, queueBackup } = await import("@quorate/message-queue");
     const client = connectMessageQueue({ nodes, timeoutMs: TIMEOUT_MS }, { transport });
-    const { markQueue } = await import("@quorate/message-queue/internal");
+    const { markQueue } = await import("@quorate/message-queue/backup/internal");
     sections.push({
       name: QUEUE,
       section: queueBackup(client),

@@ -1,0 +1,7 @@
+/**
+ * Parts of a backup for sibling packages. They can change in any release.
+ *
+ * @packageDocumentation
+ */
+export { markQueue } from "./queue-backup.ts";
+export { type ChainEnd, extendChain, readChainEnd } from "./state-changes.ts";
