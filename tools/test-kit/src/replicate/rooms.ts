@@ -5,6 +5,7 @@ import {
   subscribe,
   type TopicUpdate,
 } from "@quorate/replication/replicate";
+import { withoutFrames } from "../without-frames.ts";
 
 interface Post {
   readonly room: string;
@@ -35,7 +36,7 @@ export function roomsWith(noise: () => string) {
         }
         const padding = extra === "bulk" ? BULK : "";
         this.emit(UNFOLLOWED, { room: UNFOLLOWED, position: 0, text: "", padding });
-        if (extra === "error") throw new RangeError("refused");
+        if (extra === "error") throw withoutFrames(new RangeError("refused"));
       },
       postLater(_state, rooms: string[], id: number) {
         this.schedule(`post ${id}`, this.now + 200, "post", rooms, id, "none");
