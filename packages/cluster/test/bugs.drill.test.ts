@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { ShownStatus } from "../src/gateway/commands/index.ts";
 import { generateToken } from "../src/nodes/machines/access.ts";
 import { freePorts } from "../src/supervisor/free-ports.ts";
@@ -22,6 +22,7 @@ async function openShop(env: Readonly<Record<string, string>> = {}) {
   await deploy("v1");
   const running = new Map<ChildProcess, Promise<unknown>>();
   let log = "";
+  const nodeFlags = ["--import", "@oxc-node/core/register"];
   const stop = async () => {
     for (const [child, closed] of [...running].toReversed()) {
       child.kill("SIGTERM");
@@ -35,11 +36,9 @@ async function openShop(env: Readonly<Record<string, string>> = {}) {
     await rm(directory, { recursive: true });
   });
   const run = async (args: readonly string[], more: object = {}) => {
-    const child = spawn(
-      process.execPath,
-      ["--import", "@oxc-node/core/register", PROGRAM, ...args],
-      { env: { ...process.env, ...env, ...more, RELEASE: join(directory, "release") } },
-    );
+    const child = spawn(process.execPath, [...nodeFlags, PROGRAM, ...args], {
+      env: { ...process.env, ...env, ...more, RELEASE: join(directory, "release"), GATEWAY: url },
+    });
     const closed = once(child, "close");
     running.set(child, closed);
     let output = "";
@@ -51,9 +50,10 @@ async function openShop(env: Readonly<Record<string, string>> = {}) {
   };
   const url = `http://127.0.0.1:${ports[0]}`;
   const ask = (...args: string[]) => run([...args, "--port", String(ports[0])]);
-  const up = async () => {
-    void ask("up", "--nodes", "1", "--data", join(directory, "data"));
+  const up = async (...flags: string[]) => {
+    const exited = ask("up", "--nodes", "1", "--data", join(directory, "data"), ...flags);
     await expect.poll(() => log, SOON).toContain("shop is up at");
+    return { exited };
   };
   const status = async (headers = {}) =>
     (await (await fetch(`${url}/_cluster/status`, { headers })).json()) as Required<ShownStatus>;
@@ -74,7 +74,20 @@ async function openShop(env: Readonly<Record<string, string>> = {}) {
       return [...seen];
     };
   };
-  return { directory, ports, url, deploy, run, ask, up, stop, status, load, log: () => log };
+  return {
+    directory,
+    ports,
+    url,
+    nodeFlags,
+    deploy,
+    run,
+    ask,
+    up,
+    stop,
+    status,
+    load,
+    log: () => log,
+  };
 }
 
 it("up serves while background processes hang and throw, and names them", DRILL, async () => {
@@ -168,6 +181,82 @@ it(
     expect((await fetch(shop.url, { headers })).status).toBe(200);
   },
 );
+
+describe("stopTimeoutMs", () => {
+  const FINISHED = /finished: 200 committed/g;
+  const cut = (ms: number) => `did not stop within ${ms} ms; raise its stopTimeoutMs`;
+
+  it("lets work finish under up, and each limit that cuts work says so", DRILL, async () => {
+    const shop = await openShop({ HAS_SLOW_STOPS: "1" });
+    const { exited } = await shop.up();
+    const [slow, stuck, plain] = await Promise.all([
+      shop.ask("restart", "slow", "--wait", "10"), // Less than the stop takes.
+      shop.ask("restart", "stuck"),
+      shop.ask("restart", "plain"),
+    ]);
+    expect(slow).toEqual({ code: 0, output: "restarted slow-1\n" });
+    expect(stuck).toEqual({ code: 2, output: expect.stringContaining(cut(1_000)) });
+    expect(stuck.output).toContain("restarted stuck-1, stuck-2, but");
+    expect(plain.output).toContain(`plain-1 ${cut(9_500)}`);
+    expect(shop.log()).toContain(`[plain-1] exiting: plain-1 ${cut(9_500)}`);
+    const { backgroundProcesses } = await shop.status();
+    expect(backgroundProcesses).toEqual([
+      { id: "mailer-1", state: "up", restarts: 0 },
+      { id: "slow-1", state: "up", restarts: 1, requestedRestarts: 1 },
+      ...["stuck-1", "stuck-2", "plain-1"].map((id) => ({ id, state: "up", restarts: 1 })),
+    ]);
+    await shop.stop();
+    const { code, output } = await exited;
+    expect([code, output.match(FINISHED)?.length]).toEqual([0, 2]);
+    expect(output).toContain(`killing stuck-1: it ${cut(1_000)}`);
+    expect(output).toContain(`killing plain-1: it ${cut(5_000)}`);
+  });
+
+  it("lets work finish before a reload", DRILL, async () => {
+    const shop = await openShop({ HAS_SLOW_STOPS: "1" });
+    const file = join(shop.directory, "env");
+    await writeFile(file, "A=1");
+    // The loader of the other tests cannot load the module that reports imports.
+    shop.nodeFlags.splice(0, Infinity, `--env-file=${file}`);
+    await shop.up("--watch");
+    await writeFile(file, "A=22");
+    await expect.poll(shop.log, SOON).toContain("reloaded");
+    expect(shop.log()).toMatch(FINISHED);
+  });
+
+  it("applies to restart and SIGTERM on machines", DRILL, async () => {
+    const shop = await openShop({ HAS_SLOW_STOPS: "1" });
+    const at = (index: number) => `"127.0.0.1:${shop.ports[index]}"`;
+    const config = ["--config", join(shop.directory, "cluster.toml")];
+    const file = `
+    cluster = "shop"
+    gateways = { g1 = ${at(0)} }
+    nodes = { n1 = ${at(1)} }
+    api = { a1 = ${at(2)} }
+    solo = { s1 = ${at(3)} }
+    slow = { w1 = "127.0.0.1" }
+    stuck = { w2 = "127.0.0.1" }`;
+    await writeFile(config[1]!, file);
+    const keepRunning = async (command: string): ReturnType<typeof shop.run> => {
+      const result = await shop.run([command, ...config]);
+      return result.code === 75 ? keepRunning(command) : result;
+    };
+    const exits = ["node", "gateway", "api", "slow", "stuck"].map(keepRunning);
+    const states = async () => (await shop.status()).backgroundProcesses.map(({ state }) => state);
+    await expect.poll(states, SOON).toEqual(["up", "up"]);
+    const restart = (name: string) => shop.run(["restart", name, ...config]);
+    expect(await Promise.all(["slow", "stuck"].map(restart))).toEqual([
+      { code: 0, output: "restarted w1\n" },
+      { code: 2, output: expect.stringContaining(`restarted w2, but w2 ${cut(1_000)}`) },
+    ]);
+    expect(shop.log()).toMatch(FINISHED);
+    await shop.stop();
+    expect((await Promise.all(exits)).slice(-2)).toEqual([
+      { code: 0, output: expect.stringMatching(FINISHED) },
+      { code: 1, output: expect.stringContaining(cut(1_000)) },
+    ]);
+  });
+});
 
 it("one bad request leaves an instance serving, and a kill fails no read", DRILL, async () => {
   const shop = await openShop();

@@ -29,7 +29,9 @@ import type {
 } from "./declaration.ts";
 
 export const MAX_REQUEST_TIMEOUT_MS = 3_600_000;
-type Instances = Required<Omit<InstanceOptions, "maxBlockedMs">> & { readonly name: string };
+type Instances = Required<Omit<InstanceOptions, "maxBlockedMs" | "stopTimeoutMs">> & {
+  readonly name: string;
+};
 
 /** A declared service or background process, with its defaults applied. */
 export type ProcessKind = Instances &
@@ -121,6 +123,7 @@ const INSTANCES: OptionRules<InstanceOptions> = {
   table: NAME,
   description: is.string,
   maxBlockedMs: BLOCKED_MS,
+  stopTimeoutMs: is.integer({ min: 1, max: 2 ** 31 - 1 }),
 };
 const SERVICE: Rule = is.options<ServiceDeclaration>({
   ...INSTANCES,

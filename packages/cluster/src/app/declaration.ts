@@ -143,6 +143,15 @@ export interface InstanceOptions {
    * @default 30_000, or for a service twice `requestTimeoutMs` if that is more
    */
   readonly maxBlockedMs?: number;
+  /**
+   * The time that an instance has to stop, in ms, after which it is ended with a message. It applies
+   * to SIGTERM, Ctrl-C, `restart` and `--watch`. Under `up`, a background process that sets it stops
+   * before the gateway and the services, unless it `listens`.
+   *
+   * @default 5_000 when `up` stops or reloads, but 1_000 to reload a service; `requestTimeoutMs`
+   *   plus 8_000 for `restart`; no limit for a signal to the instance itself
+   */
+  readonly stopTimeoutMs?: number;
 }
 
 /** A stateless HTTP service. It needs `fetch`, `routes`, or `start` together with a custom gateway. */

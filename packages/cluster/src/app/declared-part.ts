@@ -8,6 +8,7 @@ import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/part
 import { setUseLogger } from "../supervisor/application-logger.ts";
 import { spareOutsideRequests } from "../supervisor/spared-work.ts";
 import {
+  declareStopTimeout,
   handleUncaught,
   hooksOf,
   type SupervisedProgram,
@@ -16,7 +17,7 @@ import { MAX_BLOCKED_MS, startWatchdog, type WatchdogOptions } from "../supervis
 import { type ClusterPlan, hasRun, invalid, withoutParts } from "./cluster-plan.ts";
 import type { ProcessContext, Route, RouteRequest } from "./declaration.ts";
 import { openQueue } from "./open-queue.ts";
-import { restartOnRequest, stopForRestart } from "./restart-requests.ts";
+import { restartOnRequest } from "./restart-requests.ts";
 import { startRun } from "./start-run.ts";
 
 /** Default timeout of a store operation. The gateway waits longer, so the service responds first. */
@@ -37,6 +38,8 @@ export function declaredPart(
 ): Part<object> {
   setUseLogger(plan.declaration.useLogger);
   const { service, process } = plan.kind(name);
+  const { stopTimeoutMs } = service ?? process;
+  declareStopTimeout(stopTimeoutMs);
   const part = pauseDuringRestore<object>(async (cluster) => {
     const cleanup = new CleanupStack();
     const stopping = new AbortController();
@@ -71,7 +74,7 @@ export function declaredPart(
       throw error;
     }
   });
-  return restartOnRequest(part, () => stopForRestart(plan.requestTimeoutMs));
+  return restartOnRequest(part, { stopTimeoutMs, requestTimeoutMs: plan.requestTimeoutMs });
 }
 
 /** An immediate exit would reset the request that caused it, and the gateway would repeat that. */

@@ -259,6 +259,8 @@ async function startProcesses(
   const others = background.flatMap(([, each]) => each);
   const services = all.filter((each) => !others.includes(each));
   const watched = { nodes: nodes.processes.processes, services, others };
+  // A process that has been stopped is not reported as down while others drain.
+  const monitored = [...others];
   const reloader =
     watch && new (await import("./reloader.ts")).Reloader(plan, dataDirectory, watched);
   const gateway = await createAppGateway(plan, {
@@ -267,7 +269,7 @@ async function startProcesses(
     instances,
     tls: undefined,
     processes: Object.fromEntries(background),
-    administration: { others, isDemo, rateLimit },
+    administration: { others: monitored, isDemo, rateLimit },
     local: { dataDirectory, nodes },
     watched: watch ? services : undefined,
     inspected: inspected?.name,
@@ -276,6 +278,15 @@ async function startProcesses(
   // These run in reverse order: the gateway drains, then the instances stop, then the nodes.
   cleanup.add(() => Promise.all(all.map((each) => each.stop())));
   cleanup.add(() => gateway.stop());
+  // Before those, long work finishes, which may call a service. A service may call one that listens.
+  const draining = background.flatMap(([name, each]) => {
+    const { stopTimeoutMs, listens } = plan.kind(name).process!;
+    return stopTimeoutMs === undefined || listens ? [] : each;
+  });
+  cleanup.add(() => {
+    for (const each of draining) monitored.splice(monitored.indexOf(each), 1);
+    return Promise.all(draining.map((each) => each.stop()));
+  });
   // No request is accepted, and no other process starts, before a restore has finished or the
   // nodes have created the new stores. With a queue, `start` may create topics, which must not time out.
   const { queue } = plan.declaration;

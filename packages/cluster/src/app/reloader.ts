@@ -14,7 +14,7 @@ import { changedOptions, type Outline, outlineOf } from "./outline.ts";
 import { SavedFiles } from "./saved-files.ts";
 
 const POLL_INTERVAL_MS = 150;
-/** An open stream or a breakpoint must not delay a reload. A background process gets the usual time. */
+/** An open stream or a breakpoint must not delay a reload, unless the service has `stopTimeoutMs`. */
 const SERVICE_STOP_MS = 1_000;
 /** Further lines are printed each time that they occur. */
 const MAX_REMEMBERED_LINES = 1_000;

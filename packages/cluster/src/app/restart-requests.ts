@@ -6,20 +6,39 @@
 import { KvError, modRevision, remove } from "@quorate/kv";
 import { pause, systemClock } from "@quorate/runtime";
 import type { JoinedCluster, Part } from "../nodes/parts.ts";
-import { hooksOf, isSupervised, send } from "../supervisor/supervised-program.ts";
+import { describeCut, hooksOf, isSupervised, send } from "../supervisor/supervised-program.ts";
 
 export const RESTART_REQUESTS = "quorate/restart/";
+/** An instance that stops on request writes its declared `stopTimeoutMs` here, with the request's lease. */
+export const STOP_TIMEOUTS = "quorate/stop-timeout/";
+/** Likewise, it writes a message here if it exceeds its limit. */
+export const CUT_STOPS = "quorate/stop-cut/";
+const REPORT_TIMEOUT_MS = 1_000;
 const POLL_INTERVAL_MS = 1_000;
 /** A successor that exits sooner has not come back. Other gateways find it in this time too. */
 const SETTLE_MS = 2_000;
-/** A stop may take this much longer than a request. The process then exits anyway. */
+/** By default, a stop may take this much longer than a request. The process then exits anyway. */
 const STOP_GRACE_MS = 8_000;
 /** `EX_TEMPFAIL`. systemd's `Restart=on-failure` does not restart a process that exits with 0. */
 const EXIT_RESTART = 75;
+const EXIT_FAILED = 1;
 
-/** Makes a part stop its process when a gateway asks for a restart. */
-export function restartOnRequest<S>(part: Part<S>, restart: () => void): Part<S> {
+/** Makes a part stop its process when a gateway asks for a restart, and limits its stop. */
+export function restartOnRequest<S>(
+  part: Part<S>,
+  limits: { readonly stopTimeoutMs: number | undefined; readonly requestTimeoutMs: number },
+): Part<S> {
+  const { stopTimeoutMs, requestTimeoutMs } = limits;
   return async (cluster) => {
+    let timeoutMs = stopTimeoutMs;
+    let requestLease: number | undefined;
+    const restart = (lease: number): void => {
+      if (stopTimeoutMs !== undefined) {
+        void cluster.coordination.put(STOP_TIMEOUTS + cluster.id, String(stopTimeoutMs), { lease });
+      }
+      requestLease = lease;
+      stopForRestart((timeoutMs ??= requestTimeoutMs + STOP_GRACE_MS));
+    };
     const stopping = new AbortController();
     let upSinceMs = Infinity;
     const isSettled = (): boolean => systemClock.now() - upSinceMs >= SETTLE_MS;
@@ -33,6 +52,7 @@ export function restartOnRequest<S>(part: Part<S>, restart: () => void): Part<S>
       ...hooksOf(program),
       drain: async () => {
         stopping.abort();
+        if (timeoutMs !== undefined) limitStop(cluster, timeoutMs, requestLease);
         await program.drain?.();
       },
       stop: () => {
@@ -46,16 +66,17 @@ export function restartOnRequest<S>(part: Part<S>, restart: () => void): Part<S>
 async function followRequests(
   { id, coordination }: JoinedCluster,
   isSettled: () => boolean,
-  restart: () => void,
+  restart: (lease: number) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const key = RESTART_REQUESTS + id;
   let atStart: number | undefined;
   while (!signal.aborted) {
     try {
-      const revision = (await coordination.get(key, { signal }))?.modRevision ?? 0;
+      const { modRevision: revision = 0, lease = 0 } =
+        (await coordination.get(key, { signal })) ?? {};
       atStart ??= revision;
-      if (revision !== 0 && revision !== atStart) return restart();
+      if (revision !== 0 && revision !== atStart) return restart(lease);
       if (revision !== 0 && isSettled()) {
         const compares = [modRevision(key, "=", revision)];
         await coordination.transaction({ compares, success: [remove(key)], failure: [] });
@@ -68,11 +89,22 @@ async function followRequests(
 }
 
 /** Stops this process as SIGTERM does, but so that whatever runs it starts it again. */
-export function stopForRestart(requestTimeoutMs: number): void {
-  const timeoutMs = requestTimeoutMs + STOP_GRACE_MS;
-  setTimeout(() => process.exit(EXIT_RESTART), timeoutMs).unref();
+function stopForRestart(timeoutMs: number): void {
   if (isSupervised()) void send({ restartsWithinMs: timeoutMs });
   else process.once("exit", (code) => void (process.exitCode = code || EXIT_RESTART));
   // On Windows, a real signal would end the process without calling its listeners.
   process.emit("SIGTERM", "SIGTERM");
+}
+
+/** Exits if the stop that starts now exceeds its limit. `lease` is that of a request to restart. */
+function limitStop(cluster: JoinedCluster, timeoutMs: number, lease: number | undefined): void {
+  const exit = async (): Promise<never> => {
+    const cut = describeCut(cluster.id, timeoutMs);
+    cluster.warn(`exiting: ${cut}`);
+    if (lease === undefined) process.exit(EXIT_FAILED);
+    const reported = cluster.coordination.put(CUT_STOPS + cluster.id, cut, { lease });
+    await pause(systemClock, REPORT_TIMEOUT_MS, [], reported);
+    process.exit(EXIT_RESTART);
+  };
+  setTimeout(() => void exit(), timeoutMs).unref();
 }

@@ -1,10 +1,10 @@
 /** A gateway's side of a restart. `restart-requests.ts` describes the protocol. */
-import { type KvClient, type KvLease, put, version } from "@quorate/kv";
+import { type KvClient, type KvLease, put, utf8, version } from "@quorate/kv";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { RESTART_REQUESTS } from "./restart-requests.ts";
+import { CUT_STOPS, RESTART_REQUESTS, STOP_TIMEOUTS } from "./restart-requests.ts";
 
 /** An instance as the gateway sees it now. `restarts` is always 0 on several machines. */
 export interface InstanceState {
@@ -27,7 +27,7 @@ export interface RestartTarget {
 }
 
 export interface RestartOptions {
-  /** The time that each instance has to stop and come back. */
+  /** The time that each instance has to stop and come back, plus its declared `stopTimeoutMs`. */
   readonly waitMs: number;
   /** Whether the only healthy instance of a service may be restarted without a spare. */
   readonly allowDowntime: boolean;
@@ -75,6 +75,8 @@ class RollingRestart {
   readonly #target: RestartTarget;
   readonly #options: RestartOptions;
   readonly #clock: Clock;
+  /** The messages of the instances that exceeded their limit. The others are still restarted. */
+  readonly #cuts: string[] = [];
 
   constructor(
     coordination: KvClient,
@@ -103,7 +105,8 @@ class RollingRestart {
         throw new ChangeRejected(message);
       }
     }
-    return order;
+    if (this.#cuts.length === 0) return order;
+    throw new ChangeRejected(`restarted ${order.join(", ")}, but ${this.#cuts.join(". ")}`);
   }
 
   #isIndispensable(id: string): boolean {
@@ -169,21 +172,31 @@ class RollingRestart {
     problem: string,
     isDone: () => Promise<boolean> | boolean,
   ): Promise<void> {
-    const { waitMs, signal } = this.#options;
-    const deadlineMs = this.#clock.now() + waitMs;
+    const { signal } = this.#options;
+    const startMs = this.#clock.now();
+    let stopTimeoutMs: string | undefined;
     for (;;) {
       const hasSucceeded = await isDone();
       // The loss of the lease deletes a request too.
       const { lost } = this.#lease;
       if (lost.aborted) throw new ClusterError("not-ready", "the gateway lost the nodes");
-      if (hasSucceeded) return;
+      if (hasSucceeded) break;
       if (signal.aborted) throw new ClusterError("not-ready", "the gateway is stopping");
-      if (this.#clock.now() >= deadlineMs) {
+      stopTimeoutMs ??= await this.#read(STOP_TIMEOUTS + id);
+      const waitMs = this.#options.waitMs + Number(stopTimeoutMs ?? 0);
+      if (this.#clock.now() >= startMs + waitMs) {
         const { reason = "check its log, and that something restarts it" } =
           this.#target.stateOf(id);
         throw new ClusterError("not-ready", `${id} ${problem} in ${waitMs / 1_000} s: ${reason}`);
       }
       await pause(this.#clock, POLL_INTERVAL_MS, [signal]);
     }
+    const cut = await this.#read(CUT_STOPS + id);
+    if (cut) this.#cuts.push(cut);
+  }
+
+  async #read(key: string): Promise<string | undefined> {
+    const entry = await this.#coordination.get(key).catch(() => undefined);
+    return entry && utf8(entry.value);
   }
 }

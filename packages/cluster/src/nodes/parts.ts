@@ -145,8 +145,9 @@ export async function startPart<S>(
   return {
     ...hooksOf(program),
     stop: async () => {
-      await registration?.deregister();
+      // The registration only shows that the process is up, which it is while it finishes its work.
       await program.stop();
+      await registration?.deregister();
       await joined.stop();
       await nodes.transport.stop();
     },

@@ -5,6 +5,7 @@ import { type Child, forkChild, inheritedNodeFlags } from "./child-process.ts";
 import { stderrPrinter } from "./process-output.ts";
 import { RestartBackoff, type StartLimiter } from "./restarts.ts";
 import {
+  describeCut,
   type ProgramMessage,
   STOP_TIMEOUT_MS,
   type SupervisorMessage,
@@ -96,6 +97,8 @@ export class SupervisedProcess implements AsyncDisposable {
   #exited: Promise<void> | undefined;
   #restartTimer: Timer | undefined;
   #isStopping = false;
+  /** As reported by the program: null if it does not set the option, undefined if it has none. */
+  #stopTimeoutMs: number | null | undefined;
   #isReloading = false;
   #observer: Observer | undefined;
 
@@ -204,12 +207,12 @@ export class SupervisedProcess implements AsyncDisposable {
   }
 
   /** Replaces the process without a delay, which does not count as a restart. @internal */
-  reload(stopTimeoutMs: number): void {
+  reload(defaultTimeoutMs: number): void {
     if (this.#isReloading || this.#isHeldDown) return;
     this.#isReloading = true;
     // A process that is still loading cannot handle a request to stop.
     if (!this.#isUp) this.kill();
-    void this.#end(stopTimeoutMs).then(() => {
+    void this.#end(defaultTimeoutMs).then(() => {
       this.#isReloading = false;
       this.#backoff = new RestartBackoff();
       return this.#isHeldDown || this.#launch();
@@ -306,18 +309,24 @@ export class SupervisedProcess implements AsyncDisposable {
     return this.request(request, options);
   }
 
-  /** Stops the process permanently. It is killed if it takes more than 5 s to exit. */
+  /** Stops the process permanently. It is killed after 5 s, or after its declared `stopTimeoutMs`. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await this.#end(STOP_TIMEOUT_MS);
   }
 
-  async #end(timeoutMs: number): Promise<void> {
+  async #end(defaultTimeoutMs: number): Promise<void> {
     this.#restartTimer?.cancel();
     const child = this.#child?.process;
     if (!child) return;
     if (this.#isPaused) this.resume();
-    const timeout = this.#clock.setTimer(timeoutMs, () => child.kill("SIGKILL"));
+    const timeoutMs = this.#stopTimeoutMs ?? defaultTimeoutMs;
+    const timeout = this.#clock.setTimer(timeoutMs, () => {
+      const cut = describeCut("it", timeoutMs, this.#stopTimeoutMs !== undefined);
+      // The process may have ended itself at the same limit.
+      if (child.exitCode !== 0) stderrPrinter().print("supervisor", `killing ${this.id}: ${cut}`);
+      child.kill("SIGKILL");
+    });
     // Closing the IPC channel is the request to stop.
     if (child.connected) child.disconnect();
     await this.#exited;
@@ -384,6 +393,7 @@ export class SupervisedProcess implements AsyncDisposable {
       this.#listeners.emit({ kind: "reported", report: message.report });
     }
     if ("halt" in message) this.#halted = message.halt;
+    if ("stopTimeoutMs" in message) this.#stopTimeoutMs = message.stopTimeoutMs;
     if ("restartsWithinMs" in message) {
       this.#requested = { step: "stop", untilMs: atMs + message.restartsWithinMs };
     }

@@ -7,7 +7,7 @@ import { runBeforeExit } from "./before-exit.ts";
 export const SUPERVISED_VARIABLE = "QUORATE_SUPERVISED";
 /** Starts a stderr line that the supervisor reports as the exit reason instead of printing it. */
 export const EXIT_REASON_PREFIX = "quorate-exit-reason: ";
-/** A process that has not exited this long after its supervisor disconnected is ended by force. */
+/** The time that a process has to exit after its supervisor disconnects, unless it declares one. */
 export const STOP_TIMEOUT_MS = 5_000;
 const EXIT_FAILED = 1;
 
@@ -18,6 +18,8 @@ export type ProgramMessage =
   | { readonly halt: unknown }
   /** The program stops, within this time, because an operator requested a restart. */
   | { readonly restartsWithinMs: number }
+  /** The program has the option `stopTimeoutMs`, which is null if it is not set. */
+  | { readonly stopTimeoutMs: number | null }
   | { readonly answer: unknown; readonly to: number }
   | { readonly failure: string; readonly to: number };
 
@@ -96,7 +98,7 @@ export async function runSupervised(
   if (isSupervised()) {
     for (const out of [process.stdout, process.stderr]) prepareOutput(out);
     // A supervisor that has died cannot kill a program whose `stop` hangs.
-    process.once("disconnect", () => setTimeout(() => process.exit(EXIT_FAILED), STOP_TIMEOUT_MS));
+    process.once("disconnect", () => setTimeout(() => process.exit(EXIT_FAILED), stopTimeoutMs));
   }
   // A program that is still starting exits immediately: it may be waiting for peers indefinitely.
   void stopped.then(() => isUp || process.exit(0));
@@ -115,6 +117,20 @@ export async function runSupervised(
   await program.stop();
   await runBeforeExit();
   process.exit(0);
+}
+
+let stopTimeoutMs = STOP_TIMEOUT_MS;
+
+/** Applies this program's option `stopTimeoutMs`. Its supervisor may run an older declaration. */
+export function declareStopTimeout(declaredMs: number | undefined): void {
+  stopTimeoutMs = declaredMs ?? STOP_TIMEOUT_MS;
+  if (isSupervised()) void send({ stopTimeoutMs: declaredMs ?? null });
+}
+
+/** Describes a stop that exceeded its limit. */
+export function describeCut(subject: string, timeoutMs: number, hasOption = true): string {
+  const advice = hasOption ? "; raise its stopTimeoutMs if its work needs more time" : "";
+  return `${subject} did not stop within ${timeoutMs} ms${advice}`;
 }
 
 let isUncaughtHandled = false;
