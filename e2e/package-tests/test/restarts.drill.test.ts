@@ -1,6 +1,7 @@
 import { noPostgres } from "@quorate/servers";
 import { afterAll, describe, expect, it } from "vitest";
 import { Deployment } from "./restarts/deployment.ts";
+import { deployRecipe } from "./restarts/recipe.ts";
 import { ORDERS, RESTARTS, runRow } from "./restarts/restart.ts";
 import { ROWS } from "./restarts/rows.ts";
 
@@ -36,3 +37,13 @@ describe.for(ROWS.map((row) => [row.name, row] as const))("%s", ([name, row]) =>
     },
   );
 });
+
+it(
+  `the recipe: ${RESTARTS} restarts and stops cost nothing`,
+  { timeout: 2 * ROW_TIMEOUT_MS },
+  async () => {
+    const { done, faults } = await deployRecipe(RESTARTS);
+    table["the recipe"] = { done };
+    expect(faults).toEqual({ failed: [], exits: [], repeated: [], warnings: [] });
+  },
+);

@@ -31,9 +31,10 @@ export const hotels = await defineCluster({
 
   // Each background process runs until its signal aborts, and is restarted if it fails.
   processes: {
-    mailer: { instances: 2, run: sendMail },
+    mailer: { instances: 2, run: sendMail, stopTimeoutMs: 40_000 }, // A mail may take 30 s.
     analytics: {
       listens: true, // Services connect to its transport.
+      stopTimeoutMs: 40_000, // A stop waits for the report in progress.
       async run(context) {
         requireSameShards(context);
         await serveReport(context);
