@@ -21,8 +21,10 @@ import type {
   GatewayContext,
   GatewayExtensions,
 } from "./gateway-context.ts";
+import { connectCoordination } from "../nodes/coordination.ts";
 import { holdRequests } from "./hold-requests.ts";
 import { jobRoutes } from "./job-routes.ts";
+import { RequestedRestarts } from "./requested-restarts.ts";
 import { restartRoute } from "./restart-route.ts";
 import type { InstanceState, RestartTarget } from "./rolling-restart.ts";
 import { storeRoutes } from "./store-routes.ts";
@@ -127,7 +129,11 @@ function standardGateway(
       service ? [[name, forward(server, name, service, createBalancer)]] : [],
     ),
   );
+  const restarts = new RequestedRestarts(
+    connectCoordination(nodes.known.ids, nodes.known.transport),
+  );
   const administration = new Administration(server, {
+    isRestarting: restarts.has,
     ...extensions,
     ...context.administration,
     ...(balancers.size > 0 && { services: combined(balancers) }),
@@ -154,6 +160,7 @@ function standardGateway(
   return {
     server,
     start: async () => {
+      void restarts.start();
       await Promise.all([...balancers.values()].map((balancer) => balancer.start()));
       await administration.start();
       hasStarted = true;
@@ -162,6 +169,7 @@ function standardGateway(
       await stopRestarts();
       await administration.stop();
       await server.close();
+      await restarts.stop();
       await Promise.all([...balancers.values()].map((balancer) => balancer.stop()));
     },
   };

@@ -172,7 +172,7 @@ export interface ServiceStatus {
   readonly restarts: number;
   /** How many of `restarts` an operator requested. Absent if none, or on another machine. */
   readonly requestedRestarts?: number;
-  /** True during a requested restart, until it has succeeded or failed. Absent on another machine. */
+  /** True during a requested restart, until it has succeeded or failed. */
   readonly isRestarting?: boolean;
   /** The reason why the process is down, if known. */
   readonly reason?: string;

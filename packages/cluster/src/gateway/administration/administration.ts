@@ -106,6 +106,8 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
   readonly log?: Log;
   /** Puts all routes under `/_cluster`, to leave the others to a service. @internal */
   readonly isPrefixed?: boolean;
+  /** Whether an instance has been asked to restart, wherever it runs. @internal */
+  readonly isRestarting?: (id: string) => boolean;
 }
 
 const RULES: OptionRules<AdministrationOptions<never>> = {
@@ -124,6 +126,7 @@ const RULES: OptionRules<AdministrationOptions<never>> = {
   alerts: is.object(),
   log: is.object("a Log"),
   isPrefixed: is.boolean,
+  isRestarting: is.function,
 };
 
 /**
@@ -155,7 +158,13 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     validate.options<AdministrationOptions<S>>("Administration", options, RULES);
     const { nodes, services, tokens = [], routeRoles, rateLimit, log, isDemo = false } = options;
     this.#options = options;
-    this.#status = options.status ?? (() => this.#defaultStatus() as Promise<S>);
+    const { status = () => this.#defaultStatus() as Promise<S>, isRestarting } = options;
+    this.#status = async () => {
+      const current = await status();
+      // An application's own status may have no services.
+      if (!isRestarting || !current.services) return current;
+      return { ...current, services: current.services.map((each) => this.#withRestart(each)) };
+    };
     this.events = new EventLog(clock);
     this.traffic = new Traffic(clock, services && (() => services.latencySums()));
     this.config = new WatchedConfig(nodes.config, clock);
@@ -196,6 +205,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       traffic: this.traffic,
       drills: this.#drills,
       processes: () => this.#processes(),
+      backgroundProcesses: () => this.#backgroundProcesses(),
     });
     const durations = this.#recordResponses(gateway);
     const routes = async (scope: FastifyInstance): Promise<void> => {
@@ -260,9 +270,13 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     const { others = [] } = this.#options;
     return others.map((process) => {
       const { id, isUp, restarts, lastWords: reason = "its process is starting" } = process;
-      const known = { restarts, ...requestedRestartsOf(process) };
-      return isUp ? { id, state: "up", ...known } : { id, state: "down", ...known, reason };
+      const known = this.#withRestart({ id, restarts, ...requestedRestartsOf(process) });
+      return isUp ? { ...known, state: "up" } : { ...known, state: "down", reason };
     });
+  }
+
+  #withRestart<T extends { readonly id: string }>(status: T): T {
+    return this.#options.isRestarting?.(status.id) ? { ...status, isRestarting: true } : status;
   }
 
   #supervised(): readonly SupervisedProcess[] {

@@ -1,4 +1,5 @@
 import { type Clock, pause } from "@quorate/runtime";
+import type { BackgroundStatus } from "../core/availability.ts";
 import type { Outage } from "../core/outages.ts";
 import type { Drills } from "../drills.ts";
 import type { ClusterEvent } from "../event-log.ts";
@@ -72,6 +73,7 @@ export interface StateSources {
   /** Absent unless drills are enabled. */
   readonly drills?: Pick<Drills, "stateOf"> | undefined;
   readonly processes: () => readonly ServiceProcess[];
+  readonly backgroundProcesses?: () => readonly BackgroundStatus[];
   readonly clock: Clock;
 }
 
@@ -119,9 +121,7 @@ export class PageStates {
     const { outages, story } = this.#recent();
     const known = new Set([...nodes, ...services].map(({ id }) => id));
     const others = processes().filter(({ id }) => !known.has(id));
-    const backgroundProcesses = others.map(({ id, isUp = true, isRestarting = false }) => {
-      return { id, state: isUp ? "up" : "down", isRestarting };
-    });
+    const backgroundProcesses = this.#sources.backgroundProcesses?.() ?? [];
     return {
       ...own,
       time: new Date(clock.wallTime()).toISOString(),
@@ -134,7 +134,8 @@ export class PageStates {
       shards: shards.map(({ name, term }) => ({ name, term })),
       nodeParts: partsOf(nodes),
       services: services.map((service) => ({ ...service, ...drillOf(service.id) })),
-      others: others.map(({ id, isUp = true, isRestarting, lastWords = "starting" }) => {
+      others: others.map(({ id, isUp = true, lastWords = "starting" }) => {
+        const { isRestarting } = backgroundProcesses.find((each) => each.id === id) ?? {};
         const problem = isRestarting ? "restarting" : lastWords;
         return { id, state: isUp ? "up" : problem, ...drillOf(id) };
       }),

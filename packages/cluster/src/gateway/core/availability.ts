@@ -13,7 +13,7 @@ export interface BackgroundStatus {
   readonly restarts: number;
   /** How many of `restarts` an operator requested. Absent if none, or on another machine. */
   readonly requestedRestarts?: number;
-  /** True during a requested restart, until it has succeeded or failed. Absent on another machine. */
+  /** True during a requested restart, until it has succeeded or failed. */
   readonly isRestarting?: boolean;
   /** Why the process is down. */
   readonly reason?: string;
