@@ -1,3 +1,4 @@
+import type { ConnectedKvClient } from "@quorate/kv";
 import { messageOf } from "@quorate/runtime/options";
 import type { RequestOptions } from "@quorate/transport";
 import type { TcpTransport } from "@quorate/transport/tcp";
@@ -14,13 +15,13 @@ import {
   type Request,
 } from "./node-protocol.ts";
 import { RequestDeadlines } from "./request-deadlines.ts";
-import type { Store } from "./store.ts";
+import type { Dependencies, Store } from "./store.ts";
 
 interface Patience {
   /** Block bytes in the request or its response, for which it waits for room on the link. */
   readonly bytes?: number;
   /** Number of packets that a live node may fetch first, each with its own timeout. */
-  readonly packets?: number | undefined;
+  readonly packets?: number;
   /** Whether prompt nodes can take over, so that a slow one gets no extra time. */
   readonly hasAlternative?: () => boolean;
 }
@@ -57,7 +58,7 @@ export class NodeCalls {
     workBytes: number = 0,
     { bytes = 0, packets = 0, hasAlternative }: Patience = {},
   ): Promise<Buffer> {
-    const { clock, transport } = this.#store.dependencies;
+    const { clock, transport, kv } = this.#store.dependencies;
     const message = Buffer.isBuffer(request) ? request : encodeRequest(request);
     const timeoutMs = this.#store.options.timeoutMs + workBytes / BYTES_PER_MS;
     this.counts.nodeRequests++;
@@ -65,7 +66,10 @@ export class NodeCalls {
       const limitMs = timeoutMs + packets * this.#store.options.timeoutMs;
       const isRead = !Buffer.isBuffer(request) && request.kind === "read";
       const probe = async (): Promise<boolean> => (await this.statusOf(node)) !== undefined;
-      const load = bytes > 0 && node !== transport.nodeId ? { bytes, isRead, probe } : undefined;
+      const isOnLink = bytes > 0 && node !== transport.nodeId;
+      const load = isOnLink
+        ? { bytes, isRead, hasOwnConnection: ownsConnections(kv), probe }
+        : undefined;
       const response = await this.#deadlines.run(node, load, limitMs, hasAlternative, (signal) =>
         this.#request(node, message, { timeoutMs, maxTimeoutMs: Infinity, signal }),
       );
@@ -198,4 +202,9 @@ export class NodeCalls {
     const message = `chunk ${chunk} of block ${block} is corrupt or missing in every replica`;
     throw new DfsError("damaged", message);
   }
+}
+
+/** Only a client from `connectKv` has this method. Any other may use the blocks' transport. */
+function ownsConnections(kv: Dependencies["kv"]): boolean {
+  return ("reloadTls" satisfies keyof ConnectedKvClient) in kv;
 }

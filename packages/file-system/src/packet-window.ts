@@ -3,8 +3,10 @@ import { FRAME_BYTES, PACKET_CHUNKS } from "./chunks.ts";
 
 /** The time for which a small request should wait behind packets. The metadata store allows 5 s. */
 const TARGET_MS = 1_000;
-/** The initial and smallest limit: one full packet, and small ones beside it. */
+/** The smallest limit: one full packet, and small ones beside it. */
 const MIN_BYTES = 1.5 * PACKET_CHUNKS * FRAME_BYTES;
+/** The initial limit where no metadata call can be delayed: half of a transport's default queue. */
+const OPEN_BYTES = 32 * 2 ** 20;
 /** Maximum growth per round trip, so that a link that passes a short burst is not overrated. */
 const MAX_GROWTH = 4;
 /** The pause before each probe, while packets wait for room. */
@@ -19,11 +21,13 @@ export interface Load {
   readonly bytes: number;
   /** Whether they are in the response, and so reach the link only after the node's disk. */
   readonly isRead: boolean;
+  /** Whether metadata calls use other connections, and so never wait behind these bytes. */
+  readonly hasOwnConnection: boolean;
   /** Sends a small request that uses no disk. Resolves to whether the node responded. */
   readonly probe: () => Promise<boolean>;
 }
 
-interface Flight extends Omit<Load, "probe"> {
+interface Flight extends Pick<Load, "bytes" | "isRead"> {
   readonly sentMs: number;
   /** Its own bytes and those ahead of it. */
   readonly queuedBytes: number;
@@ -34,7 +38,7 @@ interface Flight extends Omit<Load, "probe"> {
 
 /**
  * Limits the block bytes on the link to one node to what it carries in `TARGET_MS`, plus one
- * packet. Metadata calls and Raft share the connection, and cannot overtake those bytes. Nor can a
+ * packet. Metadata calls and Raft may share the connection, and cannot overtake those bytes. Nor can a
  * probe, so its response tells the time on the link from the time at the node's disk.
  */
 export class PacketWindow {
@@ -65,9 +69,12 @@ export class PacketWindow {
     });
   }
 
-  /** The link may have changed while it was idle. */
-  #restart({ probe }: Load): void {
-    this.#limit = MIN_BYTES;
+  /**
+   * The link may have changed while it was idle. Sent bytes cannot be recalled, so a shared
+   * connection must prove its rate first.
+   */
+  #restart({ hasOwnConnection, probe }: Load): void {
+    this.#limit = hasOwnConnection ? OPEN_BYTES : MIN_BYTES;
     const sentMs = this.#clock.now();
     if (sentMs - this.#measuredMs < LATENCY_AGE_MS) return;
     this.#measuredMs = sentMs;

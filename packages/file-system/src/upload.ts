@@ -24,6 +24,13 @@ const PART = is.either(is.string, is.bytes);
 
 type Layout = Pick<Entry, "copies" | "blockBytes">;
 
+/** An encoded request that adds data to a replica. */
+interface Message {
+  readonly bytes: Buffer;
+  /** Whether the node gets the data from other nodes, so that it takes no room on this link. */
+  readonly isFetch: boolean;
+}
+
 /** Writes data into blocks that belong to no file yet. Holds at most two packets in memory. */
 export class Upload {
   readonly #store: Store;
@@ -208,10 +215,11 @@ class BlockWriter {
     const chunk = chunksIn(this.#length);
     this.#length += length;
     writeChecksums(this.#id, chunk, packet.subarray(HEADER_BYTES));
-    const message = encodeRequest(
+    const bytes = encodeRequest(
       { kind: "write", block: this.#id, token: this.#token, chunk, isLast },
       packet,
     );
+    const message = { bytes, isFetch: false };
     if (chunk === 0) await this.#start(message);
     else this.#holders = await this.#sendTo(this.#holders, message);
     if (this.#holders.length === 0) throw this.#quorumError();
@@ -219,7 +227,7 @@ class BlockWriter {
   }
 
   /** Sends the first packet. Nodes that failed recently are tried only to reach the quorum. */
-  async #start(message: Buffer): Promise<void> {
+  async #start(message: Message): Promise<void> {
     const members = (await this.#store.members()).filter(({ isDraining }) => !isDraining);
     this.#nodes = ranked(this.#id, members).map(({ name }) => name);
     const failing = this.#nodes.filter((node) => this.#calls.hasFailedRecently(node));
@@ -232,11 +240,10 @@ class BlockWriter {
   async #record(): Promise<void> {
     const store = this.#store;
     for (let from = this.#block; ;) {
-      await this.#addHolders(
-        this.#quorum,
-        encodeRequest({ kind: "fetch", block: this.#id, token: this.#token, from }),
-        Math.floor(chunksIn(this.#length) / PACKET_CHUNKS),
-      );
+      await this.#addHolders(this.#quorum, {
+        bytes: encodeRequest({ kind: "fetch", block: this.#id, token: this.#token, from }),
+        isFetch: true,
+      });
       if (this.#holders.length < this.#quorum) throw this.#quorumError();
       // `drain` relies on no new replica being recorded on a draining node.
       const compares = [
@@ -253,22 +260,19 @@ class BlockWriter {
     if (this.#holders.length < this.#wanted) this.#calls.hint(this.#nodes, [this.#id]);
   }
 
-  async #addHolders(count: number, message: Buffer, packets?: number): Promise<void> {
+  async #addHolders(count: number, message: Message): Promise<void> {
     while (this.#holders.length < count && this.#spares.length > 0) {
       const nodes = this.#spares.splice(0, count - this.#holders.length);
-      // A slow fetch looks like a hung disk, so only the last spare gets time for each packet.
-      const allowed = packets && (this.#spares.length === 0 ? packets : 0);
-      this.#holders.push(...(await this.#sendTo(nodes, message, allowed)));
+      this.#holders.push(...(await this.#sendTo(nodes, message)));
     }
   }
 
-  /**
-   * Returns the nodes that accepted the message.
-   *
-   * @param packets Given only for a fetch, which sends no frames and so takes no room on the link.
-   */
-  async #sendTo(nodes: readonly string[], message: Buffer, packets?: number): Promise<string[]> {
-    const bytes = packets === undefined ? message.length : 0;
+  /** Returns the nodes that accepted the message. */
+  async #sendTo(nodes: readonly string[], message: Message): Promise<string[]> {
+    const bytes = message.isFetch ? 0 : message.bytes.length;
+    // A slow fetch looks like a hung disk, so only the last spare gets time for each packet.
+    const isLastFetch = message.isFetch && this.#spares.length === 0;
+    const packets = isLastFetch ? Math.floor(chunksIn(this.#length) / PACKET_CHUNKS) : 0;
     const hasAlternative = (): boolean => {
       const isPrompt = (node: string): boolean => this.#calls.isPrompt(node);
       // A spare needs a holder to fetch the earlier packets from.
@@ -277,7 +281,7 @@ class BlockWriter {
     };
     const results = await Promise.allSettled(
       nodes.map((node) =>
-        this.#calls.call(node, message, this.#length, { bytes, packets, hasAlternative }),
+        this.#calls.call(node, message.bytes, this.#length, { bytes, packets, hasAlternative }),
       ),
     );
     for (const result of results)

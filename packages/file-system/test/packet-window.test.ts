@@ -8,19 +8,32 @@ const MIB = 2 ** 20;
 const TIMEOUT_MS = 10_000;
 
 /** A process whose links each carry one packet in `packetMs`. Every request has a new client. */
-function processWith(packetMs: number, latencyMs: number, diskMs = 0, isRead = false) {
+function processWith(
+  packetMs: number,
+  latencyMs: number,
+  diskMs = 0,
+  isRead = false,
+  hasOwnConnection = false,
+) {
   const clock = new VirtualClock();
   const transport = {} as Transport;
-  const link = { packetMs, freeAtMs: 0, longestQueueMs: 0 };
+  const link = { packetMs, freeAtMs: 0, longestQueueMs: 0, lastQueueMs: 0 };
   const carry = (ms: number) => {
     link.freeAtMs = Math.max(link.freeAtMs, clock.now()) + ms;
+    if (ms > 0) link.lastQueueMs = link.freeAtMs - clock.now();
     link.longestQueueMs = Math.max(link.longestQueueMs, link.freeAtMs - clock.now());
     return pause(clock, link.freeAtMs - clock.now() + latencyMs);
   };
   const probe = () => carry(0).then(() => true);
   const request = (node: string, bytes: number, send: (signal: AbortSignal) => Promise<unknown>) =>
     RequestDeadlines.of(transport, clock)
-      .run(node, bytes > 0 ? { bytes, isRead, probe } : undefined, TIMEOUT_MS, undefined, send)
+      .run(
+        node,
+        bytes > 0 ? { bytes, isRead, hasOwnConnection, probe } : undefined,
+        TIMEOUT_MS,
+        undefined,
+        send,
+      )
       .then(() => clock.now());
   const packet = async () => {
     if (isRead) await pause(clock, diskMs);
@@ -59,6 +72,24 @@ describe.each([
       expect(link.longestQueueMs).toBeLessThanOrEqual(2_500);
     },
   );
+
+  it.each([
+    [600, 0],
+    [1, 500],
+  ])(
+    "on their own connection take one round at %i ms of latency and %i ms at the disk",
+    async (latencyMs, diskMs) => {
+      const { burst } = processWith(1, latencyMs, diskMs, isRead, true);
+      expect(await burst(24)).toBe(24 + latencyMs + diskMs);
+    },
+  );
+
+  it("on their own connection start with 32 packets, and narrow if the link is slow", async () => {
+    const { link, burst } = processWith(1_000, 20, 0, isRead, true);
+    expect(await burst(200)).toBeLessThanOrEqual(1.05 * 200_000);
+    expect(link.longestQueueMs).toBe(32_000);
+    expect(link.lastQueueMs).toBeLessThanOrEqual(2_500);
+  });
 });
 
 it("a hung read holds up no small read, and a full packet for about a second", async () => {

@@ -32,12 +32,17 @@ async function start(lab: Lab, names) {
 const isLeader = (node) => node.log.status().role === "leader";
 
 /** Connects a process without a node. As in the guide, its metadata has its own connections. */
-async function connect(lab: Lab, peers) {
+async function connect(lab: Lab, peers, latencyMs = 0) {
   const { transport: ofKv, clock, random } = await lab.process("client-kv");
   const kv = await connectKv(peers, { clock, random, createTransport: () => withAddresses(ofKv) });
   lab.defer(() => kv.stop());
   const transport = withAddresses((await lab.process("client")).transport);
-  return createFileSystem({}, { kv, transport, clock, random });
+  const request = async (...args) => {
+    const response = await transport.request(...args);
+    if (latencyMs > 0) await pause(clock, latencyMs);
+    return response;
+  };
+  return createFileSystem({}, { kv, transport: { ...transport, request }, clock, random });
 }
 
 const forFiles = (count, work) =>
@@ -129,6 +134,14 @@ export const rows: Rows = {
       },
     },
     {
+      name: "a client that writes 70 files of 1 MiB at once, more than its transport can queue,",
+      bytes: 70 * MIB,
+      async prepare(lab) {
+        const fs = await connect(lab, (await start(lab, ["a"])).peers);
+        return () => writeFiles(fs, 70, { copies: 1 });
+      },
+    },
+    {
       name: "a block of 14 MiB that a spare node must fetch",
       bytes: 3 * 14 * MIB,
       async prepare(lab) {
@@ -180,6 +193,32 @@ export const rows: Rows = {
           for (const { disk } of [leader, ...followers])
             slowDown(lab, disk, 600, (operation) => /sync/i.test(operation));
           return writeFiles(fs, 24);
+        };
+      },
+    },
+    {
+      name: "a client's burst of 16 writes and then reads at 600 ms of latency",
+      withinMs: 2_400,
+      async prepare(lab) {
+        const fs = await connect(lab, (await start(lab, ["a", "b", "c"])).peers, 600);
+        return async () => {
+          lab.link.bytesPerSecond = Infinity;
+          await writeFiles(fs, 16);
+          await readFiles(fs, 16);
+        };
+      },
+    },
+    {
+      name: "a client's burst of 24 reads from a disk that takes 500 ms",
+      withinMs: 800,
+      async prepare(lab) {
+        const { peers, leader } = await start(lab, ["a"]);
+        const fs = await connect(lab, peers);
+        await writeFiles(fs, 24, { copies: 1 });
+        return () => {
+          lab.link.bytesPerSecond = Infinity;
+          slowDown(lab, leader.disk, 500, (operation) => operation.includes('"read"'));
+          return readFiles(fs, 24);
         };
       },
     },
