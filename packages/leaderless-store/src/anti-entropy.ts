@@ -27,12 +27,14 @@ interface Dependencies {
   readonly signal: AbortSignal;
 }
 
-/** The progress of a running sync. A part of a large value counts as a page. */
+/** The progress of a running sync. A part of a large value counts as a page, or as its share. */
 interface Progress {
   readonly startMs: number;
   pages: number;
   /** When the sync began to fetch its current page. */
   pageStartMs: number;
+  /** Whether it has all pages of a full copy, and is dropping values and adopting the clock. */
+  isFinishingCopy: boolean;
 }
 
 interface Failure {
@@ -162,7 +164,7 @@ export class AntiEntropy {
 
   async #trySync(peer: string): Promise<void> {
     const startMs = this.#clock.now();
-    const progress = { startMs, pages: 0, pageStartMs: startMs };
+    const progress = { startMs, pages: 0, pageStartMs: startMs, isFinishingCopy: false };
     this.#progress.add(progress);
     try {
       await this.#syncWith(peer, progress);
@@ -215,10 +217,10 @@ export class AntiEntropy {
       await this.#finishPage(progress);
     }
     // A replica can finish only one copy at a time.
-    while ([...this.#progress].some(({ pages }) => pages === Infinity))
+    while ([...this.#progress].some(({ isFinishingCopy }) => isFinishingCopy))
       await this.#nextTurn(RECOVERY_INTERVAL_MS);
     if (isObsolete()) return;
-    progress.pages = Infinity;
+    progress.isFinishingCopy = true;
     for (const keys of stored.replica.finishCopy(copy)) {
       await stored.save(keys.map((key) => stored.replica.toLogged(key)));
       await this.#nextTurn();
@@ -230,29 +232,31 @@ export class AntiEntropy {
   #partsOf(progress: Progress): Parts {
     return {
       find: (key, dot) => find(this.#stored.replica.get(key), dot)?.value,
-      onPart: () => this.#finishPage(progress),
+      isFirstPage: () => progress.pages === 0,
+      onPart: (share) => this.#finishPage(progress, share),
     };
   }
 
   /** Counts a page, and waits while the next would only compete with another sync. */
-  async #finishPage(progress: Progress): Promise<void> {
+  async #finishPage(progress: Progress, share = 1): Promise<void> {
     await this.#nextTurn();
-    const pageMs = this.#clock.now() - progress.pageStartMs;
-    progress.pages++;
+    const pageMs = (this.#clock.now() - progress.pageStartMs) / share;
+    progress.pages += share;
     while (this.#isOutpaced(progress, pageMs)) await this.#nextTurn(RECOVERY_INTERVAL_MS);
     progress.pageStartMs = this.#clock.now();
   }
 
   /**
-   * Whether a sync is ahead, or level and older, and both its average page and its current page
-   * take at most twice `pageMs`.
+   * Whether a sync is finishing a copy. Or whether one is ahead, or level and older, and both its
+   * average page and its current page take at most twice `pageMs`.
    */
   #isOutpaced({ pages, startMs }: Progress, pageMs: number): boolean {
     const nowMs = this.#clock.now();
     return [...this.#progress].some((other) => {
+      if (other.isFinishingCopy) return true;
       const isAhead = other.pages === pages ? other.startMs < startMs : other.pages > pages;
-      const currentMs = other.pages === Infinity ? 0 : nowMs - other.pageStartMs;
-      return isAhead && Math.max((nowMs - other.startMs) / other.pages, currentMs) <= 2 * pageMs;
+      const averageMs = (other.pageStartMs - other.startMs) / other.pages;
+      return isAhead && Math.max(averageMs, nowMs - other.pageStartMs) <= 2 * pageMs;
     });
   }
 

@@ -72,6 +72,8 @@ export type Request =
       readonly dot: Dot;
       /** Asks for one page of the value, from this byte. */
       readonly offset?: number | undefined;
+      /** Asks for less than a page. */
+      readonly maxBytes?: number | undefined;
     }
   /** Version 2. A recovering node passes its own incarnation. */
   | { readonly kind: "status"; readonly recoveringAs?: string | undefined };
@@ -152,6 +154,7 @@ export function parseRequest(message: unknown): Request {
         key: parseKey(fields["key"]),
         dot: parseDot(fields["dot"]),
         offset: offset === undefined ? undefined : parseNumber("offset", offset),
+        maxBytes: accepts.maxBytes,
       };
     case "status":
       return { kind, recoveringAs: parseIncarnation(fields["recoveringAs"]) };

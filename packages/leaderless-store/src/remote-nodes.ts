@@ -34,12 +34,17 @@ export const MAX_TRANSFER_MS = 300_000;
  */
 const LISTED_KEY_MS = 20_000;
 
+/** A sync's first part is small, because it is wasted if another sync is as fast. */
+const FIRST_PART_BYTES = PAGE_BYTES / 8;
+
 /** Lets a sync take a large key in parts, so that it can give way to another sync between them. */
 export interface Parts {
   /** Returns the value if this node already has it. */
   find(key: string, dot: Dot): Uint8Array | undefined;
-  /** Called after each part. The next request waits for it. */
-  onPart(): Promise<void>;
+  /** Whether the sync has yet to show its speed. */
+  isFirstPage(): boolean;
+  /** Called after each part, with the share of a page that it counts as. The next one waits for it. */
+  onPart(share: number): Promise<void>;
 }
 
 const NAMES = is.arrayOf(is.nonEmptyString);
@@ -218,7 +223,8 @@ export class RemoteNodes {
     for (let offset = 0; ;) {
       const known = parts?.find(key, dot);
       if (known) return known;
-      const request: Request = { kind: "value", key, dot, offset: parts && offset };
+      const maxBytes = parts?.isFirstPage() ? FIRST_PART_BYTES : undefined;
+      const request: Request = { kind: "value", key, dot, offset: parts && offset, maxBytes };
       const { value, length } = parseObject(
         "a response",
         await this.#request(node, request, limits),
@@ -226,7 +232,7 @@ export class RemoteNodes {
       if (!(value instanceof Uint8Array)) {
         throw new LeaderlessError("interrupted", `a value on ${node} was replaced during the read`);
       }
-      await parts?.onPart();
+      await parts?.onPart(value.length === maxBytes ? maxBytes / PAGE_BYTES : 1);
       if (length === undefined) return value;
       received.push(value);
       offset += value.length;

@@ -90,10 +90,11 @@ export class RequestHandler {
     };
   }
 
-  #value({ key, dot, offset }: Request & { readonly kind: "value" }): object {
+  #value({ key, dot, offset, maxBytes = Infinity }: Request & { readonly kind: "value" }): object {
     const value = find(this.#stored.replica.get(key), dot)?.value;
     if (!value || offset === undefined) return { value };
-    return { value: value.subarray(offset, offset + this.#limits.pageBytes), length: value.length };
+    const end = offset + Math.min(maxBytes, this.#limits.pageBytes);
+    return { value: value.subarray(offset, end), length: value.length };
   }
 
   async #write({ key, value, context, copies, timeoutMs }: WriteRequest): Promise<WriteResponse> {

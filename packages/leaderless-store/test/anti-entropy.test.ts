@@ -145,7 +145,7 @@ it("assembles a large value from its parts", async () => {
     if (request.kind === "value") offsets.push(request.offset);
     return send(request);
   });
-  expect(offsets).toEqual([0, 2 ** 20, 2 ** 21]);
+  expect(offsets).toEqual([0, 2 ** 17, 2 ** 17 + 2 ** 20, 2 ** 17 + 2 ** 21]);
 });
 
 it("fetches a large key that is always replaced before its second part", async () => {

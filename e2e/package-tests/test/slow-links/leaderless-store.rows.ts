@@ -91,6 +91,8 @@ export const rows: Rows = {
     },
   ],
   freezes: [
+    // The value alone takes 96 s.
+    { ...catchUpOnSharedLink(1, 12_000_000), withinMs: 101_000 },
     {
       name: "a sync after an outage, with one slow member,",
       withinMs: 20_000,
