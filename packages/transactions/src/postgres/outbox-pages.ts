@@ -1,5 +1,5 @@
 /** Reads an outbox's messages, as text so that the pool's type parsers do not apply. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { PostgresClient, PostgresPool } from "./postgres-client.ts";
 import { qualified } from "./postgres-connections.ts";
 
@@ -84,8 +84,6 @@ export class PageReader {
 }
 
 function messageOf({ id, topic, body, nonce }: Readonly<Record<string, unknown>>): StoredMessage {
-  const hash = createHash("sha256")
-    .update(JSON.stringify([id, nonce, topic]))
-    .update(String(body));
-  return { id, topic, body, idempotencyKey: hash.digest("hex").slice(0, 32) } as StoredMessage;
+  const digest = hash("sha256", JSON.stringify([id, nonce, topic]) + String(body));
+  return { id, topic, body, idempotencyKey: digest.slice(0, 32) } as StoredMessage;
 }
