@@ -16,7 +16,7 @@ const MIN_READ_AHEAD_BYTES = 64 * 1_024;
 const MAX_READ_AHEAD_BYTES = 4 * 1_024 * 1_024;
 
 interface Status {
-  readonly type: "FILE" | "DIRECTORY";
+  readonly type: "FILE" | "DIRECTORY" | "SYMLINK";
   readonly length: number;
   readonly pathSuffix: string;
   readonly fileId?: number;
@@ -74,16 +74,10 @@ export function dfsFailure(path: string, status: number, detail: string): FileSy
  * Reads files from a WebHDFS server, by paths that start with `dfs:/`. Tasks read synchronously, so
  * a helper thread sends each request while the calling thread blocks.
  */
-export const dfsDisk: FileTree & {
+export const dfsDisk: {
   open(path: string): DiskReader;
   blocks(path: string): readonly DfsBlock[];
 } = {
-  exists: (path) => statusOf(inDfs(path)!) !== undefined,
-  isFolder: (path) => statusOf(inDfs(path)!)?.type === "DIRECTORY",
-  list: (path) =>
-    query(inDfs(path)!, "LISTSTATUS", ["FileStatuses", "FileStatus"], arrayOf(isStatus))
-      .map(({ pathSuffix }) => pathSuffix)
-      .filter((name) => name !== ""),
   blocks: (path) =>
     query(
       inDfs(path)!,
@@ -93,6 +87,32 @@ export const dfsDisk: FileTree & {
     ),
   open: (path) => open(inDfs(path)!),
 };
+
+/** Returns a tree for one search. It requests a path's type once, or takes it from a listing. */
+export function dfsTree(): FileTree {
+  const types = new Map<string, Status["type"] | undefined>();
+  const typeOf = (path: string): Status["type"] | undefined => {
+    if (!types.has(path)) types.set(path, statusOf(inDfs(path)!)?.type);
+    return types.get(path);
+  };
+  return {
+    exists: (path) => typeOf(path) !== undefined,
+    isFolder: (path) => typeOf(path) === "DIRECTORY",
+    list(path) {
+      const entries = query(
+        inDfs(path)!,
+        "LISTSTATUS",
+        ["FileStatuses", "FileStatus"],
+        arrayOf(isStatus),
+      ).filter(({ pathSuffix }) => pathSuffix !== "");
+      for (const { pathSuffix, type } of entries) {
+        // Only the status of a link reports its target's type.
+        if (type !== "SYMLINK") types.set(`${path}/${pathSuffix}`, type);
+      }
+      return entries.map(({ pathSuffix }) => pathSuffix);
+    },
+  };
+}
 
 function open(path: string): DiskReader {
   const status = query(path, "GETFILESTATUS", ["FileStatus"], isStatus);

@@ -21,7 +21,8 @@ import { dirname, join } from "node:path";
 import { FileSystemError, fileSystemError, makeDirectoriesSync } from "@quorate/runtime";
 import type { Disk, DiskReader, DiskWriter, FileIdentity } from "./disk.ts";
 
-let host: string | undefined;
+/** By device number. A plan holds a volume's name for each of its files, so they share the string. */
+const volumes = new Map<number, string>();
 
 /** The local file system. */
 export const systemDisk: Disk = {
@@ -92,8 +93,9 @@ class SystemReader extends SystemHandle implements DiskReader {
     super(path, constants.O_RDONLY | constants.O_NONBLOCK);
     const stat = this.call("stat", (descriptor) => fstatSync(descriptor));
     this.size = stat.size;
+    if (!volumes.has(stat.dev)) volumes.set(stat.dev, `${hostname()}:${stat.dev}`);
     this.identity = {
-      volume: `${(host ??= hostname())}:${stat.dev}`,
+      volume: volumes.get(stat.dev)!,
       number: stat.ino,
       modifiedAtMs: stat.mtimeMs,
     };

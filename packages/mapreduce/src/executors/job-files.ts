@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { readFileSync, realpathSync, statSync } from "node:fs";
+import { closeSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 
 const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
@@ -9,6 +9,7 @@ const SUFFIXES = [".ts", ".js", ".json", "/index.ts", "/index.js"];
 const PRESERVE_FLAG = /--preserve[-_]symlinks(?![-_])/;
 /** 48 bits in base64. Each task of a cluster job carries the digests of all its files. */
 const DIGEST_LENGTH = 8;
+const CHUNK_BYTES = 64 * 1_024;
 
 /** A job's module, or a file that it reaches through relative imports with a literal path. */
 export interface JobFile {
@@ -21,6 +22,8 @@ export interface JobFile {
   readonly packages: readonly string[];
   readonly imports: readonly RelativeImport[];
 }
+
+type Contents = Pick<JobFile, "code" | "digest">;
 
 export interface RelativeImport {
   readonly written: string;
@@ -36,9 +39,10 @@ export function jobFiles(entry: string): ReadonlyMap<string, JobFile> {
   const files = new Map<string, JobFile>();
   const urls = new Set([entry]);
   for (const url of urls) {
-    const bytes = readBytes(url);
-    if (bytes === undefined) continue;
-    const file = scanned(bytes, realUrl(url));
+    const location = realUrl(url);
+    const contents = contentsOf(url, location.endsWith(".json"));
+    if (contents === undefined) continue;
+    const file = scanned(contents, location);
     files.set(url, file);
     for (const { found } of file.imports) if (found) urls.add(found);
   }
@@ -57,14 +61,12 @@ export function realUrl(url: string): string {
   }
 }
 
-function scanned(bytes: Buffer, location: string): JobFile {
-  // Data has no imports, and can be large.
-  const code = location.endsWith(".json") ? "" : bytes.toString().replace(TYPE_IMPORT, "");
+function scanned({ code, digest }: Contents, location: string): JobFile {
   const specifiers = Array.from(code.matchAll(SPECIFIER), ([, each]) => each!);
   return {
     location,
     code,
-    digest: createHash("sha256").update(bytes).digest("base64url").slice(0, DIGEST_LENGTH),
+    digest,
     packages: specifiers.filter((each) => !each.startsWith(".")),
     imports: specifiers
       .filter((each) => each.startsWith("."))
@@ -85,10 +87,25 @@ function isFile(url: string): boolean {
   }
 }
 
-function readBytes(url: string): Buffer | undefined {
+/** @param isData Data has no imports, and can be large, so it is only hashed. */
+function contentsOf(url: string, isData: boolean): Contents | undefined {
+  const hash = createHash("sha256");
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  const kept: Buffer[] = [];
+  let descriptor: number | undefined;
   try {
-    return readFileSync(new URL(url));
+    descriptor = openSync(new URL(url), "r");
+    for (let count; (count = readSync(descriptor, chunk)) > 0;) {
+      hash.update(chunk.subarray(0, count));
+      if (!isData) kept.push(Buffer.from(chunk.subarray(0, count)));
+    }
   } catch {
     return undefined; // It is not a file, or loading it reports the error.
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
   }
+  return {
+    code: Buffer.concat(kept).toString().replace(TYPE_IMPORT, ""),
+    digest: hash.digest("base64url").slice(0, DIGEST_LENGTH),
+  };
 }

@@ -197,6 +197,8 @@ export class FileInput implements Input {
     if (file === STANDARD_INPUT) return [{ file, start: 0, end: null, once: true }];
     const storage = storageOf(file, planning);
     return withFile(file, planning, async (opened) => {
+      // This reads the file's start last, so a remote reader still holds the head.
+      const version = storage.versionOf(file, opened);
       const head = new Uint8Array(HEAD_BYTES);
       await opened.prefetch?.(0, HEAD_BYTES);
       const canSplit = this.#format.canSplit(file, head.subarray(0, opened.read(head, 0)));
@@ -206,8 +208,9 @@ export class FileInput implements Input {
       const splits = canSplit
         ? this.#cut(file, opened.size, Math.min(splitBytes, blockBytes))
         : [{ file, start: 0, end: null, bytes: opened.size }];
-      const version = storage.versionOf(file, opened);
-      return withHosts(splits, blocks).map((split) => ({ ...split, ...(version && { version }) }));
+      // A copy by spreading would take several times the memory.
+      if (version) for (const split of splits) Object.assign(split, { version });
+      return withHosts(splits, blocks);
     }).catch((error: unknown) => {
       throw invalidInput(file, error);
     });

@@ -2,13 +2,14 @@
  * Recognizes the file that a split was planned on. A file may grow, so its version describes only
  * the planned bytes. Reading all of them would double the work, so the checksum covers both ends.
  */
-import { isDeepStrictEqual } from "node:util";
 import { crc32c } from "@quorate/runtime/crc32c";
 import type { DiskReader } from "../disk/disk.ts";
 import { replacedInput, truncatedInput } from "./input-error.ts";
 import type { FileVersion } from "./input.ts";
 
 const SAMPLE_BYTES = 4_096;
+/** Shared by all files, because reads are synchronous. */
+const samples = new Uint8Array(2 * SAMPLE_BYTES);
 
 /** Returns `undefined` on a disk that does not identify its files, such as `MemoryDisk`. */
 export function versionOf(reader: DiskReader): FileVersion | undefined {
@@ -17,8 +18,12 @@ export function versionOf(reader: DiskReader): FileVersion | undefined {
 }
 
 /** Whether the metadata show neither a write nor a replacement. */
-export function isUntouched({ size, identity }: DiskReader, planned: FileVersion): boolean {
-  return size === planned.bytes && isDeepStrictEqual(identity, planned.identity);
+export function isUntouched(
+  { size, identity: now }: DiskReader,
+  { bytes, identity }: FileVersion,
+): boolean {
+  if (size !== bytes || identity.volume !== now?.volume) return false;
+  return identity.number === now.number && identity.modifiedAtMs === now.modifiedAtMs;
 }
 
 /** @throws Error unless both ends of the planned bytes are unchanged. */
@@ -37,7 +42,7 @@ export function isAnotherFile({ identity: now }: DiskReader, { identity }: FileV
 }
 
 function checksumOf(reader: DiskReader, bytes: number): number {
-  const sample = new Uint8Array(Math.min(bytes, 2 * SAMPLE_BYTES));
+  const sample = samples.subarray(0, bytes).fill(0);
   const tail = sample.subarray(SAMPLE_BYTES);
   // The tail is first, because a reader may still hold it from the split that ended there.
   if (tail.length > 0) reader.read(tail, bytes - tail.length);

@@ -1,5 +1,5 @@
 import nativePaths, { posix } from "node:path";
-import { DFS, type DfsBlock, dfsDisk, inDfs } from "../disk/dfs-disk.ts";
+import { DFS, type DfsBlock, dfsDisk, dfsTree, inDfs } from "../disk/dfs-disk.ts";
 import type { Disk, FileTree } from "../disk/disk.ts";
 import { rejectUrl } from "../disk/local-path.ts";
 import { systemDisk } from "../disk/system-disk.ts";
@@ -34,7 +34,7 @@ export interface Disks {
 }
 
 export function storageOf(path: string, { local, s3 }: Disks): Storage {
-  if (inDfs(path) !== undefined) return DFS_STORAGE;
+  if (inDfs(path) !== undefined) return { ...DFS_STORAGE, tree: dfsTree() };
   return readsS3(path, local) ? s3Storage(s3!) : localStorage(local);
 }
 
@@ -58,9 +58,8 @@ function localStorage(disk: Disk): Storage {
   };
 }
 
-const DFS_STORAGE: Storage = {
+const DFS_STORAGE: Omit<Storage, "tree"> = {
   scheme: "dfs",
-  tree: dfsDisk,
   sep: posix.sep,
   resolve: (path) => DFS + posix.resolve(inDfs(path)!),
   open: (file) => openedFile(dfsDisk.open(file)),

@@ -31,6 +31,7 @@ const NAMES = { text: "text", json: "JSON lines", "json-array": "JSON array", cs
 const SEARCH_BEHIND_BYTES = 1_024;
 const SEARCH_BYTES = 128 * 1_024;
 const QUOTED_SEARCH_BYTES = 640 * 1_024;
+const CHUNK_BYTES = 1_024 * 1_024;
 
 /** A file whose encoding and layout have been detected. `source` starts after any CSV header. */
 interface Opened {
@@ -118,6 +119,8 @@ export class TextFormat implements FileFormat {
       offset: range.offset,
       line: isFromStart && hasLines ? (csv?.line ?? 0) : NaN,
       maxRecordBytes: options.maxRecordBytes,
+      // For a small file, a full buffer would cost more than reading it.
+      chunkBytes: Math.min(CHUNK_BYTES, (isPartial && file.size) || Infinity),
       onTooLarge: options.onTooLarge,
       onChunk: () => checkAborted(options.signal),
     });
@@ -207,8 +210,6 @@ function withJsonArrayHint(error: unknown, head: Uint8Array): unknown {
     ...(error.place && { place: error.place }),
   });
 }
-
-const CHUNK_BYTES = 1_024 * 1_024;
 
 /**
  * Computes line numbers for error messages. Counting resumes at the previous result, so many bad

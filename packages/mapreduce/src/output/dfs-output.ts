@@ -4,7 +4,7 @@ import { readdir } from "node:fs/promises";
 import { join, posix } from "node:path";
 import { is, messageOf } from "@quorate/runtime/options";
 import { checkAborted } from "../check-aborted.ts";
-import { DFS, dfsDisk, dfsFailure, dfsUrl, inDfs } from "../disk/dfs-disk.ts";
+import { DFS, dfsFailure, dfsTree, dfsUrl, inDfs } from "../disk/dfs-disk.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { SUCCESS_NAME } from "./output-names.ts";
 
@@ -25,9 +25,10 @@ export interface DfsOutputOptions {
  */
 export function requireDfsOutput(path: string, overwrite: boolean): boolean {
   try {
-    if (!dfsDisk.exists(DFS + path)) return false;
+    const tree = dfsTree();
+    if (!tree.exists(DFS + path)) return false;
     const success = DFS + posix.join(path, SUCCESS_NAME);
-    if (overwrite && dfsDisk.isFolder(DFS + path) && dfsDisk.exists(success)) return true;
+    if (overwrite && tree.isFolder(DFS + path) && tree.exists(success)) return true;
   } catch (cause) {
     throw uploadError(path, cause);
   }

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { dfsTree } from "../../src/disk/dfs-disk.ts";
 import { textLines } from "../../src/input/text-input.ts";
 
 /** Responds with the `body` query parameter. It needs its own thread, because reads block. */
@@ -30,6 +31,21 @@ it.each(["<html></html>", "null", '{"FileStatus":{"type":"FILE","pathSuffix":""}
     await expect(split()).rejects.toThrow("an invalid GETFILESTATUS result");
   },
 );
+
+it("a search requests the type of a path once, and none that a listing has reported", () => {
+  const respond = (body: object) =>
+    vi.stubEnv("QUORATE_DFS", `http://127.0.0.1:${port}/?body=${JSON.stringify(body)}`);
+  const entry = (type: string, pathSuffix = "") => ({ type, pathSuffix, length: 0 });
+  const tree = dfsTree();
+  const entries = [entry("FILE", "a"), entry("SYMLINK", "link")];
+  respond({ FileStatus: entry("DIRECTORY"), FileStatuses: { FileStatus: entries } });
+  expect(tree.exists("dfs:/logs")).toBe(true);
+  expect(tree.list("dfs:/logs")).toEqual(["a", "link"]);
+  expect(tree.isFolder("dfs:/logs/link")).toBe(true);
+  respond({});
+  expect(["dfs:/logs", "dfs:/logs/a"].map(tree.isFolder)).toEqual([true, false]);
+  expect(() => dfsTree().exists("dfs:/logs")).toThrow("an invalid GETFILESTATUS result");
+});
 
 it("a password in QUORATE_DFS is rejected without appearing in the message", async () => {
   vi.stubEnv("QUORATE_DFS", `http://user:example-password@127.0.0.1:${port}`);
