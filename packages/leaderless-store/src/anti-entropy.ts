@@ -256,7 +256,8 @@ export class AntiEntropy {
       if (other.isFinishingCopy) return true;
       const isAhead = other.pages === pages ? other.startMs < startMs : other.pages > pages;
       const averageMs = (other.pageStartMs - other.startMs) / other.pages;
-      return isAhead && Math.max(averageMs, nowMs - other.pageStartMs) <= 2 * pageMs;
+      const currentMs = nowMs - other.pageStartMs;
+      return isAhead && Math.max(averageMs, currentMs) <= 2 * pageMs;
     });
   }
 

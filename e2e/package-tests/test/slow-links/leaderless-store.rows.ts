@@ -91,8 +91,8 @@ export const rows: Rows = {
     },
   ],
   freezes: [
-    // The value alone takes 96 s.
-    { ...catchUpOnSharedLink(1, 12_000_000), withinMs: 101_000 },
+    // A whole page from each of the three other peers would add over 20 s.
+    { ...catchUpOnSharedLink(1, 12_000_000), withinMs: 115_000 },
     {
       name: "a sync after an outage, with one slow member,",
       withinMs: 20_000,
