@@ -42,8 +42,8 @@ it(
   `the recipe: ${RESTARTS} restarts and stops cost nothing`,
   { timeout: 2 * ROW_TIMEOUT_MS },
   async () => {
-    const { done, faults } = await deployRecipe(RESTARTS);
-    table["the recipe"] = { done };
+    const { faults, ...measures } = await deployRecipe(RESTARTS);
+    table["the recipe"] = measures;
     expect(faults).toEqual({ failed: [], exits: [], repeated: [], warnings: [] });
   },
 );

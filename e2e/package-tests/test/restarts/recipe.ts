@@ -69,6 +69,7 @@ export async function deployRecipe(rounds: number) {
   const faults = { failed: [] as string[], exits: [] as string[] };
   const accepted: string[] = [];
   let log = "";
+  let resets = 0;
   const put = async (path: string) =>
     (await fetch(`http://127.0.0.1:${port}${path}`, { method: "PUT" })).text();
   const submit = async (id: string, path = `/book/hotel${accepted.length % 8}/${id}/${id}`) => {
@@ -111,9 +112,12 @@ export async function deployRecipe(rounds: number) {
         try {
           await submit(`guest-${round}-${count}`);
         } catch (error) {
-          // Nothing holds the port once the gateway has closed it, and no request was sent.
+          // The gateway has closed its port. A call that was reset must not have booked a room,
+          // which the comparison of the mails with `accepted` checks.
           const { code } = Object((error as Error).cause);
-          if (!isStopping || code !== "ECONNREFUSED") faults.failed.push(`${round}: ${code}`);
+          if (isStopping && code === "ECONNRESET") resets++;
+          else if (isStopping && code === "ECONNREFUSED") return;
+          else faults.failed.push(`${isStopping ? "stop" : "restart"} ${round}: ${code}`);
           if (isStopping) return;
         }
         await sleep(CALL_INTERVAL_MS);
@@ -138,5 +142,5 @@ export async function deployRecipe(rounds: number) {
     ids.filter((id, at) => ids.indexOf(id) !== at),
   );
   const warnings = log.match(/.*(did not stop|Warning|Error|exit code [1-9]).*/g) ?? [];
-  return { done: accepted.length, faults: { ...faults, repeated, warnings } };
+  return { done: accepted.length, resets, faults: { ...faults, repeated, warnings } };
 }

@@ -12,6 +12,7 @@ import {
 import { checkPackageFile } from "@quorate/runtime/package-files";
 import { ClusterError } from "../cluster-error.ts";
 import { RATE_LIMIT_RULES } from "../gateway/administration/rate-limit.ts";
+import { drainConnections } from "../gateway/http/connections.ts";
 import type { Restore } from "../nodes/backup/index.ts";
 import {
   type ClusterDirectory,
@@ -285,7 +286,8 @@ async function startProcesses(
   });
   cleanup.add(() => {
     for (const each of draining) monitored.splice(monitored.indexOf(each), 1);
-    return Promise.all(draining.map((each) => each.stop()));
+    const closing = draining.length > 0 && drainConnections(gateway.server.server);
+    return Promise.all([closing, ...draining.map((each) => each.stop())]);
   });
   // No request is accepted, and no other process starts, before a restore has finished or the
   // nodes have created the new stores. With a queue, `start` may create topics, which must not time out.
