@@ -10,11 +10,12 @@ import type { ClusterStatus } from "../src/nodes/cluster-status.ts";
 import { freePorts } from "../src/supervisor/free-ports.ts";
 
 const COMMANDS: Readonly<Record<string, string>> = { n: "node", d: "desk", g: "gateway" };
+const EXIT_RESTART = 75;
 export const SOON = { timeout: 120_000, interval: 200 };
 
 interface Child {
   readonly output: () => string;
-  readonly closed: Promise<unknown>;
+  readonly closed: Promise<unknown[]>;
   readonly kill: (signal: NodeJS.Signals) => void;
 }
 
@@ -72,10 +73,7 @@ export class Inn {
 
   /** Starts processes from the cluster file. */
   async start(...ids: readonly string[]): Promise<void> {
-    for (const id of ids) {
-      const command = COMMANDS[id.replace(/\d$/, "")] ?? id;
-      this.#running.set(id, this.#spawn(command, "--id", id, ...this.#config));
-    }
+    for (const id of ids) this.#supervise(id);
     for (const id of ids) await untilPrinted(() => this.output(id), '"started"');
   }
 
@@ -142,6 +140,16 @@ export class Inn {
       stores.map((name) => `${id} ${name} ${nodeIds.join()}`),
     );
     await untilEqual(replicas, expected);
+  }
+
+  /** Like systemd, starts a process again when it exits for `restart`. */
+  #supervise(id: string): void {
+    const command = COMMANDS[id.replace(/\d$/, "")] ?? id;
+    const child = this.#spawn(command, "--id", id, ...this.#config);
+    this.#running.set(id, child);
+    void child.closed.then(([code]) => {
+      if (code === EXIT_RESTART && this.#running.get(id) === child) this.#supervise(id);
+    });
   }
 
   #spawn(...args: readonly string[]): Child {
