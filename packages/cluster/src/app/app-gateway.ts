@@ -13,7 +13,7 @@ import { RECEIVERS, traceAsService } from "../gateway/http/request-tracing.ts";
 import type { ServiceBalancer } from "../gateway/service-balancer.ts";
 import { BalancedServices, forwardRoutes, type ServiceProcess } from "../gateway/services.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { type ClusterPlan, invalid, MAX_REQUEST_TIMEOUT_MS, withoutParts } from "./cluster-plan.ts";
+import { type ClusterPlan, invalid, MAX_REQUEST_TIMEOUT_MS } from "./cluster-plan.ts";
 import type { Route, RouteHandler, ServiceDeclaration } from "./declaration.ts";
 import type {
   AppGateway,
@@ -28,6 +28,7 @@ import { RequestedRestarts } from "./requested-restarts.ts";
 import { restartRoute } from "./restart-route.ts";
 import type { InstanceState, RestartTarget } from "./rolling-restart.ts";
 import { storeRoutes } from "./store-routes.ts";
+import { withoutParts } from "./stored-parts.ts";
 
 /** The parts of the context that differ between one machine and several. */
 interface Environment extends Omit<GatewayContext, "balance" | "createGateway"> {

@@ -1,6 +1,5 @@
 /** Validates a declaration and applies its defaults. The rest of this directory reads the result. */
-import { existsSync } from "node:fs";
-import { isAbsolute, join } from "node:path";
+import { isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
 import {
   critical,
@@ -17,7 +16,7 @@ import type { Restore } from "../nodes/backup/index.ts";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";
 import type { FileFormat, ReachedBy, Setting } from "../nodes/machines/cluster-file.ts";
-import { ADDED_QUEUE, mergeParts, QUEUE } from "../nodes/part-list.ts";
+import { ADDED_QUEUE, mergeParts } from "../nodes/part-list.ts";
 import type {
   AnyDeclaration,
   InstanceOptions,
@@ -27,6 +26,15 @@ import type {
   ServiceDeclaration,
   SettingsDeclaration,
 } from "./declaration.ts";
+import {
+  type DeclaredParts,
+  hasQueue,
+  initialParts,
+  missingRecord,
+  recordOf,
+  type StoredNames,
+  withoutParts,
+} from "./stored-parts.ts";
 
 export const MAX_REQUEST_TIMEOUT_MS = 3_600_000;
 type Instances = Required<Omit<InstanceOptions, "maxBlockedMs" | "stopTimeoutMs">> & {
@@ -39,15 +47,6 @@ export type ProcessKind = Instances &
     | { readonly service: ServiceDeclaration; readonly process?: undefined }
     | { readonly process: ProcessDeclaration | RunDeclaration; readonly service?: undefined }
   );
-
-/** The settings that hold the parts whose initial voters are the cluster's founders. */
-interface StoredNames {
-  /** The stores, if they were declared as a list. */
-  readonly storeNames?: readonly string[];
-  /** The stores, if a function returned them. */
-  readonly $stores?: readonly string[];
-  readonly $queue?: true;
-}
 
 /**
  * The setting that holds a chosen quota. It is stored, because a node that replayed its log with
@@ -215,15 +214,13 @@ export class ClusterPlan {
     backup?: Restore,
     quotaBytes: number | undefined = this.declaration.quotaBytes,
   ): object {
-    const { stores, settings } = this.declaration;
+    const { settings } = this.declaration;
     const created = settings ? settings.create(requested, backup) : {};
     validate.argument("the result of settings.create", created, is.object());
     for (const key of Object.keys(created)) requireUnreserved("a setting", key, MANIFEST_FIELDS);
     const all = quotaBytes === undefined ? created : { ...created, $quotaBytes: quotaBytes };
     try {
-      const { shards, queue } = this.stores(all);
-      const names = typeof stores === "function" ? { $stores: shards } : { storeNames: shards };
-      return { ...all, ...names, ...(queue && { $queue: true }) };
+      return { ...all, ...recordOf(this.#declaredParts(all)) };
     } catch {
       // An existing cluster ignores these settings, so they may be incomplete. A new one calls
       // `stores` again when it starts, and reports the error then.
@@ -233,18 +230,7 @@ export class ClusterPlan {
 
   /** Returns the settings that a local cluster lacks for the declared parts that it already has. */
   unrecordedParts(directory: ClusterDirectory, warn: (message: string) => void): object {
-    const { path, nodeIds, settings, addedStores = {} } = directory;
-    const { $stores, $queue } = settings as StoredNames;
-    const { shards, queue } = this.stores(settings);
-    const isInitial = (name: string): boolean => !Object.hasOwn(addedStores, name);
-    const unknown = shards.filter((name) => isInitial(name) && !$stores?.includes(name));
-    const isList = typeof this.declaration.stores !== "function";
-    const more = isList ? [] : storesOfFounders(directory, unknown, warn);
-    const lacksQueue = !$queue && queue && isInitial(ADDED_QUEUE);
-    return {
-      ...(more.length > 0 && { $stores: [...($stores ?? []), ...more] }),
-      ...(lacksQueue && nodeIds.some((id) => hasQueue(join(path, id))) && { $queue: true }),
-    };
+    return missingRecord(directory, this.#declaredParts(directory.settings), warn);
   }
 
   /** Returns a warning if the requested quota is not the one that the cluster was created with. */
@@ -316,15 +302,14 @@ export class ClusterPlan {
    * even if they are no longer declared, and the declared ones that must be added.
    */
   clusterStores(settings: object): StoreOptions & Required<Pick<StoreOptions, "laterShards">> {
-    const declared = this.stores(settings);
-    const { storeNames, $stores, $queue } = settings as StoredNames;
-    const isList = typeof this.declaration.stores !== "function";
-    // Without a record, the cluster was created with whatever `stores` returns.
-    const shards = $stores ?? (isList ? storeNames : undefined) ?? declared.shards;
-    const queue = $queue ?? ($stores ? undefined : this.#storesOption(settings).queue);
-    const laterShards = declared.shards.filter((name) => !shards.includes(name));
-    if (declared.queue && !queue) laterShards.push(ADDED_QUEUE);
-    return { ...declared, shards, queue, laterShards };
+    return { ...this.stores(settings), ...initialParts(settings, this.#declaredParts(settings)) };
+  }
+
+  #declaredParts(settings: object): DeclaredParts {
+    const { stores, queue } = this.declaration;
+    const { shards, queue: queueOfFunction } = this.#storesOption(settings);
+    const isList = typeof stores !== "function";
+    return { shards, queue: queue || queueOfFunction, queueOfFunction, isList };
   }
 
   /** Returns a warning if the cluster has stores that the program does not declare. */
@@ -360,38 +345,6 @@ export class ClusterPlan {
       },
     };
   }
-}
-
-/** Returns the settings as the application sees them. */
-export function withoutParts(stored: object): object {
-  const { $stores: _, $queue: __, ...settings } = stored as StoredNames;
-  return settings;
-}
-
-/**
- * Returns the stores among `names` that have run with the founders as their initial voters. The others
- * get today's nodes. One that only lacks its empty snapshot directory keeps the voters of its log.
- */
-function storesOfFounders(
-  { path, nodeIds, founders, settings }: ClusterDirectory,
-  names: readonly string[],
-  warn: (message: string) => void,
-): readonly string[] {
-  const hasRecord = (settings as StoredNames).$stores !== undefined;
-  if (nodeIds.join() === founders.join()) return hasRecord ? [] : names;
-  const parents = nodeIds.flatMap((id) => [join(path, id), join(path, id, "raft/snapshots")]);
-  const found = names.filter((name) => parents.some((parent) => existsSync(join(parent, name))));
-  const assumed = found.length > 0 || hasRecord ? found : names;
-  if (assumed.length === 0) return [];
-  warn(
-    `assuming that these stores existed before the nodes changed: ${assumed.join(", ")}; if one ` +
-      "did not, it may never get a leader: start once without it, and add it under another name",
-  );
-  return assumed;
-}
-
-function hasQueue(nodeDirectory: string): boolean {
-  return existsSync(join(nodeDirectory, QUEUE));
 }
 
 /** `start` takes precedence, because an object with `start` may have a helper named `run`. */

@@ -14,11 +14,12 @@ import {
   type SupervisedProgram,
 } from "../supervisor/supervised-program.ts";
 import { MAX_BLOCKED_MS, startWatchdog, type WatchdogOptions } from "../supervisor/watchdog.ts";
-import { type ClusterPlan, hasRun, invalid, withoutParts } from "./cluster-plan.ts";
+import { type ClusterPlan, hasRun, invalid } from "./cluster-plan.ts";
 import type { ProcessContext, Route, RouteRequest } from "./declaration.ts";
 import { openQueue } from "./open-queue.ts";
 import { restartOnRequest } from "./restart-requests.ts";
 import { startRun } from "./start-run.ts";
+import { withoutParts } from "./stored-parts.ts";
 
 /** Default timeout of a store operation. The gateway waits longer, so the service responds first. */
 const STORE_TIMEOUT_MS = 5_000;

@@ -35,12 +35,12 @@ import {
   NAME,
   requireUnique,
   validate,
-  withoutParts,
 } from "./cluster-plan.ts";
 import type { StartOptions } from "./declaration.ts";
 import type { Development } from "./development-child.ts";
 import type { AppGateway } from "./gateway-context.ts";
 import { openQueue } from "./open-queue.ts";
+import { withoutParts } from "./stored-parts.ts";
 
 /** A cluster that runs on this machine. */
 export interface LocalCluster<

@@ -1,0 +1,97 @@
+/**
+ * The record of the parts that a cluster was created with, in its several stored forms. Later parts
+ * are in `addedStores`.
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
+import { ADDED_QUEUE, type PartList, QUEUE } from "../nodes/part-list.ts";
+
+/** The settings that hold the parts whose initial voters are the cluster's founders. */
+export interface StoredNames {
+  /** The stores, if they were declared as a list. */
+  readonly storeNames?: readonly string[];
+  /** The stores, if a function returned them. */
+  readonly $stores?: readonly string[];
+  readonly $queue?: true;
+}
+
+/** What the program declares now. */
+export interface DeclaredParts extends PartList {
+  /** Whether `stores` is a list, and not a function. */
+  readonly isList: boolean;
+  /** What a `stores` function returned for `queue`. */
+  readonly queueOfFunction: boolean | undefined;
+}
+
+/** Returns the settings that record the parts of a new cluster. */
+export function recordOf({ shards, queue, isList }: DeclaredParts): StoredNames {
+  return {
+    ...(isList ? { storeNames: shards } : { $stores: shards }),
+    ...(queue && { $queue: true }),
+  };
+}
+
+/** Returns the parts whose initial voters are the founders, and the declared ones to add to them. */
+export function initialParts(
+  settings: StoredNames,
+  declared: DeclaredParts,
+): Pick<PartList, "shards" | "queue"> & { readonly laterShards: readonly string[] } {
+  const { storeNames, $stores, $queue } = settings;
+  // Without a record, the cluster was created with whatever `stores` returns.
+  const shards = $stores ?? (declared.isList ? storeNames : undefined) ?? declared.shards;
+  const queue = $queue ?? ($stores ? undefined : declared.queueOfFunction);
+  const laterShards = declared.shards.filter((name) => !shards.includes(name));
+  if (declared.queue && !queue) laterShards.push(ADDED_QUEUE);
+  return { shards, queue, laterShards };
+}
+
+/** Returns the settings that a local cluster lacks for the declared parts that it already has. */
+export function missingRecord(
+  directory: ClusterDirectory,
+  { shards, queue, isList }: DeclaredParts,
+  warn: (message: string) => void,
+): StoredNames {
+  const { path, nodeIds, settings, addedStores = {} } = directory;
+  const { $stores, $queue } = settings as StoredNames;
+  const isInitial = (name: string): boolean => !Object.hasOwn(addedStores, name);
+  const unknown = shards.filter((name) => isInitial(name) && !$stores?.includes(name));
+  const more = isList ? [] : storesOfFounders(directory, unknown, warn);
+  const lacksQueue = !$queue && queue && isInitial(ADDED_QUEUE);
+  return {
+    ...(more.length > 0 && { $stores: [...($stores ?? []), ...more] }),
+    ...(lacksQueue && nodeIds.some((id) => hasQueue(join(path, id))) && { $queue: true }),
+  };
+}
+
+/** Returns the settings as the application sees them. */
+export function withoutParts(stored: object): object {
+  const { $stores: _, $queue: __, ...settings } = stored as StoredNames;
+  return settings;
+}
+
+/**
+ * Returns the stores among `names` that have run with the founders as their initial voters. The others
+ * get today's nodes. One that only lacks its empty snapshot directory keeps the voters of its log.
+ */
+function storesOfFounders(
+  { path, nodeIds, founders, settings }: ClusterDirectory,
+  names: readonly string[],
+  warn: (message: string) => void,
+): readonly string[] {
+  const hasRecord = (settings as StoredNames).$stores !== undefined;
+  if (nodeIds.join() === founders.join()) return hasRecord ? [] : names;
+  const parents = nodeIds.flatMap((id) => [join(path, id), join(path, id, "raft/snapshots")]);
+  const found = names.filter((name) => parents.some((parent) => existsSync(join(parent, name))));
+  const assumed = found.length > 0 || hasRecord ? found : names;
+  if (assumed.length === 0) return [];
+  warn(
+    `assuming that these stores existed before the nodes changed: ${assumed.join(", ")}; if one ` +
+      "did not, it may never get a leader: start once without it, and add it under another name",
+  );
+  return assumed;
+}
+
+export function hasQueue(nodeDirectory: string): boolean {
+  return existsSync(join(nodeDirectory, QUEUE));
+}
