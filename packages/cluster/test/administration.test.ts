@@ -335,16 +335,19 @@ describe("Administration", () => {
     expect(await series("down", "down", "up")).toContain("quorate_has_majority 0");
   });
 
-  it("records the exit of a process as an outage, unless a restart was requested", async () => {
+  it("records the exit of a process as an outage, unless it was requested", async () => {
     let emit;
     const mailer = { id: "mailer", isRestarting: true, onEvent: (listener) => (emit = listener) };
     const { events } = administer({ others: [mailer] });
     emit({ kind: "ended", reason: "exit code 0" });
     mailer.isRestarting = false;
     emit({ kind: "ended", reason: "exit code 1" });
+    mailer.isStopped = true;
+    emit({ kind: "ended", reason: "exit code 0" });
     expect(events.after()).toMatchObject([
       { level: "info", text: "mailer is restarting" },
       { level: "warning", text: "mailer exited: exit code 1" },
+      { level: "info", text: "mailer was stopped" },
     ]);
   });
 

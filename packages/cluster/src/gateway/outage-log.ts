@@ -7,7 +7,7 @@ import type { ProcessEvent, SupervisedProcess } from "../supervisor/supervised-p
 export type { LeadsReport };
 
 type Watched = Pick<SupervisedProcess, "id"> &
-  Partial<Pick<SupervisedProcess, "onEvent" | "isRestarting">>;
+  Partial<Pick<SupervisedProcess, "onEvent" | "isRestarting" | "isStopped">>;
 
 /** Records process failures, recoveries and failovers in an event log. */
 export class OutageLog {
@@ -61,9 +61,10 @@ export class OutageLog {
     this.#isStopped = true;
   }
 
-  #handleEvent({ id, isRestarting }: Watched, event: ProcessEvent): void {
+  #handleEvent({ id, isRestarting, isStopped }: Watched, event: ProcessEvent): void {
     const nowMs = this.#clock.now();
     if (event.kind === "up") this.#record(this.#outages.returned(id, nowMs, false));
+    else if (event.kind === "ended" && isStopped) this.#record(`${id} was stopped`);
     else if (event.kind === "ended" && isRestarting) this.#record(`${id} is restarting`);
     else if (event.kind !== "reported") this.failed(id, causeOf(event));
     else if (isLeadsReport(event.report)) {

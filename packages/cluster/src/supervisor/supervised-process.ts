@@ -138,6 +138,11 @@ export class SupervisedProcess implements AsyncDisposable {
     return this.#requested !== undefined && this.#clock.now() < this.#requested.untilMs;
   }
 
+  /** Whether `stop` was called, so that the exit is not a failure. */
+  get isStopped(): boolean {
+    return this.#isStopping;
+  }
+
   /** Why the process is down or restarting, if known. Undefined while it is up. */
   get downReason(): string | undefined {
     if (this.#isUp) return undefined;
