@@ -322,8 +322,8 @@ describe("Administration", () => {
   it("has no metric for a node that is awaited, and one for the majority", async () => {
     administer();
     const series = async (...states) => {
-      const nodes = states.map((state, at) => ({ id: `n${at + 1}`, state, restarts: 0 }));
-      status = { ...LED, nodes: [...nodes, { id: "n4", state: "down", isAwaited: true }] };
+      const members = states.map((state, at) => ({ id: `n${at + 1}`, state, restarts: 0 }));
+      status = { ...LED, nodes: [...members, { id: "n4", state: "down", isAwaited: true }] };
       return (await gateway.inject("/metrics")).body.match(/^quorate_(up|has_majority).*/gm);
     };
     expect(await series("down", "up", "up")).toEqual([
