@@ -1,11 +1,11 @@
 import { seededRandom } from "@quorate/runtime";
 import { describe, expect, it } from "vitest";
+import { extendChain, markQueue, readChainEnd } from "../src/backup/internal.ts";
 import { applyDelta, deltaOf } from "../src/backup/json-delta.ts";
 import { MAX_RETAINED_CAPTURES, RETAIN_CAPTURE_MS } from "../src/backup/retained-captures.ts";
 import { MAX_DEPTH } from "../src/backup/state-changes.ts";
 import { groupOf, keyOf } from "../src/core/state.ts";
 import { queueBackup } from "../src/index.ts";
-import { extendChain, markQueue, readChainEnd } from "../src/internal.ts";
 import { MessageQueue } from "../src/message-queue.ts";
 import { started, upTo } from "./fixtures.ts";
 import { virtualQueue } from "./worker-fixtures.ts";
