@@ -34,7 +34,7 @@ async function up(directory: string, nodeFlags: readonly string[]) {
 }
 
 it(
-  "a declared cluster survives a kill and a restart, shows exceptions, and runs under --watch",
+  "a declared cluster survives a kill and a restart, shows exceptions, stops in order, and runs under --watch",
   { timeout: 180_000 },
   async () => {
     const directory = await mkdtemp(join(tmpdir(), "hotel-"));
@@ -55,7 +55,19 @@ it(
     expect(await hotel.get("/health")).toMatchObject({ detail: "the payment provider is down" });
     expect((await fetch(`${hotel.url}/broken`)).status).toBe(500);
     await expect.poll(hotel.output, POLL).toContain("the minibar is empty");
-    expect(await hotel.stop()).toBe(0);
+
+    const status = () => hotel.get("/status");
+    const areUp = (...ids: string[]) => ({
+      backgroundProcesses: ids.map((id) => ({ id, state: "up" })),
+    });
+    await expect.poll(status, POLL).toMatchObject(areUp("cleaner-1", "porter-1", "kitchen-1"));
+    // Long work finishes first, while the services and the other processes are still up.
+    const stopped = hotel.stop();
+    await expect.poll(hotel.output, POLL).toContain("the porter waits");
+    expect(await status()).toMatchObject(areUp("cleaner-1", "kitchen-1"));
+    expect(await hotel.book("last", "eve")).toBe(201);
+    expect(await stopped).toBe(0);
+    expect(hotel.output()).toMatch(/the porter has left.*the kitchen has closed/s);
 
     const restarted = await up(directory, ["--watch"]);
     await expect.poll(() => restarted.get("/rooms/1"), POLL).toBe(winner);

@@ -1,11 +1,13 @@
 import { stripVTControlCharacters } from "node:util";
+import { VirtualClock } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { sampleOf } from "../src/gateway/administration/health-sample.ts";
-import { summarizeHealth } from "../src/gateway/administration/health-summary.ts";
+import { PageStates } from "../src/gateway/administration/page-state.ts";
 import { healthLine } from "../src/gateway/commands/health-line.ts";
 import { AlertRules } from "../src/gateway/core/alert-rules.ts";
 import { diagnose } from "../src/gateway/core/diagnosis.ts";
+import { EventLog } from "../src/gateway/event-log.ts";
 import { healthRules } from "../src/gateway/health-rules.ts";
 import { jobRules } from "../src/gateway/job-rules.ts";
 
@@ -53,11 +55,31 @@ function alertsOf(...statuses) {
   return rules.firing;
 }
 
-function viewsOf(...statuses) {
+/** Returns the summary that the dashboard receives. As in a gateway, the processes come separately. */
+async function pageOf({ backgroundProcesses, ...status }, alerts) {
+  const clock = new VirtualClock();
+  const sources = {
+    status: async () => status,
+    backgroundProcesses: () => backgroundProcesses,
+    processes: () => [...status.nodes, ...status.services, ...backgroundProcesses],
+    alerts: () => alerts,
+    outages: () => [],
+    locks: async () => [],
+    own: async () => ({}),
+    notice: () => undefined,
+    config: { seen: undefined },
+    traffic: { after: () => [] },
+    events: new EventLog(clock),
+    writes: "writes",
+    clock,
+  };
+  return (await new PageStates(sources).current({ event: 0, second: 0 })).health;
+}
+
+async function viewsOf(...statuses) {
   const status = statuses.at(-1);
   const alerts = alertsOf(...statuses);
-  const context = { outages: [], writes: "writes", own: undefined, alerts };
-  const { level, headline, explanation } = summarizeHealth(status, context);
+  const { level, headline, explanation } = await pageOf(status, alerts);
   return {
     line: stripVTControlCharacters(healthLine(status, alerts)),
     page: `${level}: ${headline}. ${explanation}`,
@@ -147,8 +169,8 @@ describe("a membership change", () => {
       page: /^warning: n4 is down/,
       alerts: ["down n4"],
     },
-  ])("is diagnosed alike in all views when $when", ({ status, line, page, alerts }) => {
-    expect(viewsOf(status)).toEqual({
+  ])("is diagnosed alike in all views when $when", async ({ status, line, page, alerts }) => {
+    expect(await viewsOf(status)).toEqual({
       line: expect.stringMatching(line),
       page: expect.stringMatching(page),
       alerts,
@@ -195,12 +217,12 @@ describe("a majority", () => {
     expect(diagnose(status).votes).toMatchObject({ voters: NEW, missing: ["n3"] });
   });
 
-  it("is not denied by a gateway that reaches only the leader, and doubted if it reaches none", () => {
-    expect(viewsOf(statusOf([down("n1"), up("n2"), down("n3")]))).toMatchObject({
+  it("is not denied by a gateway that reaches only the leader, and doubted if it reaches none", async () => {
+    expect(await viewsOf(statusOf([down("n1"), up("n2"), down("n3")]))).toMatchObject({
       line: expect.stringMatching(/^Degraded: n1 and n3 are down, but writes continue/),
       page: expect.stringContaining("This gateway reaches no majority"),
     });
-    expect(viewsOf(statusOf([...OLD.map((id) => down(id)), awaited])).line).toMatch(
+    expect((await viewsOf(statusOf([...OLD.map((id) => down(id)), awaited]))).line).toMatch(
       /^Unhealthy: n1, n2 and n3 are down, so no majority.* check this gateway's network/,
     );
   });
@@ -216,19 +238,19 @@ describe.each([
       { [kind]: [{ id: "p", state: running, restarts: 0, ...fields }, ...others] },
     );
 
-  it("on request is no failure, however often it happens", () => {
+  it("on request is no failure, however often it happens", async () => {
     const restarting = { state: stopped, restarts: 10, requestedRestarts: 10, isRestarting: true };
-    expect(viewsOf(having({}), having(restarting))).toEqual({
+    expect(await viewsOf(having({}), having(restarting))).toEqual({
       line: expect.stringMatching(/^Healthy: p is restarting as requested/),
       page: expect.stringMatching(/^good: All is well: p is restarting/),
       alerts: [],
     });
   });
 
-  it("after a crash counts, also between deployments", () => {
+  it("after a crash counts, also between deployments", async () => {
     const before = having({ restarts: 5, requestedRestarts: 5 });
     const after = having({ state: stopped, restarts: 10, requestedRestarts: 7 });
-    expect(viewsOf(before, after)).toEqual({
+    expect(await viewsOf(before, after)).toEqual({
       line: expect.stringMatching(/^Degraded: p is out of service/),
       page: expect.stringMatching(/^warning: p is (out of the rotation|down)/),
       alerts: ["down p", "keeps-dying p"],
@@ -236,12 +258,14 @@ describe.each([
   });
 });
 
-it("the dashboard is well exactly if the status is healthy", () => {
+it("the dashboard is well exactly if the status is healthy", async () => {
   const wiped = up("n3", { isVoter: false });
   const full = { shards: [{ name: "a", leader: "n2", size: { isFull: true } }] };
   const rest = [up("n1"), up("n2")];
-  expect(viewsOf(statusOf([...rest, wiped])).page).toMatch(/^warning: n3 has no vote.*repair/);
-  expect(viewsOf(statusOf([...rest, up("n3")], full)).page).toMatch(/^bad: a is full/);
+  expect((await viewsOf(statusOf([...rest, wiped]))).page).toMatch(
+    /^warning: n3 has no vote.*repair/,
+  );
+  expect((await viewsOf(statusOf([...rest, up("n3")], full))).page).toMatch(/^bad: a is full/);
 });
 
 describe("the alerts for jobs", () => {
@@ -273,12 +297,12 @@ describe("the alerts for jobs", () => {
       [having(old(9), { group: "log", ...old(3) }), having(old(8), { group: "log", ...old(3) })],
       ["stalled log in mail"],
     ],
-  ])("judge %s", (_, statuses, expected) => {
-    expect(viewsOf(...statuses).alerts).toEqual(expected);
+  ])("judge %s", async (_, statuses, expected) => {
+    expect((await viewsOf(...statuses)).alerts).toEqual(expected);
   });
 
-  it("leave the cluster healthy, and name the command", () => {
-    expect(viewsOf(having({ deadLetters: 2 }))).toMatchObject({
+  it("leave the cluster healthy, and name the command", async () => {
+    expect(await viewsOf(having({ deadLetters: 2 }))).toMatchObject({
       line: expect.stringMatching(/^Healthy: .* But mail has 2 dead letters. Run "jobs dead list"/),
       page: expect.stringMatching(/^warning: .* mail has 2 dead letters/),
     });

@@ -1,4 +1,5 @@
 /** A user's program for `app.long.test.ts`. Every process of the cluster runs this file. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { defineCluster, problem, put, respond, uncommitted, version } from "@quorate/cluster/app";
 
 const hotel = await defineCluster({
@@ -33,6 +34,21 @@ const hotel = await defineCluster({
   },
   processes: {
     cleaner: { start: async ({ id, stores }) => void (await stores.rooms.put("cleaned-by", id)) },
+    porter: {
+      stopTimeoutMs: 60_000,
+      start: ({ stores }) => ({
+        stop: async () => {
+          console.log("the porter waits for the last guest");
+          while (!(await stores.rooms.get("last"))) await sleep(50);
+          console.log("the porter has left");
+        },
+      }),
+    },
+    kitchen: {
+      stopTimeoutMs: 60_000,
+      listens: true,
+      start: () => ({ stop: () => console.log("the kitchen has closed") }),
+    },
   },
 });
 await hotel.run();

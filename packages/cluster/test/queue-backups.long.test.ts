@@ -1,6 +1,6 @@
 import { startLocalKv } from "@quorate/kv/local";
 import { createMessageQueue, PermanentJobError, queueBackup } from "@quorate/message-queue";
-import { seededRandom } from "@quorate/runtime";
+import { seededRandom, systemClock } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { mkdtemp, readFile, rm, truncate } from "node:fs/promises";
@@ -11,6 +11,7 @@ import { BackupWriter, type WriterOptions } from "../src/nodes/backup/backup-wri
 import { Catalog } from "../src/nodes/backup/catalog.ts";
 import { ConnectedCluster } from "../src/nodes/backup/connected-cluster.ts";
 import { openPlace } from "../src/nodes/backup/place.ts";
+import { GRACE_MS } from "../src/nodes/backup/prune-backups.ts";
 import type { RestorePoint } from "../src/nodes/backup/restore-point.ts";
 import { sectionsOf } from "../src/nodes/backup/sections.ts";
 
@@ -41,6 +42,13 @@ async function startCluster(jobs: number) {
   const data = { shards: new Map(), coordination, sections: async () => sections };
   const cluster = {
     place,
+    /** How far the writers' clock is ahead. */
+    skippedMs: 0,
+    writer: (options?: WriterOptions) =>
+      new BackupWriter(cluster.backup, place, options, {
+        ...systemClock,
+        wallTime: () => systemClock.wallTime() + cluster.skippedMs,
+      }),
     backup: new ConnectedCluster(data),
     queue: await startQueue(),
     /** The bytes that the queue had sent when the stores were last read. */
@@ -72,7 +80,7 @@ async function startCluster(jobs: number) {
       await worker.stop();
     },
     async add(options?: WriterOptions) {
-      await using writer = new BackupWriter(cluster.backup, place, options);
+      await using writer = cluster.writer(options);
       return await writer.add();
     },
     async restored({ sections: { queue } }: RestorePoint) {
@@ -135,9 +143,7 @@ describe("restore points of a queue with many delayed jobs", () => {
       for (const at of upTo(500))
         await Promise.all([changes[2]!(), topic.jobs({ group: "g" }).cancel(`job-${at}`)]);
       await cluster.work();
-      await using following = new BackupWriter(cluster.backup, cluster.place, {
-        isFollowing: true,
-      });
+      await using following = cluster.writer({ isFollowing: true });
       const expected = new Map<RestorePoint, unknown>();
       let allChanges = 0;
       let lateChanges = 0;
@@ -146,7 +152,10 @@ describe("restore points of a queue with many delayed jobs", () => {
         for (const _ of upTo(count)) await change();
         const state = await stateOf(cluster.queue);
         const kind = below(5) === 0 ? "differential" : "incremental";
-        const isFollowing = seed % 2 === 0;
+        // One writer that follows, a new writer for each backup, or both on the same place.
+        const isFollowing = [true, false, round % 3 !== 1][seed % 3];
+        // After this time, the one that follows lists the place again.
+        if (round % 3 === 2) cluster.skippedMs += GRACE_MS;
         allChanges += count;
         const stored = kind === "differential" && !isFollowing ? allChanges : count + lateChanges;
         lateChanges = 0;

@@ -205,6 +205,15 @@ describe("a requested restart", () => {
     }
   });
 
+  it.each(["stop-throws", "stop-is-cut"])("counts as a crash after %s", async (mood) => {
+    const { clock, worker, restart } = await restartInto(mood);
+    await restart();
+    expect(worker).toMatchObject({ restarts: 0, isRestarting: false });
+    await clock.advance(1_000);
+    await next(worker, "up");
+    expect(worker).toMatchObject({ restarts: 1, requestedRestarts: 0 });
+  });
+
   it("has failed once the next process exits", async () => {
     const { clock, worker, restart } = await restartInto("well", "broken");
     await restart();

@@ -36,6 +36,8 @@ await runSupervised(async (supervisor) => {
       return { request, messages };
     },
     stop: async () => {
+      if (mood === "stop-throws") throw new Error("the soup is not finished");
+      if (mood === "stop-is-cut") process.exit(75);
       if (mood === "stuck") await new Promise(() => setInterval(() => {}, 1_000));
     },
   };
