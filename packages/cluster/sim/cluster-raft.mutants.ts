@@ -69,6 +69,12 @@ const mutants: MutantsOfTarget = {
       planted: "const logs: Votes[] = [];\n  const { nodes } = status;",
     },
     {
+      bug: "the leader of an idle log reports a removed node forever",
+      file: "packages/raft/src/core/leader.ts",
+      original: "of the quorum.\n      this.#dropRemoved();",
+      planted: "of the quorum.",
+    },
+    {
       bug: "a replica that has no leader shows that its log has a majority",
       file: `${DIAGNOSIS}/majority.ts`,
       original: "logs.some(({ leader }) => leader !== undefined)",

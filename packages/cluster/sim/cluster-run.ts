@@ -22,7 +22,7 @@ import { RemoteCluster } from "../src/nodes/machines/remote-cluster.ts";
 import { fetchStanding, type ShardNode } from "../src/nodes/node-votes.ts";
 import { toleratedLosses, type WantedChange } from "../src/nodes/plan-change.ts";
 import { CONFIG } from "../src/nodes/shared-config.ts";
-import { checkHealth } from "./health-check.ts";
+import { checkHealth, requireHealthy } from "./health-check.ts";
 import { ADDRESS, DATA, ownProcess, simulatedTransport } from "./simulated-process.ts";
 import { Volume } from "./volume.ts";
 import { Workload } from "./workload.ts";
@@ -173,8 +173,10 @@ class ClusterRun implements SwarmRun<Process> {
     return this.#isSettled;
   }
 
-  checkEnd(): Promise<void> {
-    return this.#workload.check(this.#runningGateways()[0]!.cluster!);
+  async checkEnd(): Promise<void> {
+    const cluster = this.#runningGateways()[0]!.cluster!;
+    await requireHealthy(this.#context, cluster);
+    await this.#workload.check(cluster);
   }
 
   get #logNames(): readonly string[] {

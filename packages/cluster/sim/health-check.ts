@@ -36,6 +36,19 @@ export async function checkHealth(
   }
 }
 
+/** Fails unless a cluster that has settled is soon reported as healthy, without any further write. */
+export async function requireHealthy(
+  { world }: SwarmContext<unknown>,
+  cluster: RemoteCluster,
+): Promise<void> {
+  for (let waitedMs = 0; ; waitedMs += POLL_MS) {
+    const line = healthLine(await cluster.status(), []);
+    if (line.includes("Healthy: ")) return;
+    if (waitedMs >= TOLERANCE_MS) throw new Error(`the cluster has settled, but: ${line}`);
+    await world.sleep(POLL_MS);
+  }
+}
+
 async function commitsEverywhere({ stores, coordination }: RemoteCluster): Promise<boolean> {
   const writes = [...stores.values(), coordination].map((store) =>
     store.put("probe", "", { timeoutMs: PROBE_TIMEOUT_MS }),

@@ -180,7 +180,11 @@ export class Leader implements Role {
       if (isInContact || (isIdle && this.#quiescence.isSupportedBy(to))) continue;
       this.#sendHeartbeat(to, progress);
     }
-    if (isIdle) this.#quiescence.begin();
+    if (isIdle) {
+      this.#quiescence.begin();
+      // A group that only wakes briefly never reaches its next check of the quorum.
+      this.#dropRemoved();
+    }
     return true;
   }
 
@@ -345,8 +349,12 @@ export class Leader implements Role {
   #checkQuorum(): boolean {
     const { id, voters, diskHangs, log } = this.#server;
     this.#catchUpIndex = log.lastIndex;
-    this.followerSet.dropRemoved(this.#replicas, log.configured?.index ?? 0);
+    this.#dropRemoved();
     const active = this.followerSet.takeActive().add(id);
     return voters.isQuorum(active) && !diskHangs;
+  }
+
+  #dropRemoved(): void {
+    this.followerSet.dropRemoved(this.#replicas, this.#server.log.configured?.index ?? 0);
   }
 }
