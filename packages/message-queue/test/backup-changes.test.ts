@@ -61,7 +61,7 @@ describe("a chain of changes", () => {
     const { parts, end } = await chainOf(MAX_DEPTH + 3);
     expect(await readChainEnd(parts.slice(0, -2))).toMatchObject({ depth: MAX_DEPTH });
     const unreadable = () => expect.unreachable();
-    expect(await readChainEnd([unreadable, ...parts.slice(-2)])).toEqual(end);
+    expect(await readChainEnd([unreadable, ...parts.slice(-3)])).toEqual(end);
   });
 
   it("is rejected if a part is missing, although the messages are complete", async () => {

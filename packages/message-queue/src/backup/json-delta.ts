@@ -9,6 +9,8 @@ export type Delta =
 type Item = [index: number, countOrDelta: number | Delta];
 type Fields = Readonly<Record<string, unknown>>;
 
+const MAX_ARGUMENTS = 10_000;
+
 export function deltaOf(before: unknown, after: unknown): Delta {
   if (before === after) return null;
   if (!isObject(before) || !isObject(after)) return { value: after };
@@ -49,19 +51,21 @@ function identityOf(item: unknown): unknown {
 export function applyDelta(before: unknown, delta: Delta): unknown {
   if (!delta) return before;
   if ("value" in delta) return delta.value;
-  const earlier = isObject(before) ? before : {};
   if ("fields" in delta) {
+    const earlier = isObject(before) ? before : {};
     const fields = Object.entries(delta.fields);
     return Object.fromEntries(
       fields.map(([name, each]) => [name, applyDelta(earlier[name], each)]),
     );
   }
-  const after: unknown[] = [];
-  for (const [index, change] of delta.items) {
-    if (typeof change !== "number") after.push(applyDelta(earlier[index], change));
-    else for (let at = index; at < index + change && at in earlier; at++) after.push(earlier[at]);
-  }
-  return after;
+  const items = Array.isArray(before) ? before : [];
+  const runs = delta.items.map(([index, change]) =>
+    typeof change === "number"
+      ? items.slice(index, index + change)
+      : [applyDelta(items[index], change)],
+  );
+  // Unlike `flat`, `concat` copies whole runs, but the number of its arguments is limited.
+  return runs.length > MAX_ARGUMENTS ? runs.flat() : ([] as unknown[]).concat(...runs);
 }
 
 function isObject(value: unknown): value is Fields {

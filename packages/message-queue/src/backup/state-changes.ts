@@ -19,6 +19,7 @@ export interface ChainEnd {
 
 /** Limits the parts that `readChainEnd` opens. The next part holds the whole state again. */
 export const MAX_DEPTH = 500;
+const MAX_CONCURRENT_READS = 32;
 
 /** Returns the state of a part, given that of the part before it. It is not verified. */
 export function stateAfter(before: CapturedState | undefined, record: FirstRecord): CapturedState {
@@ -36,16 +37,28 @@ export function verifyState(state: CapturedState | undefined, record?: FirstReco
 /** @throws {QueueError} `corrupt`; {BackupRecordsError} as `readRecords`. */
 export async function readChainEnd(parts: readonly OpenPart[]): Promise<ChainEnd> {
   const records: FirstRecord[] = [];
-  for (const open of parts.toReversed()) {
-    for await (const record of readPart(open())) {
-      if ("continues" in record) records.unshift(record);
-      break;
-    }
-    if (records[0]?.type === "state") break;
+  // The batches grow, so that a short chain of changes reads few parts in vain.
+  for (let end = parts.length; end > 0 && records[0]?.type !== "state";) {
+    const start = Math.max(0, end - Math.min(records.length + 1, MAX_CONCURRENT_READS));
+    const batch = await Promise.all(parts.slice(start, end).map(firstRecordOf));
+    records.unshift(
+      ...batch.slice(
+        Math.max(
+          0,
+          batch.findLastIndex(({ type }) => type === "state"),
+        ),
+      ),
+    );
+    end = start;
   }
   const state = records.reduce<CapturedState | undefined>(stateAfter, undefined);
   verifyState(state, records.at(-1));
   return { state: parseState(state), depth: records.length - 1 };
+}
+
+async function firstRecordOf(open: OpenPart): Promise<FirstRecord> {
+  for await (const record of readPart(open())) if ("continues" in record) return record;
+  throw corruptPart("one of its parts has no state");
 }
 
 /** Rewrites the exported part of `state` to hold only the changes after `base`, if that is smaller. */

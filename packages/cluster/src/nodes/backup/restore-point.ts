@@ -28,7 +28,8 @@ export interface SavedSection {
   readonly timeMs: number;
 }
 
-const FORMAT = 1;
+/** In format 2, a section's parts can hold changes to its position. Other manifests keep format 1. */
+const FORMAT = 2;
 const MAX_MANIFEST_BYTES = 64 * 1_024 * 1_024;
 
 /** Writes a manifest, which is one line of JSON with a checksum. */
@@ -37,7 +38,8 @@ export async function writeManifest(
   name: string,
   point: RestorePoint,
 ): Promise<void> {
-  const manifest = { format: FORMAT, sha256: checksumOf(point), point };
+  const hasChanges = Object.values(point.sections).some(({ position }) => position === undefined);
+  const manifest = { format: hasChanges ? FORMAT : 1, sha256: checksumOf(point), point };
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield Buffer.from(`${JSON.stringify(manifest)}\n`);
   }
@@ -64,7 +66,8 @@ export async function readManifest(objects: ObjectStore, name: string): Promise<
     const message = `${name} has format ${format}, but this release reads format ${FORMAT}`;
     throw new ClusterError("bad-input", message);
   }
-  if (format !== FORMAT || !point || sha256 !== checksumOf(point)) throw corrupt(name);
+  const isKnown = format === 1 || format === FORMAT;
+  if (!isKnown || !point || sha256 !== checksumOf(point)) throw corrupt(name);
   return point as RestorePoint;
 }
 
