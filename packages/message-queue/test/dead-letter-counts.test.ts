@@ -26,7 +26,13 @@ async function failingTopics(deadLettersByTopic) {
 test.each([1, 2, 3])(
   "the count of dead letters equals their list, in default, named and shared topics (seed %i)",
   async (seed) => {
-    const topics = { mail: "failed", sms: "failed", pdf: "pdf.dead", fax: "pdf.dead" };
+    const topics = {
+      mail: "failed",
+      sms: "failed",
+      pdf: "pdf.dead",
+      fax: "pdf.dead",
+      tax: "tax.dead",
+    };
     const { queue, broker, run, count } = await failingTopics(topics);
     const random = seededRandom(seed);
     const pick = (all) => all[Math.floor(random.next() * all.length)];
@@ -66,6 +72,24 @@ test("the metric counts a named dead-letter topic, and an unchanged queue is not
   await count();
   expect(fetch).not.toHaveBeenCalled();
   expect(await renderMetrics({ queue })).toContain('dead_letters{name="queue",topic="mail"} 1');
+});
+
+test("only what workers have dead-lettered counts, whatever else the topics hold", async () => {
+  const { queue, broker, run, count } = await failingTopics({ mail: "failed", sms: "sms.dead" });
+  for (const name of ["failed", "audit"]) await run(queue.createTopic(name, { partitions: 1 }));
+  await run(queue.topic("failed").publish({ value: "an ordinary message" }));
+  const audit = queue.topic("audit");
+  for (const name of ["mail", "sms"]) await run(queue.topic(name).publish({ value: 1 }));
+  await count();
+  queue
+    .topic("sms.dead")
+    .work({ group: "audit" }, ({ value, headers }) => audit.publish({ value, headers }));
+  await count();
+  expect(broker.state.partitions.get(`${broker.state.topics.get("audit").id}/0`).end).toBe(1);
+  expect(Object.fromEntries(await count())).toEqual({
+    mail: { count: 1, topics: ["failed"] },
+    sms: { count: 1, topics: ["sms.dead"] },
+  });
 });
 
 test("a count reads a bounded amount, has the right total, and becomes exact later", async () => {

@@ -1,7 +1,12 @@
 import { crc32c } from "@quorate/runtime/crc32c";
 import { critical, describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import { randomId } from "../broker.ts";
-import { nextUnresolved, type OffsetRange, type Resolution } from "../core/dead-letters.ts";
+import {
+  defaultDeadLetterTopic,
+  nextUnresolved,
+  type OffsetRange,
+  type Resolution,
+} from "../core/dead-letters.ts";
 import type { TopicInfo } from "../core/queries.ts";
 import { encodeBatch, type StoredRecord } from "../core/record-batch.ts";
 import { keyOf } from "../core/state.ts";
@@ -60,7 +65,7 @@ export class DeadLetters<T> {
   /** @internal */
   constructor(link: LeaderLink, origin: string, codec: Codec<T>, options?: DeadLetterOptions) {
     const given = validate.options("deadLetters", options, OPTION_RULES);
-    const { topic = `${origin}.dead`, group } = given;
+    const { topic = defaultDeadLetterTopic(origin), group } = given;
     requireName(topic);
     if (topic === origin) {
       const message = `topic must name the dead-letter topic, not "${origin}" itself`;

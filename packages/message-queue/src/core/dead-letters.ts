@@ -23,6 +23,9 @@ export const MAX_RESOLVED_RANGES = 50_000;
 /** Requests per partition whose results are remembered, in case their responses were lost. */
 const REMEMBERED_REQUESTS = 32;
 
+/** The metadata of the reserved group's position in a partition that `markAsNamed` has marked. */
+const NAMED = "named";
+
 /** From `first` up to but not including `end`. */
 export type OffsetRange = readonly [first: number, end: number];
 
@@ -40,6 +43,24 @@ interface ResolveRequest {
   readonly key: PartitionKey;
   /** In ascending order of their offsets. */
   readonly letters: readonly Resolution[];
+}
+
+/** Returns the topic that holds the dead letters of `topic`'s jobs, unless a worker names another. */
+export function defaultDeadLetterTopic(topic: string): string {
+  return `${topic}.dead`;
+}
+
+/**
+ * Records that a partition holds letters whose jobs' topic does not follow from its name. Only the
+ * counts read the mark, so a replica of an earlier version, which does not set it, stays compatible.
+ */
+export function markAsNamed(state: QueueState, key: PartitionKey): void {
+  const { positions } = groupOf(state, DEAD_LETTER_GROUP);
+  positions.set(key, { offset: 0, ...positions.get(key), metadata: NAMED });
+}
+
+export function isNamed(state: QueueState, key: PartitionKey): boolean {
+  return state.groups.get(DEAD_LETTER_GROUP)?.positions.get(key)?.metadata === NAMED;
 }
 
 /** Returns the resolved offsets of a partition that retention has not removed, in order. */
@@ -92,7 +113,8 @@ export function resolveDeadLetters(
     );
   }
 
-  groupOf(state, DEAD_LETTER_GROUP).positions.set(key, { offset: 0, metadata: "", jobs });
+  const metadata = isNamed(state, key) ? NAMED : "";
+  groupOf(state, DEAD_LETTER_GROUP).positions.set(key, { offset: 0, metadata, jobs });
   for (const { retry } of open) {
     if (retry) step.store(retry.key, partitionOf(state, retry.key).end++, retry.batch);
   }

@@ -4,7 +4,7 @@
 import { QueueError } from "../queue-error.ts";
 import { recordBuried } from "./buried-jobs.ts";
 import { type Identity, requireGeneration } from "./classic-group.ts";
-import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
+import { DEAD_LETTER_GROUP, defaultDeadLetterTopic, markAsNamed } from "./dead-letters.ts";
 import { countReplaced } from "./replaced-ranges.ts";
 import {
   type Group,
@@ -221,9 +221,11 @@ export function storeDeadLetter(
 ): void {
   const { state } = step;
   const { id, partitions } = topicOf(state, letter.topic);
-  const key = keyOf(id, partitionOf(state, letter.key).index % partitions);
+  const origin = partitionOf(state, letter.key);
+  const key = keyOf(id, origin.index % partitions);
   if (!position?.jobs?.delete(letter.offset)) return;
   if (step.version >= 5) recordBuried(position, letter.offset);
+  if (letter.topic !== defaultDeadLetterTopic(origin.topic)) markAsNamed(state, key);
   step.store(key, partitionOf(state, key).end++, letter.batch);
 }
 

@@ -1,6 +1,11 @@
 import type { Broker } from "../broker.ts";
 import { failureOf } from "../client/dead-letter-records.ts";
-import { nextUnresolved, type OffsetRange, resolvedDeadLetters } from "../core/dead-letters.ts";
+import {
+  isNamed,
+  nextUnresolved,
+  type OffsetRange,
+  resolvedDeadLetters,
+} from "../core/dead-letters.ts";
 import { type Partition, type PartitionKey, stableOf } from "../core/state.ts";
 import { QueueError } from "../queue-error.ts";
 import { committedRecords } from "../records.ts";
@@ -13,7 +18,6 @@ const MAX_PAGES = 32;
 /** The progress in one partition. It is valid until messages are removed or resolved. */
 interface Scan {
   readonly version: string;
-  holdsLetters?: boolean;
   next: number;
   /** Unresolved letters before `next`, by the topic of their jobs. */
   readonly counts: Map<string, number>;
@@ -21,9 +25,8 @@ interface Scan {
 }
 
 /**
- * Counts unresolved dead letters by the topic of their jobs. Only the letters record that topic,
- * because workers can name any dead-letter topic, and can share it. A partition holds letters if its
- * topic's name ends with `.dead`, or if its first message is one.
+ * Counts unresolved dead letters by the topic of their jobs. It reads only the partitions that a
+ * worker has named, because these can be shared, and only the letters record their jobs' topic.
  */
 export class DeadLetterCounter {
   readonly #broker: Broker;
@@ -50,8 +53,14 @@ export class DeadLetterCounter {
   async #countIn(key: PartitionKey, partition: Partition): Promise<[string, number][]> {
     const { start } = partition;
     const end = stableOf(partition);
-    if (start === end) return [];
-    const resolved = resolvedDeadLetters(this.#broker.state, { key });
+    const { state } = this.#broker;
+    const [, defaultOrigin] = /^(.+)\.dead$/.exec(partition.topic) ?? [];
+    const mustRead = isNamed(state, key);
+    if (!mustRead && defaultOrigin === undefined) return [];
+    const resolved = resolvedDeadLetters(state, { key });
+    const unresolvedFrom = (offset: number): number => end - offset - lengthFrom(offset, resolved);
+    if (unresolvedFrom(start) <= 0) return [];
+    if (!mustRead) return [[defaultOrigin!, unresolvedFrom(start)]];
     const version = `${start}/${lengthFrom(start, resolved)}`;
     let scan = this.#scans.get(partition);
     if (scan?.version !== version) {
@@ -59,22 +68,15 @@ export class DeadLetterCounter {
       this.#scans.set(partition, scan);
     }
     try {
-      scan.holdsLetters ??= partition.topic.endsWith(".dead") || (await this.#isLetter(key, start));
-      if (scan.holdsLetters) await this.#advance(key, scan, resolved, end);
+      await this.#advance(key, scan, resolved, end);
     } catch (error) {
       // One unreadable or deleted topic must not hide the counts of the others.
       if (!(error instanceof QueueError)) throw error;
     }
     // Unread messages are assumed to be like the last letter, which keeps the total right.
-    const unread = end - scan.next - lengthFrom(scan.next, resolved);
+    const unread = unresolvedFrom(scan.next);
     if (unread <= 0 || scan.lastOrigin === undefined) return [...scan.counts];
     return [...scan.counts, [scan.lastOrigin, unread]];
-  }
-
-  async #isLetter(key: PartitionKey, offset: number): Promise<boolean> {
-    const fetched = await this.#broker.fetch({ key, offset, maxBytes: 1 });
-    const [first] = committedRecords(fetched, offset);
-    return first !== undefined && failureOf(first) !== undefined;
   }
 
   async #advance(
