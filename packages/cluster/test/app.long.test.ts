@@ -67,7 +67,9 @@ it(
     expect(await status()).toMatchObject(areUp("cleaner-1", "kitchen-1"));
     expect(await hotel.book("last", "eve")).toBe(201);
     expect(await stopped).toBe(0);
-    expect(hotel.output()).toMatch(/the porter has left.*the kitchen has closed/s);
+    expect(hotel.output()).toMatch(
+      /the job has ended.*the porter has left.*the kitchen has closed/s,
+    );
 
     const restarted = await up(directory, ["--watch"]);
     await expect.poll(() => restarted.get("/rooms/1"), POLL).toBe(winner);

@@ -13,3 +13,6 @@ const outcome = await published;
 expectTypeOf(committed(outcome).offset).toEqualTypeOf<number>();
 expectTypeOf((await published.then(committed)).duplicate).toEqualTypeOf<true | undefined>();
 if (outcome.kind !== "committed") uncommitted(outcome);
+
+type Stored = Extract<Parameters<typeof committed<number>>[0], { kind: "committed" }>;
+expectTypeOf<Stored["result"]>().toEqualTypeOf<number>();

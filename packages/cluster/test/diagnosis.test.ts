@@ -9,7 +9,6 @@ import { AlertRules } from "../src/gateway/core/alert-rules.ts";
 import { diagnose } from "../src/gateway/core/diagnosis.ts";
 import { EventLog } from "../src/gateway/event-log.ts";
 import { healthRules } from "../src/gateway/health-rules.ts";
-import { jobRules } from "../src/gateway/job-rules.ts";
 
 const OLD = ["n1", "n2", "n3"];
 const NEW = ["n2", "n3", "n4"];
@@ -47,7 +46,7 @@ function statusOf(nodes, more = {}) {
 
 /** Returns the alerts after each status has lasted a minute. */
 function alertsOf(...statuses) {
-  const rules = new AlertRules([...healthRules(), ...jobRules()]);
+  const rules = new AlertRules(healthRules({ deadLetters: 1, stalledSeconds: 300 }));
   for (let second = 0; second < 60 * statuses.length; second += 2) {
     const sample = sampleOf(statuses[Math.floor(second / 60)]);
     rules.look(sample, { nowMs: second * 1_000, time: "" });
@@ -178,6 +177,13 @@ describe("a membership change", () => {
   });
 });
 
+it("gives no advice for a replaced node while its alert resolves", () => {
+  const status = statusOf(NEW.map((id) => up(id, { voters: NEW })));
+  const lineFor = (subject) => healthLine(status, [{ rule: "down", subject, text: "it is down" }]);
+  expect(lineFor("n1")).toContain("Healthy");
+  expect(lineFor("n2")).toContain("Degraded: it is down");
+});
+
 describe("a majority", () => {
   it("is lost exactly if no voter knows a leader and at most half of the voters can vote", () => {
     const state = fc.constantFrom("voting", "down", "emptied", "outsider", "awaited");
@@ -301,17 +307,21 @@ describe("the alerts for jobs", () => {
     expect((await viewsOf(...statuses)).alerts).toEqual(expected);
   });
 
-  it("leave the cluster healthy, and name the command", async () => {
+  it("name the command", async () => {
     expect(await viewsOf(having({ deadLetters: 2 }))).toMatchObject({
-      line: expect.stringMatching(/^Healthy: .* But mail has 2 dead letters. Run "jobs dead list"/),
+      line: expect.stringMatching(/^Degraded: mail has 2 dead letters. Run "jobs dead list mail"/),
       page: expect.stringMatching(/^warning: .* mail has 2 dead letters/),
     });
   });
 
-  it("follow their thresholds", () => {
+  it("follow their thresholds, and are off without them", () => {
     const sample = sampleOf(having({ deadLetters: 2, ...old(1) }));
-    const found = (limits) => jobRules(limits).map(({ find }) => find(sample, () => sample).size);
-    expect(found({ deadLetters: 2, stalledSeconds: 300 })).toEqual([1, 1]);
-    expect(found({ deadLetters: 3, stalledSeconds: 301 })).toEqual([0, 0]);
+    const found = (limits) =>
+      healthRules(limits).flatMap(({ name, find }) =>
+        find(sample, () => sample)?.size ? name : [],
+      );
+    expect(found({ deadLetters: 2, stalledSeconds: 300 })).toEqual(["dead-letters", "stalled"]);
+    expect(found({ deadLetters: 3, stalledSeconds: 301 })).toEqual([]);
+    expect(found({})).toEqual([]);
   });
 });

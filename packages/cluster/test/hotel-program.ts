@@ -1,4 +1,5 @@
 /** A user's program for `app.long.test.ts`. Every process of the cluster runs this file. */
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineCluster, problem, put, respond, uncommitted, version } from "@quorate/cluster/app";
 
@@ -6,6 +7,7 @@ const hotel = await defineCluster({
   name: "hotel",
   program: import.meta.url,
   stores: ["rooms"],
+  queue: true,
   services: {
     bookings: {
       instances: 1,
@@ -36,13 +38,20 @@ const hotel = await defineCluster({
     cleaner: { start: async ({ id, stores }) => void (await stores.rooms.put("cleaned-by", id)) },
     porter: {
       stopTimeoutMs: 60_000,
-      start: ({ stores }) => ({
-        stop: async () => {
+      start: async ({ stores, queue, signal }) => {
+        await queue.createTopic("luggage");
+        await queue.topic("luggage").publish({ value: "trunk" });
+        const carrying = new EventTarget();
+        queue.topic("luggage").work({ group: "porter", graceMs: 50_000 }, async () => {
+          carrying.dispatchEvent(new Event("start"));
+          while (!signal.aborted) await sleep(50);
           console.log("the porter waits for the last guest");
           while (!(await stores.rooms.get("last"))) await sleep(50);
-          console.log("the porter has left");
-        },
-      }),
+          console.log("the job has ended");
+        });
+        await once(carrying, "start");
+        return { stop: () => console.log("the porter has left") };
+      },
     },
     kitchen: {
       stopTimeoutMs: 60_000,

@@ -42,9 +42,15 @@ async function restart(stops: readonly Stop[]): Promise<string> {
   };
   const instances = stops.map((stop, at) => runInstance(ids[at]!, stop));
   const target = { name: "w", isService: false, ids, stateOf: (id: string) => states.get(id)! };
-  const options = { waitMs: WAIT_MS, allowDowntime: false, signal };
+  const warnings: string[] = [];
+  const options = {
+    waitMs: WAIT_MS,
+    allowDowntime: false,
+    signal,
+    warn: (text) => warnings.push(text),
+  };
   const outcome = restartInTurn(coordination, target, options, clock)
-    .then((order) => `restarted ${order.join(", ")}`)
+    .then((order) => [`restarted ${order.join(", ")}`, ...warnings].join("; warning: "))
     .catch((error: Error) => error.message)
     .then(async (text) => {
       stopping.abort();
@@ -74,6 +80,11 @@ it.each<[string, Stop[], RegExp]>([
     "continues after a stop that was cut, and reports it",
     [{ ...slow, isCut: true }, slow],
     /^restarted w1, w2, but w1 was cut$/,
+  ],
+  [
+    "succeeds with a warning if the default limit cuts a stop",
+    [{ takesMs: 2_000, isCut: true }, slow],
+    /^restarted w1, w2; warning: w1 was cut$/,
   ],
 ])("a rolling restart %s", async (_, stops, expected) => {
   expect(await restart(stops)).toMatch(expected);

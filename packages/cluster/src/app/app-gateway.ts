@@ -90,14 +90,18 @@ export async function createAppGateway(
     };
     return protect(name, proxied!.proxyService(server, endpoints, instances[name] ?? [], options));
   };
+  const { gateway, alerts } = plan.declaration;
   const context: GatewayContext = {
     ...environment,
+    administration: {
+      ...environment.administration,
+      ...(alerts && { alerts: { ...alerts, ...environment.administration.alerts } }),
+    },
     settings: withoutParts(environment.settings),
     balance,
     createGateway: (extensions = {}) =>
       standardGateway(plan, context, { forward, createSpare, watched, inspected }, extensions),
   };
-  const { gateway } = plan.declaration;
   const created = await (gateway ? gateway(context) : context.createGateway());
   RECEIVERS.set(created.server, { role: "gateway" });
   try {
@@ -132,9 +136,11 @@ function standardGateway(
   );
   const restarts = new RequestedRestarts(
     connectCoordination(nodes.known.ids, nodes.known.transport),
+    // A service deregisters before it stops, and a background process afterwards.
+    (service) => plan.declaration.services?.[service]?.stopTimeoutMs ?? 0,
   );
   const administration = new Administration(server, {
-    isRestarting: restarts.has,
+    isRestarting: (instance) => restarts.explains(instance),
     ...extensions,
     ...context.administration,
     ...(balancers.size > 0 && { services: combined(balancers) }),

@@ -11,6 +11,7 @@ import {
   Validator,
 } from "@quorate/runtime/options";
 import { ClusterError } from "../cluster-error.ts";
+import { HEALTH_LIMIT_RULES } from "../gateway/health-rules.ts";
 import { ADMIN_PATH, REQUEST_TIMEOUT_MS } from "../gateway/http/service-protocol.ts";
 import type { Restore } from "../nodes/backup/index.ts";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
@@ -106,6 +107,7 @@ const DECLARATION: OptionRules<AnyDeclaration> = {
   maxNodeBlockedMs: BLOCKED_MS,
   rereadEnvFiles: is.boolean,
   useLogger: is.boolean,
+  alerts: is.options(HEALTH_LIMIT_RULES),
   locks: is.either(is.object(), is.oneOf(false)),
   settings: is.options<SettingsDeclaration<object>>({
     schemas: is.object(),
@@ -122,7 +124,7 @@ const INSTANCES: OptionRules<InstanceOptions> = {
   table: NAME,
   description: is.string,
   maxBlockedMs: BLOCKED_MS,
-  stopTimeoutMs: is.integer({ min: 1, max: 2 ** 31 - 1 }),
+  stopTimeoutMs: is.number({ min: 0, max: Infinity }),
 };
 const SERVICE: Rule = is.options<ServiceDeclaration>({
   ...INSTANCES,

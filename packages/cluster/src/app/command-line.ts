@@ -132,7 +132,13 @@ function reportExits(processes: readonly SupervisedProcess[]): (() => void)[] {
   return processes.map((each) =>
     each.onEvent((event) => {
       if (event.kind === "reported") return;
-      const text = event.kind === "up" ? "is up again" : `is down: ${event.reason}`;
+      const isPlanned = each.isRestarting || each.isStopped;
+      const text =
+        event.kind === "up"
+          ? "is up again"
+          : isPlanned
+            ? "has stopped as requested"
+            : `is down: ${event.reason}`;
       stderrPrinter().print("supervisor", `${each.id} ${text}`);
     }),
   );

@@ -3,6 +3,7 @@ import type { ExtendedKvClient } from "@quorate/kv";
 import type { ProxyHandlerOptions } from "@quorate/load-balancer/http";
 import type { QueueClient } from "@quorate/message-queue";
 import type { RateLimitOptions } from "../gateway/administration/rate-limit.ts";
+import type { HealthLimits } from "../nodes/cluster-health.ts";
 import type { ApiResponse } from "../gateway/http/answers.ts";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import type { Restore } from "../nodes/backup/index.ts";
@@ -49,6 +50,12 @@ export interface ClusterDeclaration<
    * @default false
    */
   readonly queue?: Queue;
+  /**
+   * The thresholds of the gateway's alerts. The table `[alerts]` of `cluster.toml` overrides them.
+   *
+   * @default no alerts for jobs, and the default thresholds for the others
+   */
+  readonly alerts?: HealthLimits;
   /**
    * Maximum size of each store, including its history. At least 1 MiB. It is fixed when the cluster
    * is created, and `quota_bytes` in `cluster.toml` overrides it.

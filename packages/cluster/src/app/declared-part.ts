@@ -21,6 +21,7 @@ import { restartOnRequest } from "./restart-requests.ts";
 import { startRun } from "./start-run.ts";
 import { withoutParts } from "./stored-parts.ts";
 
+const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Default timeout of a store operation. The gateway waits longer, so the service responds first. */
 const STORE_TIMEOUT_MS = 5_000;
 /** After an uncaught exception, a request with the default timeout still gets its response. */
@@ -39,7 +40,8 @@ export function declaredPart(
 ): Part<object> {
   setUseLogger(plan.declaration.useLogger);
   const { service, process } = plan.kind(name);
-  const { stopTimeoutMs } = service ?? process;
+  const { stopTimeoutMs: declaredMs } = service ?? process;
+  const stopTimeoutMs = declaredMs && Math.min(declaredMs, MAX_TIMER_MS);
   declareStopTimeout(stopTimeoutMs);
   const part = pauseDuringRestore<object>(async (cluster) => {
     const cleanup = new CleanupStack();
@@ -51,7 +53,13 @@ export function declaredPart(
     try {
       const context = await openContext(plan, cluster, stopping.signal, cleanup);
       // It closes first, so that running jobs finish while the stores and locks are open.
-      if (plan.declaration.queue) Object.assign(context, await openQueue(cluster.nodes, cleanup));
+      const opened = plan.declaration.queue ? await openQueue(cluster.nodes, cleanup) : undefined;
+      Object.assign(context, opened);
+      // Jobs may use what the program's `stop` closes. Without time to stop, they may wait for it.
+      const addStop = (program: void | { stop?(): unknown }): void => {
+        cleanup.add(() => program?.stop?.());
+        if (stopTimeoutMs !== undefined) cleanup.add(() => opened?.queue.stopWorkers());
+      };
       // The watchdog spares `start`, which may load much data, but it outlasts `stop`.
       let stopWatchdog: (() => unknown) | undefined;
       cleanup.add(() => stopWatchdog?.());
@@ -64,10 +72,11 @@ export function declaredPart(
       };
       if (process && hasRun(process)) watch();
       const program = service
-        ? await startService(plan, name, address, context, cleanup)
+        ? await startService(plan, name, address, context, cleanup, addStop)
         : await (hasRun(process) ? startRun(process, context) : process.start(context));
       if (service) cleanup.add(drainOnUncaught(program as SupervisedProgram, context));
-      cleanup.add(() => program?.stop?.());
+      if (service) cleanup.add(() => program?.stop?.());
+      else addStop(program);
       watch();
       return { ...hooksOf(program ?? {}), stop };
     } catch (error) {
@@ -145,12 +154,13 @@ async function startService(
   address: ServiceAddress,
   context: ProcessContext,
   cleanup: CleanupStack,
+  addStop: (started: void | { stop?(): unknown }) => void,
 ): Promise<SupervisedProgram> {
   const { fetch, routes = {}, start, registeredAs = name, maxBlockedMs } = plan.kind(name).service!;
   const { requestTimeoutMs: timeoutMs } = plan;
   const started = await start?.(context);
   if (maxBlockedMs === undefined) spareOutsideRequests();
-  cleanup.add(() => started?.stop?.());
+  addStop(started);
   if (fetch) {
     const { serveFetch } = await import("../gateway/http/fetch-service.ts");
     const { registerInstance } = await import("../gateway/http/registration.ts");

@@ -70,6 +70,9 @@ export function jobRoutes(
       throw new ChangeRejected(`${problem}; try again, or name their topic with --dead-letters`);
     }
     const counted = part?.backlog?.find((row) => row.topic === topic)?.deadLetterTopics ?? [];
+    const origin = part?.backlog?.find((row) => row.deadLetterTopics?.includes(topic))?.topic;
+    if (origin && !deadLetters && !part?.backlog?.some((row) => row.topic === topic))
+      throw invalid(`${topic} holds dead letters; name the topic of their jobs, such as ${origin}`);
     const searched = deadLetters ? [deadLetters] : [...new Set([`${topic}.dead`, ...counted])];
     const { queue } = await (opened ??= openQueue(nodes.known, cleanup));
     const jobs = queue.topic(topic, (await import("@quorate/message-queue")).bytes());

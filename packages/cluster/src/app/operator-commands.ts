@@ -46,12 +46,14 @@ function addRestart(program: Command, format: FileFormat<string>): void {
     .option("--allow-downtime", "also restart the only healthy instance of a service in place")
     .option("--json", "print the result as one JSON object")
     .action(async (name: string, { json, wait, allowDowntime, ...gateway }: RestartFlags) => {
-      type Result = { readonly restarted: readonly string[] };
+      type Result = { readonly restarted: readonly string[]; readonly warnings?: string[] };
       const path = `/processes/${encodeURIComponent(name)}/restart`;
       const body = { waitSeconds: wait, allowDowntime };
       const call = { method: "POST", body, timeoutMs: RESTART_TIMEOUT_MS, namesResource: true };
       const result = await askGateway<Result>(gateway, format, path, "restarted", call);
       show(json, result, ({ restarted }) => `restarted ${restarted.join(", ") || "no instance"}`);
+      for (const text of result.warnings ?? [])
+        process.stderr.write(`warning: ${escapeControls(text)}\n`);
     });
 }
 

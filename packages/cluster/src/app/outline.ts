@@ -10,6 +10,7 @@ export function outlineOf({ declaration, kinds }: ClusterPlan): Outline {
   const parts: Record<string, unknown> = {
     stores,
     queue: declaration.queue,
+    alerts: declaration.alerts,
     quotaBytes,
     requestTimeoutMs,
     maxNodeBlockedMs,

@@ -13,6 +13,9 @@ interface Uncommitted {
 
 type Published = Extract<PublishOutcome, { readonly kind: "committed" }>;
 
+/** The outcome of `publish` is its own result. For a store's result, this adds nothing. */
+type Accepted<Result> = [Published] extends [Result] ? Published : never;
+
 /** The rejections that a retry would meet again, so that they must not get 503. */
 const PERMANENT: Readonly<Record<string, number>> = {
   "request-too-large": 413,
@@ -28,7 +31,7 @@ const PERMANENT: Readonly<Record<string, number>> = {
  * plain handler.
  */
 export function committed<Result = Published>(
-  outcome: { readonly kind: "committed"; readonly result: Result } | Published | Uncommitted,
+  outcome: { readonly kind: "committed"; readonly result: Result } | Accepted<Result> | Uncommitted,
 ): Result {
   if (outcome.kind === "committed")
     return "result" in outcome ? outcome.result : (outcome as Result);

@@ -33,10 +33,13 @@ export function restartRoute(
     { ...SINGLE_CHANGE, schema: { body: BODY } },
     async ({ params: { name }, body }) => {
       const { waitSeconds = DEFAULT_WAIT_SECONDS, allowDowntime = false } = body ?? {};
-      const options = { waitMs: waitSeconds * 1_000, allowDowntime, signal: stopping.signal };
+      const warnings: string[] = [];
+      const warn = (message: string): void => void warnings.push(message);
+      const options = { waitMs: waitSeconds * 1_000, allowDowntime, signal: stopping.signal, warn };
       const restart = restartInTurn(coordination, targetOf(name), options);
       running.add(restart);
-      return { restarted: await restart.finally(() => running.delete(restart)) };
+      const restarted = await restart.finally(() => running.delete(restart));
+      return { restarted, ...(warnings.length > 0 && { warnings }) };
     },
   );
   return () => {

@@ -33,6 +33,8 @@ export interface RestartOptions {
   readonly allowDowntime: boolean;
   /** Aborts when the gateway stops. */
   readonly signal: AbortSignal;
+  /** Receives a stop that the default limit has cut. One that a declared limit cuts is an error. */
+  readonly warn?: (message: string) => void;
 }
 
 /** A leased key under this prefix keeps two gateways from restarting one service at once. */
@@ -52,7 +54,13 @@ export async function restartInTurn(
   clock: Clock = systemClock,
 ): Promise<string[]> {
   const { name } = target;
-  const lease = await coordination.grantLease({ ttlSeconds: LEASE_TTL_SECONDS });
+  const lease = await coordination
+    .grantLease({ ttlSeconds: LEASE_TTL_SECONDS })
+    .catch((cause: unknown) => {
+      throw new ChangeRejected(
+        `${name} was not restarted, which needs a majority of the nodes: ${messageOf(cause)}`,
+      );
+    });
   try {
     const outcome = await coordination.transaction({
       compares: [version(RUNNING + name, "=", 0)],
@@ -75,7 +83,7 @@ class RollingRestart {
   readonly #target: RestartTarget;
   readonly #options: RestartOptions;
   readonly #clock: Clock;
-  /** The messages of the instances that exceeded their limit. The others are still restarted. */
+  /** The messages of the instances that exceeded their declared limit. The others are still restarted. */
   readonly #cuts: string[] = [];
 
   constructor(
@@ -192,7 +200,8 @@ class RollingRestart {
       await pause(this.#clock, POLL_INTERVAL_MS, [signal]);
     }
     const cut = await this.#read(CUT_STOPS + id);
-    if (cut) this.#cuts.push(cut);
+    if (cut && stopTimeoutMs !== undefined) this.#cuts.push(cut);
+    else if (cut) this.#options.warn?.(cut);
   }
 
   async #read(key: string): Promise<string | undefined> {

@@ -17,7 +17,7 @@ const DEFAULTS = {
   restarts: 3,
 };
 
-const RULES: OptionRules<HealthLimits> = {
+export const HEALTH_LIMIT_RULES: OptionRules<HealthLimits> = {
   lagEntries: is.number({ min: 0, max: Infinity }),
   diskFreePercent: is.number({ min: 0, max: Infinity }),
   quotaPercent: is.number({ min: 0, max: Infinity }),
@@ -31,12 +31,12 @@ type HealthRule = AlertRule<ClusterHealth>;
 
 /**
  * Returns the standard alert rules: `no-leader`, `no-instance`, `down`, `keeps-dying`, `lag`, `disk`,
- * `errors` and `quota`.
+ * `errors` and `quota`, and also `dead-letters` and `stalled` if their limits are set.
  *
  * @throws {ClusterError} `invalid-option`
  */
 export function healthRules(limits: HealthLimits = {}): readonly AlertRule<ClusterHealth>[] {
-  const all = { ...DEFAULTS, ...validate.options("healthRules", limits, RULES) };
+  const all = { ...DEFAULTS, ...validate.options("healthRules", limits, HEALTH_LIMIT_RULES) };
   return [
     NO_LEADER,
     NO_INSTANCE,
@@ -46,6 +46,8 @@ export function healthRules(limits: HealthLimits = {}): readonly AlertRule<Clust
     diskRule(all.diskFreePercent),
     errorRule(all.errorPercent),
     quotaRule(all.quotaPercent),
+    ...(all.deadLetters === undefined ? [] : [deadLetterRule(all.deadLetters)]),
+    ...(all.stalledSeconds === undefined ? [] : [stalledRule(all.stalledSeconds)]),
   ];
 }
 
@@ -159,6 +161,42 @@ function errorRule(maxPercent: number): HealthRule {
       const text = `${percent.toFixed(1)} % of the requests of the last minute failed`;
       return new Map(isHigh ? [["requests", text]] : []);
     },
+  };
+}
+
+function deadLetterRule(limit: number): HealthRule {
+  return {
+    name: "dead-letters",
+    forMs: 0,
+    resolveAfterMs: 10_000,
+    find: ({ backlog }) =>
+      findProblems(backlog, ({ topic, deadLetters: count }) =>
+        count >= limit
+          ? [topic, `${topic} has ${count} dead ${count === 1 ? "letter" : "letters"}`]
+          : undefined,
+      ),
+  };
+}
+
+/** A backlog that has shrunk in five minutes is not stalled, however old its jobs are. */
+function stalledRule(limitSeconds: number): HealthRule {
+  return {
+    name: "stalled",
+    // Jobs that come due together can be old when a new leader or gateway first counts them.
+    forMs: 30_000,
+    resolveAfterMs: 10_000,
+    find: ({ backlog }, ago) =>
+      findProblems(backlog, ({ topic, group, waiting, oldestWaitingSeconds: age }) => {
+        const before = ago(5 * MINUTE_MS).backlog?.find(
+          (jobs) => jobs.topic === topic && jobs.group === group,
+        );
+        return age >= limitSeconds && waiting >= (before?.waiting ?? 0)
+          ? [
+              `${group} in ${topic}`,
+              `a job of ${topic} has waited ${Math.round(age)} s for ${group}`,
+            ]
+          : undefined;
+      }),
   };
 }
 

@@ -2,7 +2,6 @@ import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { type Alert, AlertRules } from "./core/alert-rules.ts";
 import type { EventLog } from "./event-log.ts";
 import { type ClusterHealth, type HealthLimits, healthRules } from "./health-rules.ts";
-import { jobRules } from "./job-rules.ts";
 import type { Log } from "../supervisor/log.ts";
 import { createWebhook, type Webhook } from "./webhook.ts";
 
@@ -27,7 +26,7 @@ export interface HealthWatchOptions {
 const POLL_INTERVAL_MS = 2_000;
 
 /**
- * Polls a cluster every two seconds and reports the alerts of `healthRules` and `jobRules`.
+ * Polls a cluster every two seconds and reports the alerts of `healthRules`.
  *
  * @internal
  */
@@ -42,7 +41,7 @@ export class HealthWatch {
   constructor(options: HealthWatchOptions, clock: Clock = systemClock) {
     this.#options = options;
     this.#clock = clock;
-    this.#rules = new AlertRules([...healthRules(options.limits), ...jobRules(options.limits)]);
+    this.#rules = new AlertRules(healthRules(options.limits));
     const { webhook: url, log } = options;
     const onLost = (alert: Alert, reason: string): void =>
       log?.warn(`could not deliver an alert to the webhook: ${reason}`, { alert });

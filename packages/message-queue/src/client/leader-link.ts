@@ -37,6 +37,7 @@ export interface CallOptions {
 
 /** A worker or subscriber, which must stop before the link closes. */
 interface LinkUser {
+  readonly isWorker?: true;
   stop(): Promise<void>;
   explain?(): string[];
 }

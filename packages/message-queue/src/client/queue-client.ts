@@ -244,6 +244,12 @@ export class QueueClient implements AsyncDisposable {
     }
   }
 
+  /** Stops the workers, as `close` does. The client and its subscribers continue. @internal */
+  async stopWorkers(): Promise<void> {
+    const workers = [...this.#link.users].filter(({ isWorker }) => isWorker);
+    await Promise.all(workers.map((worker) => worker.stop()));
+  }
+
   /** Same as `close`. */
   stop(): Promise<void> {
     return this.close();

@@ -1,6 +1,7 @@
 import { pause } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { outsideTraces } from "@quorate/runtime/tracing";
+import { defaultDeadLetterTopic } from "../core/dead-letters.ts";
 import { interruptionsOf } from "../core/job-state.ts";
 import { splitKey } from "../core/state.ts";
 import { requireName } from "../core/topics.ts";
@@ -117,7 +118,7 @@ function settingsOf(topic: string, options: WorkOptions): WorkSettings {
     maxBackoffMs: 3_600_000,
     timeoutMs: Infinity,
     graceMs: 0,
-    deadLetters: `${topic}.dead`,
+    deadLetters: defaultDeadLetterTopic(topic),
     ...validate.options("work", options, WORK_RULES),
   };
   const { graceMs, rebalanceTimeoutMs, stopTimeoutMs = graceMs + rebalanceTimeoutMs } = settings;
@@ -204,7 +205,11 @@ export function startWorker<T>(
     startStopping();
     return ended;
   };
-  const user = { stop, explain: () => explainAbandoned(runner, settings.group, topic) };
+  const user = {
+    isWorker: true as const,
+    stop,
+    explain: () => explainAbandoned(runner, settings.group, topic),
+  };
   link.users.add(user);
   const done = ended.then(() => {
     if (failures.length > 0) throw failures[0];

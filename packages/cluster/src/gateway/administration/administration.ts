@@ -3,7 +3,11 @@ import { critical, is, type OptionRules, required, secret } from "@quorate/runti
 import type { FastifyInstance } from "fastify";
 import { validate } from "../../cluster-error.ts";
 import { Access, type KnownToken, type Role } from "../../nodes/machines/access.ts";
-import { type BackgroundStatus, requestedRestartsOf } from "../core/availability.ts";
+import {
+  type BackgroundStatus,
+  requestedRestartsOf,
+  type ServiceInstance,
+} from "../core/availability.ts";
 import { diagnose, subjectsOf } from "../core/diagnosis.ts";
 import { Drills } from "../drills.ts";
 import { EventLog } from "../event-log.ts";
@@ -61,6 +65,8 @@ export interface AdministeredNodes
   };
 }
 
+type Instance = ServiceInstance & { readonly id: string };
+
 /** Options for `Administration`. Only `nodes` is required. */
 export interface AdministrationOptions<S extends AdministeredStatus = AdministeredStatus> {
   readonly nodes: AdministeredNodes;
@@ -107,7 +113,7 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
   /** Puts all routes under `/_cluster`, to leave the others to a service. @internal */
   readonly isPrefixed?: boolean;
   /** Whether an instance has been asked to restart, wherever it runs. @internal */
-  readonly isRestarting?: (id: string) => boolean;
+  readonly isRestarting?: (instance: Instance) => boolean;
 }
 
 const RULES: OptionRules<AdministrationOptions<never>> = {
@@ -270,13 +276,15 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     const { others = [] } = this.#options;
     return others.map((process) => {
       const { id, isUp, restarts, lastWords: reason = "its process is starting" } = process;
-      const known = this.#withRestart({ id, restarts, ...requestedRestartsOf(process) });
-      return isUp ? { ...known, state: "up" } : { ...known, state: "down", reason };
+      const known = { id, restarts, ...requestedRestartsOf(process) };
+      return this.#withRestart(
+        isUp ? { ...known, state: "up" } : { ...known, state: "down", reason },
+      );
     });
   }
 
-  #withRestart<T extends { readonly id: string }>(status: T): T {
-    return this.#options.isRestarting?.(status.id) ? { ...status, isRestarting: true } : status;
+  #withRestart<const T extends Instance>(status: T): T {
+    return this.#options.isRestarting?.(status) ? { ...status, isRestarting: true } : status;
   }
 
   #supervised(): readonly SupervisedProcess[] {

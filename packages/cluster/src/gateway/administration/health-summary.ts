@@ -102,7 +102,7 @@ function withoutNodes(
   return [
     (outage && describeSuccession(outage)) ?? `${subjectOf(down)} down: ${writes} continue`,
     `${describeMajority(votes, writes)} ` +
-      (change ? remedyForNodes(down, nodes, change) : describeRecovery(outage, down)),
+      ((!change && describeRecovery(outage, down)) || remedyForNodes(down, nodes, change)),
   ];
 }
 
@@ -125,14 +125,17 @@ function describeSuccession({ id, led }: Outage): string | undefined {
   return `${leaders} took over from ${id} after ${seconds(lastMs)}`;
 }
 
-function describeRecovery(outage: Outage | undefined, down: readonly string[]): string {
+function describeRecovery(outage: Outage | undefined, down: readonly string[]): string | undefined {
   if (outage?.cause === "is paused") {
     return `${outage.id} is paused. When it resumes, it will follow the new leaders.`;
   }
   if (outage?.cause === "is cut off") {
     return `${outage.id} is running but cannot reach the other nodes, so it cannot commit anything.`;
   }
-  return `${subjectOf(down)} being restarted and will catch up.`;
+  // Only a local supervisor sees an exit. Nothing may be restarting a node that is merely silent.
+  return outage && /^(was killed|exited)/.test(outage.cause)
+    ? `${subjectOf(down)} being restarted and will catch up.`
+    : undefined;
 }
 
 function withoutInstances(names: readonly string[], { services = [] }: Observed): Wording {

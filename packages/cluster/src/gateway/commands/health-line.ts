@@ -2,13 +2,15 @@ import pc from "picocolors";
 import type { Alert } from "../core/alert-rules.ts";
 import { diagnose, isOutage, type Observed } from "../core/diagnosis.ts";
 import { describeProblem, remedyForAlert } from "../core/remedies.ts";
-import { isAboutJobs } from "../job-rules.ts";
 
 /** Says in one line whether a cluster is healthy. If not, names its worst problem and the remedy. */
 export function healthLine(status: Observed, alerts: readonly Alert[]): string {
   const { problems, planned } = diagnose(status);
   const [worst] = problems;
-  const alert = alerts.find((each) => !isAboutJobs(each));
+  // An alert takes some seconds to resolve, and a node that has left must not be started again.
+  const alert = alerts.find(
+    ({ rule, subject }) => rule !== "down" || !subject || isKnown(subject, status),
+  );
   // An alert says more than a node's own words.
   if (worst && !(alert && worst.kind === "reported")) {
     const text = describeProblem(worst, status).join(". ");
@@ -16,8 +18,15 @@ export function healthLine(status: Observed, alerts: readonly Alert[]): string {
   }
   if (alert) return pc.yellow(`Degraded: ${alert.text}. ${remedyForAlert(alert)}`);
   const state = planned.length === 0 ? "every process is up" : `${planned.join(", ")} as requested`;
-  const healthy = pc.green(`Healthy: ${state}, and every store has a leader.`);
-  // The cluster works, and scripts wait for "Healthy", whatever the application's jobs do.
-  const [jobs] = alerts;
-  return jobs ? `${healthy} ${pc.yellow(`But ${jobs.text}. ${remedyForAlert(jobs)}`)}` : healthy;
+  return pc.green(`Healthy: ${state}, and every store has a leader.`);
+}
+
+function isKnown(
+  id: string,
+  { nodes, services = [], backgroundProcesses = [], change }: Observed,
+): boolean {
+  return (
+    id !== change?.leaves &&
+    [...nodes, ...services, ...backgroundProcesses].some((each) => each.id === id)
+  );
 }

@@ -16,11 +16,11 @@ const ALERT_REMEDIES = new Map([
     "errors",
     "Read the output of the services. The alert ends about two minutes after the failures.",
   ],
-  ["dead-letters", 'Run "jobs dead list", and retry or discard them.'],
   ["stalled", "Check that the workers are running, and read their output."],
 ]);
 
-export function remedyForAlert({ rule }: Pick<Alert, "rule">): string {
+export function remedyForAlert({ rule, subject }: Alert): string {
+  if (rule === "dead-letters") return `Run "jobs dead list ${subject}", and retry or discard them.`;
   return ALERT_REMEDIES.get(rule) ?? `This is the alert "${rule}".`;
 }
 

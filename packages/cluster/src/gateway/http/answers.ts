@@ -158,7 +158,7 @@ interface FailedRoute {
  */
 export function responseToError(error: unknown, route: FailedRoute): ApiResponse {
   if (error instanceof UncommittedWrite) return error.response;
-  const { method, url, isReadOnly = false, log } = route;
+  const { method, isReadOnly = false } = route;
   const { code, statusCode } = Object(error) as { code?: unknown; statusCode?: unknown };
   const isRead = isReadOnly || isReadMethod(method);
   // Checks the name instead of the class, so that this module does not load the queue package.
@@ -171,6 +171,8 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
     (error instanceof QuorateError && code === "unknown") ||
     (error instanceof KvError && code !== "invalid-option");
   if (isStoreFailure) {
+    // An outage shows in the status, but a closed or full queue shows only here.
+    if (isQueueError && code !== "unavailable" && code !== "unknown") logFailure(error, route);
     // The handler may have committed a write before the call that failed.
     if (!isRead) return unknownOutcome(messageOf(error));
     const prefix = isTransientLockError(error) ? "" : "the cluster is unavailable: ";
@@ -187,14 +189,18 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
   if (typeof statusCode === "number" && statusCode >= 400 && statusCode < 500) {
     return problem(statusCode, messageOf(error));
   }
+  logFailure(error, route);
+  const detail = "internal error; the server's log has the details";
+  return problem(500, detail, isRead ? {} : { outcome: "unknown" });
+}
+
+function logFailure(error: unknown, { method, url, log }: FailedRoute): void {
   const logged = error instanceof Error ? error : messageOf(error);
   const message = `${method} ${url} failed`;
   const err = error instanceof Error ? redactError(error) : logged;
   if (log || !tryApplicationLogger("error", "QUORATE_REQUEST_FAILED", message, { err })) {
     (log ?? standardErrorLog()).error(message, { error: logged });
   }
-  const detail = "internal error; the server's log has the details";
-  return problem(500, detail, isRead ? {} : { outcome: "unknown" });
 }
 
 /**

@@ -199,11 +199,11 @@ function toClusterFile<Kind extends string>(
   };
 }
 
-/** Finds invalid hosts and ports, and names or addresses that are used twice. */
 function camelCase(name: string): string {
   return name.replaceAll(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
 }
 
+/** Finds invalid hosts and ports, and names or addresses that are used twice. */
 function addressProblems({ places, listen, alerts }: ClusterFile): Problem[] {
   const problems: Problem[] = [];
   const add = (key: string, text: string): void => void problems.push({ key, text });
