@@ -31,7 +31,10 @@ const PERMANENT: Readonly<Record<string, number>> = {
  * plain handler.
  */
 export function committed<Result = Published>(
-  outcome: { readonly kind: "committed"; readonly result: Result } | Accepted<Result> | Uncommitted,
+  outcome:
+    | { readonly kind: "committed"; readonly result: Result }
+    | NoInfer<Accepted<Result>>
+    | Uncommitted,
 ): Result {
   if (outcome.kind === "committed")
     return "result" in outcome ? outcome.result : (outcome as Result);
