@@ -16,3 +16,5 @@ if (outcome.kind !== "committed") uncommitted(outcome);
 
 type Stored = Extract<Parameters<typeof committed<number>>[0], { kind: "committed" }>;
 expectTypeOf<Stored["result"]>().toEqualTypeOf<number>();
+type Any = Extract<Parameters<typeof committed>[0], { kind: "committed" }>;
+expectTypeOf<Any["result"]>().toBeUnknown();

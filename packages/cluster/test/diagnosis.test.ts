@@ -39,7 +39,7 @@ const down = (id, more = {}) => ({ id, state: "down", restarts: 0, ...more });
 const awaited = down("n4", { isAwaited: true });
 
 function statusOf(nodes, more = {}) {
-  const leader = nodes.find(({ report }) => report?.shards[0].log.role === "leader")?.id;
+  const leader = nodes.find(({ report }) => report?.shards[0]?.log.role === "leader")?.id;
   const shards = [{ name: "a", leader, commitIndex: 20_000 }];
   return { nodes, shards, services: [], backgroundProcesses: [], ...more };
 }
@@ -186,7 +186,7 @@ it("gives no advice for a replaced node while its alert resolves", () => {
 
 describe("a majority", () => {
   it("is lost exactly if no voter knows a leader and at most half of the voters can vote", () => {
-    const state = fc.constantFrom("voting", "down", "emptied", "outsider", "awaited");
+    const state = fc.constantFrom("voting", "opening", "down", "emptied", "outsider", "awaited");
     fc.assert(
       fc.property(
         fc.array(state, { minLength: 1, maxLength: 7 }),
@@ -195,11 +195,12 @@ describe("a majority", () => {
           fc.pre(states.includes("voting"));
           const having = (...wanted) =>
             states.flatMap((each, at) => (wanted.includes(each) ? [`n${at}`] : []));
-          const voters = having("voting", "down", "emptied");
+          const voters = having("voting", "opening", "down", "emptied");
           const nodes = states.map((each, at) => {
             const id = `n${at}`;
             if (each === "down" || each === "awaited")
               return down(id, { isAwaited: each !== "down" });
+            if (each === "opening") return { ...up(id), report: { shards: [], explain: [] } };
             if (each === "voting") return up(id, { voters, leader: isLed ? voters[0] : "" });
             // These know outdated voters and an outdated leader, possibly in a later term.
             return up(id, { voters: ["gone", id], isVoter: false, leader: "gone", term: 3 });
@@ -207,7 +208,7 @@ describe("a majority", () => {
           const lost = diagnose(statusOf(nodes)).problems.find(
             ({ kind }) => kind === "no-majority",
           );
-          const isLost = !isLed && 2 * having("voting").length <= voters.length;
+          const isLost = !isLed && 2 * having("voting", "opening").length <= voters.length;
           expect(lost?.subjects).toEqual(isLost ? having("down", "emptied") : undefined);
         },
       ),

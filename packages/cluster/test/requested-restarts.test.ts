@@ -2,7 +2,7 @@ import { startLocalKv } from "@quorate/kv/local";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
 import { RequestedRestarts } from "../src/app/requested-restarts.ts";
-import { RESTART_REQUESTS } from "../src/app/restart-requests.ts";
+import { RESTART_REQUESTS, STOPPED } from "../src/app/restart-requests.ts";
 
 it.each([
   ["a background process", { state: "down" }, "up", 10],
@@ -27,6 +27,10 @@ it.each([
     expect(await explainedSeconds({ ...away, state: running })).toBe(40);
     expect(await explainedSeconds(away)).toBe(seconds);
   }
+  await settled(gateway.put(`${RESTART_REQUESTS}p`, ""));
+  expect(restarts.explains({ id: "p", ...away })).toBe(true);
+  await settled(gateway.put(`${RESTART_REQUESTS}p${STOPPED}`, ""));
+  expect(await explainedSeconds(away), "after an early end of its stop").toBe(10);
   await settled(restarts.stop());
   await settled(local.stop());
 });

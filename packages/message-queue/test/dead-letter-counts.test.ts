@@ -1,6 +1,7 @@
 import { seededRandom } from "@quorate/runtime";
 import { renderMetrics } from "@quorate/runtime/metrics";
 import { expect, test, vi } from "vitest";
+import { MAX_GROUPS } from "../src/core/state.ts";
 import { censusOf } from "../src/internal.ts";
 import { virtualQueue } from "./worker-fixtures.ts";
 
@@ -90,6 +91,18 @@ test("only what workers have dead-lettered counts, whatever else the topics hold
     mail: { count: 1, topics: ["failed"] },
     sms: { count: 1, topics: ["sms.dead"] },
   });
+});
+
+test("a letter is stored in a named topic although the queue has no room for another group", async () => {
+  const { queue, broker, run, count } = await failingTopics({ mail: "failed" });
+  await count();
+  const full = vi.spyOn(broker.state.groups, "size", "get").mockReturnValue(MAX_GROUPS);
+  await run(queue.topic("mail").publish({ value: 1 }));
+  await count();
+  full.mockRestore();
+  expect(
+    await run(queue.topic("mail").deadLetters({ topic: "failed" }).discard("all")),
+  ).toMatchObject({ resolved: 1 });
 });
 
 test("a count reads a bounded amount, has the right total, and becomes exact later", async () => {

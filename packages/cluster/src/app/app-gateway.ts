@@ -25,6 +25,7 @@ import { connectCoordination } from "../nodes/coordination.ts";
 import { holdRequests } from "./hold-requests.ts";
 import { jobRoutes } from "./job-routes.ts";
 import { RequestedRestarts } from "./requested-restarts.ts";
+import { STOP_GRACE_MS } from "./restart-requests.ts";
 import { restartRoute } from "./restart-route.ts";
 import type { InstanceState, RestartTarget } from "./rolling-restart.ts";
 import { storeRoutes } from "./store-routes.ts";
@@ -137,7 +138,8 @@ function standardGateway(
   const restarts = new RequestedRestarts(
     connectCoordination(nodes.known.ids, nodes.known.transport),
     // A service deregisters before it stops, and a background process afterwards.
-    (service) => plan.declaration.services?.[service]?.stopTimeoutMs ?? 0,
+    (service) =>
+      plan.declaration.services?.[service]?.stopTimeoutMs || requestTimeoutMs + STOP_GRACE_MS,
   );
   const administration = new Administration(server, {
     isRestarting: (instance) => restarts.explains(instance),

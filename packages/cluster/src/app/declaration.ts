@@ -153,7 +153,7 @@ export interface InstanceOptions {
   /**
    * The time that an instance has to stop, in ms, after which it is ended with a message. It applies
    * to SIGTERM, Ctrl-C, `restart` and `--watch`. Under `up`, a background process that sets it stops
-   * before the gateway and the services, unless it `listens`.
+   * before the gateway and the services, unless it `listens`. 0 means the default.
    *
    * @default 5_000 when `up` stops or reloads, but 1_000 to reload a service; `requestTimeoutMs`
    *   plus 8_000 for `restart`; no limit for a signal to the instance itself

@@ -41,7 +41,7 @@ export function declaredPart(
   setUseLogger(plan.declaration.useLogger);
   const { service, process } = plan.kind(name);
   const { stopTimeoutMs: declaredMs } = service ?? process;
-  const stopTimeoutMs = declaredMs && Math.min(declaredMs, MAX_TIMER_MS);
+  const stopTimeoutMs = declaredMs ? Math.min(declaredMs, MAX_TIMER_MS) : undefined;
   declareStopTimeout(stopTimeoutMs);
   const part = pauseDuringRestore<object>(async (cluster) => {
     const cleanup = new CleanupStack();

@@ -282,7 +282,7 @@ async function startProcesses(
   // Before those, long work finishes, which may call a service. A service may call one that listens.
   const draining = background.flatMap(([name, each]) => {
     const { stopTimeoutMs, listens } = plan.kind(name).process!;
-    return stopTimeoutMs === undefined || listens ? [] : each;
+    return !stopTimeoutMs || listens ? [] : each;
   });
   cleanup.add(() => {
     for (const each of draining) monitored.splice(monitored.indexOf(each), 1);

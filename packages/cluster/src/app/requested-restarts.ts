@@ -1,7 +1,7 @@
 import type { ExtendedKvClient, KvCache } from "@quorate/kv";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import type { ServiceInstance } from "../gateway/core/availability.ts";
-import { RESTART_REQUESTS } from "./restart-requests.ts";
+import { RESTART_REQUESTS, STOPPED } from "./restart-requests.ts";
 
 const RETRY_MS = 1_000;
 /** An instance that takes longer to start may be crashing, which a gateway cannot see. */
@@ -13,7 +13,7 @@ export class RequestedRestarts {
   readonly #stopping = new AbortController();
   readonly #drainMsOf: (service: string) => number;
   readonly #clock: Clock;
-  /** By instance: its latest request, and when the instance was first seen away during it. */
+  /** By instance: the latest step of its restart, and when it was first seen away during that step. */
   readonly #absences = new Map<string, { readonly revision: number; readonly sinceMs: number }>();
   #requests: KvCache | undefined;
 
@@ -30,16 +30,16 @@ export class RequestedRestarts {
 
   /** Whether an instance is being restarted, and has not been away for longer than that takes. */
   explains({ id, state, service }: ServiceInstance & { readonly id: string }): boolean {
-    const request = this.#requests?.isStale
-      ? undefined
-      : this.#requests?.get(RESTART_REQUESTS + id);
+    const requests = this.#requests?.isStale ? undefined : this.#requests;
+    const request = requests?.get(RESTART_REQUESTS + id);
     if (!request) return false;
     if (state === "up" || state === "healthy") return true;
-    const { modRevision: revision } = request;
+    const stopped = requests?.get(RESTART_REQUESTS + id + STOPPED);
+    const { modRevision: revision } = stopped ?? request;
     const nowMs = this.#clock.now();
     if (this.#absences.get(id)?.revision !== revision)
       this.#absences.set(id, { revision, sinceMs: nowMs });
-    const drainMs = service === undefined ? 0 : this.#drainMsOf(service);
+    const drainMs = stopped || service === undefined ? 0 : this.#drainMsOf(service);
     return nowMs - this.#absences.get(id)!.sinceMs < drainMs + START_MS;
   }
 

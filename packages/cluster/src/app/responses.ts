@@ -14,7 +14,11 @@ interface Uncommitted {
 type Published = Extract<PublishOutcome, { readonly kind: "committed" }>;
 
 /** The outcome of `publish` is its own result. For a store's result, this adds nothing. */
-type Accepted<Result> = [Published] extends [Result] ? Published : never;
+type Accepted<Result> = unknown extends Result
+  ? never
+  : [Published] extends [Result]
+    ? Published
+    : never;
 
 /** The rejections that a retry would meet again, so that they must not get 503. */
 const PERMANENT: Readonly<Record<string, number>> = {

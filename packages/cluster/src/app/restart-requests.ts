@@ -13,12 +13,14 @@ export const RESTART_REQUESTS = "quorate/restart/";
 export const STOP_TIMEOUTS = "quorate/stop-timeout/";
 /** Likewise, it writes a message here if it exceeds its limit. */
 export const CUT_STOPS = "quorate/stop-cut/";
+/** It appends this to its request's key once it has stopped. */
+export const STOPPED = "/stopped";
 const REPORT_TIMEOUT_MS = 1_000;
 const POLL_INTERVAL_MS = 1_000;
 /** A successor that exits sooner has not come back. Other gateways find it in this time too. */
 const SETTLE_MS = 2_000;
 /** By default, a stop may take this much longer than a request. The process then exits anyway. */
-const STOP_GRACE_MS = 8_000;
+export const STOP_GRACE_MS = 8_000;
 /** `EX_TEMPFAIL`. systemd's `Restart=on-failure` does not restart a process that exits with 0. */
 const EXIT_RESTART = 75;
 const EXIT_FAILED = 1;
@@ -55,9 +57,15 @@ export function restartOnRequest<S>(
         if (timeoutMs !== undefined) limitStop(cluster, timeoutMs, requestLease);
         await program.drain?.();
       },
-      stop: () => {
+      stop: async () => {
         stopping.abort();
-        return program.stop();
+        await program.stop();
+        if (requestLease === undefined) return;
+        const key = RESTART_REQUESTS + cluster.id + STOPPED;
+        await cluster.coordination.put(key, "", {
+          lease: requestLease,
+          timeoutMs: REPORT_TIMEOUT_MS,
+        });
       },
     };
   };

@@ -9,6 +9,7 @@ import {
   firstWhere,
   groupOf,
   type JobState,
+  MAX_GROUPS,
   type Partition,
   type PartitionKey,
   partitionOf,
@@ -55,6 +56,8 @@ export function defaultDeadLetterTopic(topic: string): string {
  * counts read the mark, so a replica of an earlier version, which does not set it, stays compatible.
  */
 export function markAsNamed(state: QueueState, key: PartitionKey): void {
+  // The letter must be stored even if no further group can be created.
+  if (!state.groups.has(DEAD_LETTER_GROUP) && state.groups.size >= MAX_GROUPS) return;
   const { positions } = groupOf(state, DEAD_LETTER_GROUP);
   positions.set(key, { offset: 0, ...positions.get(key), metadata: NAMED });
 }

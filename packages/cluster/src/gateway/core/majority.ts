@@ -23,20 +23,24 @@ export function majorityOf(voters: readonly string[]): number {
 
 /** Returns the votes of each log that a voter reports. A membership change moves one at a time. */
 export function votesOfLogs(nodes: readonly NodeStatus[]): Votes[] {
-  const replicas = nodes.flatMap(({ id, state, report }) => {
-    if (state === "down" || !report) return [];
-    return [...report.shards, ...(report.otherParts ?? [])].flatMap(({ name, log }) =>
-      // A replica without a vote may be empty, and then knows only the initial voters.
-      log?.voters && !("isVoter" in log && !log.isVoter) ? [{ id, name, log }] : [],
-    );
-  });
-  return [...new Set(replicas.map(({ name }) => name))].map((name) => {
-    const voting = replicas.filter((replica) => replica.name === name);
-    const logs = voting.map(({ log }) => log);
+  const up = nodes.filter(({ state }) => state === "up");
+  const replicas = up.flatMap(({ id, report }) =>
+    [...(report?.shards ?? []), ...(report?.otherParts ?? [])].flatMap(({ name, log }) =>
+      log?.voters ? [{ id, name, log, hasVote: !("isVoter" in log) || Boolean(log.isVoter) }] : [],
+    ),
+  );
+  // A replica without a vote may be empty, and then knows only the initial voters.
+  const voting = replicas.filter(({ hasVote }) => hasVote);
+  return [...new Set(voting.map(({ name }) => name))].map((name) => {
+    const logs = voting.filter((replica) => replica.name === name).map(({ log }) => log);
     const { voters } = logs.toSorted((a, b) => b.term - a.term || b.lastIndex - a.lastIndex)[0]!;
+    // A node that is up and does not report the log is still opening it, as after adding a store.
+    const isMissing = (voter: string): boolean =>
+      !up.some(({ id }) => id === voter) ||
+      replicas.some((each) => each.id === voter && each.name === name && !each.hasVote);
     return {
       voters,
-      missing: voters.filter((voter) => !voting.some(({ id }) => id === voter)),
+      missing: voters.filter(isMissing),
       isLed: logs.some(({ leader }) => leader !== undefined),
     };
   });
