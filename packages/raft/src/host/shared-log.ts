@@ -4,7 +4,7 @@ import { LogCleaner, openWal, type Wal, WalError } from "@quorate/wal";
 import type { Write } from "../core/persistence.ts";
 import type { HardStateRecord } from "../storage/hard-state-record.ts";
 import type { FoundRecords } from "../storage/recovered-state.ts";
-import { inOurTerms } from "../storage/wal-storage.ts";
+import { toReplicationError } from "../storage/wal-storage.ts";
 import { replayGroups, type ReplayedGroup, type ReplayedLog } from "./replay-groups.ts";
 import { GroupPlaces } from "./group-places.ts";
 import { decodeRecord, encodeRecord, type SharedRecord } from "./shared-log-record.ts";
@@ -14,8 +14,9 @@ export interface SharedLogOptions {
   /** Size of one segment file, the unit in which space is reclaimed. @default 8 MiB */
   readonly segmentBytes?: number;
   /**
-   * Cleaning starts when the log has this many records more than twice the live ones, or
-   * `segmentBytes` more than twice their bytes. A start reads all records.
+   * Cleaning starts when the log holds more than twice its live records plus this many, or more
+   * than twice its live bytes plus `segmentBytes`. Opening the log reads every record, so a larger
+   * value makes that slower.
    *
    * @default 5_000
    */
@@ -24,8 +25,23 @@ export interface SharedLogOptions {
 
 /**
  * Stores the entries and hard states of many Raft groups in one write-ahead log, so that concurrent
- * writes of different groups share one disk write. An in-memory index has the place of each live
- * record. A cleaner removes the other records, oldest first.
+ * writes of different groups share one disk write.
+ *
+ * A record is live while its group needs it: the latest hard state, an entry that was neither
+ * truncated nor compacted, or the marker of an unfinished deletion. An in-memory index has the
+ * place (the address for `Wal.readAt`) of each live record. A cleaner reclaims space from the start
+ * of the log: it appends the live records again, and drops the originals with all the others.
+ *
+ * Invariants:
+ *
+ * - The index changes when a write starts, so it reflects the order of the calls. Until the write
+ *   is durable, its records have negative placeholders instead of places.
+ * - A record is dead as soon as the write that supersedes it starts. That is safe because the log
+ *   commits in order, so the cleaner's drop becomes durable no earlier than that write.
+ * - The cleaner examines no record of a write in flight, which it would take for dead because the
+ *   index does not have its place yet.
+ * - The totals of live records and bytes are the sums over `#groups`. A change therefore subtracts
+ *   its group from them first, and adds it again before the next `await`.
  */
 export class SharedLog {
   readonly #log: Wal;
@@ -33,9 +49,9 @@ export class SharedLog {
   /** Each group's records as of opening the log. Released when the group is loaded. */
   readonly #replayed: Map<string, ReplayedGroup>;
   readonly #cleaner: LogCleaner;
-  /** For each write in flight, in order, the index of the record before it. */
+  /** For each write in flight, oldest first, the shared log's last index before that write. */
   readonly #inFlight: number[] = [];
-  #live = 0;
+  #liveRecords = 0;
   readonly #bytes: { written: number; live: number; slack: number };
 
   private constructor(log: Wal, replayed: ReplayedLog, slackRecords: number, slackBytes: number) {
@@ -44,16 +60,16 @@ export class SharedLog {
     this.#bytes = { written: replayed.totalBytes, live: 0, slack: slackBytes };
     for (const [group, { places }] of replayed.groups) {
       this.#groups.set(group, places);
-      this.#count(places, 1);
+      this.#addToTotals(places, 1);
     }
     this.#cleaner = new LogCleaner(log, slackRecords, {
-      live: () => this.#live,
+      live: () => this.#liveRecords,
       bytes: () => this.#bytes,
       lastSettled: () => this.#inFlight[0] ?? Infinity,
-      isLive: (place, bytes) => this.#isAt(place, decodeRecord(bytes)),
+      isLive: (place, bytes) => this.#isLiveAt(place, decodeRecord(bytes)),
       moved: (from, to, bytes) => {
         const record = decodeRecord(bytes);
-        if (this.#isAt(from, record)) this.#groups.get(record.group)!.set(record, to);
+        if (this.#isLiveAt(from, record)) this.#groups.get(record.group)!.set(record, to);
       },
     });
   }
@@ -67,7 +83,7 @@ export class SharedLog {
       const log = await openWal({ ...options, segmentBytes }, dependencies);
       return new SharedLog(log, await replayGroups(log), slackRecords, segmentBytes);
     } catch (error) {
-      throw inOurTerms(error);
+      throw toReplicationError(error);
     }
   }
 
@@ -101,7 +117,10 @@ export class SharedLog {
     return { hardState, firstIndex, entries: await this.read(group, firstIndex, lastIndex) };
   }
 
-  /** Calls take effect in order. `hardState` becomes durable no later than the entries. */
+  /**
+   * Stores one write of a group. Entries that overlap the group's log replace it from `firstIndex`
+   * on. Calls take effect in order, and `hardState` becomes durable no later than the entries.
+   */
   async append(
     group: string,
     { resetTo, firstIndex, entries }: Pick<Write, "resetTo" | "firstIndex" | "entries">,
@@ -109,7 +128,7 @@ export class SharedLog {
   ): Promise<void> {
     this.#cleaner.requireSound();
     const places = this.#placesOf(group);
-    this.#count(places, -1);
+    this.#addToTotals(places, -1);
     const records: SharedRecord[] = [];
     if (hardState) records.push({ kind: "hard-state", group, hardState });
     if (resetTo) {
@@ -133,15 +152,16 @@ export class SharedLog {
    */
   async delete(group: string, removeFiles: () => Promise<void>): Promise<void> {
     this.#cleaner.requireSound();
-    this.#count(this.#placesOf(group), -1);
+    this.#addToTotals(this.#placesOf(group), -1);
     const places = new GroupPlaces();
     this.#groups.set(group, places);
     this.#replayed.delete(group);
     await this.#write(places, [{ kind: "deleting", group }]);
     await removeFiles();
-    // The cleaner drops the oldest records first, so neither marker has to be kept live.
+    // Neither marker has to stay live. The cleaner drops the oldest records first, so a marker
+    // outlasts all the records that it cancels.
     this.#groups.delete(group);
-    this.#count(places, -1);
+    this.#addToTotals(places, -1);
     await this.#write(new GroupPlaces(), [{ kind: "deleted", group }]);
   }
 
@@ -156,9 +176,9 @@ export class SharedLog {
   /** Releases a group's entries before `index` for cleaning. */
   dropBefore(group: string, index: number): void {
     const places = this.#placesOf(group);
-    this.#count(places, -1);
+    this.#addToTotals(places, -1);
     places.dropBefore(index);
-    this.#count(places, 1);
+    this.#addToTotals(places, 1);
     this.#cleaner.run();
   }
 
@@ -167,13 +187,16 @@ export class SharedLog {
     await this.#log.close();
   }
 
-  /** Adds a group's live records to the totals, or subtracts them before a change. */
-  #count({ count, bytes }: GroupPlaces, sign: 1 | -1): void {
-    this.#live += sign * count;
+  /** Adds a group's live records to the totals, or subtracts them if `sign` is -1. */
+  #addToTotals({ count, bytes }: GroupPlaces, sign: 1 | -1): void {
+    this.#liveRecords += sign * count;
     this.#bytes.live += sign * bytes;
   }
 
-  /** The caller has subtracted `places` from the totals. */
+  /**
+   * Appends `records` and indexes them in `places`. The caller has subtracted `places` from the
+   * totals, and this adds it again.
+   */
   async #write(places: GroupPlaces, records: readonly SharedRecord[]): Promise<void> {
     const before = this.#log.lastIndex;
     // Until a record's place is known, its negated index in the log stands in for it.
@@ -183,11 +206,12 @@ export class SharedLog {
       places.add(records[at]!, placeholder(at), length);
       this.#bytes.written += length;
     }
-    this.#count(places, 1);
+    this.#addToTotals(places, 1);
     this.#inFlight.push(before);
     const written = await this.#log.appendPlaced(encoded);
     this.#inFlight.shift();
     for (const [at, record] of records.entries()) {
+      // A later call may have superseded the record while it was being written.
       if (places.get(record) === placeholder(at)) places.set(record, written[at]!);
     }
     this.#cleaner.run();
@@ -201,7 +225,7 @@ export class SharedLog {
     return places;
   }
 
-  #isAt(place: number, record: SharedRecord): boolean {
+  #isLiveAt(place: number, record: SharedRecord): boolean {
     return this.#groups.get(record.group)?.get(record) === place;
   }
 
@@ -216,7 +240,7 @@ export class SharedLog {
       const isDropped = error instanceof WalError && error.code === "out-of-range";
       const hasMoved = this.#placesOf(group).entryAt(index) !== place;
       if (isDropped && hasMoved) return this.#read(group, index);
-      throw inOurTerms(error);
+      throw toReplicationError(error);
     }
   }
 }

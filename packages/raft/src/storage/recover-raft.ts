@@ -14,7 +14,7 @@ import { Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";
 import { lastHardState, openHardStates } from "./hard-state-record.ts";
 import type { RaftStorage } from "./raft-storage.ts";
-import { inOurTerms, WalStorage } from "./wal-storage.ts";
+import { toReplicationError, WalStorage } from "./wal-storage.ts";
 
 /** Size of a new segment, if the last one has no space for the recovery's entry. */
 const SEGMENT_BYTES = 64 * 1024;
@@ -103,7 +103,7 @@ async function initialVotersIn(
     const last = await lastHardState(hardStates);
     if (last) return last.voters;
   } catch (error) {
-    throw inOurTerms(error);
+    throw toReplicationError(error);
   } finally {
     await hardStates?.close();
   }

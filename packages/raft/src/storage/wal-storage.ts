@@ -94,7 +94,9 @@ export class WalStorage implements RaftStorage {
       return await this.#load();
     } catch (error) {
       const { directory } = this.#options;
-      throw inOurTerms(await diagnoseLog(error, "raft", this.#log, directory, this.#fileSystem));
+      throw toReplicationError(
+        await diagnoseLog(error, "raft", this.#log, directory, this.#fileSystem),
+      );
     }
   }
 
@@ -251,7 +253,7 @@ async function hasSegments(fileSystem: FileSystem, directory: string): Promise<b
 /**
  * Converts a `WalError` about corruption to a `ReplicationError`. Returns other errors unchanged.
  */
-export function inOurTerms(error: unknown): unknown {
+export function toReplicationError(error: unknown): unknown {
   const isDamage = error instanceof WalError && error.code === "damaged";
   return isDamage ? new ReplicationError("damaged", error.message, { cause: error }) : error;
 }
