@@ -9,9 +9,13 @@ const MAX_REPORTED = 10;
 type WorkCounter = (isClosing: boolean) => Readonly<Record<string, number>>;
 
 /**
- * The part of `stop()` in which a transport finishes the work that it has accepted. The peers' requests
- * and streams come first, and may depend on messages. It then closes: it turns messages away, and
- * waits for their listeners and its own calls.
+ * The part of `stop()` in which a transport finishes the work that it has accepted. It has two
+ * steps, which share one time limit:
+ *
+ * 1. It rejects the peers' new requests and streams, and waits for the accepted ones. Messages are
+ *    still delivered, because a handler may be waiting for one.
+ * 2. It asks the peers to stop sending messages, and waits for the message listeners and for this
+ *    node's own calls.
  */
 export class Drain {
   /** Whether the peers' new requests and streams are rejected. */
@@ -20,8 +24,9 @@ export class Drain {
   isClosing = false;
   /** Counts handlers until they settle and their streams close, and listeners from before the drain. */
   runningHandlers = 0;
+  /** Unfinished listeners that started during the drain. Only the second step waits for them. */
   runningListeners = 0;
-  /** Describes the work that the limit has cut, if any. */
+  /** Describes the work that was unfinished at the time limit, if any. */
   report: string | undefined;
   readonly #nodeId: string;
   readonly #timeoutMs: number;

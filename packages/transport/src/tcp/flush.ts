@@ -6,11 +6,18 @@ import { PROGRESS_INTERVAL_MS } from "./greeting.ts";
 import { type CheckedTcpOptions, MAX_FLUSH_MS } from "./options.ts";
 import type { TcpPeer } from "./tcp-peer.ts";
 
-export function describeDoubt(from: NodeId, to: NodeId, reason: string): string {
+export function describePossibleLoss(from: NodeId, to: NodeId, reason: string): string {
   return `messages from ${from} to ${to} may not have arrived: ${reason}`;
 }
 
-/** Delivers what is queued for a peer, and removes it. Describes a possible loss, if there is one. */
+/**
+ * Delivers the messages that are queued for a peer during `stop()`, and then removes the peer. It
+ * waits for at most `flushTimeoutMs`. Without that option, it waits while the peer makes progress,
+ * for at most `MAX_FLUSH_MS`.
+ *
+ * @param error Rejects the calls to the peer that are still pending.
+ * @returns A report if messages may have been lost, and otherwise undefined.
+ */
 export async function flushPeer(
   peer: TcpPeer,
   error: TransportError,
@@ -28,22 +35,29 @@ export async function flushPeer(
   const flushed = peer.flush(error);
   if (limitMs === 0) expire();
   const deadline = clock.setTimer(limitMs, expire);
-  const unwatch = flushTimeoutMs === undefined ? watchProgress(peer, clock, giveUp) : undefined;
+  const stopWatching =
+    flushTimeoutMs === undefined ? watchProgress(peer, clock, giveUp) : undefined;
+  // `giveUp` removes the peer, which also resolves this promise.
   await flushed;
   deadline.cancel();
-  unwatch?.();
+  stopWatching?.();
   const { doubt } = peer;
   if (doubt === undefined) return undefined;
-  const report = describeDoubt(nodeId, peer.id, gaveUp ?? doubt);
-  // When a cluster shuts down, peers leave at about the same time, which needs no attention.
-  const hasWaited = gaveUp ? limitMs > 0 : clock.now() - startMs >= DEFAULT_FLUSH_TIMEOUT_MS;
-  if (hasWaited) emitWarning("QUORATE_FLUSH_INCOMPLETE", report, { node: nodeId, peer: peer.id });
+  const report = describePossibleLoss(nodeId, peer.id, gaveUp ?? doubt);
+  // A possible loss is always reported to the caller, but is a warning only after a wait. When a
+  // whole cluster shuts down, peers disconnect at about the same time, which needs no attention.
+  const shouldWarn = gaveUp ? limitMs > 0 : clock.now() - startMs >= DEFAULT_FLUSH_TIMEOUT_MS;
+  if (shouldWarn) emitWarning("QUORATE_FLUSH_INCOMPLETE", report, { node: nodeId, peer: peer.id });
   return report;
 }
 
 /**
- * Allows a silence of one second, plus the time for which the peer has made progress. It counts
- * checks instead of reading the clock, so that a stall of this process is not the peer's silence.
+ * Calls `onSilence` when nothing has arrived from the peer for too long. The limit is
+ * `DEFAULT_FLUSH_TIMEOUT_MS` plus the time from the start of the flush to the last input, so a peer
+ * that last sent something after 3 s may be silent for 4 s. Returns a function that stops watching.
+ *
+ * Time is measured by counting checks instead of reading the clock, so that a stall of this process
+ * does not count as the peer's silence.
  */
 function watchProgress(
   peer: TcpPeer,
@@ -52,14 +66,14 @@ function watchProgress(
 ): () => void {
   let bytesReceived = peer.connection?.bytesReceived;
   let waitedMs = 0;
-  let heardAtMs = 0;
+  let lastProgressMs = 0;
   const check = (): void => {
     timer = clock.setTimer(PROGRESS_INTERVAL_MS, check);
     waitedMs += PROGRESS_INTERVAL_MS;
-    if (peer.connection?.bytesReceived !== bytesReceived) heardAtMs = waitedMs;
+    if (peer.connection?.bytesReceived !== bytesReceived) lastProgressMs = waitedMs;
     bytesReceived = peer.connection?.bytesReceived;
-    const silentMs = waitedMs - heardAtMs;
-    if (silentMs < DEFAULT_FLUSH_TIMEOUT_MS + heardAtMs) return;
+    const silentMs = waitedMs - lastProgressMs;
+    if (silentMs < DEFAULT_FLUSH_TIMEOUT_MS + lastProgressMs) return;
     const state = peer.connection ? "was silent" : "did not admit this node";
     onSilence(`${peer.id} ${state} for ${silentMs} ms during stop()`);
   };

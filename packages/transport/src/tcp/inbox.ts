@@ -33,11 +33,14 @@ export interface Batch {
 type ChunkListener = (chunk: Uint8Array, batch: Batch) => Uint8Array | undefined;
 
 /**
- * Passes on a socket's chunks, normally at once. While listeners are slow, it reads ahead: the sender
- * may exit, and any frame sent to it then makes the kernels discard what they still hold.
+ * Passes a socket's chunks to a listener in order, normally as soon as they arrive. While listeners
+ * are slow, it keeps reading into a queue, up to `maxReadAheadBytes` for the whole transport. Data
+ * left in the kernels' buffers is not safe: if the sender exits, any frame sent to it causes a TCP
+ * reset, which discards that data.
  *
- * The time of a slice includes the microtasks that its frames start, so it is measured after each
- * batch of frames.
+ * Frames are handled in batches, and the inbox yields to the event loop when its batches have used
+ * up its share of a time slice (`SLICE_MS`). That time includes the microtasks that the frames
+ * start, so it is measured after those have run.
  */
 export class Inbox {
   readonly #socket: Socket;

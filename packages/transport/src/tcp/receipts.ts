@@ -29,10 +29,13 @@ export class Receipts {
   readonly #clock: Clock;
   readonly #peerCounts: boolean;
   readonly #pauseMs: number;
+  /** The number of one-way frames sent. All are confirmed when `#confirmedId` is its ID. */
   #sent = 0;
-  #askedAt = 0;
+  #sentAtLastRequest = 0;
   #confirmedId = idOf(0);
+  /** The number of the peer's one-way frames that were passed to their listeners. */
   #handled = 0;
+  /** The value of `#handled` in the last receipt sent. */
   #reported = 0;
   #isRequested = false;
   #timer: Timer | undefined;
@@ -46,6 +49,9 @@ export class Receipts {
     this.#pauseMs = peerCounts ? PAUSE_MS : keepAliveMs;
   }
 
+  /**
+   * Whether the peer has yet to confirm a one-way frame, which may be lost if the connection ends.
+   */
   get isInDoubt(): boolean {
     return this.#confirmedId !== idOf(this.#sent);
   }
@@ -96,9 +102,12 @@ export class Receipts {
     if (this.#isRequested) this.sendIfNew();
   }
 
+  /**
+   * Requests a receipt, unless all frames are confirmed or the last request already covers them.
+   */
   request(): void {
-    if (!this.isInDoubt || this.#askedAt === this.#sent) return;
-    this.#askedAt = this.#sent;
+    if (!this.isInDoubt || this.#sentAtLastRequest === this.#sent) return;
+    this.#sentAtLastRequest = this.#sent;
     this.#link.push(FRAME.PING, 0, idOf(this.#sent), NO_BYTES);
   }
 

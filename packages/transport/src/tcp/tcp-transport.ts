@@ -13,7 +13,7 @@ import { Acceptor } from "./acceptor.ts";
 import { type NetworkAddress, type TcpAddress, toTcpAddress } from "./address.ts";
 import { nameProblem } from "./certificate.ts";
 import { Credentials, TLS_RULE, type TlsOptions } from "./credentials.ts";
-import { describeDoubt, flushPeer } from "./flush.ts";
+import { describePossibleLoss, flushPeer } from "./flush.ts";
 import { watchExpiry } from "./expiry-warning.ts";
 import { Identity } from "./handshake.ts";
 import { type IdentifyOptions, IdentifyQueries } from "./identify.ts";
@@ -311,7 +311,7 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     const own =
       this.#self.queuedMessages === 0
         ? []
-        : [describeDoubt(this.nodeId, this.nodeId, "it has stopped")];
+        : [describePossibleLoss(this.nodeId, this.nodeId, "it has stopped")];
     this.#self.close(() => error);
     const { clock } = this.#identity.platform;
     const doubts = this.#earlierDoubts;
@@ -325,7 +325,9 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     this.#unconfirmed = [
       ...own,
       ...(await Promise.all(flushes)).flat(),
-      ...Array.from(doubts, ([id, why]) => describeDoubt(this.nodeId, id, `before stop(), ${why}`)),
+      ...Array.from(doubts, ([id, why]) =>
+        describePossibleLoss(this.nodeId, id, `before stop(), ${why}`),
+      ),
     ];
     this.#peers.clear();
     await this.#acceptor?.close();

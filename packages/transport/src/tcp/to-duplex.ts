@@ -37,8 +37,11 @@ class StreamDuplex extends Duplex {
   #isIterated = false;
   /** The loss of the connection, if the input had arrived completely by then. */
   #lostBy: TransportError | undefined;
-  /** Whether the duplex has closed with that error, but has not emitted it. */
-  #owesError = false;
+  /**
+   * Whether the duplex has closed with that error without emitting it. It is emitted once something
+   * tries to write.
+   */
+  #hasDeferredError = false;
   /** Whether the input has ended without a reader. */
   #isUnread = false;
   #hasEmittedClose = false;
@@ -131,7 +134,7 @@ class StreamDuplex extends Duplex {
   override _destroy(error: Error | null, done: Done): void {
     const isComplete = this.readableEnded && this.writableFinished;
     if (!isComplete) this.#stream.reset(messageOf(error ?? "the stream was destroyed"));
-    done(this.#owesError ? null : error);
+    done(this.#hasDeferredError ? null : error);
   }
 
   /** A `pipeline` from a generator does not pipe, but listens for `drain`. */
@@ -146,21 +149,25 @@ class StreamDuplex extends Duplex {
     this.read(0);
   }
 
+  /**
+   * After a lost connection, destroys a duplex that may still write, but only once its complete
+   * input has been read.
+   */
   #failOutput(): void {
     if (!this.#lostBy || !this.readableEnded) return this.#endUnread();
     if (this.destroyed || !this.allowHalfOpen) return;
     // An `error` event would also fail a pipeline that is still storing the complete input.
-    this.#owesError = (this.#isInputPiped || !this.#hasSource) && this.writableLength === 0;
+    this.#hasDeferredError = (this.#isInputPiped || !this.#hasSource) && this.writableLength === 0;
     this.destroy(this.#lostBy);
   }
 
-  #emitOwedError(): void {
-    if (this.#owesError) process.nextTick(() => this.emit("error", this.#lostBy));
-    this.#owesError = false;
+  #emitDeferredError(): void {
+    if (this.#hasDeferredError) process.nextTick(() => this.emit("error", this.#lostBy));
+    this.#hasDeferredError = false;
   }
 
   #onNewListener(event: string | symbol, listener: () => void): void {
-    if (event === "drain") process.nextTick(() => (this.#failOutput(), this.#emitOwedError()));
+    if (event === "drain") process.nextTick(() => (this.#failOutput(), this.#emitDeferredError()));
     // A reader that starts late still learns of an end that was emitted without it.
     const isMissed =
       event === "end" ? this.readableEnded : event === "close" && this.#hasEmittedClose;
@@ -171,6 +178,6 @@ class StreamDuplex extends Duplex {
   #reportIfLate(chunk: unknown): void {
     if (!chunk || typeof chunk === "function" || !this.readableEnded) return;
     if (this.writableEnded && !this.allowHalfOpen) emitWarning("QUORATE_LATE_REPLY", TOO_LATE);
-    this.#emitOwedError();
+    this.#emitDeferredError();
   }
 }
