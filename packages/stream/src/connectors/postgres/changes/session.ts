@@ -43,8 +43,10 @@ export function sqlStateOf(error: unknown): unknown {
 }
 
 /**
- * A connection with a pool's settings that takes none of its capacity. All uses of undocumented
- * parts of `pg` are in this class.
+ * A dedicated PostgreSQL connection. It is opened with a pool's settings, but does not count toward
+ * the pool's size. It never reconnects: after the first failure, the caller needs a new session.
+ *
+ * All uses of undocumented parts of `pg` are in this class.
  */
 export class Session {
   /** The first failure, which has closed the connection. */
@@ -55,9 +57,12 @@ export class Session {
   readonly caller: string;
   readonly #pool: Pool;
   readonly #client: Client;
+  /** The bytes that `stream` has passed to its receiver since it last yielded. */
   #pendingBytes = 0;
   #timer: Timer | undefined;
+  /** The second connection, through which `watch` checks on the server process of this one. */
   #observer: Session | undefined;
+  /** Whether `wake` was called since `stream` last yielded, so that no call is missed. */
   #isWoken = false;
   #onWake: (() => void) | undefined;
 
@@ -96,8 +101,10 @@ export class Session {
   }
 
   /**
-   * Fails the session if a command is silent for `timeoutMs` although the server is not working on
-   * it. Another connection finds that out, so a slow command may take any time.
+   * Starts a watchdog for a connection that breaks silently. If a command causes no traffic for
+   * `timeoutMs`, a second connection looks up the server process in `pg_stat_activity`. The session
+   * fails if that process is gone or is waiting for this client. Otherwise the command is only
+   * slow, and may take any time. If the lookup fails, it is repeated after the next `timeoutMs`.
    */
   async watch(clock: Clock, timeoutMs: number): Promise<void> {
     const { pid } = await this.command<"pid">("SELECT pg_backend_pid() AS pid");
@@ -106,6 +113,7 @@ export class Session {
     const socket = client.connection.stream as Socket;
     const traffic = (): number => socket.bytesRead + socket.bytesWritten;
     const check = async (before: number): Promise<void> => {
+      // Silence is expected if no command is running, or if this side has stopped reading.
       if (client.readyForQuery || this.isPaused || traffic() !== before) return;
       const other = (this.#observer = new Session(this.#pool, this.caller));
       await other.connect();
@@ -148,13 +156,16 @@ export class Session {
   }
 
   /**
-   * Runs a command with backpressure. Yields whenever `receiver` has been called or `wake` was, and
-   * the caller must then take all that `receiver` has collected.
+   * Runs a command, and passes its response to `receiver` as it arrives. Yields after new input or
+   * a call of `wake`, and a last time when the command has finished.
+   *
+   * At each yield, the caller must take everything that `receiver` has collected. Backpressure
+   * relies on that: the socket pauses after `MAX_PENDING_BYTES`, and each yield resets the count.
    */
   async *stream(text: string, receiver: Receiver): AsyncGenerator<void> {
     const { stream } = this.#client.connection;
     let isDone = false;
-    const guarded =
+    const toHandler =
       <Body>(receive: (message: Body) => unknown) =>
       (message: Body & { readonly length?: number }): void => {
         if (this.failure) return;
@@ -167,15 +178,16 @@ export class Session {
         if (this.isPaused) stream.pause();
         this.wake();
       };
+    // `pg` accepts any object with `submit` as a query, and calls its handlers for each message.
     const query = {
       submit: (connection: Connection) => connection.query(text),
-      handleRowDescription: guarded<{ fields: FieldDef[] }>(({ fields }) =>
+      handleRowDescription: toHandler<{ fields: FieldDef[] }>(({ fields }) =>
         receiver.onFields?.(fields),
       ),
-      handleDataRow: guarded<{ fields: Tuple }>(({ fields }) => receiver.onRow?.(fields)),
-      handleCopyData: guarded<{ chunk: Buffer }>(({ chunk }) => receiver.onCopyData?.(chunk)),
+      handleDataRow: toHandler<{ fields: Tuple }>(({ fields }) => receiver.onRow?.(fields)),
+      handleCopyData: toHandler<{ chunk: Buffer }>(({ chunk }) => receiver.onCopyData?.(chunk)),
       handleCommandComplete: () => {},
-      handleReadyForQuery: guarded(() => (isDone = true)),
+      handleReadyForQuery: toHandler(() => (isDone = true)),
       handleError: (error: unknown) => this.fail(error),
     };
     this.#client.query(query);
@@ -185,11 +197,13 @@ export class Session {
       this.#isWoken = false;
       this.#pendingBytes = 0;
       stream.resume();
+      // Read before the yield: if the command finishes during it, its last rows need another one.
       isLast = isDone;
       yield;
     }
   }
 
+  /** Makes `stream` yield even if no input has arrived. */
   wake(): void {
     this.#isWoken = true;
     this.#onWake?.();

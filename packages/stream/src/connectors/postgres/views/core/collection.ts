@@ -54,7 +54,11 @@ export interface CollectionDefinition {
   readonly maxRows: number;
 }
 
-/** The rows of one group. Each entry has the sort keys by position, and a list of the one row. */
+/**
+ * Accumulates the rows of one group for `collect`, as a multiset that is sorted when the result is
+ * read. An entry holds its sort keys under "0", "1" and so on, and the collected fields under
+ * `list`, as a list of one row. Its weight is the number of equal rows.
+ */
 export class Collection implements Accumulator {
   readonly #definition: CollectionDefinition;
   readonly #size: StateSize;
@@ -92,6 +96,7 @@ export class Collection implements Accumulator {
         const sign = compare(left.row[at]!, right.row[at]!, order[at]!);
         if (sign !== 0) return sign;
       }
+      // Ties are broken by the IDs of the entries, so the order of arrival does not matter.
       return leftId < rightId ? -1 : 1;
     });
     const rows: Row[] = [];

@@ -28,8 +28,9 @@ export class SchemaWatch {
   }
 
   /**
-   * Records that a row has an enum label or came from a partition. Without this, one that is added,
-   * used and then renamed or dropped between two checks would go unnoticed.
+   * Records that a row has this enum label, or came from the partition with this OID. The next
+   * check requires that it still exists. Otherwise, a label or partition that is added, used, and
+   * then renamed or dropped between two checks would go unnoticed.
    */
   use(table: string, labelOrOid: string): void {
     this.#used.get(table)!.add(labelOrOid);
@@ -92,7 +93,7 @@ function factsQuery({ tables, outputs, publication }: ViewsSettings): string {
       SELECT name, concat_ws('/', 'table', c.oid, relnamespace, relfilenode, (${MEMBERSHIP}
           WHERE pubname = ${quoteText(publication)})), false
         FROM watched LEFT JOIN pg_class c ON c.oid = root
-      UNION ALL SELECT name, concat_ws('/', 'partition', relid, linked_by, relfilenode), ${IS_BORN_EMPTY}
+      UNION ALL SELECT name, concat_ws('/', 'partition', relid, linked_by, relfilenode), ${WAS_CREATED_EMPTY}
         FROM parts JOIN pg_class c ON c.oid = relid
       UNION ALL SELECT name, relid::text, true FROM parts
       UNION ALL SELECT name, concat_ws('/', 'column', attnum, attname, attcollation,
@@ -119,7 +120,7 @@ const MEMBERSHIP = `SELECT (p.xmin,
  * longer dates from the command that created the row type. A truncation or rewrite gives the
  * partition a file whose number is not its OID.
  */
-const IS_BORN_EMPTY = `relispartition AND relpersistence = 'p'
+const WAS_CREATED_EMPTY = `relispartition AND relpersistence = 'p'
   AND (relkind = 'p' OR relfilenode = c.oid AND (relreplident = 'f' OR NOT is_input))
   AND EXISTS (SELECT FROM pg_type t JOIN pg_attribute a ON a.xmin = t.xmin AND a.cmin = t.cmin
     WHERE t.oid = reltype AND t.xmin::text = linked_by
