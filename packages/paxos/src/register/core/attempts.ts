@@ -8,12 +8,15 @@ interface Attempt<R> {
 }
 
 /**
- * The fate of earlier attempts, derived from the cell that the next ballot must build on:
+ * The outcome of the earlier attempts, according to the cell that phase 1 of a new ballot has
+ * found:
  *
- * - `none`: the cell includes none of them. Once this ballot is chosen, none of them can be.
- * - `applied`: the cell derives from this attempt.
- * - `lost-track`: the fate is unknown, because too many other nodes have written since or the key
- *   was garbage-collected.
+ * - `none`: the cell includes none of them, so the batch can be applied to it. Once the new
+ *   ballot's proposal is chosen, no earlier attempt can be.
+ * - `applied`: the cell is the one that an attempt proposed, or derives from it. The batch must not
+ *   be applied again, and `results` are those of that attempt.
+ * - `lost-track`: the outcome is unknown. An attempt's mark may have been evicted by other writers,
+ *   or erased when the key was garbage-collected.
  */
 export type Trace<R> =
   | { readonly kind: "none" }
@@ -27,49 +30,59 @@ const LOST_TRACK = { kind: "lost-track" } as const;
  * Tracks one node's attempts to write one batch of operations to one key. A preempted proposal may
  * have been accepted by some acceptors and then completed by another proposer. Retrying blindly
  * could apply it twice, and aborting would leave its outcome unknown.
+ *
+ * So each attempt puts a unique mark in the cell that it proposes, and later writes carry that mark
+ * along (see `Cell.marks`). Before a retry, `trace` looks for it. A mark that is present proves
+ * that the cell includes the attempt. A missing mark proves the opposite only if nothing can have
+ * removed it.
  */
 export class Attempts<R> {
   readonly #incarnation: number;
-  #base: readonly Mark[] = [];
+  /** The marks of the cell on which the first attempt was built. */
+  #baseMarks: readonly Mark[] = [];
   #firstRound = 0;
-  readonly #made: Attempt<R>[] = [];
+  readonly #attempts: Attempt<R>[] = [];
 
   constructor(incarnation: number) {
     this.#incarnation = incarnation;
   }
 
   get isEmpty(): boolean {
-    return this.#made.length === 0;
+    return this.#attempts.length === 0;
   }
 
   /** Records a write with mark `sequence` that was derived from `base` and proposed in `round`. */
   add(base: Cell | undefined, round: number, sequence: number, results: R): void {
     if (this.isEmpty) {
-      this.#base = base?.marks ?? [];
+      this.#baseMarks = base?.marks ?? [];
       this.#firstRound = round;
     }
-    this.#made.push({ sequence, results });
+    this.#attempts.push({ sequence, results });
   }
 
   /**
-   * @param forgotten The highest round that any acceptor of the phase-1 quorum has
-   *   garbage-collected.
+   * @param cell The cell with the highest ballot that the phase-1 quorum has accepted, if any.
+   * @param forgotten The highest round that any acceptor of that quorum has garbage-collected.
    */
   trace(cell: Cell | undefined, forgotten: number): Trace<R> {
     if (this.isEmpty) return NONE;
     const own = cell?.marks.find(({ incarnation }) => incarnation === this.#incarnation);
-    const applied = this.#made.find(({ sequence }) => sequence === own?.sequence);
+    const applied = this.#attempts.find(({ sequence }) => sequence === own?.sequence);
     if (applied) return { kind: "applied", results: applied.results };
-    // Garbage collection erases a key's marks, including those of earlier attempts.
+    // Garbage collection erases a key's marks. It can have erased an attempt's mark only if its
+    // round was no earlier than that of the first attempt.
     if ((cell?.forgotten ?? forgotten) >= this.#firstRound) return LOST_TRACK;
-    return cell && this.#isFull(cell.marks) ? LOST_TRACK : NONE;
+    return cell && this.#mayHaveEvictedOwnMark(cell.marks) ? LOST_TRACK : NONE;
   }
 
-  /** Whether enough nodes have written since the first attempt to evict its mark. */
-  #isFull(marks: readonly Mark[]): boolean {
+  /**
+   * Marks are evicted only from a full list, oldest first. Every attempt is newer than all of
+   * `#baseMarks`, so while one of those remains, no attempt's mark can have been evicted.
+   */
+  #mayHaveEvictedOwnMark(marks: readonly Mark[]): boolean {
     if (marks.length < MAX_MARKS) return false;
     return !marks.some((mark) =>
-      this.#base.some(
+      this.#baseMarks.some(
         ({ incarnation, sequence }) =>
           incarnation === mark.incarnation && sequence === mark.sequence,
       ),
