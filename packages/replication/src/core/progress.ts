@@ -65,7 +65,12 @@ export function baseBehind(
  * @internal
  */
 export class Progress {
+  /** The follower's log is known to match the leader's up to this index. 0 if nothing is known. */
   matchIndex = 0;
+  /**
+   * The first index of the next append. In `probe` it is a guess, which rejections lower. In
+   * `replicate` it advances as entries are sent, without waiting for their acknowledgement.
+   */
   nextIndex: number;
   state: "probe" | "replicate" | "snapshot" = "probe";
   /** Whether the follower has responded since the last quorum check. */
@@ -88,11 +93,15 @@ export class Progress {
   readRound = 0;
   /** In the state `snapshot`, the last index covered by the snapshot being sent. */
   snapshotIndex = 0;
+  /** Whether the next probe has to wait, for a reply or for a heartbeat. */
   #probing = false;
   /** Whether the unanswered probe is too large to repeat. */
   #isProbeLarge = false;
+  /** `matchIndex` at the last call of `seemsLost`. */
   #matchAtHeartbeat = 0;
+  /** `nextIndex` at the last call of `takeExchanged`. */
   #nextAtHeartbeat = 0;
+  /** The unacknowledged appends that carry entries, oldest first. */
   #inflight: InFlight[] = [];
   #inflightBytes = 0;
   readonly #limits: FlowLimits;
@@ -222,9 +231,12 @@ export class Progress {
   }
 
   /**
-   * Called at each heartbeat. Returns whether appends or their replies seem lost, because nothing
-   * was acknowledged for a whole interval. Also allows a small, unacknowledged probe to be sent
-   * again. A large one may still be in transit, so it waits for the reply to an empty append.
+   * Returns whether appends or their replies seem lost, because nothing was acknowledged for a
+   * whole heartbeat interval. Call it once per heartbeat, since it also changes state:
+   *
+   * - It starts the next interval.
+   * - After an interval without progress, it allows a small probe to be sent again. A large one may
+   *   still be in transit, so it waits for the reply to an empty append instead.
    */
   seemsLost(): boolean {
     const isStalled = this.matchIndex === this.#matchAtHeartbeat;

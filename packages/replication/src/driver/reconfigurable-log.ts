@@ -179,7 +179,12 @@ export function validatedChange(change: MembershipChange): MembershipChange {
 type Settle = (outcome: Outcome<readonly string[]>) => void;
 
 /**
- * Adds membership changes to `DrivenLog`.
+ * Adds membership changes to `DrivenLog`. The core carries out a change, and this class turns its
+ * end into the caller's outcome. A change is settled once, by the first of these: the core's
+ * result, the caller's timeout or signal, a new voter from another cluster, or the node's stop.
+ *
+ * The outcome is `rejected` only if no part of the change has reached the log. Otherwise a later
+ * leader may still complete it, so any outcome but `committed` is `unknown`.
  *
  * @internal
  */
@@ -197,11 +202,11 @@ export class ReconfigurableLog<
 {
   readonly #clock: Clock;
   readonly #maxVoters: number;
-  /** Pending changes, by ID. */
+  /** The changes whose callers are still waiting, by ID. */
   readonly #changes = new Map<number, Settle>();
   #lastId = 0;
-  /** The change that the core accepted last. */
-  #current: { readonly id: number; readonly change: MembershipChange } | undefined;
+  /** The change that the core accepted last. It is pending only while it is in `#changes`. */
+  #lastAccepted: { readonly id: number; readonly change: MembershipChange } | undefined;
 
   constructor(
     options: ValidatedNodeOptions,
@@ -225,7 +230,7 @@ export class ReconfigurableLog<
       force = false,
     } = validate.options("reconfigure", options, RECONFIGURE_RULES);
     signal?.throwIfAborted();
-    this.#requireValidResult(change);
+    this.#validateNewMembers(change);
     const id = ++this.#lastId;
     const started = this.input((core) => ({
       result: core.reconfigure(id, change, force),
@@ -235,13 +240,14 @@ export class ReconfigurableLog<
     const { result, leader } = started;
     if (result === "overloaded") return rejected("overloaded");
     if (result === undefined) return rejected("not-leader", leader);
-    this.#current = { id, change };
+    this.#lastAccepted = { id, change };
     return this.#awaitOutcome(id, timeoutMs, signal);
   }
 
-  #requireValidResult(change: MembershipChange): void {
+  #validateNewMembers(change: MembershipChange): void {
     const { role, voters, learners } = this.status();
-    // Only the leader is sure to know the current members. Other nodes reply `not-leader`.
+    // Only the leader is sure to know the current members, so other nodes skip the checks that
+    // depend on them, and reply `not-leader`. A complete list of voters can be checked anywhere.
     if (role !== "leader" && !("voters" in change)) return;
     requireVoters(namesAfter(change, voters), this.#maxVoters);
     if (!("addLearner" in change)) return;
@@ -256,6 +262,7 @@ export class ReconfigurableLog<
     }
   }
 
+  /** Settles the changes that the core has finished since its last output. */
   protected override carriedOut(core: Core): void {
     for (const { id, index, rejected: reason } of core.takeChangesEnded()) {
       if (reason) this.#settle(id, rejected(reason));
@@ -266,11 +273,13 @@ export class ReconfigurableLog<
   }
 
   /**
-   * A new voter enters the configuration only after catching up, which a foreign node never does.
+   * Rejects the pending change if it would make `peer`, a node of another cluster, a voter. A new
+   * voter enters the configuration only after catching up. So if `peer` has acknowledged nothing,
+   * the change is not in the log yet, and can be withdrawn.
    */
   protected override foundForeign(peer: string): void {
-    if (!this.#current || !this.#changes.has(this.#current.id)) return;
-    const { id, change } = this.#current;
+    if (!this.#lastAccepted || !this.#changes.has(this.#lastAccepted.id)) return;
+    const { id, change } = this.#lastAccepted;
     const { voters, followers } = this.status();
     const isNewVoter = !voters.includes(peer) && namesAfter(change, voters).includes(peer);
     if (!isNewVoter || followers?.[peer]?.matchIndex !== 0) return;
@@ -304,7 +313,9 @@ export class ReconfigurableLog<
   }
 
   /**
-   * The caller stopped waiting. A change that is not in the log yet is dropped, so others can run.
+   * Called when the caller stops waiting. The core drops the change unless part of it is in the
+   * log, so that others can run. It does not report which was the case, so the outcome is
+   * `unknown`.
    */
   #withdraw(id: number, reason: UnknownReason): void {
     this.input((core) => core.withdrawChange(id));
@@ -312,6 +323,8 @@ export class ReconfigurableLog<
   }
 
   #settle(id: number, outcome: Outcome<readonly string[]>): void {
+    // The core may now stop tracking the new voters. Their progress is recorded first, so that the
+    // log retains the entries that they need if the change is retried.
     this.recordNewcomers();
     this.#changes.get(id)?.(outcome);
     this.#changes.delete(id);

@@ -54,7 +54,11 @@ const RETRY_MS = 50;
 /** Parts are proposed in rounds. Each has as many as should take this long, within the limits. */
 const ROUND = { durationMs: 1_000, maxGrowth: 4, maxParts: 32 };
 
-/** Replaces the state of all replicas through the log, one transfer at a time. */
+/**
+ * Replaces the state of all replicas through the log, one transfer at a time. A transfer is a
+ * `begin` entry, numbered `part` entries, and an `install` or `abort` entry. Replicas skip batches
+ * of calls while it is open, so any member aborts a transfer that has stalled.
+ */
 export class StateSender {
   readonly #parts: Parts;
   readonly #replica: Replica;
@@ -289,6 +293,7 @@ export class StateSender {
     return true;
   }
 
+  /** Whether the local replica has applied the `begin` of this transfer, but not its end. */
   #isOpen(id: string): boolean {
     const { transfer } = this.#replica;
     return transfer?.id === id && !transfer.isHeld;
@@ -307,6 +312,9 @@ export class StateSender {
   }
 }
 
+/**
+ * Whether any of the state has arrived. The empty parts that keep a transfer alive do not count.
+ */
 export function hasContents({ frames }: Transfer): boolean {
   return frames[0]?.some((bytes) => bytes.length > 0) ?? false;
 }

@@ -46,7 +46,9 @@ export class StateStream {
     return decodeImage("snapshot", this.#chunks(source, isWanted)).catch(() => undefined);
   }
 
-  /** Takes as long as the start of a download does. */
+  /**
+   * Downloads and discards the first `SAMPLE_BYTES`, as a delay that is longer on a slower link.
+   */
   async sample(source: string): Promise<void> {
     let bytes = 0;
     try {
@@ -69,7 +71,14 @@ export class StateStream {
     }
   }
 
-  /** Replaces this replica's state with that of `source`. Resolves to whether it has. */
+  /**
+   * Replaces this replica's state with that of `source`. Resolves to whether it has.
+   *
+   * The replica keeps applying the log during the download, so the downloaded state may be behind
+   * it. The entries applied in the meantime are therefore recorded, and those after the state's
+   * index are replayed on it. That needs all of them, so the attempt fails if they exceed
+   * `MAX_REPLAYED_BYTES`, or if the replica has skipped some by restoring a snapshot.
+   */
   async adopt(source: string): Promise<boolean> {
     const { log, readiness, clock } = this.#parts;
     const replica = this.#replica;
@@ -90,7 +99,8 @@ export class StateStream {
     if (replica.isTrusted || readiness.isStopped) return false;
     replica.load(image);
     replica.apply(applied.filter((entry) => entry.index > index));
-    // The log does not have this state. A snapshot that fails is taken again when the node is idle.
+    // The adopted state is not in the log, so only a snapshot makes it durable. One that fails is
+    // taken again when the node is idle.
     if (!replica.divergence) await log.takeSnapshot().catch(() => {});
     return true;
   }

@@ -1,6 +1,11 @@
 /**
  * Brings a replica to a state that it can serve: installs the initial state, migrates an older
  * one, and repairs one that is out of sync.
+ *
+ * A repair copies the state of a source, a member whose state is trusted (`Replica.isTrusted`), in
+ * one of two ways. A transfer goes through the log, replaces the state of all replicas, and
+ * suspends calls (`StateSender`). A download goes to one replica, while the others keep serving
+ * (`StateStream`).
  */
 import { type Clock, emitFailure, pause } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
@@ -108,6 +113,7 @@ export class StateSync {
     const replica = this.#replica;
     await sender.abortIfAbandoned();
     if (sender.isSending || (replica.transfer?.isHeld === false && !this.#isLeftBehind)) return;
+    // Version 0 means that no state has been installed yet.
     if (replica.version === 0) {
       const initial = initialState(program, peers.timeMs);
       return void (await sender.send(() => (replica.version === 0 ? initial : undefined)));
@@ -118,7 +124,7 @@ export class StateSync {
     const isOlder = replica.version < program.version;
     if (this.#isLeftBehind) await this.#requestRepair(false);
     else if (isOlder && !peers.isMajorityUpgraded) {
-      await this.#tryOwnState();
+      await this.#runTrialMigration();
       if (readiness.needsTrialMigration) await this.#requestRepair(false);
     } else if (isOlder && (replica.isTrusted || this.#mayAvoidCopy)) {
       await sender.send(() => this.#nextVersion(), peers.migrationPauseMs);
@@ -131,7 +137,9 @@ export class StateSync {
 
   /** Installs this replica's state on all replicas, if it is trusted. */
   async sendTrustedState(hold: boolean): Promise<void> {
-    await this.#parts.sender.send(() => (this.#replica.isTrusted ? this.#own(hold) : undefined));
+    await this.#parts.sender.send(() =>
+      this.#replica.isTrusted ? this.#currentState(hold) : undefined,
+    );
   }
 
   diverged(): void {
@@ -145,7 +153,7 @@ export class StateSync {
     this.#failedDownloads = 0;
     this.#sources.resetDeadline();
     // Under load, the state is intact only until the next checkpoint.
-    this.#tryOwnState().catch((error: unknown) => this.#parts.readiness.stop(error as Error));
+    this.#runTrialMigration().catch((error: unknown) => this.#parts.readiness.stop(error as Error));
   }
 
   /** A copy does not cure different code, so each further one waits twice as long. */
@@ -191,16 +199,16 @@ export class StateSync {
     }
     const { isTrusted, unverifiedCalls } = replica;
     this.#needsSource = !isTrusted;
-    const migrated = await this.#migrated(await this.#ownState(0));
+    const migrated = await this.#migrated(await this.#stateToMigrate(0));
     const keepsState = !program.migrate && peers.canAllKeepState && unverifiedCalls === 0;
     return migrated && keepsState ? { ...migrated, keepsState } : migrated;
   }
 
-  /** Runs the trial on this replica's state, without the calls that it has deferred. */
-  async #tryOwnState(): Promise<void> {
+  /** Tries the migration on this replica's state, without the calls that it has deferred. */
+  async #runTrialMigration(): Promise<void> {
     const { readiness } = this.#parts;
     if (!readiness.needsTrialMigration) return;
-    this.#trial ??= Promise.all([this.#fitsUnchanged(), this.#ownState(Infinity)])
+    this.#trial ??= Promise.all([this.#fitsUnchanged(), this.#stateToMigrate(Infinity)])
       .then(([fits, own]) => (fits ? readiness.trialMigrationPassed() : this.#tryMigration(own)))
       .finally(() => (this.#trial = undefined));
     await this.#trial;
@@ -210,7 +218,10 @@ export class StateSync {
   async #fitsUnchanged(): Promise<boolean> {
     const { program, peers, clock } = this.#parts;
     if (program.migrate) return false;
-    return migrate(program, this.#own(false), peers.timeMs, clock).then(Boolean, () => false);
+    return migrate(program, this.#currentState(false), peers.timeMs, clock).then(
+      Boolean,
+      () => false,
+    );
   }
 
   /** Runs the migration and discards its result, so that the first upgraded node finds a failure. */
@@ -253,7 +264,7 @@ export class StateSync {
       if (replica.version === 0 || (!survey && !replica.isTrusted)) return undefined;
       replica.runDeferred();
       const resetsTime = peers.logLeadMs > 0 && peers.areAllClocksKnown;
-      return { ...this.#own(false), ...(resetsTime && { timeMs: peers.timeMs }) };
+      return { ...this.#currentState(false), ...(resetsTime && { timeMs: peers.timeMs }) };
     });
     return outcome === "installed";
   }
@@ -280,7 +291,7 @@ export class StateSync {
     throw readiness.unavailable("the backup was not restored");
   }
 
-  #own(hold: boolean): StateToSend {
+  #currentState(hold: boolean): StateToSend {
     const { state, version, timers } = this.#replica;
     return { state, version, timers: timers.all(), hold };
   }
@@ -290,7 +301,7 @@ export class StateSync {
    *
    * @param discardedIndex The log index up to which deferred calls are left out.
    */
-  async #ownState(discardedIndex: number): Promise<VersionedState | undefined> {
+  async #stateToMigrate(discardedIndex: number): Promise<VersionedState | undefined> {
     const { program, clock } = this.#parts;
     if (!this.#replica.isTrustedWithout(discardedIndex)) return undefined;
     const { state, frozen, version, timers, release } = this.#replica.freeze();
@@ -347,7 +358,7 @@ export class StateSync {
     if (source !== undefined) await this.#useSource(source);
     else if (migrators.includes(log.status().nodeId)) {
       const choose = async (): Promise<StateToSend | undefined> =>
-        this.#migrated(await this.#ownState(index));
+        this.#migrated(await this.#stateToMigrate(index));
       await sender.send(choose, peers.migrationPauseMs);
     }
   }
@@ -406,6 +417,10 @@ export class StateSync {
     return Buffer.from(JSON.stringify(report));
   }
 
+  /**
+   * Handles a repair request, and returns a `SOURCE`. `trusted` does not promise a transfer: none
+   * starts during another one, or during the pause after a repair, so the requester keeps polling.
+   */
   #serve(hold: boolean, downloads: boolean): number {
     const { clock, readiness, sender } = this.#parts;
     const replica = this.#replica;

@@ -1,7 +1,12 @@
 /**
- * Joins the events of a feed with the results of the subscriptions' queries. A query starts once
- * the feed has every later event of its topic, and is linearizable, so its index is no earlier than
- * that. Events wait for the result, and those that it includes are dropped.
+ * Joins the events of a feed with the results of the subscriptions' queries. A subscription begins
+ * with a `gap` update, which has a log index and the query's result at that index. It then receives
+ * each later event once:
+ *
+ * - None is missed. The query starts when the feed is sure to get every event after some index. It
+ *   is linearizable, so its result is at that index or a later one.
+ * - None is repeated. Events are buffered while the query runs, and those up to the index of its
+ *   result are dropped, because the result includes their effects.
  */
 import { emitFailure } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
@@ -14,7 +19,9 @@ export interface Subscription extends Pick<SubscribeOptions, "onConnection"> {
   readonly topic: string;
   readonly listener: (update: TopicUpdate<unknown, unknown>) => void;
   readonly query: Call | undefined;
-  /** The index of its last gap, or Infinity while it needs one. */
+  /**
+   * The index of its last `gap` update; only later events are delivered. Infinity while one is due.
+   */
   gapIndex: number;
   hasThrown?: true;
 }
@@ -31,7 +38,7 @@ interface RunningQuery {
   bytes: number;
 }
 
-/** Further queries wait, as after a gap in all subscriptions. */
+/** Further queries wait. A gap in the feed restarts the queries of all subscriptions together. */
 const MAX_RUNNING_QUERIES = 64;
 /** A query is repeated if this much of its topic arrives before its result. */
 const MAX_HELD_BYTES = 16 * 1024 * 1024;
@@ -53,7 +60,7 @@ export class Subscriptions {
     return this.#size;
   }
 
-  /** Returns a copy, to which listeners add nothing. */
+  /** Returns a copy, so that listeners may subscribe and unsubscribe during an iteration. */
   all(): Subscription[] {
     return [...this.byTopic.values()].flatMap((subscriptions) => [...subscriptions]);
   }
@@ -79,10 +86,13 @@ export class Subscriptions {
     this.#onEmptyTopic(topic);
   }
 
-  /** Gives it a gap. The feed must have every event of its topic after `index`. */
+  /**
+   * Starts or restarts a subscription with a `gap` update, after running its query if it has one.
+   * The feed must receive every event of its topic after `index`.
+   */
   start(subscription: Subscription, index: number): void {
     if (!this.has(subscription)) return;
-    if (!subscription.query) return this.#gap(subscription, index, undefined);
+    if (!subscription.query) return this.#deliverGap(subscription, index, undefined);
     subscription.gapIndex = Infinity;
     this.#cancelQuery(subscription);
     this.#waiting.add(subscription);
@@ -104,7 +114,7 @@ export class Subscriptions {
     }
   }
 
-  #gap(subscription: Subscription, index: number, result: unknown): void {
+  #deliverGap(subscription: Subscription, index: number, result: unknown): void {
     subscription.gapIndex = index;
     notify(subscription, { kind: "gap", index, result });
   }
@@ -136,7 +146,7 @@ export class Subscriptions {
       const outcome = await this.#query(subscription.query!, signal);
       if (!outcome || signal.aborted) return;
       this.#running.delete(subscription);
-      this.#gap(subscription, outcome.index, outcome.result);
+      this.#deliverGap(subscription, outcome.index, outcome.result);
       for (const event of running.events)
         if (this.has(subscription)) this.#deliver(subscription, event);
     } catch (error) {
@@ -145,7 +155,10 @@ export class Subscriptions {
   }
 }
 
-/** One room's bug must not end a process that serves all of them. */
+/**
+ * Calls the listener. An exception must not end a process that serves other subscriptions too, so
+ * it is only reported, once per subscription.
+ */
 function notify(subscription: Subscription, update: TopicUpdate<unknown, unknown>): void {
   const { listener, topic } = subscription;
   try {

@@ -17,7 +17,9 @@ export interface TopicSource {
   readonly query: IndexedQuery;
   /** Returns a function that waits before a retry. */
   readonly retries: () => () => Promise<void>;
-  /** Says why nothing is served, if this many failures in a row have covered every node. */
+  /**
+   * Describes the outage once `failures` in a row have covered every node. Undefined until then.
+   */
   readonly problem: (failures: number) => string | undefined;
 }
 
@@ -30,7 +32,14 @@ const MAX_SUBSCRIPTIONS = 100_000;
 /** With their longest names, this many still fit in one request. */
 const MAX_TOPICS = 50_000;
 
-/** Polls for the events of all subscribed topics, with one request at a time. */
+/**
+ * Long-polls a node's `TopicHub` for the events of all subscribed topics, with one poll at a time.
+ * The first request lists every topic and opens a session, and later ones list only the changes.
+ * After any reply other than a page of events, the next request opens a new session at `#cursor`.
+ *
+ * A subscription starts only once the source has confirmed its topic, so it misses no event after
+ * its first update. If the source reports a gap, all subscriptions start again.
+ */
 export class TopicFeed {
   readonly #source: TopicSource;
   readonly #clock: Clock;
@@ -41,8 +50,9 @@ export class TopicFeed {
   readonly #changed = new Set<string>();
   /** The subscriptions that have not been started. */
   readonly #new = new Set<Subscription>();
-  /** The subscriptions that were told of a problem. */
+  /** The subscriptions whose `onConnection` was last called with `isConnected: false`. */
   readonly #disconnected = new Set<Subscription>();
+  /** The log position up to which events have been received. */
   #cursor: Cursor | undefined;
   #sequence = 0;
   #isFollowing = false;
@@ -89,6 +99,9 @@ export class TopicFeed {
     for (const subscription of this.#subscriptions.all()) this.#subscriptions.remove(subscription);
   }
 
+  /**
+   * Starts a new subscription, or gets the request that adds its topic sent as soon as possible.
+   */
   #subscribed(subscription: Subscription): void {
     if (!this.#isFollowing) void this.#follow();
     else if (this.#followedAfter.has(subscription.topic)) this.#startIfFollowed(subscription);
@@ -128,6 +141,7 @@ export class TopicFeed {
         for (const subscription of this.#subscriptions.all())
           this.#subscriptions.fail(subscription, error);
       } else if (reply.kind !== "no-session" || request.isComplete) {
+        // Not reached if only the session was lost, which the next request replaces immediately.
         const problem = source.problem(++failures);
         if (problem !== undefined) this.#reportConnection(problem);
         await wait();

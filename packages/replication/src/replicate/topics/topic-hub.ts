@@ -18,11 +18,16 @@ interface Parts {
 interface Session {
   readonly topics: Set<string>;
   readonly waiters: Waiters;
-  /** The events of `topics` after `index`, or undefined if some of them are unknown. */
+  /**
+   * The events of `topics` after `index`. Undefined if some are unknown: the next reply is a gap.
+   */
   queue: TopicEvent[] | undefined;
   /** The log index up to which the feed has been served. Another node may have done that. */
   index: number;
-  /** That of the last request. */
+  /**
+   * The sequence number of the last request. Requests list only changes of `topics`, so one that
+   * does not follow it directly gets `no-session`.
+   */
   sequence: number;
   isWoken: boolean;
   expiry?: Timer;
@@ -92,7 +97,8 @@ export class TopicHub {
   }
 
   /**
-   * Waits for events. The result takes them from the queue, and must be called while the state is
+   * Applies the request's changes of topics, and waits for events, a wake or `ATTEMPT_MS`. Resolves
+   * to a function that takes the reply from the queue, which must be called while the state is
    * readable.
    */
   async wait(
@@ -140,6 +146,7 @@ export class TopicHub {
     const queue = session.queue ?? [];
     let [count, bytes] = [0, 0];
     for (const event of queue) {
+      // A cursor is a log index, so a page must not end within the events of one entry.
       if (bytes >= PAGE_BYTES && event.index !== queue[count - 1]!.index) break;
       bytes += event.bytes;
       count++;
@@ -147,6 +154,8 @@ export class TopicHub {
     const isGap = !session.queue || bytes > MAX_PAGE_BYTES;
     const events = isGap ? [] : queue.splice(0, count);
     session.queue = isGap ? [] : queue;
+    // With an empty queue, the feed has every event up to the replica's index. The cursor never
+    // moves back, although this replica may lag behind the node that served the feed before.
     session.index =
       session.queue.length > 0
         ? events.at(-1)!.index
