@@ -1,3 +1,7 @@
+/**
+ * Reads Kafka record batches: decompresses them, and filters out the records that a consumer must
+ * not see. `core/record-batch.ts` has the format of a batch.
+ */
 import { Decompress } from "fzstd";
 import { gunzipSync } from "node:zlib";
 import snappy from "snappyjs";
@@ -15,16 +19,16 @@ import { type Aborted, firstWhere } from "./core/state.ts";
 import { QueueError } from "./queue-error.ts";
 
 /** Limit for the uncompressed records of one batch, and for a zstd window. */
-const MAX_BYTES = 128 * 1_024 * 1_024;
+const MAX_UNCOMPRESSED_BYTES = 128 * 1_024 * 1_024;
 /** Java clients frame Snappy blocks with this magic number and two version fields. */
-const XERIAL = Buffer.from("\x82SNAPPY\0", "latin1");
+const XERIAL_MAGIC = Buffer.from("\x82SNAPPY\0", "latin1");
 const LZ4_MAGIC = 0x18_4d_22_04;
 const ZSTD_MAGIC = 0xfd_2f_b5_28;
 
 /** Decompressors, indexed by the codec number in a batch's attributes. */
 const CODECS: readonly ((bytes: Buffer) => Buffer)[] = [
   (bytes) => bytes,
-  (bytes) => gunzipSync(bytes, { maxOutputLength: MAX_BYTES }),
+  (bytes) => gunzipSync(bytes, { maxOutputLength: MAX_UNCOMPRESSED_BYTES }),
   fromSnappy,
   fromLz4,
   fromZstd,
@@ -52,7 +56,14 @@ function readBody<T>(batch: Buffer, read: (batch: Buffer, body: Buffer) => T): T
   }
 }
 
-/** Returns the aborted transactions that overlap the offsets from `from` to before `to`. */
+/**
+ * Returns the aborted transactions that overlap the offsets from `from` to before `to`. A
+ * transaction spans the offsets from its `firstOffset` to its abort `marker`.
+ *
+ * `all` is in the order of the aborts, so `marker` and `stable` never decrease, but `firstOffset`
+ * may. The transactions before `first` ended before `from`. Those after `last` began at or after
+ * its `stable`, and so not before `to`.
+ */
 export function abortedWithin(all: readonly Aborted[], from: number, to: number): Aborted[] {
   const first = firstWhere(all, ({ marker }) => marker >= from);
   const last = firstWhere(all, ({ stable }) => stable >= to);
@@ -71,18 +82,20 @@ export function isAborted(
 }
 
 function fromSnappy(bytes: Buffer): Buffer {
-  if (!XERIAL.equals(bytes.subarray(0, XERIAL.length))) return snappy.uncompress(bytes, MAX_BYTES);
-  const output = new Output();
-  for (let at = XERIAL.length + 8; at < bytes.length;) {
+  if (!XERIAL_MAGIC.equals(bytes.subarray(0, XERIAL_MAGIC.length)))
+    return snappy.uncompress(bytes, MAX_UNCOMPRESSED_BYTES);
+  const output = new BoundedBuffer();
+  // After the two 4-byte version fields, each block is preceded by its 4-byte length.
+  for (let at = XERIAL_MAGIC.length + 8; at < bytes.length;) {
     const block = bytes.subarray(at + 4, (at += 4 + bytes.readUInt32BE(at)));
-    output.add(snappy.uncompress(block, MAX_BYTES));
+    output.add(snappy.uncompress(block, MAX_UNCOMPRESSED_BYTES));
   }
   return output.bytes;
 }
 
 function fromZstd(bytes: Buffer): Buffer {
   for (let at = 0; at < bytes.length;) at = checkZstdFrame(bytes, at);
-  const output = new Output();
+  const output = new BoundedBuffer();
   new Decompress((chunk) => output.add(chunk)).push(bytes, true);
   return output.bytes;
 }
@@ -96,15 +109,22 @@ function checkZstdFrame(bytes: Buffer, start: number): number {
   const isSkippable = magic >>> 4 === 0x1_84_d2_a5;
   if (isSkippable) return start + 8 + bytes.readUInt32LE(start + 4);
   if (magic !== ZSTD_MAGIC) throw new Error("invalid zstd frame");
+  // The header has the magic number, the flags, a window descriptor unless the frame is a single
+  // segment, a dictionary ID of 0, 1, 2 or 4 bytes, and the size of the content.
   const flags = bytes.readUInt8(start + 4);
   const isSingleSegment = (flags & 0x20) !== 0;
   const sizeBytes = flags >> 6 === 0 ? Number(isSingleSegment) : 1 << (flags >> 6);
   const sizeAt = start + (isSingleSegment ? 5 : 6) + ((1 << (flags & 3)) >> 1);
   const descriptor = bytes.readUInt8(start + 5);
+  // The window of a single segment is its whole content.
   const windowBytes = isSingleSegment
     ? bytes.subarray(sizeAt, sizeAt + sizeBytes).reduceRight((size, byte) => size * 256 + byte, 0)
     : 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8);
-  if (windowBytes > MAX_BYTES) throw new Error(`the zstd window exceeds ${MAX_BYTES} bytes`);
+  if (windowBytes > MAX_UNCOMPRESSED_BYTES)
+    throw new Error(`the zstd window exceeds ${MAX_UNCOMPRESSED_BYTES} bytes`);
+  // A block header has a last-block flag in bit 0, the type in bits 1 and 2, and then the size. A
+  // run-length block stores one byte, whatever its size. Flag 4 of the frame adds a 4-byte
+  // checksum.
   for (let at = sizeAt + sizeBytes; ;) {
     const header = bytes.readUIntLE(at, 3);
     const isRunLength = (header & 6) === 2;
@@ -119,7 +139,9 @@ function fromLz4(bytes: Buffer): Buffer {
   const flags = bytes.readUInt8(4);
   const sizeBytes = flags & 0x08 ? 8 : 0;
   const checksumBytes = flags & 0x10 ? 4 : 0;
-  const output = new Output();
+  const output = new BoundedBuffer();
+  // The header has 7 bytes and an optional content size. Each block starts with its size, whose
+  // sign bit marks it as uncompressed. A size of 0 ends the frame.
   for (let at = 7 + sizeBytes; bytes.readInt32LE(at) !== 0; at += checksumBytes) {
     const size = bytes.readInt32LE(at);
     const block = bytes.subarray(at + 4, (at += 4 + (size & 0x7f_ff_ff_ff)));
@@ -129,9 +151,15 @@ function fromLz4(bytes: Buffer): Buffer {
   return output.bytes;
 }
 
-function addLz4Block(block: Buffer, output: Output): void {
+/**
+ * Decodes a block, which is a series of sequences. Each has a token, literal bytes, and a match
+ * that repeats earlier output; the last has no match. The token's two nibbles are the number of
+ * literals and the length of the match minus 4. A nibble of 15 is extended by adding further bytes,
+ * up to and including the first that is not 255.
+ */
+function addLz4Block(block: Buffer, output: BoundedBuffer): void {
   let at = 0;
-  const lengthFrom = (nibble: number): number => {
+  const readLength = (nibble: number): number => {
     let length = nibble;
     for (let more = nibble === 15 ? 255 : 0; more === 255; length += more)
       more = block.readUInt8(at++);
@@ -139,17 +167,17 @@ function addLz4Block(block: Buffer, output: Output): void {
   };
   for (;;) {
     const token = block.readUInt8(at++);
-    const literals = lengthFrom(token >> 4);
+    const literals = readLength(token >> 4);
     output.add(block.subarray(at, (at += literals)));
     if (at === block.length) return;
     const distance = block.readUInt16LE(at);
     at += 2;
-    output.repeat(distance, lengthFrom(token & 15) + 4);
+    output.repeat(distance, readLength(token & 15) + 4);
   }
 }
 
-/** A buffer that grows up to `MAX_BYTES`. */
-class Output {
+/** A buffer that grows up to `MAX_UNCOMPRESSED_BYTES`. */
+class BoundedBuffer {
   #buffer = Buffer.alloc(0);
   #length = 0;
 
@@ -173,10 +201,13 @@ class Output {
   #grow(by: number): number {
     const at = this.#length;
     this.#length += by;
-    if (this.#length > MAX_BYTES)
-      throw new Error(`the uncompressed records exceed ${MAX_BYTES} bytes`);
+    if (this.#length > MAX_UNCOMPRESSED_BYTES)
+      throw new Error(`the uncompressed records exceed ${MAX_UNCOMPRESSED_BYTES} bytes`);
     if (this.#length > this.#buffer.length)
-      this.#buffer = Buffer.concat([this.#buffer], Math.min(2 * this.#length, MAX_BYTES));
+      this.#buffer = Buffer.concat(
+        [this.#buffer],
+        Math.min(2 * this.#length, MAX_UNCOMPRESSED_BYTES),
+      );
     return at;
   }
 }
