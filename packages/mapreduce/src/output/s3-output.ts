@@ -80,6 +80,7 @@ export async function copyToS3(
     const message = `${directory} has no ${SUCCESS_NAME} file, so it is not the complete output of a job`;
     throw new MapReduceError("invalid-job", message);
   }
+  // The commit ignores `signal`, because stopping halfway would leave the output unreadable.
   const committing = { ...to, bucket: to.bucket.until(undefined) };
   const run = newRunId();
   const started: Upload[] = [];
@@ -124,6 +125,7 @@ function destinationOf(
     if (folder === "")
       throw new Error("it must be a directory in a bucket, as in s3://results/daily");
     const bucket = bucketNamed(name, signal);
+    // Called only to validate the key.
     keyOf(`${folder}/`, SUCCESS_NAME);
     return { bucket, url: `s3://${name}/${folder}`, prefix: `${folder}/`, overwrite };
   } catch (cause) {

@@ -144,6 +144,7 @@ export async function createRecord({ bucket, url }: Destination, commit: Commit)
     // An attempt whose response was lost may have created it.
     return (await bucket.fetchText({ method: "HEAD", key })).headers[RUN_HEADER] === run;
   }
+  // The record now exists, so a second conditional write must fail. This tests the server.
   if (await create()) {
     const message =
       `the server of ${url} ignores If-None-Match, so two runs that write it at the same time ` +
@@ -164,6 +165,8 @@ export async function finishCommit(
   const remove = (key: string): Promise<unknown> =>
     bucket.fetchText({ method: "DELETE", key }).catch(ifNotFound);
   const complete = async (file: StagedFile): Promise<boolean> => {
+    // An upload that is not found has either been completed before, or expired. Its object exists
+    // only in the first case, and only until a later commit deletes it.
     const completing = completeUpload(bucket, file, file.etags).then(() => true, ifNotFound);
     return (await completing) ?? (await sizeOf(bucket, file.key)) !== undefined;
   };
@@ -172,8 +175,10 @@ export async function finishCommit(
   await remove(success);
   const completed = await concurrently(commit.files, MAX_REQUESTS, complete);
   if (completed.includes(false)) {
+    // A file is missing. If the record has not been emptied, its upload has expired.
     if ((await sizeOf(bucket, commit.key)) !== 0) return false;
-    // Another run has finished this commit and replaced its result, whose marker is now deleted.
+    // Another run has finished this commit and replaced its result. This call has deleted the
+    // `_SUCCESS` of that result, and restores it unless a further commit is in progress.
     if ((await lastRecord(bucket, prefix))?.bytes === 0) await markComplete();
     return true;
   }

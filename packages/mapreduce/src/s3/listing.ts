@@ -122,7 +122,11 @@ function literalPrefix(pattern: string): string {
   return pattern.slice(0, GLOB_START.exec(pattern)?.index);
 }
 
-/** Returns the directories above the pattern's literal prefix that may be the root of its table. */
+/**
+ * Returns the directories above the pattern's literal prefix that may be the root of its table. It
+ * goes up through partition directories (`name=value`), and through a last segment that a glob has
+ * cut short. For `sales/day=1/*.csv`, that is `sales/`.
+ */
 function possibleRoots(pattern: string): string[] {
   const prefix = literalPrefix(pattern);
   const segments = prefix.split("/");
