@@ -27,26 +27,32 @@ export interface Load {
   readonly probe: () => Promise<boolean>;
 }
 
-interface Flight extends Pick<Load, "bytes" | "isRead"> {
+interface Packet extends Pick<Load, "bytes" | "isRead"> {
   readonly sentMs: number;
   /** Its own bytes and those ahead of it. */
   readonly queuedBytes: number;
   /** The earliest time at which the bytes can have reached the link. */
   sinceMs: number;
-  takesRoom: boolean;
+  /** Whether its bytes count toward the limit. */
+  isCounted: boolean;
 }
 
 /**
- * Limits the block bytes on the link to one node to what it carries in `TARGET_MS`, plus one
- * packet. Metadata calls and Raft may share the connection, and cannot overtake those bytes. Nor can a
- * probe, so its response tells the time on the link from the time at the node's disk.
+ * A congestion window for the block data on the link to one node. It limits the bytes in flight to
+ * what the link carries in `TARGET_MS`, plus one packet, because metadata calls and Raft may share
+ * the connection and cannot overtake those bytes.
+ *
+ * A packet's response time includes the node's disk, so a slow disk would look like a slow link.
+ * While packets wait for the window, it therefore sends probes, which use no disk. A probe cannot
+ * overtake either, so its response shows that the writes sent before it have crossed the link.
  */
 export class PacketWindow {
   /** By the function that starts it, each waiting load, in the order of arrival. */
   readonly #waiting = new Map<() => void, Load>();
   /** The packets that are not known to have crossed the link. */
-  readonly #flights = new Set<Flight>();
+  readonly #inFlight = new Set<Packet>();
   readonly #clock: Clock;
+  /** The sum over the packets with `isCounted`. An empty window admits a packet of any size. */
   #bytes = 0;
   #limit = MIN_BYTES;
   #latencyMs = 0;
@@ -59,7 +65,7 @@ export class PacketWindow {
 
   /** Calls `send` when there is room, unless `signal` aborts first. */
   run<T>(load: Load, signal: AbortSignal, send: () => Promise<T>): Promise<T> {
-    if (this.#flights.size === 0) this.#restart(load);
+    if (this.#inFlight.size === 0) this.#restart(load);
     if (this.#waiting.size === 0 && this.#fits(load)) return this.#send(load, send);
     return new Promise((resolve, reject) => {
       const start = (): void => resolve(this.#send(load, send));
@@ -90,15 +96,15 @@ export class PacketWindow {
   async #send<T>({ bytes, isRead }: Load, send: () => Promise<T>): Promise<T> {
     const sentMs = this.#clock.now();
     const queuedBytes = (this.#bytes += bytes);
-    const flight = { bytes, isRead, sentMs, queuedBytes, sinceMs: sentMs, takesRoom: true };
-    this.#flights.add(flight);
+    const packet = { bytes, isRead, sentMs, queuedBytes, sinceMs: sentMs, isCounted: true };
+    this.#inFlight.add(packet);
     try {
       const response = await send();
-      this.#crossed(flight, bytes);
+      this.#onDelivered(packet, bytes);
       return response;
     } finally {
-      this.#flights.delete(flight);
-      this.#release(flight);
+      this.#inFlight.delete(packet);
+      this.#release(packet);
       this.#startWaiting();
     }
   }
@@ -108,19 +114,19 @@ export class PacketWindow {
     for (;;) {
       await pause(this.#clock, PROBE_MS);
       if (this.#waiting.size === 0) break;
-      const ahead = [...this.#flights];
+      const ahead = [...this.#inFlight];
       const sentMs = this.#clock.now();
       if (!(await probe())) continue;
       this.#latencyMs = Math.min(this.#latencyMs, this.#clock.now() - sentMs);
       let written = ahead.reduce((sum, { bytes, isRead }) => sum + (isRead ? 0 : bytes), 0);
-      for (const flight of ahead) {
-        if (!flight.isRead) {
-          this.#crossed(flight, written);
-          written -= flight.bytes;
+      for (const packet of ahead) {
+        if (!packet.isRead) {
+          this.#onDelivered(packet, written);
+          written -= packet.bytes;
         } else {
-          // It is still at the disk. Its bytes may yet come, so it keeps its room for one turn.
-          flight.sinceMs = sentMs;
-          if (sentMs - flight.sentMs >= TARGET_MS) this.#release(flight);
+          // It is still at the disk. Its bytes may yet come, so they count for `TARGET_MS`.
+          packet.sinceMs = sentMs;
+          if (sentMs - packet.sentMs >= TARGET_MS) this.#release(packet);
         }
       }
       this.#startWaiting();
@@ -129,24 +135,26 @@ export class PacketWindow {
   }
 
   /**
-   * Scales the packet's share of the limit to what would have taken `TARGET_MS`.
+   * Called when a packet is known to have crossed the link. Scales its share of the limit to what
+   * would have taken `TARGET_MS`, so a full window of packets scales the whole limit. The limit
+   * grows only while packets are waiting for it.
    *
-   * @param bytes Its own, and those of later packets that have crossed too.
+   * @param bytes The packet's bytes, and those of later packets that have crossed too.
    */
-  #crossed(flight: Flight, bytes: number): void {
-    if (!this.#flights.delete(flight)) return;
-    const linkMs = Math.max(0, this.#clock.now() - flight.sinceMs - this.#latencyMs);
+  #onDelivered(packet: Packet, bytes: number): void {
+    if (!this.#inFlight.delete(packet)) return;
+    const linkMs = Math.max(0, this.#clock.now() - packet.sinceMs - this.#latencyMs);
     const factor = Math.min(this.#waiting.size > 0 ? MAX_GROWTH : 1, TARGET_MS / linkMs);
     // Packets from a shorter queue keep arriving after the limit has reached the link's rate.
-    const rate = Math.max(bytes / linkMs, flight.queuedBytes / (linkMs + this.#latencyMs));
+    const rate = Math.max(bytes / linkMs, packet.queuedBytes / (linkMs + this.#latencyMs));
     const ceiling = Math.max(this.#limit, rate * (TARGET_MS + this.#latencyMs));
-    this.#limit = Math.max(MIN_BYTES, Math.min(ceiling, this.#limit + flight.bytes * (factor - 1)));
-    this.#release(flight);
+    this.#limit = Math.max(MIN_BYTES, Math.min(ceiling, this.#limit + packet.bytes * (factor - 1)));
+    this.#release(packet);
   }
 
-  #release(flight: Flight): void {
-    if (flight.takesRoom) this.#bytes -= flight.bytes;
-    flight.takesRoom = false;
+  #release(packet: Packet): void {
+    if (packet.isCounted) this.#bytes -= packet.bytes;
+    packet.isCounted = false;
   }
 
   #startWaiting(): void {
