@@ -14,11 +14,14 @@ export interface PlacedLane {
   readonly share: number;
 }
 
-/** A lane's chances to take a key that the earlier lanes have left. */
+/**
+ * The probabilities with which a lane takes a key that the earlier lanes have left. The key's owner
+ * is the endpoint that it hashes to among all members of the place.
+ */
 interface Claim {
   readonly place: Place;
   readonly slots: ReadonlySet<number>;
-  /** If the key's owner in the place is in the lane. */
+  /** Applies if the key's owner is in the lane. */
   readonly ifOwned: number;
   readonly otherwise: number;
 }
@@ -60,6 +63,7 @@ export class KeyedLanes {
     for (let at = 0; at < claims.length - 1; at++) {
       const { place, slots, ifOwned, otherwise } = claims[at] as Claim;
       const chance = slots.has(this.tableOf(place).ownerOf(key)) ? ifOwned : otherwise;
+      // The hash serves as a random number that is the same for a key in every process.
       if (xxh32(key, FIRST_SEED + place.id) < chance * 2 ** 32) return at;
     }
     return claims.length - 1;
@@ -79,6 +83,11 @@ export class KeyedLanes {
   }
 }
 
+/**
+ * A lane must take the fraction `wanted` of the keys that reach it, and its endpoints own the
+ * fraction `owned`. The claim satisfies `owned * ifOwned + (1 - owned) * otherwise = wanted`, with
+ * `ifOwned` as high as possible.
+ */
 function claimsOf(lanes: readonly PlacedLane[]): readonly Claim[] {
   return lanes.map(({ place, slots: given, share }, at) => {
     const slots = new Set(given);

@@ -182,6 +182,7 @@ export class Lanes {
   #splitByZone(group: readonly LaneMember[], panic: boolean): readonly LanePlan[] {
     const { localZone, overprovisioningFactor = 1.4 } = this.#options;
     const isLocal = ({ zone }: LaneMember): boolean => zone !== undefined && zone === localZone;
+    // Each priority has three places: 0 is all its endpoints, 1 the local zone, and 2 the others.
     const placeOf = (part: number, members: readonly LaneMember[]): Place => ({
       id: 3 * group[0]!.priority + part,
       members,
