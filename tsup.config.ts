@@ -7,6 +7,7 @@ import { toCommonJs } from "./tools/packaging/src/build/commonjs.ts";
 import { emitDeclarations } from "./tools/packaging/src/build/declarations.ts";
 import { restoreConstants } from "./tools/packaging/src/build/edit-module.ts";
 import { sourceEntryPoints } from "./tools/packaging/src/build/entry-points.ts";
+import { embedInlinedSources } from "./tools/packaging/src/build/source-maps.ts";
 
 /**
  * A package that must install alone lists `runtime` as a development dependency, and tsup inlines
@@ -46,13 +47,13 @@ export default defineConfig(() => {
     {
       ...common,
       sourcemap: true,
-      // The maps point to `src`, which is published with them.
       esbuildOptions: (options) => void (options.sourcesContent = false),
       plugins: [
         {
           name: "constants",
           renderChunk: (code, { path }) => ({ code: restoreConstants({ path, code }) }),
         },
+        { name: "source-maps", buildEnd: embedInlinedSources },
         { name: "declarations", buildEnd: () => emitDeclarations(entry) },
       ],
     },
