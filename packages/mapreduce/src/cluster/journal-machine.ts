@@ -1,3 +1,4 @@
+/** @ts-ignore An app may lack this optional peer. Only a doc comment reaches the declarations. */
 import type { Committed, StateMachine } from "@quorate/replication";
 import { decode, encode } from "./json-bytes.ts";
 import { JOURNAL_COMMAND, JOURNAL_SNAPSHOT_LINE } from "./message-rules.ts";

@@ -1,3 +1,4 @@
+/** @ts-ignore An app may lack this optional peer. Only a doc comment reaches the declarations. */
 import type { ReplicatedLog } from "@quorate/replication";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
