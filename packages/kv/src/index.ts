@@ -129,3 +129,4 @@ export {
   MAX_RESULT_BYTES,
 } from "./limits.ts";
 export { QUOTA_EXEMPT } from "./store/quota.ts";
+export type { MemberHealth, MemberMetrics, Members } from "@quorate/replication/member";

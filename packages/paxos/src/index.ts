@@ -5,7 +5,8 @@
  * @packageDocumentation
  */
 export { replicate, replicateInMemory } from "./log/replicate.ts";
-export { ReplicationError } from "@quorate/replication";
+export { ReplicationError, type ReplicationErrorCode } from "@quorate/replication";
+export type { MemberHealth } from "@quorate/replication/member";
 export {
   connect,
   deepCopy,
@@ -15,12 +16,17 @@ export {
   withSignal,
 } from "@quorate/replication/replicate";
 export type {
+  ActionCalls,
   ActionContext,
   ActionEvent,
   Actions,
+  CallMetrics,
+  Definition,
   EventContext,
   Replicated,
   ReplicatedClient,
+  ReplicatedMetrics,
+  ReplicatedStatus,
   ReplicateOptions,
   StateBackup,
   TestCluster,

@@ -5,7 +5,14 @@
  * @packageDocumentation
  */
 export { replicate, replicateInMemory } from "./replicate.ts";
-export { ReplicationError } from "@quorate/replication";
+export {
+  ReplicationError,
+  type ReplicationErrorCode,
+  type Outcome,
+  type ReadResult,
+  type StateMachine,
+} from "@quorate/replication";
+export type { Consensus, MemberHealth } from "@quorate/replication/member";
 export {
   connect,
   deepCopy,
@@ -15,12 +22,17 @@ export {
   withSignal,
 } from "@quorate/replication/replicate";
 export type {
+  ActionCalls,
   ActionContext,
   ActionEvent,
   Actions,
+  CallMetrics,
+  Definition,
   EventContext,
   Replicated,
   ReplicatedClient,
+  ReplicatedMetrics,
+  ReplicatedStatus,
   ReplicateOptions,
   StateBackup,
   TestCluster,
@@ -60,6 +72,7 @@ export {
   LOG_START,
   type LogPosition,
   type Members,
+  type NodeMetrics,
   payloadOf,
   type Persisted,
   type RecoverDependencies,

@@ -6,7 +6,8 @@
  */
 export { zabConsensus } from "./consensus.ts";
 export { replicate, replicateInMemory } from "./replicate.ts";
-export { ReplicationError } from "@quorate/replication";
+export { ReplicationError, type ReplicationErrorCode } from "@quorate/replication";
+export type { Consensus, MemberHealth } from "@quorate/replication/member";
 export {
   connect,
   deepCopy,
@@ -16,12 +17,17 @@ export {
   withSignal,
 } from "@quorate/replication/replicate";
 export type {
+  ActionCalls,
   ActionContext,
   ActionEvent,
   Actions,
+  CallMetrics,
+  Definition,
   EventContext,
   Replicated,
   ReplicatedClient,
+  ReplicatedMetrics,
+  ReplicatedStatus,
   ReplicateOptions,
   StateBackup,
   TestCluster,
@@ -33,4 +39,5 @@ export type {
 } from "@quorate/replication/replicate";
 export type { Message as ZabMessage } from "./core/message.ts";
 export { ZabCore } from "./core/zab-core.ts";
+export type { LogPosition, Recovery } from "@quorate/replication/driver";
 export { recoverZab } from "./storage/recover-zab.ts";

@@ -32,3 +32,5 @@ export function createEtcdStore(
 ): CoordinationStore & AsyncDisposable & { stop(): Promise<void>; close(): Promise<void> } {
   return new EtcdStore(client, options, dependencies);
 }
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

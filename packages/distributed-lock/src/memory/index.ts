@@ -23,3 +23,5 @@ export type { MemoryStoreDependencies } from "./memory-store.ts";
 export function createMemoryStore(dependencies?: MemoryStoreDependencies): CoordinationStore {
   return new MemoryStore(validate.options("createMemoryStore", dependencies, CLOCK_RULES));
 }
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

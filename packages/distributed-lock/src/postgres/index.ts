@@ -64,3 +64,5 @@ export function postgresSchema(schema: string = DEFAULT_SCHEMA): string {
   validate.argument("schema", schema, SCHEMA_RULE);
   return schemaOf(schema);
 }
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

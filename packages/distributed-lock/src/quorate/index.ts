@@ -61,3 +61,5 @@ export function createQuorateStore(
 ): QuorateCoordinationStore {
   return new QuorateStore(client, options, dependencies);
 }
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -43,3 +43,5 @@ export function createRedisStore(
 ): CoordinationStore & AsyncDisposable & { close(): Promise<void>; stop(): Promise<void> } {
   return new RedisStore(client, options, dependencies);
 }
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

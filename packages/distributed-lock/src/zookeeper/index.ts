@@ -44,3 +44,5 @@ export function createZooKeeperStore(
 ): CoordinationStore & AsyncDisposable & { stop(): Promise<void>; close(): Promise<void> } {
   return new ZooKeeperStore(connect, options, dependencies);
 }
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

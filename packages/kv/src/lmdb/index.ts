@@ -16,3 +16,5 @@ import { checkPeerVersion } from "@quorate/runtime/peer-version";
 export { LmdbEngine } from "./lmdb-engine.ts";
 
 checkPeerVersion("lmdb", import.meta.url);
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

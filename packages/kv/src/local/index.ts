@@ -15,3 +15,5 @@
  * @packageDocumentation
  */
 export { type LocalKv, type LocalKvDependencies, startLocalKv } from "./local-kv.ts";
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -21,3 +21,4 @@
 export { resolveEndpoints, type ResolveEndpointsDependencies } from "./resolve-endpoints.ts";
 export type { ResolveEndpointsOptions } from "./options.ts";
 export type { DnsResolver, SrvRecord } from "./dns-resolver.ts";
+export type { Endpoint } from "../endpoint.ts";

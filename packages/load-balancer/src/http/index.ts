@@ -33,3 +33,5 @@ export type { SessionAffinity } from "./session-affinity.ts";
 export { routeUpgrades, type RouteUpgradesOptions } from "./upgrade.ts";
 
 checkPeerVersion("undici", import.meta.url);
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -35,3 +35,5 @@ export { balance } from "./balance.ts";
 export type { BalanceDependencies, BalanceOptions } from "./options.ts";
 
 checkPeerVersion("undici", import.meta.url);
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -25,6 +25,7 @@ export type {
   TaskResult,
   WorkerEnvironment,
 } from "./run-task.ts";
+export type { TaskReport } from "../task/task.ts";
 export type { MapSource } from "./map-source.ts";
 export type {
   AttemptId,

@@ -19,3 +19,5 @@ export { distinct, type DistinctOptions, grep, type GrepOptions } from "./record
 export { type SortByOptions, type SortOptions, sortRecords, sortRecordsBy } from "./records.ts";
 export { invertedIndex, type InvertedIndexOptions, type Posting } from "./words.ts";
 export { wordCount, type WordCountOptions } from "./words.ts";
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -10,3 +10,5 @@ export { parquetOutput, type ParquetOutputOptions } from "./parquet-output.ts";
 export type { ParquetColumnType } from "./column-types.ts";
 
 checkPeerVersion("hyparquet-writer", import.meta.url);
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -22,6 +22,7 @@ export {
   defineState,
   type TimerContext,
 } from "./definition.ts";
+export type { CallMetrics } from "./pending-calls.ts";
 export { type ReplicateOptions, replicateWith } from "./replicate.ts";
 export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
 export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";

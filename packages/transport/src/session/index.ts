@@ -24,3 +24,5 @@ export type { Route } from "./route.ts";
 export { Session } from "./session.ts";
 export type { RemoteLimits, SessionContext, SessionLimits } from "./session-context.ts";
 export { SessionTransport } from "./session-transport.ts";
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -43,3 +43,5 @@ export type { IdentifyOptions } from "./identify.ts";
 export type { TcpTransportOptions } from "./options.ts";
 export type { TcpPeerMetrics, TcpTransportMetrics } from "./metrics.ts";
 export type { TransportDiagnostic } from "./diagnostics.ts";
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -21,3 +21,5 @@ export {
   type RecordFormat as FileFormat,
   textLines,
 } from "@quorate/records";
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -16,3 +16,5 @@ export { type KafkaProgramOptions, runOnKafka } from "./tasks/run-on-kafka.ts";
 export type { KafkaProgram, KafkaProgramMetrics } from "./tasks/running-program.ts";
 
 checkPeerVersion("@platformatic/kafka", import.meta.url);
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -140,3 +140,5 @@ function merge<T>(parts: readonly Decoded<T>[]): Decoded<T> {
   const dropped = drops[0] && { ...drops[0], invalid: total("invalid"), skipped: total("skipped") };
   return { records, dropped };
 }
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

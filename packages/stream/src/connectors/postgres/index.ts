@@ -20,3 +20,5 @@ export type { View } from "./views/view.ts";
 export type { KeepOptions, PostgresViewsOptions } from "./views/views-options.ts";
 export type { ViewsMetrics } from "./views/views-progress.ts";
 export type { ViewsRun } from "./views/views-run.ts";
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

@@ -11,3 +11,5 @@ export type {
 } from "../broadcast/broadcast-sink.ts";
 export { sseSink, type SseSink, type SseSinkOptions } from "./sse-sink.ts";
 export { type SseEvent, sseSource, type SseSourceOptions } from "./sse-source.ts";
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

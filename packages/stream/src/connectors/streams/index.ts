@@ -31,3 +31,5 @@ export function iterableSource<T>(
   const checked = validate.options("iterableSource", options, STREAM_SOURCE_RULES);
   return streamSource(iterable, (records) => ({ records }), checked);
 }
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers

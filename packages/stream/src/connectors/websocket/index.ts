@@ -19,3 +19,5 @@ export {
 } from "./websocket-source.ts";
 
 checkPeerVersion("ws", import.meta.url);
+// Loads the main entry point's types, so that an app's declarations can name them.
+export type {} from "../../index.ts"; // oxlint-disable-line unicorn/require-module-specifiers
