@@ -40,8 +40,7 @@ export function committed<Result = Published>(
     | NoInfer<Accepted<Result>>
     | Uncommitted,
 ): Result {
-  if (outcome.kind === "committed")
-    return "result" in outcome ? outcome.result : (outcome as Result);
+  if (outcome.kind === "committed") return "result" in outcome ? outcome.result : outcome;
   throw new UncommittedWrite(outcome.reason, uncommitted(outcome));
 }
 
