@@ -112,6 +112,26 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
     await stepUntil(page, cells(page, name, committed));
   });
 
+  it.each([
+    ["Free play", "no-preference", true],
+    ["Free play", "reduce", false],
+    ["A leader in a minority", "no-preference", false],
+  ] as const)(
+    "in %s with the motion setting %s, replaces a crashed leader without Play: %s",
+    async (scenario, reducedMotion, runs) => {
+      const page = await newPage({ reducedMotion });
+      await page.clock.install();
+      await page.goto(`${site.url}/`);
+      await show(page);
+      await main(page).getByLabel("Scenario").selectOption(scenario);
+      await button(page, "Crash A").click();
+      await page.clock.runFor(120_000);
+      expect(await button(page, /^Node [B-E]: leader/).count()).toBe(runs ? 1 : 0);
+      if (runs) await button(page, "Stop").click();
+      expect(await main(page).locator(".guide").innerText()).toContain("Press Step or Play");
+    },
+  );
+
   it("deposes a paused leader, which learns of that when it resumes", async () => {
     const page = await open("/how-it-works/raft");
     await press(page, "Pause A");
@@ -122,7 +142,7 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
   });
 
   it("delivers neither a dropped message nor one on a cut link, on a phone", async () => {
-    const page = await open("/", PHONE);
+    const page = await open("/", { ...PHONE, reducedMotion: "reduce" });
     await button(page, /^Drop the message from A to B/).tap();
     await button(page, "Cut the link between A and C").tap();
     await button(page, "Step").tap();

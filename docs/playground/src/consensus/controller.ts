@@ -9,6 +9,7 @@ import type { Scenario } from "./model/scenarios.ts";
 const STEP_INTERVAL_MS = 800;
 const READING_MS_PER_CHARACTER = 25;
 export const SPEEDS = [0.5, 1, 2, 4] as const;
+const FAULTS: ReadonlySet<Action["type"]> = new Set(["crash", "pause", "cut", "split", "drop"]);
 const SUGGESTED_VALUES = "abcdefghijklmnopqrstuvw";
 
 /** The state of the page around a run, and the commands of its controls. */
@@ -79,8 +80,13 @@ export class Controller {
     this.#onChange();
   }
 
+  /** In free play, a fault starts the playback, unless the reader has asked for reduced motion. */
   act(action: Action): void {
-    this.#extend(() => this.run.apply(action));
+    this.#extend(() => {
+      this.run.apply(action);
+      if (this.run.scenario.id !== "free" || !FAULTS.has(action.type)) return;
+      if (!matchMedia("(prefers-reduced-motion: reduce)").matches) this.#scheduleStep();
+    });
   }
 
   write(): void {
@@ -104,15 +110,23 @@ export class Controller {
       const { run } = this;
       run.advance();
       const isAtEnd = run.isAtChapterStart && run.guide?.chapter === run.guide?.chapters;
-      const text = [run.isAtChapterStart ? run.guide?.text : "", ...run.cluster.sentences].join("");
-      const intervalMs = STEP_INTERVAL_MS + READING_MS_PER_CHARACTER * text.length;
-      this.#timer = isAtEnd ? undefined : setTimeout(() => this.play(), intervalMs / this.speed);
+      if (isAtEnd) this.#stopTimer();
+      else this.#scheduleStep();
     });
   }
 
   stop(): void {
     this.#stopTimer();
     this.#onChange();
+  }
+
+  /** Continues the playback after the time to read the current text. */
+  #scheduleStep(): void {
+    const { run } = this;
+    const text = [run.isAtChapterStart ? run.guide?.text : "", ...run.cluster.sentences].join("");
+    const intervalMs = STEP_INTERVAL_MS + READING_MS_PER_CHARACTER * text.length;
+    this.#stopTimer();
+    this.#timer = setTimeout(() => this.play(), intervalMs / this.speed);
   }
 
   #extend(change: () => void): void {

@@ -100,12 +100,13 @@ export function writeForm(controller: Controller): TemplateResult {
 }
 
 /** The scenario's text, and the description of the last action. */
-export function story({ run: { guide, cluster } }: Controller): TemplateResult {
+export function story({ run: { guide, cluster }, isPlaying }: Controller): TemplateResult {
   const position = guide && guide.chapters > 1 && `${guide.chapter} of ${guide.chapters}`;
+  const hint = isPlaying ? "The cluster is running." : "Press Step or Play to continue.";
   return html`<div class="story card">
     <p class="guide" aria-live="polite">
       ${position ? html`<b>${position}</b>` : nothing}
-      ${guide?.text ?? "Press a node to select it, and then crash, pause or disconnect it. Reset starts again."}
+      ${guide?.text ?? `${hint} Press a node to select it, and then crash, pause or disconnect it.`}
     </p>
     <p class="narration" aria-live="polite" aria-atomic="true">
       <span class="quiet" aria-hidden="true">t = ${cluster.nowMs} ms</span>
