@@ -25,8 +25,13 @@ const LINE_HEIGHT = 17;
 const LINE_CHARACTERS = 40;
 const BAR_HEIGHT = 9;
 const ROW_HEIGHT = 33;
+const STYLE = [
+  "svg{--page:#fff;--ink:#1c2330;--quiet:#566070;--ours:#2f6fde;--peer:#8b95a5}",
+  "@media (prefers-color-scheme:dark){svg{--page:#161b22;--ink:#e6edf3;--quiet:#a3adb8;--ours:#6cb6ff;--peer:#6e7887}}",
+  ".page{fill:var(--page)}g{fill:var(--ink)}.quiet{fill:var(--quiet)}.ours{fill:var(--ours)}.peer{fill:var(--peer)}",
+].join("\n");
 
-/** Draws stacked horizontal bar charts as one SVG that is readable on light and dark pages. */
+/** Draws stacked horizontal bar charts as one SVG that follows the page's color scheme. */
 export function barCharts(charts: readonly Chart[]): string {
   const parts: string[] = [];
   let top = MARGIN;
@@ -38,7 +43,7 @@ export function barCharts(charts: readonly Chart[]): string {
   };
   for (const { title, subtitle = "", bars } of charts) {
     addLines(title, 'font-weight="600"');
-    addLines(subtitle, 'fill="#566070"');
+    addLines(subtitle, 'class="quiet"');
     top += MARGIN / 2;
     const greatest = Math.max(...bars.map(({ value }) => value), Number.EPSILON);
     for (const bar of bars) {
@@ -50,8 +55,9 @@ export function barCharts(charts: readonly Chart[]): string {
   const size = `width="${DISPLAY_WIDTH}" height="${Math.round((top * DISPLAY_WIDTH) / WIDTH)}"`;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${top}" ${size} role="img">`,
-    `<rect width="${WIDTH}" height="${top}" rx="6" fill="#ffffff"/>`,
-    `<g font-family="system-ui, sans-serif" font-size="${FONT_SIZE}" fill="#1c2330">`,
+    `<style>${STYLE}</style>`,
+    `<rect width="${WIDTH}" height="${top}" rx="6" class="page"/>`,
+    `<g font-family="system-ui, sans-serif" font-size="${FONT_SIZE}">`,
     ...parts,
     "</g>",
     "</svg>",
@@ -63,12 +69,11 @@ export function barCharts(charts: readonly Chart[]): string {
 function labelledBar({ name, value, peer }: Bar, greatest: number, top: number): readonly string[] {
   const length = (value / greatest) * (WIDTH - 2 * MARGIN);
   const size = `width="${length.toFixed(1)}" height="${BAR_HEIGHT}"`;
-  const fill = peer ? "#8b95a5" : "#2f6fde";
   const rounded = figure(Number(value.toPrecision(3)));
   return [
     text(MARGIN, top + FONT_SIZE, name),
     text(WIDTH - MARGIN, top + FONT_SIZE, rounded, 'text-anchor="end"'),
-    `<rect x="${MARGIN}" y="${top + LINE_HEIGHT}" ${size} fill="${fill}"/>`,
+    `<rect x="${MARGIN}" y="${top + LINE_HEIGHT}" ${size} class="${peer ? "peer" : "ours"}"/>`,
   ];
 }
 
