@@ -7,12 +7,46 @@ import { documents } from "@quorate/documents";
 import { createExampleDirectory, EXAMPLE_TIMEOUT_MS, runExample } from "../src/run-example.ts";
 import { checkStrictTypes } from "../src/strict-types.ts";
 import { instructionsIn } from "../src/tutorial.ts";
+import { packageManual } from "../../../tools/packaging/src/manual.ts";
 import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 
-const examples = documents().flatMap((path) =>
-  examplesIn(readFileSync(path, "utf8")).map((example, index) => {
+/** The functions that users start with, each with the Markdown of its doc comment. */
+const mainFunctions = [
+  ["replicate", "raft", "replicate.ts"],
+  ["replicate", "paxos", "log/replicate.ts"],
+  ["replicate", "zab", "replicate.ts"],
+  ["createLocks", "distributed-lock", "create-locks.ts"],
+  ["createRing", "consistent-hashing", "ring.ts"],
+  ["createLoadBalancer", "load-balancer", "create-load-balancer.ts"],
+  ["createTcpTransport", "transport", "tcp/tcp-transport.ts"],
+  ["defineJob", "mapreduce", "job/define-job.ts"],
+  ["runJob", "mapreduce", "executors/run-job.ts"],
+  ["createPipeline", "stream", "pipeline.ts"],
+].map(([name, owner, file]) => {
+  const path = join(ROOT, "packages", owner, "src", file);
+  const comment = new RegExp(`^/\\*\\*\\n((?: \\*.*\\n)+) \\*/\\nexport function ${name}\\b`, "m");
+  const [, lines = ""] = comment.exec(readFileSync(path, "utf8")) ?? [];
+  return { name, owner, path, markdown: lines.replaceAll(/^ \* ?/gm, "") };
+});
+
+const examples = [
+  ...documents().map((path) => ({ path, markdown: readFileSync(path, "utf8") })),
+  ...mainFunctions,
+].flatMap(({ path, markdown }) =>
+  examplesIn(markdown).map((example, index) => {
     return { path: relative(ROOT, path), number: index + 1, example };
   }),
+);
+
+it.each(mainFunctions)(
+  "the doc comment of $name in $owner has an example, and names a guide that the package ships",
+  ({ name, owner, markdown }) => {
+    expect(markdown).toContain("@example\n```ts\n");
+    expect(examplesIn(markdown)[0].code).toContain(`${name}(`);
+    const [, guide] = /^@see .*`(docs\/.+\.md)`/m.exec(markdown) ?? [];
+    const manual = packageManual(publicPackages().find((each) => each.name === owner));
+    expect([...manual.keys()]).toContain(guide);
+  },
 );
 
 it.each(publicPackages())(

@@ -42,6 +42,19 @@ const RULES: OptionRules<RingOptions> = {
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`
+ *
+ * @example
+ * ```ts
+ * import { createRing } from "@quorate/consistent-hashing";
+ *
+ * const ring = createRing({ nodes: ["cache-1", "cache-2", "cache-3"] });
+ * console.log(ring.locate("user:42")); // cache-2
+ * console.log(ring.locateAll("user:42", 2)); // [ 'cache-2', 'cache-1' ]
+ *
+ * ring.add("cache-4"); // About a quarter of the keys move, all of them to cache-4.
+ * ```
+ *
+ * @see The guide `docs/shard-a-cache.md`, which ships with this package.
  */
 export function createRing(options: RingOptions = {}): Locator {
   const {

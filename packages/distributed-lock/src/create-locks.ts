@@ -52,6 +52,23 @@ const TOTAL_PERMITS = is.integer({ min: 1, max: 1_000 });
  * Creates locks backed by `store`. All processes that use the same store and name share a lock.
  *
  * @throws {LockError} `invalid-option`, also if `store` is a database client instead of a store.
+ *
+ * @example
+ * ```ts
+ * import { createLocks } from "@quorate/distributed-lock";
+ * import { createMemoryStore } from "@quorate/distributed-lock/memory";
+ *
+ * // The memory store serves one process. Several need a shared store, such as PostgreSQL.
+ * const locks = createLocks(createMemoryStore());
+ *
+ * await locks.mutex("orders/7").run(async ({ token, signal }) => {
+ *   signal.throwIfAborted(); // The signal aborts if the lock is lost.
+ *   console.log(`holding the lock with fencing token ${token}`);
+ * });
+ * await locks.stop();
+ * ```
+ *
+ * @see The guide `docs/reference/distributed-lock.md`, which ships with this package.
  */
 export function createLocks(
   store: CoordinationStore,

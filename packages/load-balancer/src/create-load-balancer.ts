@@ -29,6 +29,32 @@ const DEPENDENCY_RULES: OptionRules<LoadBalancerDependencies> = {
  * run health checks or to read endpoints from an `AsyncIterable`.
  *
  * @throws {LoadBalancerError} `invalid-option`
+ *
+ * @example
+ * ```ts
+ * import { createLoadBalancer } from "@quorate/load-balancer";
+ *
+ * const balancer = createLoadBalancer({
+ *   endpoints: [
+ *     { id: "a", host: "127.0.0.1", port: 8081 },
+ *     { id: "b", host: "127.0.0.1", port: 8082 },
+ *   ],
+ * });
+ *
+ * export function getPrices(): Promise<string> {
+ *   return balancer.execute(
+ *     async ({ endpoint: { host, port } }, { signal }) => {
+ *       const response = await fetch(`http://${host}:${port}/prices`, { signal });
+ *       const body = await response.text();
+ *       if (response.status >= 500) throw new Error(`status ${response.status}`);
+ *       return body;
+ *     },
+ *     { idempotent: true }, // Allows a retry on another server.
+ *   );
+ * }
+ * ```
+ *
+ * @see The guide `docs/balance-requests.md`, which ships with this package.
  */
 export function createLoadBalancer(
   options: LoadBalancerOptions<EndpointInput>,

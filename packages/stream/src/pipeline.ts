@@ -45,6 +45,28 @@ const FROM_RULES: OptionRules<FromOptions<unknown>> = {
  *
  * An operator's default ID is its kind and position, which changes when you edit the program. Call
  * `named` on each stateful operator, so that existing checkpoints still match it.
+ *
+ * @example
+ * ```ts
+ * import { createPipeline, fromArray, runPipeline } from "@quorate/stream";
+ * import { linesSink } from "@quorate/stream/lines";
+ *
+ * const orders = [
+ *   { district: "north", cents: 1200 },
+ *   { district: "south", cents: 500 },
+ * ];
+ *
+ * const pipeline = createPipeline();
+ * pipeline
+ *   .from(fromArray(orders))
+ *   .filter(({ cents }) => cents >= 1000)
+ *   .map(({ district, cents }) => `${district} ${cents}`)
+ *   .to(linesSink(process.stdout), "large-orders");
+ *
+ * await runPipeline(pipeline).done; // Prints "north 1200".
+ * ```
+ *
+ * @see The guide `docs/reference/stream.md`, which ships with this package.
  */
 export function createPipeline(): Pipeline {
   return new Pipeline();

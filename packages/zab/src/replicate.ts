@@ -17,6 +17,26 @@ import { zabConsensus } from "./consensus.ts";
  * directory, or with `join` once it is a member. Calls and reads wait for a majority.
  *
  * @throws {ReplicationError} `invalid-option`, `not-storable`, and the errors of `startMember`.
+ *
+ * @example
+ * ```ts
+ * import { replicate } from "@quorate/zab";
+ *
+ * const counter = await replicate({
+ *   directory: "counter-data", // Add `listen` and `peers` to run on several machines.
+ *   state: { total: 0 },
+ *   actions: {
+ *     add: (state, amount: number) => (state.total += amount),
+ *   },
+ * });
+ *
+ * await counter.ready();
+ * await counter.actions.add(2); // Resolves once a majority has stored the call.
+ * console.log(await counter.read((state) => state.total)); // 2 on the first run
+ * await counter.stop();
+ * ```
+ *
+ * @see The guide `docs/reference/replication-replicate.md`, which ships with this package.
  */
 export function replicate<
   State extends object,

@@ -59,6 +59,28 @@ const MODULE_RULE: Rule = {
  * commit is unfinished.
  *
  * @throws {MapReduceError} Any code except `worker-lost` and `journal-failed`.
+ *
+ * @example
+ * ```ts
+ * import { writeFile } from "node:fs/promises";
+ * import { defineJob, runJob, textFiles, textLines, uint, utf8 } from "@quorate/mapreduce";
+ *
+ * await writeFile("visits.txt", "/home\n/cart\n/home\n");
+ * const countVisits = defineJob({
+ *   name: "count visits",
+ *   input: textLines("visits.txt"),
+ *   key: utf8,
+ *   value: uint,
+ *   map: (line, pairs) => pairs.emit(line.text(), 1),
+ *   reduce: (page, visits, write) => write(`${page} ${[...visits].length}`),
+ *   output: textFiles(),
+ * });
+ *
+ * const { recordsIn, recordsOut } = await runJob(countVisits, { output: "counts" });
+ * console.log(recordsIn, recordsOut); // 3 2. The results are in counts/part-00000.
+ * ```
+ *
+ * @see The guide `docs/reference/mapreduce.md`, which ships with this package.
  */
 export function runJob(
   job: Job | Chain | URL | string,

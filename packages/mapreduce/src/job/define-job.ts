@@ -77,6 +77,29 @@ export interface Source<K, V, S = undefined> {
  * Validates a definition and returns a job that runs with `runJob`, on a cluster or on Hadoop.
  *
  * @throws {MapReduceError} `invalid-job`.
+ *
+ * @example
+ * ```ts
+ * import { defineJob, textFiles, textLines, uint, utf8 } from "@quorate/mapreduce";
+ *
+ * export default defineJob({
+ *   name: "word count",
+ *   input: textLines("books"),
+ *   key: utf8, // The codecs of the pairs that `map` emits.
+ *   value: uint,
+ *   map: (line, pairs) => {
+ *     for (const word of line.text().split(" ")) pairs.emit(word, 1);
+ *   },
+ *   reduce: (word, counts, write) => {
+ *     let total = 0;
+ *     for (const count of counts) total += count;
+ *     write(`${word} ${total}`);
+ *   },
+ *   output: textFiles(),
+ * });
+ * ```
+ *
+ * @see The guide `docs/reference/mapreduce-jobs.md`, which ships with this package.
  */
 export function defineJob<K, V, R, S = undefined>(definition: JobDefinition<K, V, R, S>): Job {
   if (definition?.map && !definition.reduce) {

@@ -106,6 +106,26 @@ export interface TcpTransport extends Transport {
  * Creates a TCP transport. Call `start` to listen and connect.
  *
  * @throws {TransportError} `invalid-option`, also for an unusable TLS key, certificate or CA.
+ *
+ * @example
+ * ```ts
+ * import { createTcpTransport } from "@quorate/transport/tcp";
+ *
+ * const clusterId = "market";
+ * const shop = createTcpTransport({ nodeId: "shop", clusterId, listen: { port: 0 } });
+ * shop.onRequest("price", (_from, item) => Buffer.from(`${Buffer.from(item)} is 3.50`));
+ * await shop.start();
+ *
+ * const till = createTcpTransport({ nodeId: "till", clusterId, peers: { shop: shop.address } });
+ * await till.start();
+ * const price = await till.request("shop", "price", Buffer.from("tea"), { timeoutMs: 5_000 });
+ * console.log(Buffer.from(price).toString()); // tea is 3.50
+ *
+ * await till.stop();
+ * await shop.stop();
+ * ```
+ *
+ * @see The guide `docs/reference/transport.md`, which ships with this package.
  */
 export function createTcpTransport(
   options: TcpTransportOptions<NetworkAddress>,
