@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
@@ -7,7 +8,7 @@ import { documents } from "@quorate/documents";
 import { createExampleDirectory, EXAMPLE_TIMEOUT_MS, runExample } from "../src/run-example.ts";
 import { checkStrictTypes } from "../src/strict-types.ts";
 import { instructionsIn } from "../src/tutorial.ts";
-import { packageManual } from "../../../tools/packaging/src/manual.ts";
+import { pack } from "@quorate/packaging/pack";
 import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 
 /** The functions that users start with, each with the Markdown of its doc comment. */
@@ -40,12 +41,17 @@ const examples = [
 
 it.each(mainFunctions)(
   "the doc comment of $name in $owner has an example, and names a guide that the package ships",
-  ({ name, owner, markdown }) => {
+  { timeout: EXAMPLE_TIMEOUT_MS },
+  async ({ name, owner, markdown }) => {
     expect(markdown).toContain("@example\n```ts\n");
     expect(examplesIn(markdown)[0].code).toContain(`${name}(`);
     const [, guide] = /^@see .*`(docs\/.+\.md)`/m.exec(markdown) ?? [];
-    const manual = packageManual(publicPackages().find((each) => each.name === owner));
-    expect([...manual.keys()]).toContain(guide);
+    const directory = await createExampleDirectory();
+    onTestFinished(() => rm(directory, { recursive: true, force: true }));
+    const tarball = join(directory, "package.tgz");
+    pack(join(ROOT, "packages", owner), tarball);
+    const files = execFileSync("tar", ["-tzf", tarball], { encoding: "utf8" }).split("\n");
+    expect(files).toContain(`package/${guide}`);
   },
 );
 
