@@ -14,6 +14,7 @@ import {
   Converter,
   type DeclarationReflection,
   KindRouter,
+  PageEvent,
   type ProjectReflection,
   ReflectionKind,
   type Router,
@@ -22,6 +23,7 @@ import {
 } from "typedoc";
 import { PREFIX } from "./addresses.ts";
 import { type ApiPage, writeApiPages } from "./api-pages.ts";
+import { linkComments } from "./comment-links.ts";
 import { readContents } from "./contents.ts";
 import {
   entryPointsOf,
@@ -64,17 +66,24 @@ typedoc.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => {
     context.project.removeReflection(alias);
   }
 });
+// A browser does not wrap at a slash, so the narrow outline would break an import path within a word.
+typedoc.renderer.on(PageEvent.END, (page) => {
+  page.contents &&= page.contents.replaceAll(/(?<=<span>@quorate)\/.*?(?=<\/span>)/g, (path) =>
+    path.replaceAll(/\/(?=\w)/g, "/<wbr/>"),
+  );
+});
 
 const project = await typedoc.convert();
 if (project === undefined) throw new Error("TypeDoc could not read the packages");
-await typedoc.generateDocs(project, join(PUBLIC_DIRECTORY, "api"));
 
-// The renderer discards its router, so a second one computes the same URLs.
+// The renderer does not expose its router, so a second one computes the same URLs.
 const router = new KindRouter(typedoc);
 router.buildPages(project);
 const pages = apiPages(project, router);
-writeApiPages(pages);
 writeOptionPages(project, router);
+linkComments(project);
+await typedoc.generateDocs(project, join(PUBLIC_DIRECTORY, "api"));
+writeApiPages(pages);
 
 const problems = [...missingPages(), ...leakedInternals()];
 if (problems.length > 0) throw new Error(`Invalid API reference:\n${problems.join("\n")}`);

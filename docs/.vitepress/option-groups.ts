@@ -53,7 +53,19 @@ export function optionGroups(project: ProjectReflection): readonly OptionGroup[]
   return [...groups, ...inline];
 }
 
-function declarations(
+/** The groups of a function's main options parameter, with those that they extend. */
+export function groupsTakenBy(
+  callee: DeclarationReflection,
+  groups: readonly OptionGroup[],
+): readonly OptionGroup[] {
+  const withBases = (owner: DeclarationReflection): readonly OptionGroup[] =>
+    groups
+      .filter((group) => group.owner === owner)
+      .flatMap((group) => [group, ...group.bases.flatMap(withBases)]);
+  return [...namedTypesIn(optionParameters(callee)[0]), callee].flatMap(withBases);
+}
+
+export function declarations(
   project: ProjectReflection,
   kinds: readonly ReflectionKind[],
 ): readonly DeclarationReflection[] {

@@ -1,6 +1,6 @@
 /**
- * Writes a Markdown page with all options of each package. The site's search covers only Markdown
- * pages, and finds an option by its heading on one of these.
+ * Writes a Markdown page with all options of each package, and one with all functions and classes.
+ * The site's search covers only Markdown pages, and finds a name by its heading on one of these.
  */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,35 +11,79 @@ import {
   ReflectionKind,
   type Router,
 } from "typedoc";
+import { hasGuide } from "./comment-links.ts";
 import { packagesInDependencyOrder, REPOSITORY } from "./entry-points.ts";
-import { type Option, type OptionGroup, optionGroups } from "./option-groups.ts";
+import { moduleOf, packageOf } from "./modules.ts";
+import {
+  declarations,
+  groupsTakenBy,
+  type Option,
+  type OptionGroup,
+  optionGroups,
+} from "./option-groups.ts";
 
 const DIRECTORY = join(REPOSITORY, "docs/options");
 
 export function writeOptionPages(project: ProjectReflection, router: Router): void {
   const groups = optionGroups(project).toSorted((a, b) => a.owner.name.localeCompare(b.owner.name));
+  const mainFunctions = declarations(project, [ReflectionKind.Function]).filter(hasGuide);
   rmSync(DIRECTORY, { recursive: true, force: true });
   mkdirSync(DIRECTORY);
   for (const name of packagesInDependencyOrder()) {
     const own = groups.filter(({ owner }) => packageOf(owner) === name);
+    const main = mainFunctions
+      .filter((one) => packageOf(one) === name)
+      .flatMap((one) => groupsTakenBy(one, groups));
+    const shown = [...new Set([...main, ...own])];
     const exported = reExportsOf(name, project);
     const borrowed = groups
-      .map(({ owner }) => owner)
-      .filter((owner) => exported.has(owner) && packageOf(owner) !== name);
+      .filter((group) => exported.has(group.owner) && !shown.includes(group))
+      .map(({ owner }) => owner);
     const page = [
       "---\noutline: 2\n---",
       `# Options of ${name}`,
-      own.length > 0
+      shown.length > 0
         ? `This page lists the options of \`@quorate/${name}\`, and is generated from its doc comments.`
         : `\`@quorate/${name}\` declares no options.`,
       ...listed("It also exports these from other packages:", borrowed),
       // Keeps Vue from reading braces in a comment as a template.
       "::: v-pre",
-      ...own.flatMap((group) => sectionOf(group, router)),
+      // The search skips a copy, so that it offers each option once.
+      ...shown.flatMap((group) =>
+        own.includes(group)
+          ? sectionOf(group, router)
+          : ["<!-- copy -->", ...sectionOf(group, router), "<!-- end of copy -->"],
+      ),
       ":::",
     ];
     writeFileSync(join(DIRECTORY, `${name}.md`), `${page.filter(Boolean).join("\n\n")}\n`);
   }
+  writeFileSync(join(DIRECTORY, "functions.md"), functionIndex(project, router));
+}
+
+function functionIndex(project: ProjectReflection, router: Router): string {
+  const all = declarations(project, [ReflectionKind.Function, ReflectionKind.Class]).filter((one) =>
+    one.parent?.kindOf(ReflectionKind.Module),
+  );
+  const sections = [...new Set(all.map(moduleOf))].flatMap((module) => [
+    `## ${module.name}`,
+    ...all
+      .filter(({ parent }) => parent === module)
+      .flatMap((one) => [
+        `### ${titleOf(one)}`,
+        markdownOf((one.comment ?? one.signatures?.[0]?.comment)?.getShortSummary(true)),
+        `[API reference](/api/${router.getFullUrl(one)})`,
+      ]),
+  ]);
+  const page = [
+    "---\noutline: 2\n---",
+    "# API index",
+    "This page lists the functions and classes of all packages, and is generated from their doc comments.",
+    "::: v-pre",
+    ...sections,
+    ":::",
+  ];
+  return `${page.filter(Boolean).join("\n\n")}\n`;
 }
 
 function sectionOf({ owner, options, bases }: OptionGroup, router: Router): readonly string[] {
@@ -108,12 +152,4 @@ function titleOf(owner: Reflection): string {
 function anchorOf(owner: Reflection): string {
   const [, , ...subpath] = moduleOf(owner).name.split("/");
   return [...subpath, ...titleOf(owner).match(/\w+/g)!].join("-").toLowerCase();
-}
-
-function packageOf(reflection: Reflection): string {
-  return moduleOf(reflection).name.split("/")[1]!;
-}
-
-function moduleOf(reflection: Reflection): Reflection {
-  return reflection.kindOf(ReflectionKind.Module) ? reflection : moduleOf(reflection.parent!);
 }
