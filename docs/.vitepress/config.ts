@@ -1,19 +1,14 @@
 import { embedPlaygrounds } from "@quorate/playground/embed";
 import { PLAYGROUND_BUNDLES } from "@quorate/playground/vite-plugin";
-import { type DefaultTheme, defineConfig } from "vitepress";
-import { NESTED_PAGES, PREFIX } from "./addresses.ts";
-import { type PackageContents, readContents } from "./contents.ts";
-import { entryPointsOf, PUBLIC_DIRECTORY } from "./entry-points.ts";
+import { defineConfig } from "vitepress";
+import { NESTED_PAGES, PREFIX, REPOSITORY_URL } from "./addresses.ts";
+import { PUBLIC_DIRECTORY, VERSION } from "./entry-points.ts";
 import { linkWithinSite } from "./links.ts";
 import { writeLlmsTxt } from "./llms-txt.ts";
+import { CHANGELOGS, pagerOf, SIDEBAR, STATIC_PAGE } from "./sidebar.ts";
 import { responsiveTables, TABLE_STYLES } from "./tables.ts";
 
-const [HEADLINE = [], SUPPORTING = []] = readContents().map(({ packages }) => packages);
-
-const UNSEARCHED = /^design\/|DESIGN\.md$|upgrading[\w-]*\.md$/;
-
-/** API pages are static files, so links to them must bypass the VitePress router. */
-const STATIC_PAGE = { target: "_self" };
+const UNSEARCHED = /^(design|changelog)\/|(DESIGN|CHANGELOG)\.md$|upgrading[\w-]*\.md$/;
 
 /** Three nodes, two of them lit: a quorum. */
 const ICON = `data:image/svg+xml,${encodeURIComponent(
@@ -29,7 +24,7 @@ export default defineConfig({
   ],
   base: `${PREFIX}/`,
   cleanUrls: true,
-  // READMEs and designs are stored with their packages; `rewrites` gives them their URLs.
+  // READMEs, designs and changelogs are stored with their packages; `rewrites` gives them their URLs.
   srcDir: "..",
   srcExclude: [
     "*.md",
@@ -37,7 +32,7 @@ export default defineConfig({
     "tools/**",
     "e2e/**",
     "docs/public/**",
-    "packages/*/!(README|DESIGN).md",
+    "packages/*/!(README|DESIGN|CHANGELOG).md",
     "packages/*/!(src|recipe)/**/*.md",
   ],
   rewrites: {
@@ -45,6 +40,7 @@ export default defineConfig({
     "docs/:page*": ":page*",
     "packages/:name/README.md": "packages/:name.md",
     "packages/:name/DESIGN.md": "design/:name.md",
+    "packages/:name/CHANGELOG.md": "changelog/:name.md",
   },
   vite: { publicDir: PUBLIC_DIRECTORY, plugins: [PLAYGROUND_BUNDLES] },
   markdown: {
@@ -54,6 +50,9 @@ export default defineConfig({
       embedPlaygrounds(markdown);
     },
   },
+  transformPageData: ({ relativePath, frontmatter }) => ({
+    frontmatter: { ...pagerOf(relativePath), ...frontmatter },
+  }),
   buildEnd: writeLlmsTxt,
   themeConfig: {
     search: {
@@ -82,117 +81,27 @@ export default defineConfig({
       { text: "How it works", link: "/how-it-works/" },
       { text: "Reference", link: "/reference/" },
       { text: "API", link: "/api/index.html", ...STATIC_PAGE },
-    ],
-    sidebar: [
       {
-        text: "Start here",
-        items: [
-          { text: "Getting started", link: "/getting-started" },
-          { text: "Installing", link: "/installing" },
-          { text: "The recipe", link: "/recipe" },
-          { text: "Glossary", link: "/glossary" },
-        ],
-      },
-      {
-        text: "How it works",
-        link: "/how-it-works/",
-        items: [
-          { text: "Transport", link: "/how-it-works/transport" },
-          { text: "Raft", link: "/how-it-works/raft" },
-          { text: "Paxos", link: "/how-it-works/paxos" },
-          { text: "Zab", link: "/how-it-works/zab" },
-          { text: "Consistent hashing", link: "/how-it-works/consistent-hashing" },
-          { text: "Distributed locks", link: "/how-it-works/distributed-lock" },
-          { text: "Load balancing", link: "/how-it-works/load-balancer" },
-          { text: "MapReduce", link: "/how-it-works/mapreduce" },
-          { text: "Stream processing", link: "/how-it-works/stream" },
-          { text: "Two-phase commit and sagas", link: "/how-it-works/transactions" },
-          { text: "Consistency or availability", link: "/how-it-works/consistency" },
-        ],
-      },
-      { text: "Packages", items: HEADLINE.map(pagesOf) },
-      {
-        text: "Guides",
-        items: [
-          { text: "Book seats with replicated state", link: "/book-seats" },
-          { text: "Run an auction with rooms", link: "/run-an-auction" },
-          { text: "Runtimes and bundlers", link: "/runtimes" },
-          { text: "Architecture", link: "/architecture" },
-          { text: "Kubernetes and Compose", link: "/deploy" },
-          { text: "Shut down and deploy", link: "/shut-down-and-deploy" },
-          { text: "Connect nodes across machines", link: "/several-machines" },
-          { text: "Operate nodes", link: "/operations" },
-          { text: "Traces, metrics and logs", link: "/observability" },
-          { text: "Raft, Paxos or Zab?", link: "/raft-or-paxos" },
-          { text: "Test your own system", link: "/test-your-own-system" },
-          { text: "Performance", link: "/performance" },
-          { text: "Troubleshooting", link: "/troubleshooting" },
-        ],
-      },
-      {
-        text: "Build your own cluster",
-        items: [
-          { text: "Steps 1 to 4: bookings", link: "/build-your-own-cluster" },
-          { text: "Steps 5 to 7: background jobs", link: "/build-your-own-cluster-jobs" },
-          { text: "Step 8: one declaration", link: "/build-your-own-cluster-machines" },
-          { text: "Daily development", link: "/daily-development" },
-        ],
-      },
-      {
-        text: "Run a service",
-        items: SUPPORTING.flatMap(({ name, guides }) => (name === "cluster" ? guides : [])),
-      },
-      { text: "Supporting packages", items: SUPPORTING.map(pagesOf) },
-      {
-        text: "How Quorate is tested",
-        items: [
-          { text: "Simulator and mutants", link: "/simulator" },
-          { text: "Chaos on real processes", link: "/chaos" },
-        ],
-      },
-      {
-        text: "Releases",
+        text: `v${VERSION}`,
         items: [
           { text: "Upgrading", link: "/upgrading" },
-          { text: "Upgrading from an early build", link: "/upgrading-early-builds" },
-          { text: "Comparing two builds", link: "/comparing-builds" },
-          { text: "CI and releases", link: "/ci-and-releases" },
+          { text: "Changelogs", items: CHANGELOGS },
         ],
       },
     ],
+    ...(REPOSITORY_URL && {
+      socialLinks: [{ icon: "github", link: REPOSITORY_URL, ariaLabel: "Repository" }],
+    }),
+    sidebar: SIDEBAR,
     outline: [2, 3],
   },
 });
 
 /** The part of a page's Markdown that the search covers. */
 function searchedPart(source: string, path: string): string {
-  // Designs and upgrade steps mention every topic, but are not how a user gets a task done.
+  // Designs, changelogs and upgrade steps mention every topic, but are not how a user gets a task done.
   if (UNSEARCHED.test(path)) return "";
-  // An option is found by its name, which keeps the index small.
-  return /^(docs\/)?options\//.test(path) ? source.replaceAll(/^[^#\n].*/gm, "") : source;
-}
-
-/** A package's sidebar group: its README, guides, options, design and API pages. */
-function pagesOf({ name, guides }: PackageContents): DefaultTheme.SidebarItem {
-  return {
-    text: name,
-    link: `/packages/${name}`,
-    collapsed: true,
-    items: [
-      ...guides,
-      { text: "All options", link: `/options/${name}` },
-      { text: "Design", link: `/design/${name}` },
-      ...(name === "replication"
-        ? [{ text: "Design of replicate()", link: "/design/replicate" }]
-        : []),
-      {
-        text: "API",
-        items: entryPointsOf(name).map(({ importPath, page }) => ({
-          text: importPath,
-          link: page,
-          ...STATIC_PAGE,
-        })),
-      },
-    ],
-  };
+  if (!/^(docs\/)?options\//.test(path)) return source;
+  // An option or a function is found by its name, which keeps the index small.
+  return source.replaceAll(/<!-- copy -->[^]*?<!-- end of copy -->|^[^#\n].*/gm, "");
 }

@@ -7,6 +7,9 @@ export const REPOSITORY: string = join(import.meta.dirname, "../..");
 /** Static files of the site. The API reference is generated into its `api` directory. */
 export const PUBLIC_DIRECTORY: string = join(REPOSITORY, "docs/public");
 
+/** All packages have the same version. */
+export const VERSION: string = manifestOf("raft").version;
+
 const SCOPE = "@quorate/";
 
 export interface EntryPoint extends SourceEntryPoint {
@@ -15,6 +18,7 @@ export interface EntryPoint extends SourceEntryPoint {
 }
 
 interface Manifest {
+  readonly version: string;
   readonly dependencies?: Readonly<Record<string, string>>;
 }
 

@@ -1,12 +1,9 @@
 import { existsSync } from "node:fs";
 import { posix, relative } from "node:path";
 import type { MarkdownRenderer } from "vitepress";
-import { NESTED_PAGES, PREFIX } from "./addresses.ts";
+import { NESTED_PAGES, PREFIX, REPOSITORY_URL } from "./addresses.ts";
 import { apiPageOf } from "./api-pages.ts";
 import { REPOSITORY } from "./entry-points.ts";
-
-/** Set by GitHub Actions. In other builds, the URL of the repository is unknown. */
-const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository } = process.env;
 
 /** An export, or a member of one, as opposed to the name of a file. */
 const API_NAME = /^\w+(\.(?!ts$)\w+)?$/;
@@ -58,9 +55,10 @@ function destination(directory: string, href: string, code: string): string | un
   if (API_NAME.test(code) && PACKAGE_SOURCE.test(file)) return apiPageOf(file, code);
   const hash = fragment === undefined ? "" : `#${fragment}`;
   if (file in NESTED_PAGES) return `/${NESTED_PAGES[file]}${hash}`;
-  const [, name, page] = /^packages\/([a-z-]+)\/(README|DESIGN)\.md$/.exec(file) ?? [];
-  if (name) return `/${page === "README" ? "packages" : "design"}/${name}${hash}`;
+  const [, name, page = ""] =
+    /^packages\/([a-z-]+)\/(README|DESIGN|CHANGELOG)\.md$/.exec(file) ?? [];
+  if (name) return `/${page === "README" ? "packages" : page.toLowerCase()}/${name}${hash}`;
   const [, guide] = /^docs\/(.+)\.md$/.exec(file) ?? [];
   if (guide) return `/${guide.replace(/(^|\/)index$/, "$1")}${hash}`;
-  return server && repository ? `${server}/${repository}/blob/main/${file}${hash}` : undefined;
+  return REPOSITORY_URL && `${REPOSITORY_URL}/blob/main/${file}${hash}`;
 }

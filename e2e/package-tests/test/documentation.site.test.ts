@@ -34,6 +34,133 @@ describe("the search", () => {
     const id = new URL(page.url()).hash;
     expect(await page.locator(`${id} + p + p`).textContent()).toContain(description);
   });
+
+  it("finds a function and leads to its API page", async () => {
+    const page = await open("/getting-started");
+    await page.getByRole("button", { name: "Search" }).click();
+    await page.getByRole("searchbox").fill("createLocks");
+    await page.getByRole("link", { name: /^API index > .* > createLocks\(\)$/ }).click();
+    await page.waitForURL(/\/options\/functions#/);
+    await page.locator(`${new URL(page.url()).hash} + p + p a`).click();
+    await page.getByRole("heading", { name: "Function createLocks" }).waitFor();
+    expect(page.url()).toContain("/api/functions/");
+  });
+});
+
+describe("the pager", () => {
+  it(
+    "leads through every page of the sidebar once, in both directions",
+    { timeout: 300_000 },
+    async () => {
+      const page = await open("/getting-started");
+      const listed = await page
+        .locator(".VPSidebar a:not([target])")
+        .evaluateAll((links) => links.map((link) => link.pathname));
+      expect(listed).toEqual([...new Set(listed)]);
+      expect(await page.evaluate(followPager, "next")).toEqual(listed);
+      expect(await page.evaluate(followPager, "prev")).toEqual(listed.toReversed());
+    },
+  );
+
+  it.each([
+    ["/packages/raft", "/reference/replication-replicate"],
+    ["/reference/replication-membership", "/reference/raft"],
+  ])("continues from %s with %s", async (path, next) => {
+    const page = await open(path);
+    expect(await page.locator(".pager-link.next").getAttribute("href")).toBe(site.prefix + next);
+  });
+
+  it.each(["/upgrading-early-builds", "/reference/", "/options/functions"])(
+    "is absent from %s, which the sidebar does not list",
+    async (path) => {
+      const page = await open(path);
+      expect(await page.locator(".vp-doc h1").count()).toBe(1);
+      expect(await page.locator(".pager-link").count()).toBe(0);
+    },
+  );
+});
+
+/** Runs in the browser. Clicks Previous or Next until there is none, and returns the pages shown. */
+async function followPager(direction) {
+  const visited = [location.pathname];
+  for (;;) {
+    const link = document.querySelector(`.pager-link.${direction}`);
+    if (link === null) return visited;
+    const { pathname } = link;
+    if (visited.includes(pathname)) throw new Error(`The pager returns to ${pathname}`);
+    const content = document.querySelector(".vp-doc > div");
+    await new Promise((resolve) => {
+      const observer = new MutationObserver(() => {
+        if (content.isConnected) return;
+        observer.disconnect();
+        resolve();
+      });
+      observer.observe(document.body, { childList: true, subtree: true });
+      link.click();
+    });
+    if (document.querySelector(".NotFound")) throw new Error(`${pathname} shows a 404`);
+    visited.push(location.pathname);
+  }
+}
+
+describe("the API reference", () => {
+  it.each([
+    ["guide", "Replicate state", "Replicate state"],
+    ["error class", "ReplicationError", "Class ReplicationError"],
+  ])("links a function to its %s", async (_kind, name, heading) => {
+    const page = await browser.newPage();
+    onTestFinished(() => page.close());
+    await page.goto(`${site.url}/api/functions/_quorate_raft.replicate.html`);
+    await page.locator(".col-content").getByRole("link", { name, exact: true }).click();
+    await page.waitForURL((url) => !url.href.includes("/functions/"));
+    expect(await page.locator("h1").textContent()).toContain(heading);
+  });
+
+  it("wraps an import path in the outline only after a slash or a hyphen", async () => {
+    const page = await browser.newPage({ viewport: { width: 1_280, height: 800 } });
+    onTestFinished(() => page.close());
+    await page.goto(`${site.url}/api/index.html`);
+    const words = await page.locator(".tsd-page-navigation a > span").evaluateAll((names) =>
+      names
+        .flatMap((name) => Array.from(name.childNodes))
+        .filter((node) => node instanceof Text)
+        .map((node) => {
+          const range = document.createRange();
+          range.selectNode(node);
+          return { text: node.data, lines: range.getClientRects().length };
+        }),
+    );
+    expect(words).toContainEqual({ text: "hashing", lines: 1 });
+    expect(words.filter(({ lines }) => lines > 1)).toEqual([]);
+  });
+
+  it("prints no error class in braces", () => {
+    const pages = readdirSync(join(SITE, "api"), { recursive: true, encoding: "utf8" });
+    const withBraces = pages
+      .filter((file) => file.endsWith(".html"))
+      .filter((file) => /\{\w*Error\b/.test(readFileSync(join(SITE, "api", file), "utf8")));
+    expect(withBraces).toEqual([]);
+  });
+});
+
+it("the options of Raft start with those of replicate()", async () => {
+  const page = await open("/options/raft");
+  expect(await page.locator(".vp-doc h2").first().textContent()).toContain("ReplicateOptions");
+});
+
+it("the home page shows the version, and leads to a changelog that has it", async () => {
+  const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+  const page = await open("/");
+  await page.getByRole("button", { name: `v${version}` }).hover();
+  await page.locator(".VPNav").getByRole("link", { name: "raft", exact: true }).click();
+  await page.getByRole("heading", { name: version }).waitFor();
+  expect(page.url()).toBe(`${site.url}/changelog/raft`);
+});
+
+it.each([768, 960, 1_100])("the navigation bar fits a window of %i px", async (width) => {
+  const page = await open("/getting-started", width);
+  const lastControl = await page.locator(".VPNavBarExtra").boundingBox();
+  expect(lastControl.x + lastControl.width).toBeLessThanOrEqual(width);
 });
 
 describe("a linked name", () => {
