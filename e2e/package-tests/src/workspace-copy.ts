@@ -5,7 +5,7 @@ import { run } from "./command.ts";
 
 const TIMEOUT_MS = 900_000;
 
-/** A git repository with the files of this checkout, for commands that change or rebuild them. */
+/** A copy of the files of this repository, for commands that change or rebuild them. */
 export class WorkspaceCopy {
   readonly directory: string;
 
@@ -17,6 +17,15 @@ export class WorkspaceCopy {
   static async create(directory: string): Promise<WorkspaceCopy> {
     const copy = await WorkspaceCopy.clone(directory);
     await copy.run("pnpm", ["install", "--frozen-lockfile", "--prefer-offline"]);
+    return copy;
+  }
+
+  /** The files of an earlier commit, without git. In a shallow clone, run `git fetch --unshallow`. */
+  static async ofCommit(commit: string, directory: string): Promise<WorkspaceCopy> {
+    const archive = join(directory, "sources.tar");
+    await new WorkspaceCopy(ROOT).run("git", ["archive", "--output", archive, commit]);
+    const copy = new WorkspaceCopy(directory);
+    await copy.run("tar", ["xf", archive]);
     return copy;
   }
 

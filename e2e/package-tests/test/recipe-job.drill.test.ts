@@ -1,31 +1,11 @@
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { run } from "../src/command.ts";
-import { compileRecipe, RECIPE } from "./recipe-project.ts";
+import { compileRecipe, jobSection, withJob } from "./recipe-project.ts";
 
 const WAIT = { timeout: 60_000, interval: 200 };
 const PAST = "2020-01-01T00:00:00Z";
 const FUTURE = "9999-01-01T00:00:00Z";
-const [SECTION] = /## Add a job\n.*?\n## /s.exec(readFileSync(join(RECIPE, "README.md"), "utf8"));
-
-/** Returns a copy of the recipe, with each code block applied to the file named before it. */
-function followReadme() {
-  const copy = mkdtempSync(join(tmpdir(), "recipe-job-"));
-  onTestFinished(() => rmSync(copy, { recursive: true }));
-  cpSync(RECIPE, copy, { recursive: true });
-  for (const [, name, kind, code] of SECTION.matchAll(/`(\w+\.ts)`:\n\n```(.+?)\n(.*?)```/gs)) {
-    const path = join(copy, name);
-    const source = readFileSync(path, { encoding: "utf8", flag: "a+" });
-    const without = (lines) => code.replaceAll(lines, "").replaceAll(/^./gm, "");
-    const edited =
-      kind === "diff" ? source.replace(without(/^\+.*\n/gm), without(/^-.*\n/gm)) : source + code;
-    expect(edited).not.toBe(source);
-    writeFileSync(path, edited);
-  }
-  return copy;
-}
 
 async function start({ load }, options) {
   const instances = { bookings: 1, mailer: 0, analytics: 0 };
@@ -55,7 +35,7 @@ it("the README's reminder follows its booking through crashes and a restore", as
     [...write.mock.calls, ...print.mock.calls].filter(([text]) =>
       String(text).includes(`sent reminder/${room}/`),
     );
-  const recipe = compileRecipe({ from: followReadme() });
+  const recipe = compileRecipe({ from: withJob() });
   const path = (name) => join(recipe.project, name);
   const original = await start(compileRecipe(), { directory: path("data") });
   await original.book("ritz/101");
@@ -65,7 +45,7 @@ it("the README's reminder follows its booking through crashes and a restore", as
     directory: path("data"),
   });
   await cancel("ritz/101"); // It never had a reminder.
-  for (const [, method, url, body] of SECTION.matchAll(
+  for (const [, method, url, body] of jobSection().matchAll(
     /curl -X (\w+) \S+:8080([^'\n]+)'?\n(.+)/g,
   )) {
     await call(method, url, body);
