@@ -58,7 +58,7 @@ const POLL_INTERVAL_MS = 200;
  * because repairs suspend actions.
  */
 const REST_FACTOR = 4;
-/** After this many, a replica requests a transfer through the log. */
+/** After this many failed downloads, a replica requests a transfer through the log. */
 const MAX_FAILED_DOWNLOADS = 2;
 
 /** The result of a search for a source. It is empty if a member sends its state through the log. */
@@ -75,19 +75,24 @@ export class StateSync {
   readonly #replica: Replica;
   readonly #stream: StateStream;
   readonly #sources = new SourceOrder(REQUEST_TIMEOUT_MS);
+  /** `step` starts no migration and no search for a source before this time. */
   #nextPollMs = 0;
-  #nextRepairMs = 0;
+  /** As a source, this node starts no transfer on request before this time. */
+  #restUntilMs = 0;
   /** The longest rest after a repair that fails. */
   #maxFailedRestMs = STALLED_TRANSFER_MS;
   /** Whether a state was installed during the last repair that this node served. */
   #hasRepaired = false;
-  #lastCopyMs = -Infinity;
+  /** When this replica's state was last replaced, by any means. */
+  #replacedAtMs = -Infinity;
+  /** The number of calls of `diverged`. A repair does not reset it. */
   #divergences = 0;
   #wasAskedForRepair = false;
   /** Whether this replica was still untrusted after it had suspended calls for a new version. */
   #needsSource = false;
   /** Downloads that have failed since the state was last replaced. */
   #failedDownloads = 0;
+  /** The trial migration in progress, which concurrent callers share. */
   #trial: Promise<void> | undefined;
 
   constructor(parts: Parts) {
@@ -97,7 +102,7 @@ export class StateSync {
     this.#stream = new StateStream(parts);
     const unsubscribe = transport.onRequest(REPAIR_PROTOCOL, (_from, [hold, downloads]) =>
       Buffer.concat([
-        Uint8Array.of(this.#serve(hold === 1, downloads === 1)),
+        Uint8Array.of(this.#handleRepairRequest(hold === 1, downloads === 1)),
         this.#encodeReport(),
       ]),
     );
@@ -112,6 +117,7 @@ export class StateSync {
     const { program, readiness, peers, sender, clock } = this.#parts;
     const replica = this.#replica;
     await sender.abortIfAbandoned();
+    // Wait for an open transfer, unless it is held for a migration or will not repair this replica.
     if (sender.isSending || (replica.transfer?.isHeld === false && !this.#isLeftBehind)) return;
     // Version 0 means that no state has been installed yet.
     if (replica.version === 0) {
@@ -121,6 +127,8 @@ export class StateSync {
     if (readiness.isReadable || readiness.hasMigrationFailed) return;
     if (replica.version > program.version || clock.now() < this.#nextPollMs) return;
     this.#nextPollMs = clock.now() + POLL_INTERVAL_MS;
+    // The state is older than the code, or untrusted, or both. Until a majority runs the new code,
+    // the migration is only tried out, on another member's state if this one is not intact.
     const isOlder = replica.version < program.version;
     if (this.#isLeftBehind) await this.#requestRepair(false);
     else if (isOlder && !peers.isMajorityUpgraded) {
@@ -131,6 +139,7 @@ export class StateSync {
     } else if (!replica.isTrusted && !this.#isBackingOff) await this.#requestRepair(isOlder);
   }
 
+  /** Whether any member has sent a repair request, so that one may need this state at a stop. */
   get wasAskedForRepair(): boolean {
     return this.#wasAskedForRepair;
   }
@@ -142,35 +151,47 @@ export class StateSync {
     );
   }
 
+  /** Call this when the replica goes out of sync for a reason that may be a difference in code. */
   diverged(): void {
     this.#divergences++;
   }
 
   /** Call this whenever the state is replaced. */
   replaced(): void {
-    this.#lastCopyMs = this.#parts.clock.now();
+    this.#replacedAtMs = this.#parts.clock.now();
     this.#maxFailedRestMs = STALLED_TRANSFER_MS;
     this.#failedDownloads = 0;
     this.#sources.resetDeadline();
-    // Under load, the state is intact only until the next checkpoint.
+    // The trial needs an intact state. Under load, this one may diverge at the next checkpoint.
     this.#runTrialMigration().catch((error: unknown) => this.#parts.readiness.stop(error as Error));
   }
 
-  /** A copy does not cure different code, so each further one waits twice as long. */
+  /**
+   * Whether to delay the next repair. A replica whose code differs diverges again after each
+   * repair, so from the second divergence on, the delay doubles each time, up to `maxDelayMs`.
+   */
   get #isBackingOff(): boolean {
     const { checkpoints, clock, maxDelayMs } = this.#parts;
     if (this.#divergences < 2 || !checkpoints.mayCodeDiffer) return false;
     return (
-      clock.now() - this.#lastCopyMs <
+      clock.now() - this.#replacedAtMs <
       Math.min(maxDelayMs, POLL_INTERVAL_MS * 2 ** this.#divergences)
     );
   }
 
+  /**
+   * Whether an untrusted replica may become trusted without another member's state. It has not
+   * diverged, so it lacks only a checkpoint for the calls of the older version, and that may still
+   * arrive once calls are suspended. This is tried until `#needsSource` shows that it has failed.
+   */
   get #mayAvoidCopy(): boolean {
     return !this.#replica.divergence && !this.#needsSource;
   }
 
-  /** Whether another member is changing only the version, which will not repair this replica. */
+  /**
+   * Whether this replica is out of sync during a migration that may change only the version
+   * (`keepsState`). Such a transfer carries no state, so the replica downloads one without waiting.
+   */
   get #isLeftBehind(): boolean {
     const { program } = this.#parts;
     const { transfer, divergence, version } = this.#replica;
@@ -189,7 +210,12 @@ export class StateSync {
     return isExplained && this.#failedDownloads < MAX_FAILED_DOWNLOADS;
   }
 
-  /** @param source The member to download the state from, if this replica's is not trusted. */
+  /**
+   * Returns the state for the program's version, or undefined to cancel the transfer. Called while
+   * calls are suspended.
+   *
+   * @param source The member to download the state from, if this replica's is not trusted.
+   */
   async #nextVersion(source?: string): Promise<StateToSend | undefined> {
     const { program, peers } = this.#parts;
     const replica = this.#replica;
@@ -214,7 +240,10 @@ export class StateSync {
     await this.#trial;
   }
 
-  /** Without `migrate`, a trial needs an intact state only to confirm a failure. */
+  /**
+   * Whether the program has no `migrate`, and accepts the current state as it is. A success counts
+   * even if that state is not intact. A failure must be confirmed on an intact one.
+   */
   async #fitsUnchanged(): Promise<boolean> {
     const { program, peers, clock } = this.#parts;
     if (program.migrate) return false;
@@ -335,6 +364,7 @@ export class StateSync {
     this.#sources.failed(source);
   }
 
+  /** Returns undefined if there is nothing to migrate, or after reporting a failed migration. */
   async #migrated(old: VersionedState | undefined): Promise<StateToSend | undefined> {
     const { program, readiness, peers, clock } = this.#parts;
     if (!old || old.version >= program.version || readiness.isStopped) return undefined;
@@ -349,6 +379,12 @@ export class StateSync {
     }
   }
 
+  /**
+   * Gets a trusted state from another member. If none has one, this node migrates its own, provided
+   * that it has every call that a client can have seen (`membersWithAllServedCalls`).
+   *
+   * @param hold Whether calls stay suspended after a transfer, so that a migration can follow.
+   */
   async #requestRepair(hold: boolean): Promise<void> {
     const { log, readiness, sender, peers } = this.#parts;
     const { index } = this.#replica;
@@ -363,12 +399,13 @@ export class StateSync {
     }
   }
 
+  /** Downloads the state of `source`, to adopt it, to migrate it or to try the migration on it. */
   async #useSource(source: string): Promise<void> {
     const { program, readiness, sender, peers, clock } = this.#parts;
     const startedMs = clock.now();
     if (this.#replica.version >= program.version || this.#isLeftBehind) {
       if (!(await this.#adopt(source))) return;
-      // A download costs its source as much as a snapshot.
+      // A download costs its source as much as a snapshot, so the source gets a rest here too.
       this.#nextPollMs = clock.now() + REST_FACTOR * (clock.now() - startedMs);
     } else if (peers.isMajorityUpgraded) {
       // Calls wait for this download, so the member with the fastest link should begin first.
@@ -407,7 +444,7 @@ export class StateSync {
   #encodeReport(): Uint8Array {
     const { intactIndex, deferredCallers, version } = this.#replica;
     const { record } = this.#parts.stopFile;
-    const isResting = this.#hasRepaired && this.#parts.clock.now() < this.#nextRepairMs;
+    const isResting = this.#hasRepaired && this.#parts.clock.now() < this.#restUntilMs;
     const report: ReplicaReport = {
       intactIndex,
       deferredCallers,
@@ -421,7 +458,7 @@ export class StateSync {
    * Handles a repair request, and returns a `SOURCE`. `trusted` does not promise a transfer: none
    * starts during another one, or during the pause after a repair, so the requester keeps polling.
    */
-  #serve(hold: boolean, downloads: boolean): number {
+  #handleRepairRequest(hold: boolean, downloads: boolean): number {
     const { clock, readiness, sender } = this.#parts;
     const replica = this.#replica;
     this.#wasAskedForRepair = true;
@@ -429,11 +466,11 @@ export class StateSync {
     if (!replica.isTrusted) return SOURCE.untrusted;
     if (downloads) return SOURCE.downloadable;
     const startedMs = clock.now();
-    if (!sender.isSending && !replica.transfer && startedMs >= this.#nextRepairMs) {
+    if (!sender.isSending && !replica.transfer && startedMs >= this.#restUntilMs) {
       this.sendTrustedState(hold).then(
         () => {
-          this.#hasRepaired = this.#lastCopyMs >= startedMs;
-          this.#nextRepairMs = clock.now() + this.#restAfter(clock.now() - startedMs);
+          this.#hasRepaired = this.#replacedAtMs >= startedMs;
+          this.#restUntilMs = clock.now() + this.#restAfter(clock.now() - startedMs);
         },
         (error: unknown) => readiness.stop(error as Error),
       );
