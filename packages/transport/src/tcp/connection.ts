@@ -32,7 +32,11 @@ function settlesCall(kind: number): boolean {
 /** The state that all connections of one transport share. */
 export type ConnectionContext = SessionContext & InboxContext;
 
-/** A socket that has completed its handshake, with its session and keep-alive timer. */
+/**
+ * A socket that has completed its handshake. Input passes through the `Inbox` and the decoder to
+ * the `Session`, and output through the `Outbox`. This class handles the pings in between:
+ * keep-alives, probes, receipts, progress reports and the exchange that closes the connection.
+ */
 export class Connection {
   readonly session: Session;
   /** The peer's greeting. */
@@ -51,18 +55,25 @@ export class Connection {
   readonly #decoder: FrameDecoder;
   readonly #onClosed: (error: TransportError) => void;
   readonly #unwatch: () => void;
+  /** Whether this node has sent the ping with `CLOSING_ID`, and whether the peer has replied. */
   #closing: "announced" | "confirmed" | undefined;
+  /** The bytes that the decoder has consumed. Those that wait in the inbox do not count yet. */
   #bytesReceived = 0;
+  /** `#bytesReceived` at the last keep-alive check. */
   #bytesAtLastCheck = 0;
   /** The last ping of `probe` or `end`. Its reply shows that all earlier frames were handled. */
   #challenge = { id: LAST_RESERVED_PING_ID, isAnswered: false };
-  /** The last kind, and the number, of the frames that can start work in the application. */
-  #lastKind = 0;
-  #frames = 0;
+  /** The kind of the last frame that can start work in the application. */
+  #lastWorkKind = 0;
+  /** The number of such frames so far, by which a batch is limited. */
+  #workFrames = 0;
+  /** Whether the last keep-alive check found no new input, and sent a ping. */
   #pinged = false;
+  /** When the peer's last ping (`LAST_PING`) was handled. */
   #peerStoppedAtMs = -Infinity;
-  #timer: Timer | undefined;
-  #probe: Timer | undefined;
+  #keepAliveTimer: Timer | undefined;
+  #probeTimer: Timer | undefined;
+  /** Set by `end`, after which no new frame is queued. `onClosed` reports this error. */
   #endedBy: TransportError | undefined;
   #isClosed = false;
 
@@ -148,17 +159,18 @@ export class Connection {
 
   /**
    * Pings the peer. Reports that it is alive if it replies, and dead if it sends nothing for
-   * `timeoutMs`. Other input postpones the result, because it may have outlived its sender.
+   * `timeoutMs`. Other input proves neither: it may be the backlog of a process that has exited, or
+   * the reply may be waiting behind it. Such input extends the wait by another `timeoutMs`.
    */
   probe(timeoutMs: number, onResult: (alive: boolean) => void): void {
     const wait = (bytesBefore: number): void => {
-      this.#probe = this.#context.clock.setTimer(timeoutMs, () => {
+      this.#probeTimer = this.#context.clock.setTimer(timeoutMs, () => {
         const { isAnswered } = this.#challenge;
         if (isAnswered || this.#isSilentSince(bytesBefore)) onResult(isAnswered);
         else wait(this.#bytesReceived);
       });
     };
-    this.#probe?.cancel();
+    this.#probeTimer?.cancel();
     this.#sendChallenge(0);
     wait(this.#bytesReceived);
   }
@@ -171,6 +183,7 @@ export class Connection {
    */
   end(error: TransportError): void {
     const { hasStarted: hasDrained } = this.#context.drain;
+    // Without data to confirm or a drain to report, the last ping has no purpose.
     if (!this.#receipts.hasSentData && !hasDrained) this.close(error);
     if (this.#isClosed || this.#endedBy) return;
     this.#endedBy = error;
@@ -196,7 +209,11 @@ export class Connection {
     this.#onClosed(this.#endedBy ?? error);
   }
 
-  /** Returns whether the peer has replied: it then has all responses, and this node its messages. */
+  /**
+   * Asks the peer, once, to send no more messages, and returns whether it has replied. Frames are
+   * handled in order, so the reply shows that the peer has this node's earlier responses, and that
+   * all of its messages have arrived here.
+   */
   #announceClosing(): boolean {
     if (!this.#closing) this.#outbox.push(FRAME.PING, 0, CLOSING_ID, NO_BYTES);
     this.#closing ??= "announced";
@@ -214,22 +231,22 @@ export class Connection {
   }
 
   #cancelTimers(): void {
-    this.#timer?.cancel();
-    this.#probe?.cancel();
+    this.#keepAliveTimer?.cancel();
+    this.#probeTimer?.cancel();
     this.#receipts.stopRequesting();
   }
 
   #handleFrame(kind: number, number: number, id: number, payload: Uint8Array): void {
     if (kind === FRAME.REQUEST || kind === FRAME.RESPONSE) {
-      this.#lastKind = kind;
-      this.#frames++;
+      this.#lastWorkKind = kind;
+      this.#workFrames++;
       return this.session.receive(kind, number, id, payload);
     }
     if (kind === FRAME.PING) return this.#handlePing(number, id);
     if (kind === FRAME.PONG) return this.#handlePong(id);
     if (kind !== FRAME.NAME && kind !== FRAME.TRACE) {
-      this.#lastKind = kind;
-      this.#frames++;
+      this.#lastWorkKind = kind;
+      this.#workFrames++;
     }
     // From the call of `stop()` on, messages are dropped, so nothing may confirm them.
     if (!this.#context.handlers.isCleared) this.#receipts.handling(kind, number);
@@ -252,11 +269,14 @@ export class Connection {
     const isLast = number === LAST_PING.STOPPED || number === LAST_PING.DRAINED;
     // The peer closes when it has the reply, so the receipt must come first.
     if (isLast) this.#receipts.sendIfNew();
+    // The session replies. A reply confirms the earlier frames, so none is sent after `stop()`.
     if (!this.#context.handlers.isCleared) this.session.receive(FRAME.PING, number, id, NO_BYTES);
     if (!isLast) return;
     this.#peerStoppedAtMs = this.#context.clock.now();
     this.#sendFin();
     if (number !== LAST_PING.DRAINED) return;
+    // The response to every request that the peer has started came before this ping. The calls that
+    // are still pending therefore never started, and fail with an error that allows a retry.
     this.hasPeerDrained = true;
     const message = `${this.remote.from} was stopping, and did not start the call`;
     this.session.close(
@@ -265,31 +285,33 @@ export class Connection {
     );
   }
 
+  /** The inbox's `ChunkListener`. Returns the bytes that remain to be handled. */
   #receive(chunk: Uint8Array, batch: Batch): Uint8Array | undefined {
     if (this.#isClosed) return undefined;
     const { incompleteKind } = this.#decoder;
     if (this.#progress.isDue(this.#outbox.writes, incompleteKind)) {
-      const isOneWay = (incompleteKind ?? this.#lastKind) === FRAME.MESSAGE;
+      // Returning the whole chunk makes the inbox read ahead for a slice before the report is sent.
+      const isOneWay = (incompleteKind ?? this.#lastWorkKind) === FRAME.MESSAGE;
       if (isOneWay && this.#progress.mustCatchUp(this.#socket, chunk, this.#inbox.hasBacklog))
         return chunk;
       this.#reportProgress();
     }
     this.#bytesReceived += chunk.length;
     try {
-      const framesBefore = this.#frames;
+      const framesBefore = this.#workFrames;
       // A response only resolves a promise, so reading the clock after it would be wasted.
       const mustYield = (): boolean =>
-        !settlesCall(this.#lastKind) &&
-        (this.#frames - framesBefore >= batch.maxFrames ||
+        !settlesCall(this.#lastWorkKind) &&
+        (this.#workFrames - framesBefore >= batch.maxFrames ||
           this.#context.clock.now() >= batch.untilMs);
       const rest = this.#decoder.push(chunk, mustYield);
-      batch.frames = this.#frames - framesBefore;
-      batch.endsWithResponse = settlesCall(this.#lastKind);
+      batch.frames = this.#workFrames - framesBefore;
+      batch.endsWithResponse = settlesCall(this.#lastWorkKind);
       this.#bytesReceived -= rest?.length ?? 0;
       if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
       else if (!rest && !this.#inbox.hasBacklog) this.#receipts.sendIfRequested();
       this.#progress.handled();
-      this.#checkQueue();
+      this.#closeIfQueueOverflows();
       return rest;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
@@ -305,16 +327,19 @@ export class Connection {
   }
 
   /** Bounds the replies that cannot be dropped, such as failures, which a peer's frames trigger. */
-  #checkQueue(): void {
+  #closeIfQueueOverflows(): void {
     const { queuedBytes } = this.#outbox;
     if (queuedBytes <= 2 * this.#context.limits.maxQueuedBytesPerPeer) return;
     this.close(this.#lost(`the peer sends but does not read, and ${queuedBytes} bytes are queued`));
   }
 
   #scheduleKeepAlive(): void {
-    this.#timer = this.#context.clock.setTimer(this.#keepAliveMs, () => this.#checkKeepAlive());
+    this.#keepAliveTimer = this.#context.clock.setTimer(this.#keepAliveMs, () =>
+      this.#checkKeepAlive(),
+    );
   }
 
+  /** Sends a ping after one interval without input, and closes the connection after another. */
   #checkKeepAlive(): void {
     if (this.#bytesReceived === this.#bytesAtLastCheck) {
       if (this.#pinged) {
@@ -333,7 +358,8 @@ export class Connection {
 
   #closeIfSilent(): void {
     if (this.#isClosed || this.#endedBy) return;
-    // A stopping peer sends nothing while it reads on to its receipt, which is still queued.
+    // After its last ping, a stopping peer only reads until it reaches the reply. Its silence is
+    // expected while output to it is still queued, for at most `MAX_FLUSH_MS`.
     const isReading =
       this.queuedBytes > 0 && this.#context.clock.now() - this.#peerStoppedAtMs < MAX_FLUSH_MS;
     if (!isReading && this.#isSilentSince(this.#bytesAtLastCheck)) {

@@ -28,12 +28,21 @@ export function toDuplex(
 
 type Done = (error?: Error | null) => void;
 
+/**
+ * `allowHalfOpen` is also state here: the first write or piped source sets it. While it is false,
+ * the duplex has no output of its own, and Node.js ends the writable side at the end of the input.
+ *
+ * The two directions of a lost connection fail separately. Incomplete input destroys the duplex
+ * immediately. Complete input stays readable, and `#failOutput` fails the output afterwards.
+ */
 class StreamDuplex extends Duplex {
   readonly #stream: TransportStream;
   readonly #chunks: AsyncIterator<Uint8Array>;
+  /** The number of streams that are currently piped into this duplex. */
   #pipedSources = 0;
   /** Whether a pipeline may be storing the input. */
   #isInputPiped = false;
+  /** Whether the input has an async iterator, from `for await` or from a pipeline's function. */
   #isIterated = false;
   /** The loss of the connection, if the input had arrived completely by then. */
   #lostBy: TransportError | undefined;
@@ -42,7 +51,9 @@ class StreamDuplex extends Duplex {
    * tries to write.
    */
   #hasDeferredError = false;
-  /** Whether the input has ended without a reader. */
+  /**
+   * Whether `#endUnread` found no reader, so that a later one may have missed `end` and `close`.
+   */
   #isUnread = false;
   #hasEmittedClose = false;
 
@@ -61,7 +72,9 @@ class StreamDuplex extends Duplex {
     this.on("unpipe", () => this.#pipedSources--);
     this.once("finish", () => this.#endUnread());
     this.once("end", () => {
-      // A pipeline iterates for a function. A server that replies has no source before the end.
+      // A pipeline passes the input to a function by iterating, as a server's `for await` does.
+      // They differ in the output: a server that replies attaches its source only after the input's
+      // end.
       this.#isInputPiped ||= this.#isIterated && this.#hasSource;
       process.nextTick(() => this.#failOutput());
     });
@@ -75,6 +88,7 @@ class StreamDuplex extends Duplex {
         this.#failOutput();
       });
     }
+    // Starts the first read, which finds a failure even if the application never reads.
     this.read(0);
   }
 
@@ -123,7 +137,8 @@ class StreamDuplex extends Duplex {
   }
 
   override _final(done: Done): void {
-    // A sender that has finished may be gone, which must not fail the pipeline of its data.
+    // Node.js also calls this for the automatic end of a duplex that only reads. The sender may be
+    // gone by then, which must not fail the pipeline that stores its complete data.
     const isAutomatic = this.readableEnded && !this.allowHalfOpen;
     this.#stream.end().then(
       () => done(),
@@ -137,12 +152,18 @@ class StreamDuplex extends Duplex {
     done(this.#hasDeferredError ? null : error);
   }
 
-  /** A `pipeline` from a generator does not pipe, but listens for `drain`. */
+  /**
+   * Whether a stream or a pipeline feeds the output. A `pipeline` from a generator does not call
+   * `pipe`, but listens for `drain`.
+   */
   get #hasSource(): boolean {
     return this.#pipedSources + this.listenerCount("drain") > 0;
   }
 
-  /** Once the output is complete or cut short, an empty input ends even if nothing reads it. */
+  /**
+   * Once the output is complete or cut short, lets an empty input end even if nothing reads it.
+   * Node.js emits `end` only after a read, and without `end` the duplex would never close.
+   */
   #endUnread(): void {
     if (this.readableEnded || !(this.writableFinished || (this.#lostBy && this.#hasSource))) return;
     this.#isUnread = this.readableFlowing === null;
@@ -174,7 +195,10 @@ class StreamDuplex extends Duplex {
     if (isMissed && this.#isUnread) process.nextTick(() => listener.call(this));
   }
 
-  /** Node.js emits no error for a write to a stream that has already closed. */
+  /**
+   * Reports a write after the duplex has ended or failed. Node.js emits no error for a write to a
+   * stream that has already closed.
+   */
   #reportIfLate(chunk: unknown): void {
     if (!chunk || typeof chunk === "function" || !this.readableEnded) return;
     if (this.writableEnded && !this.allowHalfOpen) emitWarning("QUORATE_LATE_REPLY", TOO_LATE);
