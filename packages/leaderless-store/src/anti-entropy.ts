@@ -10,11 +10,14 @@ import type { MissingResponse } from "./protocol.ts";
 import { MAX_TRANSFER_MS, type Parts, type RemoteNodes } from "./remote-nodes.ts";
 import type { StoredReplica } from "./stored-replica.ts";
 
-/** A sync leaves a peer that is silent for this long. A longer sync continues beside the next. */
+/**
+ * A sync fails if its peer is silent for this long. A round also waits this long for its sync,
+ * which then continues in the background.
+ */
 export const SYNC_TIMEOUT_MS = 5_000;
 /** Number of consecutive failed syncs with a peer that `explain` reports. */
 const REPORTED_FAILURES = 3;
-/** Longest pause between two syncs while the node is recovering, and that of an outpaced sync. */
+/** Longest pause between two rounds during recovery, and the poll interval of a waiting sync. */
 const RECOVERY_INTERVAL_MS = 100;
 /** A peer that requests no page for this long is assumed to have abandoned its full copy. */
 const COPY_IDLE_MS = 60_000;
@@ -44,23 +47,39 @@ interface Failure {
   readonly isOverdue: boolean;
 }
 
-/** Periodically fetches the writes that this node is missing, with at most one sync per peer. */
+/**
+ * Periodically fetches the writes that this node is missing. Each round starts a sync with the next
+ * peer, unless one with that peer is still running. A sync sends this node's clock, and receives
+ * pages of missing writes. If the peer can no longer list them, the sync copies all of its keys.
+ *
+ * Syncs with different peers can overlap, and would then fetch the same data over this node's link.
+ * So after each page, a sync waits while another is ahead and not much slower (`#isOutpaced`).
+ */
 export class AntiEntropy {
   readonly #stored: StoredReplica;
   readonly #remote: RemoteNodes;
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
   readonly #recovery = new Recovery();
-  /** The clock that each peer sent with its last request. */
+  /**
+   * The clock that each peer sent with its last request. A write that all of them cover is dropped
+   * from the replica's recent writes.
+   */
   readonly #peerClocks = new Map<string, Context>();
-  /** The peers that are copying this node, with the time of their last request. */
-  readonly #copiers = new Map<string, number>();
+  /**
+   * The peers that are copying this node, with the time of their last request. While there is one,
+   * the replica retains its deleted keys.
+   */
+  readonly #copyingPeers = new Map<string, number>();
   /** The peers whose latest syncs failed. */
   readonly #failures = new Map<string, Failure>();
+  /** By peer, the sync that is running or queued. None of them rejects. */
   readonly #syncs = new Map<string, Promise<unknown>>();
+  /** One entry for each running sync. At most one has `isFinishingCopy`. */
   readonly #progress = new Set<Progress>();
-  /** The last of the queued syncs with overdue peers. */
+  /** The tail of the queue of syncs with peers whose last failure `isOverdue`. */
   #overdueSyncs = Promise.resolve();
+  /** An increase makes the copies in progress obsolete. */
   #finishedCopies = 0;
   #hasWarned = false;
 
@@ -94,18 +113,18 @@ export class AntiEntropy {
   /** Tracks a peer's full copy of this node. Backups request pages without a `start`. */
   recordCopyRequest(peer: string, stage: "start" | "page" | "end"): void {
     const isCopier =
-      stage === "start" ? this.#remote.peers.includes(peer) : this.#copiers.has(peer);
+      stage === "start" ? this.#remote.peers.includes(peer) : this.#copyingPeers.has(peer);
     if (!isCopier) return;
-    if (stage === "end") this.#copiers.delete(peer);
-    else this.#copiers.set(peer, this.#clock.now());
-    this.#updateCopiers();
+    if (stage === "end") this.#copyingPeers.delete(peer);
+    else this.#copyingPeers.set(peer, this.#clock.now());
+    this.#updateCopyingPeers();
   }
 
-  #updateCopiers(): void {
-    for (const [peer, lastMs] of this.#copiers) {
-      if (this.#clock.now() - lastMs > COPY_IDLE_MS) this.#copiers.delete(peer);
+  #updateCopyingPeers(): void {
+    for (const [peer, lastMs] of this.#copyingPeers) {
+      if (this.#clock.now() - lastMs > COPY_IDLE_MS) this.#copyingPeers.delete(peer);
     }
-    this.#stored.replica.isBeingCopied = this.#copiers.size > 0;
+    this.#stored.replica.isBeingCopied = this.#copyingPeers.size > 0;
   }
 
   /** Records that a peer is recovering. Returns whether it created the store with this node. */
@@ -131,7 +150,7 @@ export class AntiEntropy {
       if (!peers.includes(each)) this.#failures.delete(each);
     this.#finishRecoveryIfComplete();
     replica.forget(peers.map((each) => this.#peerClocks.get(each) ?? NO_CONTEXT));
-    this.#updateCopiers();
+    this.#updateCopyingPeers();
     for (const _ of replica.prune()) await this.#nextTurn();
   }
 
@@ -192,6 +211,7 @@ export class AntiEntropy {
       if (changes) await this.#apply(changes);
       else await this.#copyFrom(peer, response, progress, isObsolete);
       if (isLast || changes?.length === 0) return this.#recovery.recordSync(peer, recovering);
+      // After a full copy, a later sync fetches the writes that were made during it.
       if (!changes) return;
       await this.#finishPage(progress);
     }
@@ -237,7 +257,7 @@ export class AntiEntropy {
     };
   }
 
-  /** Counts a page, and waits while the next would only compete with another sync. */
+  /** Counts a page, or a share of one, and waits while another sync outpaces this one. */
   async #finishPage(progress: Progress, share = 1): Promise<void> {
     await this.#nextTurn();
     const pageMs = (this.#clock.now() - progress.pageStartMs) / share;
@@ -247,8 +267,11 @@ export class AntiEntropy {
   }
 
   /**
-   * Whether a sync is finishing a copy. Or whether one is ahead, or level and older, and both its
-   * average page and its current page take at most twice `pageMs`.
+   * Whether a sync should wait, given that its last page took `pageMs`. It waits for a sync that is
+   * finishing a copy. It also waits for one that is ahead, unless that one takes over twice as long
+   * for a page, on average or for its current one. So a much faster peer overtakes, and a stalled
+   * one blocks no other. With equal pages the older sync is ahead, so two never wait for each
+   * other.
    */
   #isOutpaced({ pages, startMs }: Progress, pageMs: number): boolean {
     const nowMs = this.#clock.now();
@@ -262,9 +285,10 @@ export class AntiEntropy {
   }
 
   /**
-   * An earlier version ends a copy with an empty page, but also sends one after a restart, until a
-   * first page is requested. This returns the page that really follows. If there is none, it
-   * returns the empty key, which that version never sends, as the last page.
+   * A peer of an earlier version ends a copy with an empty page. But after a restart, it also sends
+   * empty pages until a first page is requested. So this requests a first page, and then repeats
+   * the request. If the page is still empty, the copy lacks only the key `""`, which that version
+   * never sends. That key is fetched separately, and returned as the last page.
    */
   async #confirmEnd(peer: string, after: string | undefined, upTo: Context): Promise<Page> {
     await this.#remote.copy(peer, undefined);

@@ -29,35 +29,42 @@ type NodeNames = readonly string[] | (() => readonly string[]);
 export const MAX_TRANSFER_MS = 300_000;
 
 /**
- * A node that adds the values to a listing has this long for a large key before it counts as
- * unresponsive. It allows 16 MiB at 8 Mbit/s. The listing itself keeps the client's deadline.
+ * Longest wait for a page of a listing with a large value, from a node of an earlier version, which
+ * sends values with the keys. It allows 16 MiB at 8 Mbit/s. The client's deadline still limits the
+ * listing as a whole.
  */
 const LISTED_KEY_MS = 20_000;
 
 /** A sync's first part is small, because it is wasted if another sync is as fast. */
 const FIRST_PART_BYTES = PAGE_BYTES / 8;
 
-/** Lets a sync take a large key in parts, so that it can give way to another sync between them. */
+/** Lets a sync fetch a large value in parts, and give way to another sync between them. */
 export interface Parts {
   /** Returns the value if this node already has it. */
   find(key: string, dot: Dot): Uint8Array | undefined;
-  /** Whether the sync has yet to show its speed. */
+  /** Whether the sync has received nothing yet, so that its speed is unknown. */
   isFirstPage(): boolean;
-  /** Called after each part, with the share of a page that it counts as. The next one waits for it. */
+  /**
+   * Called after each part, with the share of a page that it counts as. The next part is requested
+   * when this resolves.
+   */
   onPart(share: number): Promise<void>;
 }
 
 const NAMES = is.arrayOf(is.nonEmptyString);
 export const NODES: Rule = is.either({ ...NAMES, expected: "an array of names" }, is.function);
 
-/** Sends requests to the nodes of one store and validates their responses. */
+/**
+ * Sends requests to the nodes of one store and validates their responses. A node omits values that
+ * are too large for its response. They are fetched here, so callers never see `OMITTED`.
+ */
 export class RemoteNodes {
   readonly #nodes: NodeNames;
   readonly #protocol: string;
   readonly #transport: Transport;
   readonly #options: RequestOptions;
   /** For syncs and backups, which have no caller's deadline. `timeoutMs` then limits silence. */
-  readonly #transfer: RequestOptions;
+  readonly #transferLimits: RequestOptions;
 
   constructor(
     { nodes, name }: { readonly nodes: NodeNames; readonly name?: string },
@@ -69,7 +76,7 @@ export class RemoteNodes {
     this.#protocol = protocolOf(name);
     this.#transport = transport;
     this.#options = options;
-    this.#transfer = { maxTimeoutMs: Math.max(MAX_TRANSFER_MS, options.timeoutMs ?? 0) };
+    this.#transferLimits = { maxTimeoutMs: Math.max(MAX_TRANSFER_MS, options.timeoutMs ?? 0) };
   }
 
   /** The current members. A name that is listed twice counts once. */
@@ -112,24 +119,26 @@ export class RemoteNodes {
     await this.#request(node, { kind: "take", changes }, limits);
   }
 
+  /** Requests a page of the writes that `node` has and `seen` does not cover. */
   async missing(node: string, seen: SeenState, parts?: Parts): Promise<MissingResponse> {
     const request: Request = { kind: "missing", seen, deflate: true };
-    return this.#page(node, request, parseMissingResponse, parts);
+    return this.#fetchPage(node, request, parseMissingResponse, parts);
   }
 
   /** Requests the page of keys that follows `after`, or the first page. */
   async copy(node: string, after: string | undefined, parts?: Parts): Promise<CopyResponse> {
-    return this.#page(node, this.#copyRequest(after), parseCopyResponse, parts);
+    return this.#fetchPage(node, this.#copyRequest(after), parseCopyResponse, parts);
   }
 
-  /** Like `copy`, but only a node of an earlier version sends the values. */
+  /** Same as `copy`, without the values. A node of an earlier version sends them anyway. */
   async keys(node: string, after: string | undefined): Promise<CopyResponse> {
     const request = { ...this.#copyRequest(after), keysOnly: true };
     const page = parseCopyResponse(await this.#request(node, this.#withoutLargeKeys(request)));
     if (!page.changes.some(({ versions }) => hasOmitted(versions.siblings))) return page;
+    // That node has omitted a large value, so request the page again with more space and time.
     const maxTimeoutMs = Math.max(LISTED_KEY_MS, this.#options.timeoutMs ?? 0);
     const whole = { ...request, maxBytes: this.maxMessageBytes };
-    return this.#complete(
+    return this.#withOmittedValues(
       node,
       parseCopyResponse(await this.#request(node, whole, { maxTimeoutMs })),
     );
@@ -150,12 +159,16 @@ export class RemoteNodes {
     };
   }
 
-  /** A node omits the values of a key that takes over half of `maxBytes`. */
+  /**
+   * Makes the node omit the values of a key that is larger than a page, because it omits those of a
+   * key that takes over half of `maxBytes`.
+   */
   #withoutLargeKeys(request: PageRequest): PageRequest {
     return { ...request, maxBytes: Math.min(this.maxMessageBytes, 2 * PAGE_BYTES) };
   }
 
-  async #page<Page extends Pick<MissingResponse, "changes">>(
+  /** Fetches a page with all of its values. With `parts`, large values arrive in parts. */
+  async #fetchPage<Page extends Pick<MissingResponse, "changes">>(
     node: string,
     request: PageRequest,
     parse: (response: unknown) => Page,
@@ -164,18 +177,20 @@ export class RemoteNodes {
     const sized = parts
       ? this.#withoutLargeKeys(request)
       : { ...request, maxBytes: this.maxMessageBytes };
-    const page = parse(await this.#request(node, sized, this.#transfer));
+    const page = parse(await this.#request(node, sized, this.#transferLimits));
     try {
-      return await this.#complete(node, page, parts);
+      return await this.#withOmittedValues(node, page, parts);
     } catch (error) {
       const isReplaced = error instanceof LeaderlessError && error.code === "interrupted";
       if (!parts || !isReplaced) throw error;
-      // A key that is replaced this often can only arrive in one response.
-      return this.#page(node, request, parse);
+      // The value was overwritten before its last part arrived, which could happen on every
+      // attempt. Without `parts`, the page and the values that fit into a message arrive in one
+      // response.
+      return this.#fetchPage(node, request, parse);
     }
   }
 
-  async #complete<Page extends Pick<MissingResponse, "changes">>(
+  async #withOmittedValues<Page extends Pick<MissingResponse, "changes">>(
     node: string,
     page: Page,
     parts?: Parts,
@@ -188,7 +203,7 @@ export class RemoteNodes {
         node,
         key,
         versions.siblings,
-        this.#transfer,
+        this.#transferLimits,
         parts,
       );
       changes[at] = { key, dots, versions: { siblings, context: versions.context } };
