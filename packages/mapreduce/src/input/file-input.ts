@@ -90,7 +90,13 @@ const DEPENDENCY_RULES: OptionRules<FileInputDependencies> = {
   disk: is.object("a Disk", ["open", "list"]),
 };
 
-/** Reads files, directories, globs and standard input (`-`) in one format. */
+/**
+ * Reads files, directories, globs and standard input (`-`) in one format.
+ *
+ * `splits` plans the work, and records each file's version in its splits. `read` runs later,
+ * possibly in another process, and checks that version, so that tasks do not mix the contents of
+ * two files with one path. `file-version.ts` describes what the check can detect.
+ */
 export class FileInput implements Input {
   readonly paths: readonly string[];
   readonly #format: FileFormat;
@@ -155,6 +161,7 @@ export class FileInput implements Input {
         return table ? { ...split, table } : split;
       });
     } finally {
+      // An abort takes precedence over the errors that it has caused.
       checkAborted(signal);
     }
   }
@@ -166,6 +173,10 @@ export class FileInput implements Input {
     );
   }
 
+  /**
+   * @param own The files that this input reads.
+   * @param paths The paths of the whole table, if a Hadoop task reads only a part of it.
+   */
   #tableFiles(
     own: readonly string[],
     paths: readonly string[] | undefined,
@@ -197,18 +208,20 @@ export class FileInput implements Input {
     if (file === STANDARD_INPUT) return [{ file, start: 0, end: null, once: true }];
     const storage = storageOf(file, planning);
     return withFile(file, planning, async (opened) => {
-      // This reads the file's start last, so a remote reader still holds the head.
+      // The version comes first: its checksum reads the start of the file last, so a remote reader
+      // still has those bytes when the head is read.
       const version = storage.versionOf(file, opened);
       const head = new Uint8Array(HEAD_BYTES);
       await opened.prefetch?.(0, HEAD_BYTES);
       const canSplit = this.#format.canSplit(file, head.subarray(0, opened.read(head, 0)));
       const blocks = storage.blocks?.(file) ?? [];
+      // The block size limits the split size, so that a task can run where its data is stored.
       const blockBytes =
         blocks.reduce((largest, { length }) => Math.max(largest, length), 0) || Infinity;
       const splits = canSplit
-        ? this.#cut(file, opened.size, Math.min(splitBytes, blockBytes))
+        ? this.#cutIntoSplits(file, opened.size, Math.min(splitBytes, blockBytes))
         : [{ file, start: 0, end: null, bytes: opened.size }];
-      // A copy by spreading would take several times the memory.
+      // The splits are changed in place, because copies by spreading take several times the memory.
       if (version) for (const split of splits) Object.assign(split, { version });
       return withHosts(splits, blocks);
     }).catch((error: unknown) => {
@@ -232,10 +245,10 @@ export class FileInput implements Input {
       try {
         // S3 checks an object's version itself, with every request.
         const version = split.version && "checksum" in split.version ? split.version : undefined;
-        if (version && !isUntouched(opened, version)) this.#checkChanged(file, opened, version);
+        if (version && !isUntouched(opened, version)) this.#checkTouchedFile(file, opened, version);
         if (opened.size < (split.end ?? 0)) throw truncatedInput(opened.size);
         yield* this.#format.read(opened, split, options);
-        // An open file can still be rewritten in place.
+        // The file may have been rewritten in place while it was being read.
         if (version) checkVersion(opened, version);
       } finally {
         opened.close();
@@ -246,7 +259,11 @@ export class FileInput implements Input {
     }
   }
 
-  #checkChanged(file: string, opened: ClosableFile, planned: FileVersion): void {
+  /**
+   * Checks a file whose metadata differ from the plan. Throws if either end of the planned bytes
+   * has changed. If they match but another file has taken the path, it can only warn.
+   */
+  #checkTouchedFile(file: string, opened: ClosableFile, planned: FileVersion): void {
     checkVersion(opened, planned);
     if (!isAnotherFile(opened, planned)) return;
     const message =
@@ -259,12 +276,13 @@ export class FileInput implements Input {
     { file, version }: Split,
     signal: AbortSignal | undefined,
   ): Promise<ClosableFile> {
-    // A split that a program made itself has no version.
+    // Opening an S3 object needs its version. A split that a program made itself has none, so the
+    // object is listed first.
     const s3 = await this.#listObjects(version ? [] : [file], signal);
     return storageOf(file, { local: this.#disk, s3 }).open(file, version, signal);
   }
 
-  #cut(file: string, size: number, splitBytes: number): Split[] {
+  #cutIntoSplits(file: string, size: number, splitBytes: number): Split[] {
     const { alignment } = this.#format;
     const step = Math.max(1, Math.round(splitBytes / alignment)) * alignment;
     const splits: Split[] = [];
@@ -290,7 +308,9 @@ async function withFile<T>(
   }
 }
 
-/** Adds to each split the hosts that store the block at its midpoint. */
+/**
+ * Adds to each split the hosts that store the block at its midpoint. Both lists are in file order.
+ */
 function withHosts(splits: readonly Split[], blocks: readonly DfsBlock[]): Split[] {
   let at = 0;
   return splits.map((split) => {

@@ -123,7 +123,10 @@ export const OUTBOX_TABLE = `create table if not exists quorate_outbox (
   constraint not_within_postgres_undo check (coalesce(current_setting('quorate.branch', true), '') = '')
 )`;
 
-/** Takes a lock only if the column is missing. */
+/**
+ * The SQL that adds `nonce` to a table of an earlier release. It checks for the column first,
+ * because `alter table` locks the table even if it changes nothing.
+ */
 export const OUTBOX_NONCE = `do $$ begin
   if not exists (select from pg_attribute where attrelid = 'quorate_outbox'::regclass and attname = 'nonce') then
     alter table quorate_outbox add nonce text, alter nonce set default random()::text;
@@ -235,10 +238,13 @@ export function postgresOutbox(
   };
 }
 
+/** The options of both kinds of outbox, in one form. */
 interface Settings {
   readonly options: Omit<OutboxOptions, "deliver">;
   readonly deliver: BatchOptions["deliver"];
+  /** Maximum number of messages that one transaction reads. */
   readonly pageMessages: number;
+  /** Maximum number of messages in one call of `deliver`. */
   readonly callMessages: number;
 }
 
@@ -269,7 +275,10 @@ function decodeIfPossible(message: StoredMessage): OutboxMessage {
   }
 }
 
-/** An existing table is not altered, because that would block every `put` behind open transactions. */
+/**
+ * Creates the table if it is missing. An existing table without `nonce` only causes a warning:
+ * `alter table` would wait for the open transactions, and block every `put` in the meantime.
+ */
 async function ensureTable(pool: PostgresPool): Promise<void> {
   // A role that only delivers needs no `insert`.
   await ensureSchema(pool, { tables: { quorate_outbox: ["select", "delete"] }, sql: OUTBOX_TABLE });
@@ -285,14 +294,19 @@ async function ensureTable(pool: PostgresPool): Promise<void> {
   );
 }
 
-/** Delivers batches between `start` and `stop`. */
+/**
+ * Delivers batches between `start` and `stop`. Each `start` after a `stop` creates a run, which
+ * waits for the previous one to finish, so at most one run delivers at a time.
+ */
 class DeliveryLoop {
   readonly #batch: Omit<BatchOptions, "stopping">;
   readonly #pollIntervalMs: number;
   readonly #report: (error: unknown, message?: OutboxMessage) => void;
   /** Limits its warnings separately, so that they do not hide the one that names a message. */
   readonly #reportBatch: (error: unknown) => void;
+  /** `isBlocked` is true if the last batch failed, in `deliver` or in the database. */
   readonly #counts = { delivered: 0, failures: 0, isBlocked: false };
+  /** The run that has not been asked to stop, if any. `ready` resolves once the table exists. */
   #current: { readonly stopping: AbortController; readonly ready: Promise<void> } | undefined;
   /** Resolves when every run so far has stopped. Never rejects. */
   #stopped: Promise<void> = Promise.resolve();
@@ -318,6 +332,7 @@ class DeliveryLoop {
     this.#stopped = ready.then(
       () => previous.then(() => outsideTraces(() => this.#run(stopping.signal))),
       () => {
+        // `start` has rejected. Allow another attempt, unless a later run has replaced this one.
         if (this.#current?.ready === ready) this.#current = undefined;
         return previous;
       },
@@ -343,9 +358,10 @@ class DeliveryLoop {
       let delayMs = this.#pollIntervalMs;
       try {
         const { delivered, isFull, failure } = await deliverBatch({ ...this.#batch, stopping });
-        this.#count(delivered, failure !== undefined);
+        this.#recordBatch(delivered, failure !== undefined);
         if (delivered > 0 || !failure) backoff.reset();
         if (isFull) continue;
+        // The next call has only one message, so it is a different attempt and needs no backoff.
         if (failure && failure.messages.length > 1) {
           this.#reportBatch(describeBatchFailure(failure));
           continue;
@@ -356,7 +372,7 @@ class DeliveryLoop {
         }
       } catch (error) {
         if (stopping.aborted) return;
-        this.#count(0, true);
+        this.#recordBatch(0, true);
         this.#report(error);
         delayMs = backoff.next();
       }
@@ -364,7 +380,7 @@ class DeliveryLoop {
     }
   }
 
-  #count(delivered: number, hasFailed: boolean): void {
+  #recordBatch(delivered: number, hasFailed: boolean): void {
     this.#counts.delivered += delivered;
     this.#counts.isBlocked = hasFailed;
     if (hasFailed) this.#counts.failures++;
