@@ -31,6 +31,7 @@ const DEFAULT_LETTERS = 100;
 const MAX_LETTERS = 10_000;
 /** A list ends with the letter that takes its JSON beyond this length. */
 const MAX_LIST_CHARACTERS = 16 * 2 ** 20;
+/** The HTTP status for each code of a `QueueError` that the request itself has caused. */
 const STATUSES: Readonly<Record<string, number>> = {
   "invalid-option": 400,
   "invalid-name": 400,
@@ -56,10 +57,15 @@ export function jobRoutes(
   nodes: Pick<ConnectedNodes, "known" | "status">,
 ): void {
   const cleanup = new CleanupStack();
+  // The first request opens the queue's client, and later ones share it.
   let opened: ReturnType<typeof openQueue> | undefined;
   gateway.addHook("onClose", () => cleanup.run());
 
-  /** Without `deadLetters`, selects the default topic and those in which letters were counted. */
+  /**
+   * Returns one source for each dead-letter topic to search. That is `deadLetters` if it is given.
+   * Otherwise it is `TOPIC.dead`, and every topic in which the queue has counted letters of
+   * `topic`.
+   */
   const open = async ({ topic, group, deadLetters }: Scope) => {
     const parts = partsOf((await nodes.status()).nodes);
     const part = parts.find(({ name }) => name === QUEUE);
@@ -70,6 +76,7 @@ export function jobRoutes(
       throw new ChangeRejected(`${problem}; try again, or name their topic with --dead-letters`);
     }
     const counted = part?.backlog?.find((row) => row.topic === topic)?.deadLetterTopics ?? [];
+    // Detects a request that names a dead-letter topic instead of the topic of the jobs.
     const origin = part?.backlog?.find((row) => row.deadLetterTopics?.includes(topic))?.topic;
     if (origin && !deadLetters && !part?.backlog?.some((row) => row.topic === topic))
       throw invalid(`${topic} holds dead letters; name the topic of their jobs, such as ${origin}`);
@@ -121,6 +128,7 @@ export function jobRoutes(
           let resolved = 0;
           let skipped: readonly string[] | undefined;
           for (const source of sources) {
+            // Each source gets only the IDs that the earlier ones have skipped.
             const result = await source[action](ids === "all" ? ids : (skipped ?? ids));
             resolved += result.resolved;
             skipped = result.skipped;

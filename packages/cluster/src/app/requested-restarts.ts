@@ -4,20 +4,31 @@ import type { ServiceInstance } from "../gateway/core/availability.ts";
 import { RESTART_REQUESTS, STOPPED } from "./restart-requests.ts";
 
 const RETRY_MS = 1_000;
-/** An instance that takes longer to start may be crashing, which a gateway cannot see. */
+/**
+ * The time allowed for a start. An instance that takes longer may be crashing, which a gateway
+ * cannot distinguish from a slow start.
+ */
 const START_MS = 10_000;
 
-/** Follows which instances any gateway has asked to restart. It owns its client. */
+/**
+ * Watches the restart requests of all gateways, so that each can tell a planned absence from a
+ * failure. `restart-requests.ts` describes the protocol. `stop` also stops the given client.
+ */
 export class RequestedRestarts {
   readonly #coordination: ExtendedKvClient;
   readonly #stopping = new AbortController();
   readonly #drainMsOf: (service: string) => number;
   readonly #clock: Clock;
-  /** By instance: the latest step of its restart, and when it was first seen away during that step. */
+  /**
+   * By instance, when this gateway first saw it down during the current step of its restart. The
+   * revision identifies the step: that of the request while it stops, then that of its `STOPPED`
+   * key.
+   */
   readonly #absences = new Map<string, { readonly revision: number; readonly sinceMs: number }>();
+  /** Undefined until the first load. */
   #requests: KvCache | undefined;
 
-  /** @param drainMsOf returns the time for which an instance of a service is away while it stops */
+  /** @param drainMsOf Returns the time that an instance of a service may take to stop. */
   constructor(
     coordination: ExtendedKvClient,
     drainMsOf: (service: string) => number,
@@ -28,7 +39,7 @@ export class RequestedRestarts {
     this.#clock = clock;
   }
 
-  /** Whether an instance is being restarted, and has not been away for longer than that takes. */
+  /** Whether a restart of the instance is requested, and its current step is not overdue. */
   explains({ id, state, service }: ServiceInstance & { readonly id: string }): boolean {
     const requests = this.#requests?.isStale ? undefined : this.#requests;
     const request = requests?.get(RESTART_REQUESTS + id);

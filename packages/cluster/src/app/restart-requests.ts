@@ -11,13 +11,16 @@ import { describeCut, hooksOf, isSupervised, send } from "../supervisor/supervis
 export const RESTART_REQUESTS = "quorate/restart/";
 /** An instance that stops on request writes its declared `stopTimeoutMs` here, with the request's lease. */
 export const STOP_TIMEOUTS = "quorate/stop-timeout/";
-/** Likewise, it writes a message here if it exceeds its limit. */
+/** An instance whose requested stop exceeds its limit writes a message here, with that lease. */
 export const CUT_STOPS = "quorate/stop-cut/";
-/** It appends this to its request's key once it has stopped. */
+/** Once it has stopped, an instance writes a second key: that of its request with this suffix. */
 export const STOPPED = "/stopped";
 const REPORT_TIMEOUT_MS = 1_000;
 const POLL_INTERVAL_MS = 1_000;
-/** A successor that exits sooner has not come back. Other gateways find it in this time too. */
+/**
+ * A successor deletes the request only after it has been up for this long, so one that exits sooner
+ * does not count as restarted. The delay also lets the other gateways discover the successor.
+ */
 const SETTLE_MS = 2_000;
 /** By default, a stop may take this much longer than a request. The process then exits anyway. */
 export const STOP_GRACE_MS = 8_000;
@@ -32,7 +35,9 @@ export function restartOnRequest<S>(
 ): Part<S> {
   const { stopTimeoutMs, requestTimeoutMs } = limits;
   return async (cluster) => {
+    // Without a declared limit, only a requested stop gets one.
     let timeoutMs = stopTimeoutMs;
+    // Set once a restart is requested. The keys that this process writes expire with the request.
     let requestLease: number | undefined;
     const restart = (lease: number): void => {
       if (stopTimeoutMs !== undefined) {
@@ -78,13 +83,15 @@ async function followRequests(
   signal: AbortSignal,
 ): Promise<void> {
   const key = RESTART_REQUESTS + id;
-  let atStart: number | undefined;
+  // The key's revision at the first read, or 0. A request that exists by then was meant for the
+  // predecessor, so this process completes it instead of stopping.
+  let revisionAtStart: number | undefined;
   while (!signal.aborted) {
     try {
       const { modRevision: revision = 0, lease = 0 } =
         (await coordination.get(key, { signal })) ?? {};
-      atStart ??= revision;
-      if (revision !== 0 && revision !== atStart) return restart(lease);
+      revisionAtStart ??= revision;
+      if (revision !== 0 && revision !== revisionAtStart) return restart(lease);
       if (revision !== 0 && isSettled()) {
         const compares = [modRevision(key, "=", revision)];
         await coordination.transaction({ compares, success: [remove(key)], failure: [] });

@@ -1,6 +1,7 @@
 /**
- * The record of the parts that a cluster was created with, in its several stored forms. Later parts
- * are in `addedStores`.
+ * The record of the parts (stores and queue) that a cluster was created with, in its several stored
+ * forms. The initial voters of these parts are the founders, the cluster's first nodes. Later parts
+ * are in `addedStores`, because the nodes may have changed by the time they were added.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -16,11 +17,11 @@ export interface StoredNames {
   readonly $queue?: true;
 }
 
-/** What the program declares now. */
+/** The parts that the program declares now. */
 export interface DeclaredParts extends PartList {
   /** Whether `stores` is a list, and not a function. */
   readonly isList: boolean;
-  /** What a `stores` function returned for `queue`. */
+  /** The `queue` in the result of a `stores` function. */
   readonly queueOfFunction: boolean | undefined;
 }
 
@@ -32,7 +33,10 @@ export function recordOf({ shards, queue, isList }: DeclaredParts): StoredNames 
   };
 }
 
-/** Returns the parts whose initial voters are the founders, and the declared ones to add to them. */
+/**
+ * Returns the parts that the cluster was created with. `laterShards` lists the other declared
+ * parts, with `ADDED_QUEUE` for the queue.
+ */
 export function initialParts(
   settings: StoredNames,
   declared: DeclaredParts,
@@ -46,7 +50,10 @@ export function initialParts(
   return { shards, queue, laterShards };
 }
 
-/** Returns the settings that a local cluster lacks for the declared parts that it already has. */
+/**
+ * Returns the settings to add for declared parts that a local cluster already has, but that neither
+ * its settings nor `addedStores` record.
+ */
 export function missingRecord(
   directory: ClusterDirectory,
   { shards, queue, isList }: DeclaredParts,
@@ -71,8 +78,13 @@ export function withoutParts(stored: object): object {
 }
 
 /**
- * Returns the stores among `names` that have run with the founders as their initial voters. The others
- * get today's nodes. One that only lacks its empty snapshot directory keeps the voters of its log.
+ * Returns those of the unrecorded stores in `names` whose initial voters are the founders. The
+ * others will be added with the current nodes as their voters.
+ *
+ * If the nodes are still the founders, both choices give the same voters. Otherwise this guesses,
+ * and warns: a store counts if some node has a directory for it, and all count if there is neither
+ * such a directory nor a record. A store that is missed because its empty snapshot directory is
+ * gone still keeps the voters of its log.
  */
 function storesOfFounders(
   { path, nodeIds, founders, settings }: ClusterDirectory,

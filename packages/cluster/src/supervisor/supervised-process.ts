@@ -81,23 +81,32 @@ export class SupervisedProcess implements AsyncDisposable {
   readonly #clock: Clock;
   #backoff = new RestartBackoff();
   readonly #listeners = new Listeners<[event: ProcessEvent]>();
+  /** The current process, from its fork until its exit. */
   #child: Child | undefined;
+  /** Why the previous process exited, or why none was started. */
   #exitReason: string | undefined;
   #isUp = false;
   #isPaused = false;
   #halted: unknown;
+  /** Whether `startAgain` has ever followed a halt. It is never reset. */
   #wasHalted = false;
+  /** True from `takeDown` until `startAgain`. An exit then causes no restart. */
   #isHeldDown = false;
   #lastReport: LastReport | undefined;
   #restarts = 0;
   #requestedRestarts = 0;
-  /** The current step of a requested restart, and the time at which that step has failed. */
-  #requested: { readonly step: "stop" | "start"; readonly untilMs: number } | undefined;
+  /** The current step of a requested restart, and the deadline of that step. */
+  #requestedRestart: { readonly step: "stop" | "start"; readonly untilMs: number } | undefined;
   #lastRequestNumber = 0;
+  /** Resolves when the exit of the latest process has been handled. */
   #exited: Promise<void> | undefined;
   #restartTimer: Timer | undefined;
+  /** Set by `stop`, and never reset. No process is forked after that. */
   #isStopping = false;
-  /** As reported by the program: null if it does not set the option, undefined if it has none. */
+  /**
+   * The limit that the program has reported: null if it leaves `stopTimeoutMs` unset, and undefined
+   * if it has reported nothing because it has no such option.
+   */
   #stopTimeoutMs: number | null | undefined;
   #isReloading = false;
   #observer: Observer | undefined;
@@ -135,7 +144,9 @@ export class SupervisedProcess implements AsyncDisposable {
    * earlier if the stop fails or exceeds its limit, or if the next process exits or starts for 60 s.
    */
   get isRestarting(): boolean {
-    return this.#requested !== undefined && this.#clock.now() < this.#requested.untilMs;
+    return (
+      this.#requestedRestart !== undefined && this.#clock.now() < this.#requestedRestart.untilMs
+    );
   }
 
   /** Whether `stop` was called, so that the exit is not a failure. */
@@ -217,7 +228,7 @@ export class SupervisedProcess implements AsyncDisposable {
     this.#isReloading = true;
     // A process that is still loading cannot handle a request to stop.
     if (!this.#isUp) this.kill();
-    void this.#end(defaultTimeoutMs).then(() => {
+    void this.#stopChild(defaultTimeoutMs).then(() => {
       this.#isReloading = false;
       this.#backoff = new RestartBackoff();
       return this.#isHeldDown || this.#launch();
@@ -317,10 +328,11 @@ export class SupervisedProcess implements AsyncDisposable {
   /** Stops the process permanently. It is killed after 5 s, or after its declared `stopTimeoutMs`. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    await this.#end(STOP_TIMEOUT_MS);
+    await this.#stopChild(STOP_TIMEOUT_MS);
   }
 
-  async #end(defaultTimeoutMs: number): Promise<void> {
+  /** Asks the current process to stop, kills it at its time limit, and resolves after its exit. */
+  async #stopChild(defaultTimeoutMs: number): Promise<void> {
     this.#restartTimer?.cancel();
     const child = this.#child?.process;
     if (!child) return;
@@ -387,7 +399,7 @@ export class SupervisedProcess implements AsyncDisposable {
     if (message === "ready" && pid !== undefined) {
       this.#lastReport = { atMs };
       this.#isUp = true;
-      this.#requested = undefined;
+      this.#requestedRestart = undefined;
       this.#backoff.up(atMs);
       this.#listeners.emit({ kind: "up", pid });
     }
@@ -400,15 +412,15 @@ export class SupervisedProcess implements AsyncDisposable {
     if ("halt" in message) this.#halted = message.halt;
     if ("stopTimeoutMs" in message) this.#stopTimeoutMs = message.stopTimeoutMs;
     if ("restartsWithinMs" in message) {
-      this.#requested = { step: "stop", untilMs: atMs + message.restartsWithinMs };
+      this.#requestedRestart = { step: "stop", untilMs: atMs + message.restartsWithinMs };
     }
   }
 
   #onExit(reason: string, { exitCode, signalCode }: Child["process"]): void {
     const nowMs = this.#clock.now();
-    const wasRequested = this.#requested?.step === "stop" && exitCode === 0;
+    const wasRequested = this.#requestedRestart?.step === "stop" && exitCode === 0;
     const untilMs = nowMs + RESTART_TIMEOUT_MS;
-    this.#requested = wasRequested ? { step: "start", untilMs } : undefined;
+    this.#requestedRestart = wasRequested ? { step: "start", untilMs } : undefined;
     this.#exitReason = reason;
     this.#child = undefined;
     this.#isUp = false;

@@ -16,7 +16,7 @@ export interface HealthContext {
   readonly outages: readonly Outage[];
   /** A plural noun for what clients write, such as "orders". */
   readonly writes: string;
-  /** The application's own notice, which is shown unless there is an outage. */
+  /** The application's own notice. Every problem other than `reported` takes precedence. */
   readonly own: HealthSummary | undefined;
   readonly alerts: readonly { readonly text: string }[];
 }
@@ -29,18 +29,22 @@ export function summarizeHealth(status: Observed, context: HealthContext): Healt
   const seen = withOutages(status, context);
   const { problems, planned, votes } = diagnose(seen);
   const [worst] = problems;
-  // A notice or an alert says more than a node's own words.
-  const notice = context.own ?? withAlerts(context);
+  // A notice or an alert is more specific than a line of a node's `explain`, but ranks below every
+  // other problem.
+  const notice = context.own ?? summarizeAlerts(context);
   if (!worst || (notice && worst.kind === "reported")) {
-    return notice ?? healthy(votes, planned, context);
+    return notice ?? summarizeHealthy(votes, planned, context);
   }
-  // An election is over within a second.
+  // A missing leader alone is only a warning, because an election normally takes under a second.
   const isBad = problems.some((problem) => isOutage(problem) && problem.kind !== "no-leader");
   const [headline, explanation] = describe(worst, seen, votes, context);
   return { level: isBad ? "bad" : "warning", headline, explanation };
 }
 
-/** Applies ongoing outages to the status, because the supervisor notices failures first. */
+/**
+ * Marks the nodes and background processes with an ongoing outage as down, and as leading no shard.
+ * The supervisor notices a failure before the status shows it.
+ */
 function withOutages(status: Observed, { outages }: HealthContext): Observed {
   const { nodes, shards, services = [], backgroundProcesses = [] } = status;
   const away = outages.filter(({ backAfterMs }) => backAfterMs === undefined).map(({ id }) => id);
@@ -62,15 +66,15 @@ type Wording = readonly [headline: string, explanation: string];
 
 function describe(problem: Problem, seen: Observed, votes: Votes, context: HealthContext): Wording {
   const { kind, subjects } = problem;
-  if (kind === "no-majority") return withoutMajority(votes, context);
-  if (kind === "no-leader") return withoutLeader(subjects, context);
-  if (kind === "no-instance") return withoutInstances(subjects, seen);
-  if (kind === "nodes-down") return withoutNodes(subjects, seen, votes, context);
+  if (kind === "no-majority") return describeNoMajority(votes, context);
+  if (kind === "no-leader") return describeNoLeader(subjects, context);
+  if (kind === "no-instance") return describeNoInstance(subjects, seen);
+  if (kind === "nodes-down") return describeNodesDown(subjects, seen, votes, context);
   if (kind !== "out-of-service") return describeProblem(problem, seen);
-  return withoutServices(subjects, seen) ?? withoutOthers(subjects, context);
+  return describeInstancesDown(subjects, seen) ?? describeBackgroundDown(subjects, context);
 }
 
-function withoutMajority({ voters, missing }: Votes, { writes }: HealthContext): Wording {
+function describeNoMajority({ voters, missing }: Votes, { writes }: HealthContext): Wording {
   const majority = majorityOf(voters);
   const up = voters.length - missing.length;
   return [
@@ -81,7 +85,7 @@ function withoutMajority({ voters, missing }: Votes, { writes }: HealthContext):
   ];
 }
 
-function withoutLeader(names: readonly string[], { outages, writes }: HealthContext): Wording {
+function describeNoLeader(names: readonly string[], { outages, writes }: HealthContext): Wording {
   const cause = outages.findLast(({ led }) => led.some(({ group }) => names.includes(group)));
   const why = cause ? `The previous leader ${cause.id} ${cause.cause}. ` : "";
   return [
@@ -90,7 +94,7 @@ function withoutLeader(names: readonly string[], { outages, writes }: HealthCont
   ];
 }
 
-function withoutNodes(
+function describeNodesDown(
   down: readonly string[],
   { nodes, change }: Observed,
   votes: Votes,
@@ -138,7 +142,7 @@ function describeRecovery(outage: Outage | undefined, down: readonly string[]): 
     : undefined;
 }
 
-function withoutInstances(names: readonly string[], { services = [] }: Observed): Wording {
+function describeNoInstance(names: readonly string[], { services = [] }: Observed): Wording {
   return [
     services.some(({ state }) => state === "healthy")
       ? `No instance of ${listed(names)} is healthy`
@@ -147,7 +151,11 @@ function withoutInstances(names: readonly string[], { services = [] }: Observed)
   ];
 }
 
-function withoutServices(ids: readonly string[], { services = [] }: Observed): Wording | undefined {
+/** Returns undefined if none of `ids` is an instance of a service. */
+function describeInstancesDown(
+  ids: readonly string[],
+  { services = [] }: Observed,
+): Wording | undefined {
   const away = services.filter(({ id }) => ids.includes(id));
   if (away.length === 0) return undefined;
   const affected = new Set(away.map(({ service }) => service));
@@ -160,7 +168,10 @@ function withoutServices(ids: readonly string[], { services = [] }: Observed): W
 }
 
 /** Describes an outage of background processes. Those on other machines have no recorded cause. */
-function withoutOthers(ids: readonly string[], { outages, writes }: HealthContext): Wording {
+function describeBackgroundDown(
+  ids: readonly string[],
+  { outages, writes }: HealthContext,
+): Wording {
   const outage = outages.findLast(
     ({ id, backAfterMs }) => backAfterMs === undefined && ids.includes(id),
   );
@@ -170,7 +181,7 @@ function withoutOthers(ids: readonly string[], { outages, writes }: HealthContex
   ];
 }
 
-function withAlerts({ alerts }: HealthContext): HealthSummary | undefined {
+function summarizeAlerts({ alerts }: HealthContext): HealthSummary | undefined {
   const [first, ...more] = alerts;
   if (!first) return undefined;
   const others = more.length === 0 ? "" : ` ${more.length} more below.`;
@@ -181,7 +192,7 @@ function withAlerts({ alerts }: HealthContext): HealthSummary | undefined {
   };
 }
 
-function healthy(
+function summarizeHealthy(
   votes: Votes,
   planned: readonly string[],
   { outages, writes }: HealthContext,

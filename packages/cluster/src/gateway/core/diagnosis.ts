@@ -35,16 +35,19 @@ export interface Problem {
     | "reported";
   /** The nodes, processes, services or stores that have the problem. Never empty. */
   readonly subjects: readonly string[];
-  /** The parts for `no-vote`, and the first node's own words for `reported`. */
+  /** For `no-vote`, the parts. For `reported`, the lines of the node's `explain`. */
   readonly details?: readonly string[];
 }
 
 export interface Diagnosis {
-  /** From the worst to the mildest. What an operator has requested is not among them. */
+  /** From the worst to the mildest. The expected effects of a requested change are omitted. */
   readonly problems: readonly Problem[];
   /** The requested changes in progress, such as "n4 is joining". */
   readonly planned: readonly string[];
-  /** The nodes that should be up. It omits one that has yet to start, or has given up its votes. */
+  /**
+   * The nodes that should be up: all but a joining node that has yet to start, and a leaving node
+   * that is down and has given up its votes.
+   */
   readonly nodes: readonly NodeStatus[];
   /** The votes of the log that is closest to losing its majority. */
   readonly votes: Votes;
@@ -55,7 +58,9 @@ export function diagnose(status: Observed): Diagnosis {
   const logs = votesOfLogs(status.nodes);
   const nodes = status.nodes.filter((node) => !isAbsentAsPlanned(node, status, logs));
   const down = idsOf(nodes.filter(({ state }) => state === "down"));
+  // The gateway may be unable to reach voters that are up, so a known leader overrules the count.
   const lacksMajority = (log: Votes): boolean => !log.isLed && spareVotes(log) < 0;
+  // If no node reports a log, every node is assumed to be a voter.
   const votes = logs.find(lacksMajority) ??
     logs.toSorted((a, b) => spareVotes(a) - spareVotes(b))[0] ?? {
       voters: idsOf(nodes),
@@ -109,13 +114,14 @@ export function subjectOf(names: readonly string[]): string {
   return `${listed(names)} ${names.length === 1 ? "is" : "are"}`;
 }
 
+/** Whether a node is down because it is joining or leaving, and no log counts on its vote. */
 function isAbsentAsPlanned(
   { id, state, isAwaited }: NodeStatus,
   { change }: Observed,
   logs: readonly Votes[],
 ): boolean {
   if (state === "up" || logs.some(({ voters }) => voters.includes(id))) return false;
-  // Without a report, nothing shows that the leaving node has given up its votes.
+  // If no node reports a log, nothing shows that the leaving node has given up its votes.
   return isAwaited === true || (id === change?.leaves && logs.length > 0);
 }
 
@@ -126,7 +132,11 @@ function findMissingVotes({ id, report }: NodeStatus): Problem[] {
   return parts.length === 0 ? [] : [{ kind: "no-vote", subjects: [id], details: parts }];
 }
 
-/** Finds lines about a store or a node. Clients come and go, and a rejection is in the past. */
+/**
+ * Selects the lines of a node's `explain` that describe a current problem: those that start with a
+ * store's name and a colon, or with a node's ID. It omits lines about clients, whose disconnection
+ * is normal, about past rejections, and about the nodes in `moving`, which are joining or leaving.
+ */
 function findReportedProblems(
   { id, report }: NodeStatus,
   nodeIds: readonly string[],

@@ -21,7 +21,10 @@ export function majorityOf(voters: readonly string[]): number {
   return Math.floor(voters.length / 2) + 1;
 }
 
-/** Returns the votes of each log that a voter reports. A membership change moves one at a time. */
+/**
+ * Returns the votes of each log that a voter reports. The logs can have different voters, because a
+ * membership change updates one log at a time.
+ */
 export function votesOfLogs(nodes: readonly NodeStatus[]): Votes[] {
   const up = nodes.filter(({ state }) => state === "up");
   const replicas = up.flatMap(({ id, report }) =>
@@ -33,6 +36,7 @@ export function votesOfLogs(nodes: readonly NodeStatus[]): Votes[] {
   const voting = replicas.filter(({ hasVote }) => hasVote);
   return [...new Set(voting.map(({ name }) => name))].map((name) => {
     const logs = voting.filter((replica) => replica.name === name).map(({ log }) => log);
+    // Replicas may disagree during a change, so use the one with the latest term and longest log.
     const { voters } = logs.toSorted((a, b) => b.term - a.term || b.lastIndex - a.lastIndex)[0]!;
     // A node that is up and does not report the log is still opening it, as after adding a store.
     const isMissing = (voter: string): boolean =>

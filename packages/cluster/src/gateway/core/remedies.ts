@@ -88,7 +88,10 @@ export function describeProblem(
   }
 }
 
-/** Only one membership change runs at a time, so a second replacement would be rejected. */
+/**
+ * Returns the advice for nodes that are down. It suggests `nodes replace` only if no membership
+ * change is in progress, because a second change would be rejected.
+ */
 export function remedyForNodes(
   down: readonly string[],
   nodes: Observed["nodes"],

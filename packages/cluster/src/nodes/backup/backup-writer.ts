@@ -91,22 +91,29 @@ export class BackupWriter implements AsyncDisposable {
   readonly #place: Place;
   readonly #options: WriterOptions;
   readonly #clock: Clock;
+  /** By store. They are discarded when the encryption key changes. */
   readonly #writers = new Map<string, ArchiveWriter>();
+  /** By section, the chain that its next part may extend. Without one, that part is full. */
   readonly #chains = new Map<string, Chain>();
   /** For each section, the time before which it is not exported again. */
   readonly #restUntilMs = new Map<string, number>();
+  /** Undefined if the next `add` must call `#load`. */
   #layout: ClusterLayout | undefined;
+  /** The wall-clock time at which the last successful `#load` started. */
   #loadedAtMs = -Infinity;
+  /** The newest restore point, unless there is none or its manifest is corrupt. */
   #last: RestorePoint | undefined;
   /** The identity of the cluster that `#chains` belong to. */
   #identity: string | undefined;
   /** The time in the names of the newest objects. It never decreases, even if the clock does. */
   #newestMs = 0;
+  /** Whether the clock was behind `#newestMs` at the last backup, so that it warns only once. */
   #isClockBehind = false;
   /** The kind of the next backup. */
   #kind: BackupKind;
   /** The ID of the key for new parts. */
   #key: string | undefined;
+  /** The stored sizes of the newest full parts. Manifests record them to detect a later change. */
   #fullPartBytes: Readonly<Record<string, number>> = {};
 
   constructor(
