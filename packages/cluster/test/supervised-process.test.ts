@@ -3,6 +3,7 @@ import { ChildProcess } from "node:child_process";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { StartLimiter } from "../src/supervisor/restarts.ts";
 import {
   canPause,
   type ProcessEvent,
@@ -152,6 +153,29 @@ describe("a supervised process", () => {
     await worker.takeDown();
     await clock.advance(60_000);
     expect([worker.pid, worker.restarts]).toEqual([undefined, 0]);
+  });
+
+  it.for([
+    { calls: "takeDown()", forks: 0 },
+    { calls: "takeDown() and startAgain()", forks: 1 },
+  ])("whose restart waits for its turn starts $forks times after $calls", async ({ forks }) => {
+    const clock = new VirtualClock();
+    const turns = new StartLimiter(1, clock);
+    const args = vi.fn(() => ["first"]);
+    const worker = supervise(args, { clock, turns });
+    await worker.start();
+    void turns.run(() => new Promise(() => {})); // It holds the only slot for 5 s.
+    const ended = next(worker, "ended");
+    worker.kill();
+    await ended;
+    await clock.advance(2_000);
+    expect({ restarts: worker.restarts, pid: worker.pid }).toEqual({ restarts: 1, pid: undefined });
+    args.mockClear();
+    await worker.takeDown();
+    const startedAgain = forks > 0 && worker.startAgain();
+    await clock.advance(60_000);
+    await startedAgain;
+    expect(args).toHaveBeenCalledTimes(forks);
   });
 
   it("on Windows, explains that it cannot pause, and stops gracefully without a signal", async () => {

@@ -101,6 +101,8 @@ export class SupervisedProcess implements AsyncDisposable {
   /** Resolves when the exit of the latest process has been handled. */
   #exited: Promise<void> | undefined;
   #restartTimer: Timer | undefined;
+  /** The only launch that may fork when it gets its turn. A later one or `takeDown` cancels it. */
+  #queuedLaunch: symbol | undefined;
   /** Set by `stop`, and never reset. No process is forked after that. */
   #isStopping = false;
   /**
@@ -243,6 +245,7 @@ export class SupervisedProcess implements AsyncDisposable {
   /** Sends SIGKILL and resolves after the exit. The process stays down until `startAgain`. */
   async takeDown(): Promise<void> {
     this.#isHeldDown = true;
+    this.#queuedLaunch = undefined;
     this.#restartTimer?.cancel();
     this.kill();
     await this.#exited;
@@ -357,7 +360,9 @@ export class SupervisedProcess implements AsyncDisposable {
   /** Resolves with true when the process is up, or with false if it exits first. */
   #launch(): Promise<boolean> {
     const { turns } = this.#options;
-    return turns ? turns.run(() => this.#fork()) : this.#fork();
+    if (!turns) return this.#fork();
+    const launch = (this.#queuedLaunch = Symbol());
+    return turns.run(async () => this.#queuedLaunch === launch && this.#fork());
   }
 
   #fork(): Promise<boolean> {
