@@ -108,6 +108,9 @@ async function createCluster() {
 
 it("the previous release's recipe is upgraded one process at a time, and no request fails", async () => {
   const { old, current } = compileBoth();
+  const resolve = ["--print", 'require.resolve("@quorate/cluster/app")'];
+  const resolved = await run(process.execPath, resolve, { cwd: old, timeoutMs: SOON.timeout });
+  expect(resolved.stdout).toContain(release);
   const { directory, output, start, stop, command, send } = await createCluster();
   const backups = join(directory, "backups");
   const inService = new Set(["g1", "g2"]);
@@ -157,9 +160,11 @@ it("the previous release's recipe is upgraded one process at a time, and no requ
     // g1 is upgraded with the first machine, and g2 with the last.
     for (const [project, gateway] of [
       [old, "g1"],
+      [old, "g2"],
       [current, "g2"],
     ]) {
       await expect.poll(() => command(project, gateway, "status"), SOON).toContain("Healthy");
+      await command(project, gateway, "backup", "create", join(project, "backups"));
     }
     await command(current, "g1", "backup", "create", backups);
   }
@@ -185,7 +190,9 @@ it("the previous release's recipe is upgraded one process at a time, and no requ
     reminders: distinct(output.r1, /sent reminder\/\w+\/\d+\//g),
   });
   await expect.poll(sent, SOON).toEqual({ mails: rooms.length, reminders: rooms.length });
-  const verify = ["app.mjs", "backup", "verify", backups];
-  const verified = await run(process.execPath, verify, { cwd: current, timeoutMs: SOON.timeout });
-  expect(verified.exitCode, verified.report).toBe(0);
+  for (const place of [backups, join(old, "backups"), join(current, "backups")]) {
+    const verify = ["app.mjs", "backup", "verify", place];
+    const verified = await run(process.execPath, verify, { cwd: current, timeoutMs: SOON.timeout });
+    expect(verified.exitCode, verified.report).toBe(0);
+  }
 }, 900_000);
