@@ -3,7 +3,10 @@ import type { FileSystem } from "@quorate/runtime";
 import type { SupervisedProgram, Supervisor } from "../supervisor/supervised-program.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 
-/** A part's connection to its cluster, whether local or on several machines. */
+/**
+ * The connection that a part has to its cluster, whether local or on several machines. A part is a
+ * process that uses the nodes but is not one: a service or a background process.
+ */
 export interface JoinedCluster<S = unknown> {
   /** The name of this process. */
   readonly id: string;
@@ -32,5 +35,8 @@ export interface JoinedCluster<S = unknown> {
   readonly fail: Supervisor["fail"];
 }
 
-/** Starts a part's work. The caller owns `cluster` and closes it after stopping the program. */
+/**
+ * The entry point of a service or background process. The caller owns `cluster`, and closes it
+ * after stopping the program.
+ */
 export type Part<S> = (cluster: JoinedCluster<S>) => Promise<SupervisedProgram>;

@@ -37,7 +37,10 @@ export class QueueLock implements Lock {
   protected readonly waitRules: OptionRules<WaitOptions> = WAIT_RULES;
   readonly #acquirer: Acquirer;
   readonly #role: Role;
-  /** Absent if callers are expected to wait for long, like candidates. */
+  /**
+   * The advice in the warning about a long wait. Without it there is no warning, which suits
+   * callers that normally wait for long, such as the candidates in an election.
+   */
   readonly #advice: LongWaitAdvice | undefined;
 
   constructor(acquirer: Acquirer, name: string, kind: LockKind, advice?: LongWaitAdvice) {
@@ -129,6 +132,10 @@ export class QueueLock implements Lock {
     return this.#acquirer.acquire(wanted, options, advice);
   }
 
+  /**
+   * The acquirer returns undefined only if `waitMs` is 0, because a longer wait rejects by itself.
+   * This also records the handle, which an election reads for its metrics.
+   */
   #orTimeout(hold: Hold | undefined): Hold {
     if (!hold) throw new AcquireTimeout(`lock "${this.name}" is not free, and waitMs is 0`);
     this.latest = hold.handle;

@@ -10,7 +10,8 @@ const BATCH_RECORDS = 100;
 /**
  * The garbage collector of the metadata. It aborts uploads whose writers have stopped renewing
  * them, frees the records that trash refers to, and writes the tombstones that let nodes delete the
- * replicas.
+ * replicas. A trash record is written by the transaction that makes data unreachable, and names
+ * that data: unused blocks, or a removed directory.
  *
  * It runs in passes at least `graceMs` apart, and acts only on records that the previous pass saw
  * unchanged, so it never compares the clocks of two machines. Every step is idempotent, and several
@@ -52,6 +53,7 @@ export class Collector {
       }
       // Evidence: the record was not renewed for a grace period. Publishing requires the record,
       // so after this transaction no file can ever refer to the upload.
+      // Its blocks are therefore unused, from block 0 on.
       const trash = store.discard({ unused: [[name, 0]] });
       await store.commit([isSame], [store.uploads.remove(name), ...trash]);
     }
@@ -73,6 +75,7 @@ export class Collector {
       if (row.value.folder) await this.#freeDirectory(row, row.value.folder, signal);
       await store.commit([], [store.trash.remove(row.name)]);
     }
+    // Prompt all nodes to process their tombstones now, instead of at their next scan.
     if (dueRevision > 0) this.#calls.hint(await this.#nodeNames(), []);
     return newest;
   }
@@ -95,6 +98,7 @@ export class Collector {
       signal.throwIfAborted();
       for (const { value } of rows)
         if (value.kind === "folder") await this.#freeDirectory(trash, value.id, signal);
+      // Truncating a file to length 0 yields all of its blocks.
       const unused = rows.flatMap(({ value }) => cut(value.pieces, 0).unused);
       await this.#freeBlocks(trash, unused, signal);
       const removals = rows.map(({ name }) => entries.remove(name));

@@ -14,6 +14,11 @@ interface Link {
 /**
  * Determines from their names which parts can be restored, and the cheapest chain that leads to
  * each. A chain is a full part followed by consecutive parts of the same history.
+ *
+ * A part is one backup object: a full copy of the store, or the changes of a range of revisions. A
+ * history is a series of backups that are known to continue each other, and a restore starts a new
+ * one. A part continues another if it starts at the next revision and its `after` equals the
+ * other's `mark`, a hash of the writes of its last revision.
  */
 export class Chains {
   readonly #parts: readonly ArchivedPart[];
@@ -33,7 +38,8 @@ export class Chains {
       this.#links.set(part, link);
       const end = endOf(part);
       const other = this.#ends.get(end);
-      // The newest full part wins whatever its size: it may replace a chain with a truncated part.
+      // Prefer the newest full part even if it costs more. Names do not show damage, and it may
+      // have been made to replace a chain with a truncated part.
       const isBetter = !other || isFull(part) || (!isFull(other.part) && link.cost < other.cost);
       if (isBetter) this.#ends.set(end, link);
     }
@@ -68,8 +74,9 @@ export class Chains {
    * Returns, for each position, the newest restorable part that contains it. Otherwise it returns
    * the oldest full part after the position, whose header tells whether it reaches back that far.
    *
-   * In the legacy history, the newest part is returned even if its chain is broken, because an
-   * older one may belong to another store.
+   * Parts without a history ID all share the legacy history, and may come from unrelated stores.
+   * Among them, the newest is returned even if its chain is broken, because an older one may hold
+   * the data of another store.
    */
   covering(positions: readonly Position[]): readonly (ArchivedPart | undefined)[] {
     const revisions = revisionsByHistory(positions);

@@ -22,7 +22,10 @@ export class TestClock implements Clock {
     return this.#heldMs ?? systemClock.wallTime() + this.#offsetMs;
   }
 
-  /** While the time is held, a message does not wait for the millisecond that a timeout takes. */
+  /**
+   * The in-memory network delivers messages with timers of no delay. While the wall time is held,
+   * these use `setImmediate`, because `setTimeout` would add a millisecond to each delivery.
+   */
   setTimer(delayMs: number, fire: () => void): Timer {
     if (delayMs > 0 || this.#heldMs === undefined) return this.#setTimeout(delayMs, fire);
     const immediate = setImmediate(fire);
@@ -40,14 +43,17 @@ export class TestClock implements Clock {
     this.#heldMs = undefined;
   }
 
-  /** Fires in real time, or earlier if the test advances fake timers. */
+  /**
+   * Sets a real timer, and a fake one too if the test has installed fake timers. The first wins.
+   */
   #setTimeout(delayMs: number, fire: () => void): Timer {
     const dueMs = this.now() + delayMs;
     let isOver = false;
     const cancel = (): void => {
       isOver = true;
       clearTimeout(real);
-      // Given a timer from before its last reset, `node:test` clears another one.
+      // After a reset of its mock timers, `node:test` would cancel an unrelated timer if it were
+      // given this one. So it stays set, and `isOver` makes it do nothing.
       if (!isMockedByNodeTest()) fake?.cancel();
     };
     const fireOnce = (): void => {

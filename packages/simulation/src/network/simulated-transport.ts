@@ -80,7 +80,10 @@ export class SimulatedTransport extends SessionTransport {
     this.#network.leave(this, error);
   }
 
-  /** Makes a guard error fail the run. The transport alone would only report it to the peer. */
+  /**
+   * Fails the run if a handler calls a nondeterministic API, which throws a `real-world` error. The
+   * transport alone would only report that to the peer as a failed call.
+   */
   #watched<Values extends unknown[], Result>(
     handler: (...values: Values) => Result,
   ): (...values: Values) => Result {

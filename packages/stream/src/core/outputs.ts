@@ -20,6 +20,8 @@ export class Outputs {
     const sides = readers.filter(({ tag }) => tag !== undefined);
     const channels = (list: readonly Reader[]): Channel<unknown>[] =>
       list.map(({ channel }) => channel);
+    // Side readers get watermarks and barriers through `main`, but none of its records. Without any
+    // reader the graph ends here, and `Leaf` reports each barrier, which must reach every end.
     this.main =
       readers.length === 0 ? new Leaf(onBarrier) : fanOut(channels(main), channels(sides));
     for (const { tag } of sides) {

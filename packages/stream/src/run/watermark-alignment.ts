@@ -7,7 +7,10 @@ const MAX_GROUPS = 16;
 
 /** Extends the pacing of a subtask's sources to those of other subtasks or tasks. */
 export interface Alignment {
-  /** Whether a window's only source waits for its other readers. @default only with `maxDriftMs` */
+  /**
+   * Whether a source that alone feeds a window is paced against its own readers in other subtasks
+   * or tasks, even without `maxDriftMs`. @default false
+   */
   readonly alignsSingleSources?: boolean;
   /** Publishes `ownMs` and returns the minimum of all. `Infinity` means no limit. */
   slowestMs(ownMs: number, group: number): number;
@@ -87,12 +90,15 @@ export class SourcePacing {
       }
       const slowestMs = this.#alignment?.slowestMs(ownMs, group) ?? ownMs;
       for (const input of inputs) {
+        // Without `maxDriftMs`, the allowed lead is counted in records: `earlierWatermarkMs` is the
+        // watermark that the source had a fixed number of records ago.
         const isAhead = isLimited
           ? input.watermarkMs > slowestMs + this.#maxDriftMs
           : input.earlierWatermarkMs > slowestMs;
         // An idle source must be read, or the watermark could pass its new records.
         input.isAhead = isAhead && !input.isIdle;
-        // The slower source may be blocked behind a barrier that waits for this one.
+        // This source cannot send a barrier until it has read further. The slower one may be
+        // blocked until that barrier arrives, so pausing this one could deadlock.
         if (input.defersCheckpoints) input.isAhead = false;
       }
     }
@@ -117,6 +123,7 @@ export function awaitedSources(graph: Graph): ReadonlyMap<string, AwaitedSource>
   return new Map(
     groups.flatMap((group) => {
       const ids = group.filter((id) => awaited.has(id));
+      // Shared by the group: when one of its sources last resumed after a long pause.
       const pause = { endedAtMs: -Infinity };
       return ids.map((id) => [id, { others: ids.filter((other) => other !== id), pause }] as const);
     }),
@@ -130,6 +137,7 @@ function joinedSources(graph: Graph, minSources: number): string[][] {
     if (node.role !== "operator" || !node.usesEventTime) continue;
     const ids = upstreamSources(graph, at).flatMap(({ id, isUntimed }) => (isUntimed ? [] : [id]));
     if (ids.length < minSources) continue;
+    // Merge this operator's sources with each group that shares one, and with any beyond the limit.
     const apart = groups.filter((group) => !group.some((id) => ids.includes(id)));
     const others = apart.slice(0, MAX_GROUPS - 1);
     const joined = groups.filter((group) => !others.includes(group)).flat();

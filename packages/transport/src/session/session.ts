@@ -54,6 +54,8 @@ export class Session implements Route {
     this.#outgoing = new OutgoingRequests(peer, link, context);
     this.#incoming = new IncomingRequests(peer, link, context, this.#maxMessageBytes);
     this.#streams = new StreamTable(peer, link, context, remote, dialed);
+    // Tells a graceful stop what to wait for: first the peer's requests, and once it is closing
+    // also our own requests and the open streams.
     this.#unwatch = context.drain.watch((isClosing) => ({
       [`requests to ${peer}`]: isClosing ? this.requestsInFlight : 0,
       [`requests from ${peer}`]: this.unansweredRequests,
@@ -220,7 +222,10 @@ export class Session implements Route {
     if (this.#closedBy) throw new TransportError("unreachable", this.#closedBy.message);
   }
 
-  /** Contexts use at most half of the queue, so that they rarely crowd out a request. */
+  /**
+   * Trace contexts are optional. They are sent only if the queue stays at most half full, so that
+   * they rarely crowd out a request.
+   */
   #hasRoomFor(traces: Uint8Array, message: Uint8Array): boolean {
     if (traces.length > Math.min(MAX_TRACE_BYTES, this.#maxMessageBytes)) return false;
     const queuedBytes = this.#link.queuedBytes + traces.length + message.length;

@@ -15,6 +15,7 @@ import { MemberList } from "./member-list.ts";
 export interface JoinedNodes {
   /** The nodes and a started transport to them. The caller stops the transport. */
   readonly nodes: KnownNodes;
+  /** The bootstrap record: the settings, and in `births` the initial nodes and their storage IDs. */
   readonly founding: Founding;
   readonly members: MemberList;
   readonly coordination: KvClient;
@@ -24,7 +25,8 @@ export interface JoinedNodes {
 /**
  * Waits until the cluster has been created, then tracks its membership.
  *
- * @param laterShards returns the stores to add to a cluster that was created with these settings
+ * @param laterShards Given the settings that the cluster was created with, returns the stores that
+ * have been declared since. Its parameter is `never` so that it fits any type of settings.
  * @internal
  */
 export async function joinNodes(

@@ -20,8 +20,9 @@ export interface FilesSourceOptions<T> {
   readonly format: RecordFormat<T>;
   /**
    * Selects files by name, relative to `directory`. It never selects the uncommitted files of a
-   * `filesSink`, and selects a MapReduce job's `_SUCCESS` and `_bad-records.jsonl` only if it
-   * rejects the same name without the underscore.
+   * `filesSink`. A MapReduce job's `_SUCCESS` and `_bad-records.jsonl` are selected only if the
+   * function accepts that name and rejects it without the underscore, so a general test for
+   * `.jsonl` skips them.
    *
    * In a name that is not UTF-8, each byte above 127 appears as U+FFFD, `x` and two hexadecimal
    * digits. The default also skips `lost+found`.
@@ -135,12 +136,17 @@ export interface FilesSourceDependencies {
  * warning `QUORATE_FILES_COPY` until the log is truncated. A source that selects both files and
  * first starts between the copying and the truncation reads both.
  *
- * A waiting file holds the watermark at its first record, even with `idleAfterMs`. If there are
- * several files, one that is not sorted by event time holds it at its oldest record until it has
- * been read. That applies to any file of up to 256 KiB of text (or `readBytes`, if larger), and to
- * one of up to 64 MiB if over a quarter of its records break the watermark's bound throughout.
- * In a mostly sorted file, a record that is over a week older than the first one is not awaited.
- * The only file of a directory is awaited if over half of its records break the bound.
+ * With event time, the source looks ahead in each file, so that reading one file does not make the
+ * records of another late. A file that waits for its turn holds the watermark at its first record,
+ * even with `idleAfterMs`. A record is out of order if the earlier records of its file would make
+ * it late. A file with such records holds the watermark at its oldest record until it has been
+ * read, within these limits:
+ *
+ * - The first 256 KiB of text (or `readBytes`, if larger) are checked. The check continues, up to
+ *   64 MiB, while over a quarter of the records are out of order. A file that is not checked to its
+ *   end counts as sorted.
+ * - In a mostly sorted file, a record that is over a week older than the first one is ignored.
+ * - The only file of a directory counts as sorted unless over half of its records are out of order.
  *
  * A symbolic link is skipped if the source also selects its target. Hard links, and several links
  * to a file that is not selected, are each read. Selecting the output of a `filesSink` in the same

@@ -42,6 +42,7 @@ export class EmptyPartitions {
   async *check(cursors: readonly PartitionCursor[]): AsyncGenerator<Batch<never>> {
     for (const cursor of this.#ended) if (cursor.offset > 0n) this.#reopen(cursor);
     if (this.#clock.now() < this.#checkAtMs) return;
+    // `isAtEnd` holds only in a bounded read, whose reader ends the split itself.
     const unread = cursors.filter(
       (cursor) => cursor.offset === 0n && !isAtEnd(cursor) && !this.#ended.has(cursor),
     );
@@ -59,6 +60,7 @@ export class EmptyPartitions {
       this.#endsAtMs.set(cursor, endsAtMs);
       if (nowMs < endsAtMs) continue;
       if (await this.#hasRecords(cursor)) {
+        // It has records that have not been read yet, so its split must not end.
         this.#endsAtMs.set(cursor, Infinity);
         continue;
       }

@@ -22,11 +22,20 @@ export interface StateDefinition {
   readonly of: string;
   /** The kind of value that is stored per key or window. */
   readonly keeps?: string;
-  /** Maximum number of pending records. It cannot shrink, because they cannot be split later. */
+  /**
+   * For a count window, the number of records at which it fires. It cannot shrink, because a stored
+   * window may already hold more, and cannot be split.
+   */
   readonly most?: number;
-  /** Number of recent records that are retained. It cannot grow, because older ones are gone. */
+  /**
+   * For a count window with an evictor, the number of recent records that it retains. It cannot
+   * grow, because older ones are gone.
+   */
   readonly last?: number;
-  /** Settings that may change in a named operator. They distinguish unnamed operators. */
+  /**
+   * The operator's settings in words. They are compared only for an operator without a name, where
+   * a difference may mean that the state belongs to another operator.
+   */
   readonly as?: string;
 }
 
