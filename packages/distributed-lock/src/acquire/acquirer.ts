@@ -110,7 +110,9 @@ export class Acquirer {
     return this.#stopped;
   }
 
-  /** Same as `#runWaiter`, as a `lock:wait`. A lock that is busy does not make it fail. */
+  /**
+   * Same as `#runWaiter`, traced as the operation `lock:wait`. A busy lock is not an error there.
+   */
   #asWaiter<T>(
     wanted: LockRequest,
     options: AcquireOptions,
@@ -160,7 +162,11 @@ export class Acquirer {
     }
   }
 
-  /** A candidate that keeps campaigning is in an endless loop, which must not prevent the exit. */
+  /**
+   * Delays a call that follows `stop`, once there have been `MAX_PROMPT_REJECTIONS` of them. The
+   * timer of an election does not keep the process alive, because a candidate may campaign in an
+   * endless loop, which would prevent the exit.
+   */
   async #paceLateCall(election: string): Promise<void> {
     const calls = (this.#lateCalls.get(election) ?? 0) + 1;
     this.#lateCalls.set(election, calls);
@@ -225,6 +231,7 @@ export class Acquirer {
       void attempt.withdraw();
       return this.#acquireInOrder(wanted, options, wait);
     }
+    // A lock is busy. The caller keeps its place in the first queue, and leaves the others.
     return this.#acquireInOrder(wanted, options, wait, { session, place: attempt.keepFirst() });
   }
 
@@ -269,6 +276,7 @@ export class Acquirer {
       // A grant is void if the session has ended since the store sent it.
       if (result.kind === "admitted" && session.isAlive()) {
         if (!wait.aborted) return new Hold(session, acquisition.place, result);
+        // Leaving without a token also blocks a join that may still be in flight.
         const token = result.hasUnknownJoin ? undefined : result.token;
         const leaving = session.leave(acquisition.place, token);
         throw await afterLeaving(session.confirmLeave(leaving, LEAVE_TIMEOUT_MS), wait.reason);

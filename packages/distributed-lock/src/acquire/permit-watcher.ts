@@ -78,6 +78,7 @@ class PermitWatcher {
   readonly #waiters = new Map<string, PermitWaiter>();
   /** The waiters in queue order. */
   readonly #line: PermitWaiter[] = [];
+  /** The active watches in the store, by the `ref` of the watched contender. */
   readonly #watches = new Map<string, AbortController>();
   /** The contenders of this process that are not watched in the store yet. */
   readonly #delayedWatches = new Set<string>();
@@ -170,7 +171,11 @@ class PermitWatcher {
     this.#watchAll(this.#withoutOwn(nearest, first.session));
   }
 
-  /** Guesses which contenders remain. Those ahead of all watches may have left unnoticed. */
+  /**
+   * Returns the contenders of the last read that are probably still queued, so that the store need
+   * not transfer them again. Those ahead of the first watched one are omitted, because they may
+   * have left unnoticed.
+   */
   #takeKnown(): readonly Contender[] {
     const remaining = this.#front.filter(({ ref }) => !this.#departed.has(ref));
     this.#departed.clear();
@@ -204,6 +209,7 @@ class PermitWatcher {
     const { store } = this.#env;
     const standing = await this.#read((call) => store.standing(waiter.place, blockers, call));
     if (this.#line[0] !== waiter) return; // The change has already invalidated the watcher.
+    // With fewer than `total` ahead, the waiter has moved up, and the next read will include it.
     if (standing === "gone") waiter.decide("gone");
     else if (standing.ahead.length < this.#total) this.#invalidate();
     else this.#watchAll(standing.ahead);
@@ -237,8 +243,9 @@ class PermitWatcher {
   }
 
   /**
-   * Follows the contenders of `session` locally, and returns the refs of the others. The oldest
-   * holder is always among those, because it is the likely target of `forceRelease`.
+   * Follows the contenders of `session` locally, and returns the refs to watch in the store now.
+   * The first contender is always returned, because the oldest holder is the likely target of
+   * `forceRelease`, which only the store reports.
    */
   #withoutOwn(contenders: readonly Contender[], session: DrivenSession): readonly string[] {
     const others = contenders.slice(0, 1).map(({ ref }) => ref);

@@ -47,8 +47,8 @@ export class Subscriptions {
 
   /**
    * Calls `wake` for each message on a channel, which is named without the prefix. Resolves once
-   * the server has confirmed the subscription, with a function that ends the wait. If `signal`
-   * has aborted by then, the subscription is kept for a later wait.
+   * the server has confirmed the subscription, with a function that ends the wait. If `signal` has
+   * aborted when that function is called, the subscription is retained for a later wait.
    */
   listen(channel: string, wake: () => void, signal?: AbortSignal): Promise<() => void> {
     if (this.#connection?.isClosed) this.close();
@@ -103,6 +103,7 @@ class SubscriberConnection {
   }
 
   get hasWaiters(): boolean {
+    // Every key of `#unused` is also a key of `#subscriptions`.
     return this.#subscriptions.size > this.#unused.size;
   }
 
