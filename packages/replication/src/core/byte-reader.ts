@@ -3,9 +3,15 @@ import { ReplicationError } from "../replication-error.ts";
 const DECODER = new TextDecoder();
 /** Up to this length, a loop over ASCII takes a quarter of the time of a `TextDecoder`. */
 const SHORT_BYTES = 32;
-/** Short texts by a hash of their bytes. V8 finds a property faster by a string that it has seen. */
+/**
+ * A cache of short strings, indexed by a hash of their bytes. V8 looks up a property faster with a
+ * string instance that it has already used as a key.
+ */
 const RECENT_TEXTS: string[] = Array.from({ length: 1_024 }, () => "");
-/** An array of each short length. A string that is built by appending has to be flattened later. */
+/**
+ * A reusable array of character codes for each short length. It lets a string be created in one
+ * call, whereas V8 would later have to flatten one that was built by appending.
+ */
 const CODES: readonly number[][] = Array.from({ length: SHORT_BYTES + 1 }, (_, length) =>
   Array.from({ length }, () => 0),
 );
@@ -51,6 +57,7 @@ export class ByteReader {
     return FLOAT.getFloat64(0, true);
   }
 
+  /** Reads a string of up to 255 bytes, whose length prefix is one byte. */
   name(): string {
     return this.#text(this.byte());
   }

@@ -173,6 +173,7 @@ export function toProgram<State extends object>(
   };
 }
 
+/** Returns the own properties that are synchronous functions, without calling any getter. */
 export function synchronousFunctionsOf(given: unknown): object {
   const properties = Object.entries(Object.getOwnPropertyDescriptors(isObject(given) ? given : {}));
   return Object.fromEntries(

@@ -34,7 +34,9 @@ export async function migrate(
     const startedMs = clock.now();
     let result = convert(program, state, version);
     const convertedMs = clock.now() - startedMs;
-    // The copy throws an error that names the value. `setUpTimers` cannot view a frozen object.
+    // A result that fails the check is copied, which either throws an error that names the invalid
+    // value or yields a plain copy. With `setUpTimers`, a result that has non-extensible objects is
+    // copied too, because that function's read-only view cannot wrap them.
     if (program.migrate && !(await isStorableState(clock, result, !program.setUpTimers)))
       result = copyState(result, "the result of migrate");
     const checkedMs = clock.now();

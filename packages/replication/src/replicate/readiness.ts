@@ -33,7 +33,9 @@ export class Readiness {
   /** The number of tracked operations that have not settled. */
   #pending = 0;
   #isCaughtUp = false;
+  /** Whether the state was already newer than this node's code when the node caught up. */
   #hasStartedOutdated = false;
+  /** Whether a trial run of the migration has succeeded on this node. */
   #hasMigrationPassed = false;
   #isStopping = false;
   #stopped: ReplicationError | undefined;
@@ -100,7 +102,8 @@ export class Readiness {
 
   /**
    * Whether a rolling deployment may continue. An orchestrator waits for every node, so this also
-   * holds for the two kinds that cannot serve because the deployment is incomplete.
+   * holds for two kinds of node that cannot serve until the deployment continues: an upgraded node
+   * whose trial migration has passed, and an old node that was running when the state was migrated.
    */
   get allowsRollout(): boolean {
     const { replica, program } = this.#parts;
@@ -124,7 +127,7 @@ export class Readiness {
     this.notify();
   }
 
-  /** Records the result of a search for a source: `undefined` if one was found. */
+  /** Records a search for a replica to copy the state from. `undefined` means it found one. */
   searchedForSource(failure: FailedSearch | undefined): void {
     this.#failedSearch = failure;
     this.notify();
@@ -203,6 +206,7 @@ export class Readiness {
     return own === undefined ? [...others] : [own, ...others];
   }
 
+  /** Whether the state has an older version than this node's code. */
   get #isOlder(): boolean {
     return this.#parts.replica.version < this.#parts.program.version;
   }
@@ -223,7 +227,7 @@ export class Readiness {
     return new ReplicationError("out-of-sync", this.#describeNoSource(noSource));
   }
 
-  /** The last failed search for a source, if it still applies. */
+  /** The last failed search, if the replica is still untrusted and at the same log index. */
   get #noSource(): FailedSearch | undefined {
     const { isTrusted, index } = this.#parts.replica;
     return !isTrusted && this.#failedSearch?.index === index ? this.#failedSearch : undefined;

@@ -3,11 +3,12 @@
  *
  * Every replica runs every call and hashes the changes that it makes. Checkpoints in the log carry
  * those digests, and a replica that computed another digest is out of sync: it stops serving until
- * another replica's state replaces its own. The first checkpoint of a range is the only one that counts, so
- * its author is always in sync and can be the source of that transfer.
+ * another replica's state replaces its own. Only the first checkpoint of a range of calls counts,
+ * so its author is always in sync and can be the source of that transfer.
  *
- * A call of another version is deferred until a checkpoint can confirm its effect, so that the state
- * stays intact if none follows.
+ * A call is foreign if its version differs from that of this node's code, which may therefore run
+ * it differently. It is deferred until a checkpoint can confirm its effect, so that the state stays
+ * intact if none follows.
  *
  * User code never affects the bookkeeping in `Progress`, which is therefore the same on all
  * replicas.
@@ -64,8 +65,9 @@ interface Progress {
   transfer: Transfer | undefined;
   isRestored?: boolean;
   /**
-   * The sum of `sequences`, as long as only timers have run. An earlier release would pass a flag
-   * on without clearing it.
+   * The sum of `sequences`, as long as only timers have run. A boolean would not do: an earlier
+   * release copies unknown fields into its snapshots unchanged, even after it has applied other
+   * calls. The sum then no longer matches, which `isUsed` detects.
    */
   timerSequences?: number;
 }
@@ -76,8 +78,12 @@ interface Verification {
   readonly calls: {
     action: string;
     index: number;
+    /** Hash of the call's changes. */
     digest: number;
-    /** Absent in the snapshots of earlier releases. */
+    /**
+     * A second hash, which ignores the order of the writes. A call is confirmed if either hash
+     * matches. Absent in the snapshots of earlier releases.
+     */
     effect?: number;
     isForeign: boolean;
   }[];
@@ -131,7 +137,10 @@ export interface ReplicaObserver {
   advanced(): void;
 }
 
-/** A retry could be applied twice only if this many other clients or runs of nodes made calls in between. */
+/**
+ * Number of callers (clients, or runs of nodes) whose last sequence number is retained. A retry can
+ * be applied twice only if this many others have made calls in between.
+ */
 const MAX_CALLERS = 10_000;
 const MAX_CHECKPOINT_CALLS = 10_000;
 const NO_RESULT = new Uint8Array(0);
@@ -168,7 +177,7 @@ export class Replica implements StateMachine {
   /** Unverified foreign calls whose action threw here, or does not exist. */
   readonly #failedCalls = new WeakSet<object>();
   #lostCall: { readonly action: string; readonly index: number } | undefined;
-  /** In the order of `calls`, the value of `verified` that each waits for. */
+  /** The callbacks of `whenVerified`, ascending by `calls`: the value of `verified` they await. */
   readonly #waiting: { readonly calls: number; readonly done: (isTrue: boolean) => void }[] = [];
 
   constructor(program: Program, observer: ReplicaObserver) {
@@ -245,6 +254,7 @@ export class Replica implements StateMachine {
     return this.#isIntact && this.#deferred.every((deferred) => deferred.index <= index);
   }
 
+  /** Whether a state is installed, has not diverged, and reflects no unverified foreign call. */
   get #isIntact(): boolean {
     return this.version > 0 && !this.divergence && !this.#hasForeignCalls;
   }
@@ -475,6 +485,7 @@ export class Replica implements StateMachine {
 
   #verify({ from, digests, effects }: Checkpoint): void {
     if (from === CODE_NOTICE.from) this.#observer.codeMayDiffer();
+    // Ignores all but the first checkpoint of a range, and those of a replaced state.
     if (from !== this.#progress.verified) return;
     this.runDeferred(digests.length);
     this.#progress.verified += digests.length;
@@ -539,7 +550,10 @@ export class Replica implements StateMachine {
     }
   }
 
-  /** Every call has been verified. A replica that is out of sync remains so. */
+  /**
+   * Installs a transfer with `keepsState`, which changes only the version and possibly the timers.
+   * Every call has been verified by then. A replica that is out of sync remains so.
+   */
   #renumber({ frames }: Transfer, { id, version, timersFrom }: Install): void {
     const [timers] = this.#incoming.finish(frames, timersFrom === undefined ? 0 : 1);
     if (timers) this.#timers = new Timers(this.#program, timers as ScheduledCall[]);

@@ -93,6 +93,7 @@ interface Running {
 
 type StartMember = (machine: Replica) => Promise<Member<Replica>>;
 
+/** Time for which `stop` and `leave` wait for work in flight. */
 const DRAIN_MS = 2_000;
 
 /** Implements `Replicated` on a member whose state machine is a `Replica`. */
@@ -124,6 +125,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   readonly #warnedActions = new Set<string>();
   #divergences = 0;
   #running!: Running;
+  /** The changes that listeners have yet to receive. While set, `#emitChange` is scheduled. */
   #change: { index: number; readonly actions: Set<string> } | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -286,7 +288,10 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     return this;
   }
 
-  /** A local read may show entries that follow the record of the last stop, so that must go first. */
+  /**
+   * The `StopRecord` of the last run states that no read reflected an entry after its index. A read
+   * with `readLocalBeforeReady` could, so that record must be removed first.
+   */
   async #openStopFile(member: Member<Replica>): Promise<void> {
     try {
       await this.#stopFile.open(this.#settings.program.version);
@@ -520,7 +525,10 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     this.stop().catch(() => {}); // The failure that caused this has been reported.
   }
 
-  /** A client that retries may get these from any node, even from one that has only replayed them. */
+  /**
+   * Stores the results of a client's batch, because its retry may reach any node. During replay, or
+   * while results need confirmation, they are stored only once a checkpoint has verified them.
+   */
   #storeResults(caller: string, sequence: number, results: readonly CallResult[]): void {
     this.#running?.server?.traced.endPhase(caller, sequence, "applyMs");
     const store = (isTrue: boolean): void => {

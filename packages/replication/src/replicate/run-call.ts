@@ -25,9 +25,12 @@ export interface BatchScope {
   readonly state: object;
   readonly timers: Timers;
   readonly timeMs: number;
-  /** Identifies the batch. */
+  /** Identifies the batch, and seeds the random numbers of its calls. */
   readonly seed: string;
-  /** If set, only a timer's action may schedule: that member would stop at a snapshot with timers. */
+  /**
+   * A member whose release has no timers, and would stop at a snapshot that has any. If set, only
+   * an action that a timer has fired may schedule.
+   */
   readonly memberWithoutTimers: string | undefined;
   readonly wantsResults: boolean;
   /** Called with each object of the state before an action can change it. */
@@ -41,7 +44,11 @@ const SKIPPED: CallResult = {
   effect: NO_EFFECT,
 };
 
-/** Returns the timer that a call fires, if it is still pending, due and next. */
+/**
+ * Returns the timer that a call fires, if it is still pending, due and the earliest. In place of
+ * arguments, such a call lists the actions that its proposer does not have, whose timers may be
+ * overtaken.
+ */
 export function timerOf(
   { timers, timeMs }: BatchScope,
   [action, ignored, name]: Call,
@@ -54,6 +61,7 @@ export function timerOf(
 /** Runs call number `position` of a batch. A timer whose action throws becomes a failed timer. */
 export function runCall(scope: BatchScope, call: Call, position: number): CallResult {
   const timer = timerOf(scope, call);
+  // The call names a timer that cannot fire, for example because it has already run.
   if (call[2] !== undefined && !timer) return SKIPPED;
   if (timer) scope.timers.set(timer.name, undefined);
   // The action may change its arguments while a snapshot is still reading the timer.

@@ -23,6 +23,7 @@ export class TransferDecoder {
    */
   finish(frames: readonly Uint8Array[][], count: number): readonly object[] {
     this.advance(frames, frames.length);
+    // If a value is missing, the decoder is incomplete, so its `finish` throws.
     return this.#values.length < count ? [this.#decoder.finish()] : this.#values;
   }
 }

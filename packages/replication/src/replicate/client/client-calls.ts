@@ -33,6 +33,7 @@ class Pending {
   reject!: (error: unknown) => void;
   signal: Cancellation | undefined;
   onAbort!: () => void;
+  /** Whether an attempt may have reached the log. A failure is then `outcome-unknown`. */
   mayBeApplied = false;
   /** Cancels the requests of a query. */
   requests: AbortController | undefined;
@@ -55,7 +56,9 @@ export class ClientCalls {
   /** The time from each call until it settled. */
   readonly durations: DurationHistogram = new DurationHistogram();
   readonly #parts: Parts;
+  /** All actions and queries that have not settled. */
   #pending = new Set<Pending>();
+  /** The actions that wait for a batch, in call order. Some may have settled in the meantime. */
   #waiting: Pending[] = [];
   #pendingBytes = 0;
   #sequence = 0;
@@ -180,7 +183,10 @@ export class ClientCalls {
     this.#isSending = false;
   }
 
-  /** Resolves to false if the batch was not applied, so that its calls can form another. */
+  /**
+   * Resolves to false if the batch was definitely not applied, so that its calls can form another.
+   * Otherwise, retries until it has the results or all its calls have settled.
+   */
   async #sendBatch(batch: readonly Pending[], wait: () => Promise<void>): Promise<boolean> {
     const { caller, link, timeoutMs } = this.#parts;
     const calls = batch.map(({ call }) => call);
@@ -254,7 +260,7 @@ export class ClientCalls {
   }
 }
 
-/** Records how long each call has waited, and returns their contexts if any has one. */
+/** Records how long each call was queued, and returns their trace headers if any has some. */
 function endQueueing(batch: readonly Pending[]): (TraceHeaders | undefined)[] | undefined {
   for (const { trace } of batch) trace?.timing.end("queueMs");
   const traces = batch.map(({ trace }) => trace?.headers);

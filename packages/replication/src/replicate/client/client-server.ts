@@ -116,7 +116,7 @@ export class ClientServer {
     for (const unsubscribe of this.#subscriptions) unsubscribe();
   }
 
-  /** Counts a client, unless there are too many. */
+  /** Registers a client, or returns the reply for one that exceeds `maxClients`. */
   #refusal(from: string): Reply | undefined {
     const { maxClients = 1_000 } = this.#parts.limits;
     if (!this.#clients.has(from) && this.#clients.size >= maxClients) {
@@ -144,7 +144,7 @@ export class ClientServer {
     return retry("unavailable", "it does not understand the request");
   }
 
-  /** A node that cannot serve says so at once, because another one may. */
+  /** Returns a retry reply if this node cannot serve now. It does not wait, since another may. */
   #obstacle(): Reply | undefined {
     const { readiness, log } = this.#parts;
     if (readiness.isStopping) return retry("unavailable", "it is stopping");
@@ -187,8 +187,9 @@ export class ClientServer {
       ...(memberWithoutTimers && { memberWithoutTimers }),
     });
     this.traced.endPhase(caller, sequence, "queueMs");
-    // A retry would queue a copy behind a large batch, so the leader waits while the client does.
-    // A follower's own link may be the slow one.
+    // A retry would queue a second copy behind a large batch, so the leader waits for as long as
+    // the client does. A follower keeps the usual timeout, because its own link may be the slow
+    // one, and its reply then directs the client to the leader.
     const isLarge = entry.length > SMALL_ENTRY_BYTES;
     const isHeld = isLarge && log.status().role === "leader";
     const limits = isHeld
@@ -219,7 +220,8 @@ export class ClientServer {
   #earlierOutcome({ caller, sequence }: CallsRequest): Reply | undefined {
     const { log, readiness, results: stored } = this.#parts;
     if (log.machine.lastSequenceOf(caller) < sequence) return undefined;
-    // A later version may discard the calls that follow this node's `StopRecord`.
+    // A node records its last applied index when it stops (`StopRecord`). A later version may
+    // discard the calls after that index, so their results must not reach a client.
     const results = readiness.isCaughtUp && !readiness.isStopped && stored.get(caller, sequence);
     if (results) return { kind: "results", results };
     return retry(
@@ -229,7 +231,7 @@ export class ClientServer {
     );
   }
 
-  /** Such a call would put a member out of sync. */
+  /** Rejects the calls of actions that a member does not have, which would put it out of sync. */
   #missingActions({ calls }: CallsRequest): Reply | undefined {
     const { program, peers } = this.#parts;
     const { missingActions } = peers;
@@ -297,7 +299,10 @@ export class ClientServer {
     return isTrue ? reply : retry("unavailable", readiness.describe());
   }
 
-  /** Other actions move the cursor, but do not end the wait. */
+  /**
+   * Long-polls for changes. Actions that are not in `actions` move the cursor, but the wait
+   * continues.
+   */
   async #chosenChanges(
     { after, actions, isImmediate }: ChangesRequest,
     signal: AbortSignal,

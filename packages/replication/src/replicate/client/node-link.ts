@@ -7,7 +7,7 @@ import type { MemberList } from "../../member/member-list.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import { CLIENT_PROTOCOL, EVENTS_PROTOCOL, type Problem, type Reply } from "./protocol.ts";
 
-/** A node that sends nothing for this long is left. */
+/** After a node has sent nothing for this long, the client moves to the next. */
 const SILENCE_MS = 2_500;
 const RETRY_BACKOFF = { minBackoffMs: 10, maxBackoffMs: 250 };
 
@@ -52,7 +52,10 @@ export class NodeLink {
     return this.#members.addresses.length;
   }
 
-  /** Leaves a silent node even if callers abort each query before its request notices the silence. */
+  /**
+   * Called when a caller aborts a query. Moves to the next node after `SILENCE_MS` without a reply,
+   * which no request would detect if callers abort each one sooner.
+   */
   queryAborted(startedMs: number): void {
     this.#unansweredSinceMs ??= startedMs;
     if (this.#clock.now() - this.#unansweredSinceMs < SILENCE_MS) return;
@@ -108,6 +111,7 @@ export class NodeLink {
     signal: AbortSignal,
     onReply: (reply: Reply, isOtherOpen: boolean, node: string) => boolean | void,
   ): Promise<void> {
+    // The nodes that have an open request. Each gets at most one at a time.
     const asked = new Set<string>();
     let hasEnded = false;
     const isOver = (): boolean => hasEnded || signal.aborted;
@@ -160,7 +164,10 @@ export class NodeLink {
     return limits.signal?.aborted ? reply : this.#record(node, reply);
   }
 
-  /** Leaves a node that cannot serve. Returns a rejection instead if none ever will. */
+  /**
+   * Records a reply, and moves to another node after a `retry`. Returns the reply, or a rejection
+   * if every node has reported the same problem and it is permanent.
+   */
   #record(node: string, reply: Reply): Reply {
     this.#unansweredSinceMs = undefined;
     if (reply.kind !== "retry") this.#problems.clear();

@@ -53,12 +53,15 @@ export interface ChangesRequest {
   readonly isImmediate?: true;
 }
 
-/** Waits for the events of a feed's topics. */
+/** Long-polls for events. A feed combines all topic subscriptions of one client or node. */
 export interface EventsRequest {
   readonly kind: "events";
   /** Counts the feed's requests. */
   readonly sequence: number;
-  /** Whether `added` has all topics. Otherwise, the node must have served the previous request. */
+  /**
+   * Whether `added` lists all topics of the feed. Otherwise, `added` and `removed` are changes
+   * since the previous request, and a node that did not serve that one replies `no-session`.
+   */
   readonly isComplete: boolean;
   readonly after: Cursor | undefined;
   readonly added: readonly string[];
@@ -102,7 +105,10 @@ export type Reply =
       /** The node to try next, because any other would forward one more copy of a large batch. */
       readonly leader?: string | undefined;
     }
-  /** This attempt applied nothing, and no attempt can apply the calls of `actions`, or else any. */
+  /**
+   * This attempt applied nothing, and a retry would fail too. With `actions`, only the calls of
+   * those actions are rejected, and the others can be sent again.
+   */
   | { readonly kind: "rejected"; readonly problem: Problem; readonly actions?: readonly string[] };
 
 export interface Problem {

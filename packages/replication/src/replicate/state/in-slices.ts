@@ -32,7 +32,12 @@ export async function copyInSlices(
   return decoder.finish();
 }
 
-/** Whether `copyState` would accept the value. Unlike that, it copies nothing and names no cause. */
+/**
+ * Whether the value can serve as the state without a copy. Unlike `copyState`, it copies nothing
+ * and names no cause.
+ *
+ * @param mayBeFrozen Whether non-extensible objects, as from `Object.freeze`, are accepted.
+ */
 export async function isStorableState(
   clock: Clock,
   state: unknown,

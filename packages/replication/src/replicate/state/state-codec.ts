@@ -10,7 +10,7 @@ import { copyContents, type FrozenState } from "./frozen-state.ts";
 import { possiblyShared } from "./object-facts.ts";
 import { isObject, kindOf, setProperty } from "./value-kind.ts";
 
-/** Stored in logs and snapshots. The first four are indices into `CONSTANTS`. */
+/** Stored in logs and snapshots. The tags 0 to 3 are indices into `CONSTANTS`. */
 const TAG = {
   number: 4,
   utf8: 5,
@@ -32,7 +32,7 @@ const CONSTANTS: readonly unknown[] = [undefined, null, false, true];
 const NEEDS_UTF16 = /[\ud800-\udfff\ufeff]/;
 /** A frame ends after the first value that takes it past this size. */
 const FRAME_BYTES = 192 * 1024;
-/** The same for a frozen state, whose calls run only between frames. */
+/** Smaller for a `FrozenState`, because calls continue during its encoding, between frames. */
 const FROZEN_FRAME_BYTES = 64 * 1024;
 /** Where `encodeValue` writes, because allocating a buffer costs more than encoding a small value. */
 const SCRATCH = new Uint8Array(FRAME_BYTES);
@@ -63,6 +63,7 @@ function* framesOf(
   const frameBytes = frozen ? FROZEN_FRAME_BYTES : FRAME_BYTES;
   const ids = new Map<object, number>();
   writeValue(writer, state, ids, frozen);
+  // `ids` is also the queue: `writeValue` appends each new object, and this loop reaches it later.
   for (const object of ids.keys()) {
     const { keys, values } = frozen ? frozen.contentsOf(object) : copyContents(object);
     const members = object instanceof Set ? values : keys;
@@ -122,6 +123,7 @@ export class StateDecoder {
   readonly #objects: object[] = [];
   /** The number of the object that is being filled. */
   #filling = 0;
+  /** The key of a property or Map entry whose value comes next. Valid while `#hasKey` is true. */
   #key: unknown;
   #hasKey = false;
 
@@ -138,6 +140,7 @@ export class StateDecoder {
       } else if (tag < TAG.object) this.#put(readScalar(tag, reader));
       else {
         const object = readObject(tag, reader);
+        // The first object is the root, which has no container.
         if (this.#objects.push(object) > 1) this.#put(object);
       }
     }

@@ -18,8 +18,8 @@ import type { TopicHub } from "./topic-hub.ts";
 
 /**
  * Returns a function that turns a reply into a rejection once every node has refused one request
- * permanently. The link forgets refusals when any other request succeeds, and a subscription has no
- * timeout.
+ * permanently. `NodeLink` does this too, but clears its record whenever any other request succeeds.
+ * A subscription has no timeout, so on a busy client it would retry forever.
  */
 function countingRefusals(link: NodeLink): (reply: Reply, node: string) => Reply {
   const refusing = new Set<string>();
@@ -76,7 +76,7 @@ interface NodeParts {
   readonly onStopped: () => void;
 }
 
-/** No client has this name. */
+/** The name of this node's own feed in the hub. No client has this name. */
 const OWN_FEED = "";
 const RETRY_MS = 100;
 
