@@ -30,12 +30,16 @@ export class IncomingRequests {
   readonly #link: Link;
   readonly #context: SessionContext;
   readonly #maxResponseBytes: number;
+  /** Requests whose handler's promise is pending, by ID, with a controller if it takes a signal. */
   #running = new Map<number, AbortController | undefined>();
+  /** Requests that have not started, because responses or earlier requests were waiting. */
   readonly #requests: Backlog<WaitingRequest>;
+  /** Responses that wait for room in the connection's queue. */
   readonly #responses: Backlog<{ readonly payload: Uint8Array }>;
   #nextTraces: Uint8Array | undefined;
   #isStartingWaiting = false;
   #lastHandler: RequestHandler | undefined;
+  /** Whether `#lastHandler` may use its third parameter. A length of 0 can be a rest parameter. */
   #wantsSignal = false;
   #closed = false;
 

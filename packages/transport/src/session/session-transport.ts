@@ -201,7 +201,10 @@ export abstract class SessionTransport implements Transport {
     if (this.#state === "stopped") throw this.#stoppedError();
   }
 
-  /** A handler or listener may need further calls to finish. Without one, a call is new work. */
+  /**
+   * Rejects calls during a drain, unless a handler or listener is running. That is accepted work,
+   * which may need further calls to finish, and its calls cannot be told from new ones.
+   */
   #checkNotDraining(): void {
     if (this.#state !== "draining") return;
     const { runningHandlers, runningListeners } = this.context.drain;

@@ -134,7 +134,7 @@ export class StreamTable implements StreamOwner {
       case FRAME.END:
         stream.receiveEnd();
         break;
-      default:
+      default: // `FRAME.RESET`, whose `number` encodes the failure.
         this.#fail(id, stream, new TransportError(failureCode(number), decodeReason(payload)));
     }
   }
@@ -161,6 +161,7 @@ export class StreamTable implements StreamOwner {
     }
   }
 
+  /** Sends the data that has credit, unpaced and up to the full queue limit, before a close. */
   flush(): void {
     const { maxQueuedBytesPerPeer } = this.#context.limits;
     for (const stream of this.#waiting) {
@@ -172,6 +173,7 @@ export class StreamTable implements StreamOwner {
     }
   }
 
+  /** Fails all streams. Calls of `open` that are still pending reject with `openingError`. */
   close(error: TransportError, openingError: TransportError): void {
     for (const [id, stream] of this.#streams) {
       this.#opening.get(id)?.reject(openingError);

@@ -43,8 +43,11 @@ export class WindowedStream implements TransportStream {
   readonly #writes: Write[] = [];
   readonly #received: Uint8Array[] = [];
   readonly #reads: Read[] = [];
+  /** Bytes that this side may still send. */
   #credit: number;
+  /** Bytes in `#received`. */
   #unread = 0;
+  /** Bytes that were read but not yet granted again. With `#unread`, at most one window. */
   #readSinceCredit = 0;
   #ending = false;
   #hasSentData = false;
@@ -104,6 +107,7 @@ export class WindowedStream implements TransportStream {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const reset = (): void => this.reset("the stream was disposed");
+    // After `end`, the stream may close normally. It is reset if the peer sends data instead.
     if (this.#ending) this.#read().then(({ done }) => done || reset(), reset);
     else reset();
   }

@@ -6,11 +6,15 @@ const EXPIRY_MS = 300;
 const COSTLY_MS = 5;
 
 /**
- * Decides how many frames are handled before their microtasks run, and their time becomes known.
- * Small batches limit a surprise, and large ones suit consumers that batch their work by microtask.
+ * Decides how many received frames are handled in one batch. The microtasks of their listeners run
+ * after the batch, so only then is its duration known. A small batch limits how long unexpectedly
+ * slow listeners block the event loop. A large one suits consumers that combine the work of all
+ * frames before a microtask, and so pay a fixed cost per batch.
  */
 export class BatchSize {
+  /** The current size: the most frames that the next batch may have. */
   #frames = 1;
+  /** When a batch last filled 1/`GROWTH` of the size, plus the time spent in batches since. */
   #neededAtMs = -Infinity;
   /** The time of the last batch of size 1, which may be a cost that all frames of a batch share. */
   #singleMs = 0;
@@ -28,9 +32,12 @@ export class BatchSize {
     if (GROWTH * frames >= this.#frames) this.#neededAtMs = nowMs;
     else this.#neededAtMs += elapsedMs;
     this.#isCostlyToLearn = this.#singleMs >= COSTLY_MS && 2 * elapsedMs >= this.#singleMs;
+    // One frame may already exceed the target. If that cost is per batch, smaller ones save
+    // nothing.
     const limitMs = Math.max(targetMs, 2 * this.#singleMs);
     const fitting = Math.max(1, Math.floor((frames * limitMs) / elapsedMs));
-    // The single frame was quicker than these, so it has not shown what they share.
+    // These frames were slow, and each took over twice as long as the single frame. `#singleMs` is
+    // therefore outdated, and a batch of size 1 measures it again.
     if (2 * elapsedMs > limitMs && elapsedMs > 2 * frames * this.#singleMs) this.#frames = 1;
     else if (elapsedMs > limitMs) this.#frames = fitting;
     else this.#frames = Math.max(this.#frames, Math.min(fitting, GROWTH * frames));

@@ -1,7 +1,11 @@
 import { TransportError } from "../transport-error.ts";
 import { HEADER_BYTES } from "./frame-header.ts";
 
-/** No program that works can transfer a buffer which holds this many frames. */
+/**
+ * After this many frames of one `push`, the rest of the chunk is returned without a copy. The copy
+ * protects it from a handler that transfers its payload's `ArrayBuffer`, but with so many payloads
+ * in one buffer, such a handler would destroy other messages anyway.
+ */
 const SHARED_FRAMES = 32;
 
 export type FrameListener = (kind: number, number: number, id: number, payload: Uint8Array) => void;
@@ -14,9 +18,12 @@ export class FrameDecoder {
   readonly #maxPayloadBytes: number;
   readonly #onFrame: FrameListener;
   readonly #header = new Uint8Array(HEADER_BYTES);
+  /** Bytes of the incomplete frame's header that have arrived. 0 between frames. */
   #headerBytes = 0;
+  /** The incomplete frame's payload, once its header is complete. `#payloadBytes` are filled. */
   #payload: Uint8Array | undefined;
   #payloadBytes = 0;
+  /** Whether the last `push` returned a rest. If that is now empty, its buffer was transferred. */
   #hasRest = false;
 
   constructor(maxPayloadBytes: number, onFrame: FrameListener) {
@@ -55,6 +62,7 @@ export class FrameDecoder {
       at = start + length;
     }
     if (at === size) return undefined;
+    // Transferring a buffer sets the length of all its views to 0.
     if (chunk.length === 0) throw transferred();
     this.#collect(chunk, at);
     return undefined;

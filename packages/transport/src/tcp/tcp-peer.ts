@@ -48,10 +48,15 @@ export class TcpPeer implements Route {
   readonly #onGone: () => void;
   #address: TcpAddress | undefined;
   #state: State = IDLE;
+  /** An incoming connection that awaits the outcome of this node's dial, a probe or a close. */
   #held: Incoming | undefined;
   #lastError: TransportError | undefined;
+  /** Set once `flush` was called. The peer is removed when its messages are sent or dropped. */
   #flush: { readonly error: TransportError; readonly resolve: () => void } | undefined;
-  /** Doubles with each handshake that expires, because a retry rejoins the peer's listen queue. */
+  /**
+   * Multiplies the timeouts of a dial, and doubles with each handshake that expires. A busy peer
+   * may be slow to accept connections, and each retry starts at the end of its listen queue.
+   */
   #timeoutFactor = 1;
   /** Whether requests need progress reports that the greeting does not ask for. */
   #asksForProgress = false;
@@ -158,6 +163,8 @@ export class TcpPeer implements Route {
     const { remote } = incoming;
     if (this.#state.kind === "connected") {
       const current = this.#state.connection.remote;
+      // `incarnation` identifies the peer's transport instance, and `sequence` orders its
+      // greetings.
       if (remote.incarnation !== current.incarnation) this.#holdDuringProbe(incoming);
       else if (remote.sequence > current.sequence) this.#replaceBy(incoming);
       else incoming.refuse(`${remote.to} has a newer connection with ${remote.from}`, true);
@@ -311,6 +318,7 @@ export class TcpPeer implements Route {
     this.#publish(downChannel, error.message);
     this.#state = IDLE;
     this.#context.handlers.emitPeer(this.id, "down");
+    // A listener may have changed the state, for example with `setAddress`.
     if (this.#state === IDLE) this.#retryLater(lastedMs);
   }
 
