@@ -9,6 +9,7 @@ export async function concurrently<T, R>(
 ): Promise<R[]> {
   const results: R[] = [];
   const failures = new Map<number, unknown>();
+  // All loops share this iterator, so each item is taken by exactly one of them.
   const entries = items.entries();
   const work = async (): Promise<void> => {
     for (const [index, item] of entries) {

@@ -120,6 +120,8 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
     );
   }
   const output = { output: folder, job, overwrite };
+  // The code with which the run started. Step 0 determines it, and later steps reuse it. A
+  // restarted master recovers it from a journaled plan: `finished.plan`, or that of `onResume`.
   let version: JobVersion | undefined;
   return {
     job,
@@ -129,10 +131,12 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
       if (finished) version = referenceOf(finished.plan).version;
       if (step === 0 || !version) version = currentVersion(url);
       const loaded = await loadToPlan(url, version, args);
+      // `Infinity` as the number of steps selects the directory of an intermediate result.
       const current =
         step === 0
           ? { number: 0, ...(input && { input }) }
           : await laterStep(loaded, step, stepOutput(output, step - 1, Infinity).output, finished);
+      // A lower bound, which grows each time a step repeats.
       const steps = step + 1 + stepsAfter(loaded, current);
       const reference: JobReference = {
         module: url,
@@ -188,6 +192,12 @@ function isSameJson(left: unknown, right: unknown): boolean {
   return isDeepStrictEqual(JSON.parse(JSON.stringify(left)), JSON.parse(JSON.stringify(right)));
 }
 
+/**
+ * Returns the step that follows `finished`. Only a chain that repeats a step needs `finished`,
+ * whose counters decide whether another round runs.
+ *
+ * @param previous The output directory of the finished step.
+ */
 async function laterStep(
   job: Job | Chain,
   number: number,

@@ -42,6 +42,8 @@ export function committedOutput(
     commit: async (attempt) => void committer.commitTask(attempt),
     discard: async (attempt) => committer.dropAttempt(attempt),
     finish: async (tasks, badRecords) => {
+      // If the output is already in place, as after a restart, `commitJob` only syncs it. Otherwise
+      // the bad records are committed as one more task, and the new task count is passed on.
       if (committer.isCommitted()) return committer.commitJob(tasks);
       committer.commitJob(commitBadRecords(badRecords, tasks, committer, disk));
     },
@@ -90,8 +92,9 @@ export function committedOutputs(
 }
 
 /**
- * Call this before a run's first plan is journaled. Afterward, an output with its ID cannot be told
- * from its own commit, because a job without tasks journals nothing else.
+ * Rejects a job ID that has already committed this output in an earlier run. Call it before the
+ * run's first plan is journaled. Afterward, such an output could also be this run's own commit: a
+ * job without tasks journals nothing between its plan and its commit.
  *
  * @throws {MapReduceError} `output-exists`.
  */
@@ -104,7 +107,11 @@ export function rejectFinishedId(options: CommitterOptions): void {
   );
 }
 
-/** Leaves a marker, so that a replaced master that calls this late keeps its successor's work. */
+/**
+ * Removes what an unfinished run with the same job ID has left, once per `runId`. A marker records
+ * that this was done. Without it, a replaced master that calls this late would delete the work of
+ * its successor.
+ */
 function removeEarlierRun(disk: Disk, options: CommitterOptions, runId: string): void {
   const committer = new OutputCommitter(options, { disk });
   const marker = join(stepsFolder(options), `run-${runId}`);

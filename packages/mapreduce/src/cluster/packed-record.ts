@@ -8,7 +8,7 @@ export function packed(record: Uint8Array): Uint8Array {
   return Buffer.concat([PREFIX, Buffer.from(deflateSync(record).toString("base64"))]);
 }
 
-/** Returns any other record unchanged. */
+/** Reverses `packed`. A record that was stored without compression is returned unchanged. */
 export function unpacked(stored: Uint8Array): Uint8Array {
   if (!PREFIX.equals(stored.subarray(0, PREFIX.length))) return stored;
   const base64 = new TextDecoder().decode(stored.subarray(PREFIX.length));

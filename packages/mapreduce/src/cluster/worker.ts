@@ -96,6 +96,7 @@ interface Run {
   readonly attempt: AttemptId;
   readonly controller: AbortController;
   readonly ended: Promise<void>;
+  /** Whether the attempt has made progress that the next sync must report. */
   hasProgressed: boolean;
 }
 
@@ -106,6 +107,7 @@ class ClusterWorker implements Worker {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #outputs: MapOutputs;
+  /** The attempts that occupy a slot, by name. An aborted attempt stays until it has ended. */
   readonly #running = new Map<string, Run>();
   readonly #alive = new LiveWorkers();
   readonly #stopped = new AbortController();
@@ -115,15 +117,24 @@ class ClusterWorker implements Worker {
   readonly #counts = { completedAttempts: 0, failedAttempts: 0 };
   #hasMaster = false;
   #rejoins = 0;
+  /** Results of attempts. Every sync repeats them until a `work` response acknowledges them. */
   #ended: Ended[] = [];
+  /** The job to which `#runId`, `#step` and `#epoch` refer. Undefined between jobs. */
   #job: string | undefined;
+  /** Sent back to the master, which thereby detects state from an earlier run with this job ID. */
   #runId: string | undefined;
   #step = 0;
   #stepEnded = new AbortController();
+  /** The highest master epoch seen in this step. Responses with a lower one are ignored. */
   #epoch = 0;
+  /** The index in `settings.masters` of the master to sync with. */
   #master = 0;
-  /** By master, the longest wait for a large response. A later one finds this worker declared dead. */
+  /**
+   * Each master's `deadAfterMs`, by index. It limits the wait for a slow response, because after
+   * that time the master has declared this worker dead anyway.
+   */
   readonly #deadAfterMs: (number | undefined)[] = [];
+  /** Whether the master asked this worker to join, so that syncs must list its map outputs. */
   #isJoining = false;
   /** Whether to sync again without waiting for the next heartbeat. */
   #isSyncDue = true;
@@ -271,6 +282,7 @@ class ClusterWorker implements Worker {
     return true;
   }
 
+  /** Builds a sync request, and clears `hasProgressed` of the attempts that it reports. */
   #state(): Sync {
     const { host, slots } = this.#settings;
     const running = [...this.#running.values()].filter(
@@ -313,6 +325,7 @@ class ClusterWorker implements Worker {
     }
   }
 
+  /** Always returns false, as the result of `#sync`: another master may have the next job. */
   #onJobEnded(job: string): boolean {
     if (job === this.#job) this.#discardStep();
     return false;
@@ -372,6 +385,7 @@ class ClusterWorker implements Worker {
         this.#ended.push(end);
         this.#counts[end.kind === "attempt-finished" ? "completedAttempts" : "failedAttempts"]++;
       }
+      // Only a finished map attempt keeps its files, which reduce attempts will fetch.
       if (!isWanted || attempt.kind === "reduce" || end.kind !== "attempt-finished") {
         this.#outputs.remove(attempt);
         this.#remove(attempt);

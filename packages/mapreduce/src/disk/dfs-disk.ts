@@ -18,6 +18,7 @@ const MAX_READ_AHEAD_BYTES = 4 * 1_024 * 1_024;
 interface Status {
   readonly type: "FILE" | "DIRECTORY" | "SYMLINK";
   readonly length: number;
+  /** The entry's name in a listing. Empty if the status describes the requested path itself. */
   readonly pathSuffix: string;
   readonly fileId?: number;
   readonly modificationTime?: number;
@@ -118,6 +119,7 @@ function open(path: string): DiskReader {
   const status = query(path, "GETFILESTATUS", ["FileStatus"], isStatus);
   const { length: size, fileId = 0, modificationTime = 0 } = status;
   const identity = { volume: DFS, number: fileId, modifiedAtMs: modificationTime };
+  // `ahead` holds the bytes of the last response, which start at `offset` in the file.
   let offset = 0;
   let ahead: Buffer = Buffer.alloc(0);
   const read = (into: Uint8Array, position: number): number => {
@@ -198,6 +200,7 @@ port.on("message", async (url) => {
 interface RequestThread {
   readonly thread: Worker;
   readonly port: MessagePort;
+  /** One flag in shared memory: set to 0 before a request, and to 1 once its response is posted. */
   readonly responded: Int32Array;
 }
 

@@ -25,7 +25,9 @@ export interface JobFile {
 
 type Contents = Pick<JobFile, "code" | "digest">;
 
+/** A relative import, as absolute URLs. */
 export interface RelativeImport {
+  /** The specifier, resolved against the importer's location. The file may not exist. */
   readonly written: string;
   /** The file that exists. In TypeScript, its extension may differ from the written one. */
   readonly found: string | undefined;
@@ -33,7 +35,8 @@ export interface RelativeImport {
 
 /**
  * Returns the readable files of a job by the URL that imports them, each after its importer.
- * Journals and other machines compare the digests in this order, so neither may change.
+ * Journals and other machines compare the digests by position, so a later version of this package
+ * must produce the same digests in the same order.
  */
 export function jobFiles(entry: string): ReadonlyMap<string, JobFile> {
   const files = new Map<string, JobFile>();

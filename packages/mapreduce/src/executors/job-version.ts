@@ -18,7 +18,11 @@ export function currentVersion(module: string): JobVersion | undefined {
   return digests.length > 0 ? { url, digests } : undefined;
 }
 
-/** Returns the URL of the run's own release if it is intact, and otherwise the current one. */
+/**
+ * Returns the URL from which to load the job. A deployment may have moved a symbolic link in
+ * `module` to a new release, that is, another directory of code. The run stays on `version.url`
+ * while the files there are unchanged, and otherwise uses the link's current target.
+ */
 export function releaseUrl(module: string, version: JobVersion | undefined): string {
   const current = realUrl(module);
   if (!version || version.url === current) return current;
@@ -26,8 +30,9 @@ export function releaseUrl(module: string, version: JobVersion | undefined): str
 }
 
 /**
- * Calls `load` with the `releaseUrl`. If that fails, it tries `module` itself: an old release may
- * have lost its packages, and a loader may look for them next to a link.
+ * Calls `load` with the `releaseUrl`, then with the current target of `module`, and then with
+ * `module` itself, until one succeeds. An old release may have lost its packages, and a loader may
+ * look for them next to a symbolic link instead of its target.
  */
 export async function loadRelease<T>(
   module: string,

@@ -1,7 +1,8 @@
 /**
- * TypeScript imports `./x.ts` as `./x.js`, which Node.js does not resolve. jiti does, but it is slow
- * to load and prevents a chain from reusing its threads. jiti also accepts code that Node.js rejects
- * only while running it, so the files are scanned first. In any doubt, they are left to jiti.
+ * TypeScript imports `./x.ts` as `./x.js`, which Node.js does not resolve. The fallback loader,
+ * jiti, does, but it is slow to load and prevents a chain from reusing its threads. So this file
+ * resolves such imports with a hook. jiti also accepts code that Node.js rejects only while running
+ * it, so the files are scanned first. In any doubt, they are left to jiti.
  */
 import { readFileSync } from "node:fs";
 import nodeModule from "node:module";
@@ -12,6 +13,9 @@ const RELATIVE_IMPORT = /\b(import|export)\b([\w\s{},*$]+?)\bfrom\s*["']\..*?["'
 /** Comments, and names in a position that may be part of a type. */
 const NO_VALUE =
   /\/\/.*|\/\*[^]*?\*\/|\btypeof \w+|([:<|&]|\b(as|implements|extends))\s*[A-Z]\w*\b(?![(.])/g;
+/**
+ * CommonJS names, dynamic imports, and other properties of `import.meta` than the module's path.
+ */
 const MAY_NEED_JITI =
   /\b(__dirname|__filename|require|exports)\b|\bmodule\.\w|\bimport\s*\(|\bimport\.meta(?!\.(url|dirname|filename))/;
 /** For other packages, jiti and Node.js may disagree about the default export. */
@@ -40,7 +44,10 @@ function renamedImports(entry: string): ReadonlyMap<string, string> {
   if (!isStrippedByNode(entry)) return new Map();
   const files = jobFiles(entry);
   const renamed = new Map<string, string>();
-  /** False while a file is being checked, because jiti tolerates more import cycles. */
+  /**
+   * By location, whether Node.js can run a file and its imports without jiti. An entry is false
+   * during its own check, so an import cycle fails the check: jiti tolerates more cycles.
+   */
   const isPlain = new Map<string, boolean>();
   const check = (url: string): boolean => {
     const file = files.get(url);
@@ -80,6 +87,7 @@ function mayImportOnlyTypes(code: string): boolean {
   });
 }
 
+/** Whether Node.js itself strips this file's types, and no other loader may be installed. */
 function isStrippedByNode(url: string): boolean {
   if (!Reflect.get(process.features, "typescript") || !/^file:.*\.m?ts($|\?)/.test(url))
     return false;

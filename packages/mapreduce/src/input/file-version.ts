@@ -33,14 +33,16 @@ export function checkVersion(reader: DiskReader, { bytes, checksum }: FileVersio
 }
 
 /**
- * Whether another file has taken the path. It may have the same bytes, as after `rsync`. Numbers
- * from different volumes are not comparable, and FUSE and FAT can renumber a file.
+ * Whether another file has taken the path. It may have the same bytes, as after `rsync`. File
+ * numbers from different volumes are not comparable. FUSE and FAT can renumber an unchanged file,
+ * so the modification time must differ too.
  */
 export function isAnotherFile({ identity: now }: DiskReader, { identity }: FileVersion): boolean {
   if (identity.volume !== now?.volume) return false;
   return identity.number !== now.number && identity.modifiedAtMs !== now.modifiedAtMs;
 }
 
+/** Covers the first and last `SAMPLE_BYTES` of the first `bytes` bytes, without overlap. */
 function checksumOf(reader: DiskReader, bytes: number): number {
   const sample = samples.subarray(0, bytes).fill(0);
   const tail = sample.subarray(SAMPLE_BYTES);

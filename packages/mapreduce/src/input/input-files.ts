@@ -20,8 +20,8 @@ export const STANDARD_INPUT = "-";
 const ownDirectories = new AsyncLocalStorage<readonly string[]>();
 
 /**
- * Calls `find` and makes every `inputFiles` call within it skip `folders`, so that a job does not
- * read the output of its previous run. A path that points directly at or into one of the
+ * Calls `find` and makes every `inputFiles` call within it skip `directories`, so that a job does
+ * not read the output of its previous run. A path that points directly at or into one of the
  * directories is still read, which allows a result to be rewritten in place.
  */
 export function leavingOut<T>(directories: readonly string[], find: () => T): T {
@@ -74,6 +74,7 @@ function filesOf(storage: Storage, path: string, own: readonly string[]): string
   if (disk.exists(absolute)) return [absolute];
   const { base, glob, negated } = picomatch.scan(path.replaceAll(storage.sep, "/"));
   if (glob === "") {
+    // The path is not a pattern and was not found. Opening it throws the storage's own error.
     storage.open(absolute).close();
     return [absolute];
   }
@@ -111,9 +112,11 @@ class FileSearch {
   readonly #glob: Glob | undefined;
   /** Length of the prefix to remove to make a path relative to the directory. */
   readonly #start: number;
+  /** Real paths of the job's own directories, except those that contain the searched directory. */
   readonly #own: readonly string[];
   /** Visited pairs of real path and glob state. Symbolic links can reach a directory repeatedly. */
   readonly #entered = new Set<string>();
+  /** The entries of `files`, each as its directory's real path and its name, to omit duplicates. */
   readonly #found = new Set<string>();
 
   constructor(disk: FileTree, directory: string, own: readonly string[], glob?: Glob) {
@@ -139,6 +142,10 @@ class FileSearch {
     }
   }
 
+  /**
+   * @param directory The real path of the entry's parent.
+   * @param steps The glob's state in that parent; see `Glob`.
+   */
   #visit(path: string, name: string, directory: string, steps: readonly number[]): void {
     const next = this.#glob?.after(steps, name);
     const isWanted = this.#glob?.matches(path.slice(this.#start)) ?? true;
@@ -188,6 +195,7 @@ type Step = ((name: string) => boolean) | "deep" | "any" | "end";
  */
 class Glob {
   readonly matches: (path: string) => boolean;
+  /** The steps of all brace alternatives, each ending with `end`. A state holds indexes into it. */
   readonly #steps: readonly Step[];
   /** The state in the base directory. */
   readonly first: readonly number[];

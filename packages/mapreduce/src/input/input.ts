@@ -135,6 +135,7 @@ export interface Split {
 /** @internal */
 export interface FileVersion {
   readonly bytes: number;
+  /** CRC-32C of the start and the end of the first `bytes` bytes, which were the whole file. */
   readonly checksum: number;
   readonly identity: FileIdentity;
 }

@@ -10,6 +10,7 @@ export interface OpenedFile extends RandomAccess {
 
 export interface ClosableFile extends OpenedFile, DiskReader {}
 
+/** Wraps a stream, such as standard input. It has no random access: call only `from(0)`, once. */
 export function streamedFile(stream: AsyncIterable<Uint8Array>): OpenedFile {
   return { size: 0, read: () => 0, from: () => chunkSource(stream) };
 }

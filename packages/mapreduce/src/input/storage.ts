@@ -23,7 +23,9 @@ export interface Storage {
   prepare?(path: string): void;
   /** @param planned The version in the file's split, if it has one. */
   open(file: string, planned?: Split["version"], signal?: AbortSignal): ClosableFile;
+  /** Returns the version to record in the file's splits, by which a task detects a replacement. */
   versionOf(file: string, opened: ClosableFile): Split["version"];
+  /** Returns the hosts of each block, so that tasks can run near their data. */
   blocks?(file: string): readonly DfsBlock[];
 }
 
@@ -38,7 +40,10 @@ export function storageOf(path: string, { local, s3 }: Disks): Storage {
   return readsS3(path, local) ? s3Storage(s3!) : localStorage(local);
 }
 
-/** A disk that was passed in stands for all storage, so that a test with it sends no request. */
+/**
+ * Whether a path is read from S3. If another disk than `systemDisk` was passed in, it handles
+ * `s3://` paths too, so that a test with it sends no request.
+ */
 export function readsS3(path: string, local: Disk): boolean {
   return local === systemDisk && s3PathOf(path) !== undefined;
 }
@@ -72,6 +77,7 @@ function s3Storage(disk: S3Disk): Storage {
     scheme: "s3",
     tree: disk,
     sep: posix.sep,
+    // Lowercases the scheme, and removes a trailing slash.
     resolve: (path) => `s3${path.slice(2).replace(/\/$/, "")}`,
     open(file, planned, signal) {
       const version = planned && "etag" in planned ? planned : disk.versionOf(file);

@@ -86,14 +86,17 @@ export class TextFormat implements FileFormat {
     const lineEnd = csv?.lineEnd ?? text.lineEnd;
     const { multiline, escape } = this.csv ?? {};
     const borders = { lineEnd, delimiter: multiline ? csv?.delimiter : undefined, escape };
+    // The offset after the byte-order mark and the CSV header.
     const first = (text.start ?? 0) + (csv?.offset ?? 0);
+    // Decompressed or transcoded text has no `start`, and a stream has no `end`. Both are read
+    // whole.
     const isPartial = text.start !== undefined && split.end !== null;
     const range = isPartial
       ? await recordRange(file, split, first, borders)
       : { source, offset: first };
     if (!range) return;
     const isFromStart = range.offset === first;
-    // Counting the lines before a split would download all of them.
+    // Only a remote file has `prefetch`. Counting the lines before its split would download them.
     const hasLines = !text.hasSyntheticLines && (isFromStart || !file.prefetch);
     const lines = new LineNumbers(file, lineEnd);
     const common = {
@@ -169,8 +172,8 @@ async function recordRange(
   borders: RecordBorders,
 ): Promise<{ readonly source: ByteSource; readonly offset: number } | undefined> {
   const splitEnd = split.end ?? file.size;
-  // Without quoting, the search can stop at the split's end. Otherwise, every split within one huge
-  // line would scan the rest of that line.
+  // `borders.delimiter` is set only if quoted fields may span lines. Without it, the search stops
+  // at the split's end, so that the splits within one huge line do not each scan the rest of it.
   const searched = borders.delimiter ? file : { ...file, size: splitEnd };
   const start = await fetchRecordStart(searched, split.start, borders);
   if (start === searched.size) return undefined;
@@ -231,6 +234,7 @@ class LineNumbers {
   of(batch: Records): (index: number) => number {
     // In a later split, the number of preceding lines is unknown until they are counted.
     if (Number.isNaN(batch.line)) return (index) => this.#at(batch.offset + batch.starts[index]!);
+    // The file has `known.line` line ends before the record `known.index`.
     let known = { index: 0, line: batch.line };
     return (index) => {
       if (index < known.index) known = { index: 0, line: batch.line };

@@ -127,6 +127,7 @@ function source<T>({ input, key, value }: JoinSide<T>, side: number): Source<str
   };
 }
 
+/** Reads the side from the JSON text `[0,…]` or `[1,…]` without parsing it. */
 function sideOf(tagged: string): number {
   return tagged[1] === "0" ? LEFT : RIGHT;
 }

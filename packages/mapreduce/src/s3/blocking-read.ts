@@ -23,7 +23,7 @@ export type RangeResponse = { readonly bytes: Uint8Array } | { readonly error: s
 
 export interface RequestThreadData {
   readonly port: MessagePort;
-  /** One counter in shared memory. */
+  /** One counter in shared memory, which is incremented for each heartbeat and each response. */
   readonly signals: Int32Array;
 }
 
@@ -33,6 +33,7 @@ export function blockingRead(path: S3Path, range: ObjectRange): Uint8Array {
   const { thread, port, signals } = (current ??= startThread());
   port.postMessage({ ...path, range, env: s3Settings() } satisfies RangeRequest, []);
   for (let missed = 0; missed < MAX_MISSED_HEARTBEATS;) {
+    // Read before the port is checked, so that a response in between ends the wait immediately.
     const seen = Atomics.load(signals, 0);
     const response = receiveMessageOnPort(port)?.message as RangeResponse | undefined;
     if (response && "bytes" in response) return response.bytes;

@@ -10,7 +10,10 @@ import { readRange, streamRange } from "./read-range.ts";
 const HEAD_BYTES = 128 * 1_024;
 /** Parquet reads its footer from the end, in several steps. */
 const TAIL_BYTES = 64 * 1_024;
-/** A split of text needs the head and its first record at the same time. */
+/**
+ * The number of prefetched ranges to cache. A split of text needs two at the same time: the file's
+ * head, and the bytes around its own first record.
+ */
 const MAX_BLOCKS = 2;
 
 interface Block {
@@ -30,6 +33,7 @@ export function s3File(
   const caller = signal && sharedSignal(signal);
   if (caller?.aborted) abort();
   caller?.addEventListener("abort", abort);
+  /** The prefetched ranges, newest first. */
   let blocks: readonly Block[] = [];
   /** Returns the prefetched bytes from `start` on, up to `end` at most. */
   const cached = (start: number, end: number): Uint8Array => {
@@ -40,6 +44,8 @@ export function s3File(
   };
   const prefetch = async (from: number, to: number): Promise<void> => {
     const tail = Math.max(0, size - TAIL_BYTES);
+    // A range that starts in the tail loads the whole tail, which then serves the next footer
+    // reads.
     const [start, end] = from >= tail ? [tail, size] : [from, Math.min(to, size)];
     if (cached(start, end).length === end - start) return;
     const bytes = await readRange(bucket, path.key, { etag, start, end });

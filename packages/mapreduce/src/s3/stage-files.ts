@@ -17,19 +17,23 @@ import { withRunId } from "./object-names.ts";
 /** S3 requires 5 MiB of every part but the last, and Cloudflare R2 that those are equal. */
 const MIN_PART_BYTES = 8 * 2 ** 20;
 const MAX_PARTS = 10_000;
-/** Each is held in memory. */
+/** Limits memory, because each part in flight is buffered whole. */
 const MAX_PARTS_IN_FLIGHT = 8;
 const HEADERS = { "content-type": "application/octet-stream" };
 
 export interface Staging {
   readonly bucket: S3Bucket;
   readonly prefix: string;
+  /** The run's ID, which becomes part of each object's name. */
   readonly run: string;
   /** Receives each upload as it starts, so that the caller can abort it after a failure. */
   readonly started: Upload[];
 }
 
-/** Uploads the files below `directory`, and leaves the uploads uncompleted. */
+/**
+ * Uploads the files below `directory` as multipart uploads, but does not complete them. They stay
+ * invisible until the commit does that.
+ */
 export async function stageFiles(
   directory: string,
   { bucket, prefix, run, started }: Staging,
