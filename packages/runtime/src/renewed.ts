@@ -3,11 +3,11 @@ const ADDITIONS_PER_RENEWAL = 1_024;
 const MAX_RENEWED_SIZE = 4 * ADDITIONS_PER_RENEWAL;
 
 /**
- * Returns a Map or Set of short-lived entries, or now and then a copy to use in its place.
+ * Returns `collection`, a Map or Set of short-lived entries, or periodically a copy to replace it.
  *
  * Once V8 has promoted a collection, it allocates each further hash table in the old generation.
- * The discarded tables keep deleted entries alive until a full collection, so that everything they
- * refer to is promoted too. A copy starts in the young generation again.
+ * The discarded tables keep deleted entries alive until a full garbage collection, so that
+ * everything they refer to is promoted too. A copy starts in the young generation again.
  *
  * @param additions Counts the entries that were ever added.
  * @internal

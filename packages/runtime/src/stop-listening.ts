@@ -1,7 +1,10 @@
 /**
- * Closes an HTTP server, and resolves when its last connection has ended. `close` alone would
- * destroy the idle connections, on which a client may be sending its next request. The `close` of
- * `net.Server` spares them, but leaks the timer that the HTTP server checks them with.
+ * Closes an HTTP server, and resolves when its last connection has ended.
+ *
+ * The server's `close` calls `closeIdleConnections`, which would destroy connections on which a
+ * client may be sending its next request. So that method is disabled during the call. Calling the
+ * `close` of `net.Server` instead would spare them too, but would leak the timer with which the
+ * HTTP server checks its connections for timeouts.
  */
 export function stopListening(server: {
   close(callback: () => void): unknown;

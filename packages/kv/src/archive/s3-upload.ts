@@ -14,8 +14,8 @@ import {
 /** Minimum size of every part but the last. S3 requires 5 MiB. */
 export const MIN_PART_BYTES = 8_388_608;
 /**
- * After this many parts, each part is this fraction of the bytes so far. S3's maximum of 10,000
- * parts then holds 5 TB.
+ * The number of parts of the minimum size. Each later part has 1/1,400 of the bytes before it, so
+ * that S3's maximum of 10,000 parts holds 5 TB.
  */
 const PARTS_BEFORE_GROWTH = 1_400;
 /** Maximum total size of the parts in flight. A larger part is sent alone. */
@@ -110,8 +110,11 @@ class Part {
 class MultipartUpload {
   readonly #bucket: S3Bucket;
   readonly #upload: Upload;
+  /** The value of `UPLOAD_HEADER` for this upload. */
   readonly #mark: string;
+  /** The ETag of each part, by index. It is an empty string until the part has been stored. */
   readonly #etags: string[] = [];
+  /** The parts in flight. These promises never reject: their errors go to `#failures`. */
   readonly #sending = new Set<Promise<void>>();
   #sendingBytes = 0;
   readonly #failures: unknown[] = [];

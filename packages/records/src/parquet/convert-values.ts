@@ -33,7 +33,7 @@ export function withoutLossyAnnotation(element: SchemaElement): SchemaElement {
   return rest;
 }
 
-/** Converts values that `pageValues` has created. */
+/** Converts the decoded physical values of a page to their logical type, such as a date or text. */
 export function convertValues(values: DecodedArray, decoder: ColumnDecoder): DecodedArray {
   if (decoder.element.type === "INT96") return values; // They are already formatted.
   const precision = timestampPrecision(decoder.element);

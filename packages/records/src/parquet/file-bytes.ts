@@ -24,7 +24,9 @@ export function footerBytes(file: RandomAccess): AsyncBuffer {
  * @param chunks The number of chunks that are read at the same time.
  */
 export function chunkBytes(file: RandomAccess, chunkEnd: number, chunks: number): Slice {
+  // Only a remote file has `prefetch`.
   if (!file.prefetch) return (start, end) => slice(file, start, end);
+  // `ahead` holds the bytes that were read last, which start at `offset` in the file.
   let offset = 0;
   let ahead = new ArrayBuffer(0);
   return (start, end) => {

@@ -7,7 +7,7 @@ import { decodeUtf8 } from "./convert-values.ts";
 /** Returns the JSON text of a value that hyparquet has decoded. */
 export type JsonEncoder = (value: unknown) => string;
 
-/** A number holds any decimal of this many digits. */
+/** Any decimal with at most this many digits survives the conversion to a number and back. */
 export const MAX_EXACT_DIGITS = 15;
 
 /**
@@ -55,12 +55,19 @@ function mapEncoder(pair: SchemaTree, binaryAsString: boolean): JsonEncoder {
   );
 }
 
-/** Parsing a longer fraction as a JSON number would round it. Integers follow `largeIntegers`. */
+/**
+ * Whether a decimal column is written as JSON strings, because parsing its values as numbers could
+ * round them. A column without a fraction is not quoted: the reader's `largeIntegers` option
+ * decides how its large values are parsed.
+ */
 export function isQuotedDecimal({ scale = 0, precision = 0 }: SchemaElement): boolean {
   return scale > 0 && precision > MAX_EXACT_DIGITS;
 }
 
-/** Classifies a column by the values that hyparquet decodes. See `Column.kind`. */
+/**
+ * Classifies a column by the values that hyparquet decodes. A scalar is a string, number, bigint or
+ * boolean, and a decimal is its unscaled integer. Nested, repeated and binary values are "other".
+ */
 export function kindOf({ element, children }: SchemaTree): "scalar" | "decimal" | "other" {
   if (children.length > 0 || element.repetition_type === "REPEATED") return "other";
   const annotation = annotationOf(element);

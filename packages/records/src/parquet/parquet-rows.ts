@@ -9,9 +9,11 @@ import type { LineOffsets } from "./line-offsets.ts";
 
 /** A batch ends when its JSON lines may have reached this size. */
 const MAX_BATCH_BYTES = 4 * 2 ** 20;
-/** Limits of the JSON text: of a number or a timestamp, and per unit of a longer value. */
+/** Upper bound for the JSON text of a number or a timestamp. */
 const MAX_SCALAR_BYTES = 40;
+/** Upper bound for the JSON text of one character or byte of a value, as in `\u001f`. */
 const MAX_ESCAPED_BYTES = 6;
+/** Upper bound for the UTF-8 size of one UTF-16 code unit. */
 const MAX_UTF8_BYTES = 3;
 const LINE_FEED = 0x0a;
 const toNumber = numberReader();
@@ -23,12 +25,18 @@ export interface RowLayout {
   readonly indexes: ReadonlyMap<string, number>;
   /** The JSON text before each column's value: `{"name":` or `,"name":`. */
   readonly prefixes: readonly string[];
-  /** Has all properties, so that assigning `__proto__` does not set the prototype. */
+  /**
+   * A row of nulls, which `object` copies. Every key is an own property of it, so that assigning a
+   * column named `__proto__` does not set the prototype.
+   */
   readonly template: object;
-  /** The positions of the columns whose values have no small limit. */
+  /** The positions of the columns whose size must be measured in each row, such as strings. */
   readonly unbounded: readonly number[];
-  /** A limit for the rest of a line. */
+  /**
+   * Upper bound for the size of a line, apart from the measured sizes of the `unbounded` values.
+   */
   readonly fixedBytes: number;
+  /** Adds non-enumerable properties, by which lists and maps of older layouts read as structs. */
   readonly addAliases: AddAliases | undefined;
 }
 
@@ -52,7 +60,7 @@ export function layoutOf(columns: readonly Column[]): RowLayout {
 /** The decoded columns of consecutive rows, and their representation as JSON lines. */
 export class DecodedRows {
   readonly layout: RowLayout;
-  /** The values of each column. Those of a constant are empty. */
+  /** The values of each column. Empty for a constant column, which the file does not store. */
   readonly values: readonly ArrayLike<unknown>[];
   readonly count: number;
 
@@ -97,9 +105,13 @@ export class ParquetRows {
   readonly maxLineBytes: number;
   readonly #rows: DecodedRows;
   readonly #origin: RowsOrigin;
+  /** The batch's first row in `#rows`. An `index` counts from here, and `at` selects a column. */
   readonly #first: number;
   readonly #layout: RowLayout;
-  /** The JSON texts of each column of the kind "other". */
+  /**
+   * The JSON texts by column and `index`, for columns of the kind "other" (nested or binary).
+   * Encoding those can fail, so the constructor does it.
+   */
   readonly #texts: readonly string[][];
 
   /** Takes as many rows from `first` as fit into a batch. Throws if one cannot be encoded. */

@@ -14,7 +14,10 @@ const LAST_DAY = 2_932_896;
 const JULIAN_DAY_OF_1970 = 2_440_588;
 const ZERO = 0x30;
 
-/** Reused character codes. Unlike a concatenated string, theirs needs no copy when it is compared. */
+/**
+ * Reused arrays of character codes. A string that is built from them is flat, whereas V8 must copy
+ * a concatenated string before it can compare it.
+ */
 const DATE = codesOf("0000-00-00");
 const TIMESTAMPS = {
   3: codesOf("0000-00-00T00:00:00.000Z"),

@@ -115,6 +115,7 @@ export class S3Bucket {
     read: (response: IncomingMessage) => Promise<T>,
   ): Promise<T> {
     const { credentials: given, advice, urlIn } = this.#options;
+    // A request follows at most one redirect to another region, which does not count as a failure.
     let mayMove = urlIn !== undefined;
     for (const attempts = this.attempts(request); ;) {
       if (this.#signal?.aborted) throw this.#signal.reason;

@@ -61,6 +61,7 @@ async function openRange(
   });
   // A server may ignore either header, or answer a range that is the whole object with status 200.
   const { etag: sent, "content-range": range, "content-length": length } = response.headers;
+  // Without `content-range`, the body is the whole object, which must then be the requested range.
   const isRange = (range ?? `bytes 0-${Number(length) - 1}/`).startsWith(
     `bytes ${span}${end === undefined ? "" : "/"}`,
   );
