@@ -37,13 +37,25 @@ type Emit = (
 ) => void;
 
 const SLOW_START_STEPS = 50;
-/** Failed retries count after this many without a success, because a standby gets only retries. */
+/**
+ * A failed retry may be the request's fault, so it is excused: not held against the endpoint. The
+ * excuses end after this many without a success, because a standby gets only retries and could
+ * otherwise never be found broken.
+ */
 const MAX_EXCUSES = 5;
 
 /**
- * The state of a balancer, without clocks, timers or promises. The caller passes the time, in ms
- * of a monotonic clock. A pick allocates no object. After a change of health, the next pick
- * costs O(n).
+ * The state of a balancer, without clocks, timers or promises. The caller passes the time, in ms of
+ * a monotonic clock. A pick allocates no object. After a change of health, the next pick costs
+ * O(n).
+ *
+ * A slot is an endpoint's index in `fleet` and `#members`. A lane is the set of candidates of one
+ * priority and zone, and a standby is a lane that gets no first attempts. The outcomes of requests
+ * can demote an endpoint in three ways:
+ *
+ * - `avoidance` withholds it from the policy, except for trials, if it fails more than the others.
+ * - `#streaks` marks it as failing, so that its lane may pass traffic to the next one.
+ * - `#outliers` ejects it, which makes it unhealthy for a time.
  */
 export class BalancerCore {
   readonly fleet: Fleet = new Fleet();
@@ -61,7 +73,10 @@ export class BalancerCore {
   #nowMs: number;
   /** Whether the lanes must be rebuilt before the next pick. */
   #dirty = false;
-  /** Whether a pick has had an affinity, under a policy that avoids endpoints. */
+  /**
+   * Whether a pick has had an affinity, under a policy that avoids endpoints. `#streaks` then
+   * decides when sessions leave an endpoint, so it is needed even without zones or priorities.
+   */
   #hasSessions = false;
   #wakeAtMs = Infinity;
   /** The version of `avoidance` that listeners know. */
@@ -207,8 +222,9 @@ export class BalancerCore {
     if (!isExcused) this.avoidance?.finished(slot, nowMs, latencyMs, result, startedAtMs);
     if ((this.#lanes.hasPreference || this.#hasSessions) && !isRetry)
       this.#streaks?.finished(slot, nowMs, result, startedAtMs);
-    // An idle standby sees only the retries of a broken route. Where there is another standby, an
-    // ejection must still move the retries there.
+    // An idle standby sees only the retries of a broken route, so by default their failures do not
+    // eject the only standby endpoint. If there are several, an ejection must still move the
+    // retries to another one.
     const isStandbyRetry =
       mayBeOwnFault &&
       this.#lanes.candidateGroups.slice(1).flat().length === 1 &&
@@ -218,6 +234,7 @@ export class BalancerCore {
       const unanswered = result === "cancelled" ? result : "failure";
       member.breaker.finished(nowMs, responded ? "success" : unanswered, trial);
       this.#syncCircuit(slot, member, nowMs);
+      // A half-open circuit allows one trial at a time, so the endpoint may be usable again.
       if (trial) this.#dirty = true;
     }
     if (result !== "cancelled") {
@@ -227,7 +244,9 @@ export class BalancerCore {
         const connectMs = result === "refused" ? latencyMs : 0;
         this.#outliers?.unavailable(slot, nowMs, connectMs, result === "unavailable");
       } else if (this.#options.outlierDetection || !(isExcused || isStandbyRetry)) {
+        // With an explicit `outlierDetection`, every failure counts, even an excused one.
         this.#outliers?.failed(slot, nowMs);
+        // A failing endpoint that a standby can replace may be ejected beyond the usual limit.
         const { replaceable, isLastFailing } = this.#lanes;
         if (replaceable.has(slot)) this.#outliers?.replace(slot, nowMs, latencyMs, isLastFailing);
         if (this.#lanes.hasPreference) this.#outliers?.reconsider(this.isFailing, isLastFailing);
@@ -419,6 +438,7 @@ export class BalancerCore {
     const member = this.#members[slot] as Member;
     member.servingSinceMs = this.#nowMs;
     this.#changed(slot, type, this.#nowMs, reason);
+    // `wake` must apply slow start before the next pick.
     this.#wakeAtMs = Math.min(this.#wakeAtMs, this.#nowMs);
   }
 
@@ -458,6 +478,7 @@ export class BalancerCore {
             },
           ],
     );
+    // Here, draining means weight 0. Endpoints that were removed from the list are left out above.
     const serving = members.filter(({ drains }) => !drains);
     const draining = members.filter(({ drains }) => drains);
     this.usesDraining =

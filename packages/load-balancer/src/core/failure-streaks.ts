@@ -12,17 +12,23 @@ import { SharedFailures } from "./shared-failures.ts";
 const MIN_STREAK = 3;
 /** A 4xx status may be one user's, and must not move the other sessions of a quiet endpoint. */
 const MIN_STREAK_OF_4XX = 15;
-/** With up to this many streaks, each change is announced at once. */
+/** With up to this many streaks, each change of `isFailing` calls `onChange` immediately. */
 const FEW_STREAKS = 10;
 
+/** The consecutive failures of one endpoint. */
 interface Streak {
   length: number;
   /** The start of its first request. */
   readonly sinceMs: number;
   lastAtMs: number;
+  /** Whether `length` had reached `#limit()` at the latest failure of any endpoint. */
   isFailing: boolean;
-  /** Whether it has continued for `BURST_MS`, and whether another endpoint has served that late. */
+  /**
+   * Whether a request that started `BURST_MS` or more after `sinceMs` has failed too. A 4xx
+   * response counts only in a streak that is already `MIN_STREAK_OF_4XX` long.
+   */
   hasLasted: boolean;
+  /** Whether another endpoint has served a request that started that late: no shared outage. */
   isOwn: boolean;
   /** Whether a standby seemed to work at its last failure. */
   hadStandby: boolean;
@@ -36,14 +42,22 @@ export class FailureStreaks {
   readonly #options: OutlierOptions;
   readonly #avoidance: Avoidance | undefined;
   readonly #onChange: () => void;
+  /** Whether a failing endpoint's own or a later zone or priority has a working endpoint. */
   readonly #isReplaceable: (slot: number) => boolean;
   readonly #streaks = new Map<number, Streak>();
+  /** Estimates the share of requests that would fail on any endpoint, as on a broken route. */
   readonly #shared = new SharedFailures();
-  /** The failures since the last success on any endpoint. */
+  /**
+   * The failures since the last success on any endpoint. Once they reach the limit together, every
+   * streak counts as at least that long.
+   */
   #jointLength = 0;
   /** When the latest successful request started. */
   #lastServedMs = -Infinity;
-  /** The changes that `onChange` has not announced, and the failures since. */
+  /**
+   * The changes of `isFailing` since the last call of `onChange`, plus the failures since the first
+   * of them. Counting the failures makes a batch fill up even if nothing else changes.
+   */
   #unannounced = 0;
 
   constructor(
@@ -62,7 +76,10 @@ export class FailureStreaks {
     return this.#streaks.get(slot)?.isFailing === true;
   }
 
-  /** Whether the endpoint is avoided for more than a blip, or an outage that all endpoints share. */
+  /**
+   * Whether sticky sessions should leave the endpoint. It must be failing and avoided, and neither
+   * a brief burst of errors nor an outage of all endpoints may explain that.
+   */
   losesSessions(slot: number): boolean {
     const streak = this.#streaks.get(slot);
     if (!streak?.isFailing || !streak.hasLasted || !this.#isAvoided(slot)) return false;
@@ -85,7 +102,11 @@ export class FailureStreaks {
     }
   }
 
-  /** A policy may never pick a failing endpoint again. An avoided one is sure to get trials. */
+  /**
+   * Ends the streak of a failing endpoint after `baseEjectionMs` without a failure, because the
+   * policy may never pick it again, so no success would end it. An avoided endpoint keeps its
+   * streak, because it is sure to get trial requests.
+   */
   expire(nowMs: number): void {
     const { baseEjectionMs = BASE_EJECTION_MS } = this.#options;
     for (const [slot, { isFailing, lastAtMs }] of this.#streaks) {
@@ -121,7 +142,8 @@ export class FailureStreaks {
     this.#jointLength++;
     if (this.#unannounced > 0) this.#unannounced++;
     const limit = this.#limit();
-    // All are judged again, because the first failures of a broken route precede its rate.
+    // All streaks are judged again, because the limit moves: the first failures of a broken route
+    // arrive before the estimated rate reflects them.
     for (const streak of this.#streaks.values()) {
       if (this.#jointLength >= limit) streak.length = Math.max(streak.length, this.#jointLength);
       const isFailing = streak.length >= limit;
@@ -138,7 +160,7 @@ export class FailureStreaks {
     this.#onChange();
   }
 
-  /** The shortest streak that chance does not explain. */
+  /** The shortest streak that chance does not explain: `rate ** length <= CHANCE_OF_STREAK`. */
   #limit(): number {
     const { consecutiveErrors = MIN_STREAK } = this.#options;
     // No endpoint is left out, because a single primary has no others to compare with.

@@ -7,7 +7,7 @@ import type { Member } from "./member.ts";
 
 /** Number of policy picks to try before scanning. Policies do not know which IDs are excluded. */
 const MAX_DRAWS = 4;
-/** An offset above any load. */
+/** Added to an avoided endpoint's load to rank it last. It exceeds any load or 32-bit hash. */
 const AVOIDED = 1e12;
 const NONE: ReadonlySet<string> = new Set();
 
@@ -31,7 +31,8 @@ export class RetryTarget {
   }
 
   /**
-   * Returns the first of these that exists. All but the last are outside `exclude`.
+   * Returns the first of these that exists. All but the last are outside `exclude`. An endpoint is
+   * available unless its last request ended with a 503 or a refused or reset connection.
    *
    * 1. An available endpoint that the policy picks, starting with `drawn`.
    * 2. The least busy available candidate, from another zone or priority if necessary. One that
@@ -52,7 +53,7 @@ export class RetryTarget {
     }
     const lastResort = this.lastResort(exclude);
     if (lastResort >= 0) return lastResort;
-    return this.#isPromising(drawn, NONE) ? drawn : this.lastResort(NONE);
+    return this.#isAvailable(drawn, NONE) ? drawn : this.lastResort(NONE);
   }
 
   /** Step 3 of `choose`. Returns -1 if every endpoint that a retry may use is excluded. */
@@ -76,15 +77,22 @@ export class RetryTarget {
   ): number {
     let slot = drawn;
     for (let draw = 0; draw < MAX_DRAWS; draw++) {
-      if (this.#isPromising(slot, exclude)) return slot;
+      if (this.#isAvailable(slot, exclude)) return slot;
       slot = this.#lanes.choose(undefined).pick(nowMs, context);
     }
     return -1;
   }
 
-  /** An unavailable endpoint is about to be ejected, so its key goes where it will be then. */
+  /**
+   * Step 1 of `choose` for a request with a key. Returns -1 if it finds no endpoint.
+   *
+   * With zones or priorities, an ejection can move a key to another lane (the candidates of one
+   * zone and priority). A tried endpoint that was unavailable is about to be ejected, so the retry
+   * goes where the key will be then. If that lane has no acceptable endpoint, all tried endpoints
+   * are treated as ejected.
+   */
   #nextForKey(drawn: number, key: Key, exclude: ReadonlySet<string>): number {
-    const accepts = (slot: number): boolean => this.#isPromising(slot, exclude);
+    const accepts = (slot: number): boolean => this.#isAvailable(slot, exclude);
     if (accepts(drawn)) return drawn;
     const lanes = this.#lanes;
     if (!lanes.hasPreference) return lanes.pickAmong(key, accepts);
@@ -96,7 +104,7 @@ export class RetryTarget {
     return near >= 0 ? near : lanes.pickWithout(tried, key, accepts);
   }
 
-  #isPromising(slot: number, exclude: ReadonlySet<string>): boolean {
+  #isAvailable(slot: number, exclude: ReadonlySet<string>): boolean {
     const { endpoint, unavailableAtMs } = this.#members[slot] as Member;
     return unavailableAtMs < 0 && !exclude.has(endpoint.id);
   }
@@ -112,7 +120,7 @@ export class RetryTarget {
           ? ((inFlight[slot] as number) + 1) / (weight[slot] as number)
           : xxh32(endpoints[slot]!.id, seed);
       if (this.#avoidance?.reasonFor(slot) !== undefined) load += AVOIDED;
-      if (load >= bestLoad || !this.#isPromising(slot, exclude)) continue;
+      if (load >= bestLoad || !this.#isAvailable(slot, exclude)) continue;
       best = slot;
       bestLoad = load;
     }

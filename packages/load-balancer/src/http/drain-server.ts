@@ -20,6 +20,8 @@ export function askToLeave(_request: IncomingMessage, response: ServerResponse):
  * Stops listening, and waits for the server's clients to leave. After `timeoutMs`, it calls
  * `endStreams` and closes the idle connections. A request that has only just arrived must not be
  * cut, so the other connections get `timeoutMs` again. Resolves to the number that remain.
+ *
+ * @param endStreams Closes the tunnels and event streams, which would never finish on their own.
  */
 export async function drainServer(
   server: DrainedServer,

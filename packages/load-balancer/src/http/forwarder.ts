@@ -53,7 +53,10 @@ export class Forwarder {
   #onDrained: (() => void) | undefined;
   /** Resolves once every server that was passed to `drain` is empty or out of time. */
   #draining: Promise<unknown> | undefined;
-  /** The connections that outlasted the drains of their servers. If there are any, time is up. */
+  /**
+   * The connections that outlasted the drains of their servers. If there are any, the requests in
+   * flight have already had their time, so `#close` does not wait for them again.
+   */
   #lateConnections = 0;
   #closing: Promise<void> | undefined;
 
@@ -158,6 +161,7 @@ export class Forwarder {
         };
       });
     }
+    // Tunnels and event streams never finish on their own, so cutting them causes no warning.
     const requests = this.#inFlight.filter((exchange) => !exchange.isEndless).length;
     if (drainTimeoutMs > 0 && (requests > 0 || lateConnections > 0)) {
       const connections = lateConnections > 0 ? `, open connections: ${lateConnections}` : "";
@@ -289,7 +293,11 @@ export class Forwarder {
     );
   }
 
-  /** Whether a guard may depend on the path, judging by the options and the server's listeners. */
+  /**
+   * Whether the gateway may have a guard: a route or access check that depends on the path. An
+   * endpoint that normalizes the path could then serve one that the guard has not seen. A rewrite
+   * hook or any other listener of the server may be a guard, unless the options rule that out.
+   */
   #mayBeGuarded(request: IncomingMessage): boolean {
     const { allowDotSegments, ambiguousPaths, rewritePath, rewriteRequest } = this.#settings;
     if (allowDotSegments || ambiguousPaths === "forward") return false;

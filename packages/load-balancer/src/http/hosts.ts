@@ -1,4 +1,7 @@
-/** Recognizes the hosts that call the proxy without a real connection. They can be combined. */
+/**
+ * Recognizes the hosting environments that call the proxy without a real connection: Fastify's
+ * `inject` and serverless adapters. Several of these checks can be true for one request.
+ */
 import { IncomingMessage, type ServerResponse } from "node:http";
 
 /** Whether the request comes from Fastify's `inject`. */
@@ -17,8 +20,9 @@ export function hasStubSocket({ socket }: ServerResponse): boolean {
 }
 
 /**
- * Calls `listener` once, when the response has closed. A stub never closes, and its adapter waits for
- * the response's `finish` or `error`, so destroying it must emit the latter.
+ * Calls `listener` once, when the response has closed. A stub socket never closes, so `finish` and
+ * `error` count too. Its adapter also waits for one of those two events, so the stub's `destroy` is
+ * replaced with one that emits `error`.
  */
 export function onceClosed(response: ServerResponse, listener: () => void): void {
   if (!hasStubSocket(response)) return void response.once("close", listener);

@@ -79,6 +79,7 @@ export function createProxyHandler(
     forwarder.forward(request, response, true);
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): void =>
     serveUpgrade(request, socket, head, handler);
+  // On a server with only these listeners, no middleware can check a path before the proxy.
   const listeners = [handler, checkContinue, upgrade, askToLeave];
   const forwarder = new Forwarder(
     balancer,

@@ -96,6 +96,7 @@ class BoundedChooser extends HashingChooser {
   readonly #loadFactor: number;
   readonly #hasCapacity: (name: string) => boolean;
   #totalWeight = 0;
+  /** The bound on requests in flight per unit of weight. Recomputed for each keyed pick. */
   #limitPerWeight = 0;
 
   constructor(fleet: Fleet, locator: Locator, keyless: Chooser, loadFactor: number) {
