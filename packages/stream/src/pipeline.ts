@@ -74,6 +74,7 @@ export function createPipeline(): Pipeline {
 
 /** A graph of sources, operators and sinks. */
 export class Pipeline {
+  /** The methods identify a node by its index here, called `at`. */
   readonly #nodes: GraphNode[] = [];
   #deadLetters: DeadLetterSink | undefined;
 
@@ -185,6 +186,7 @@ export class Pipeline {
   /** @internal */
   setErrorPolicy(at: number, onError: ErrorPolicy): void {
     this.#nodes[at] = { ...(this.#nodes[at] as GraphNode), onError };
+    // An operator can consist of several nodes. Its other stages follow its policy and its name.
     for (const [, stage] of stagesOf(this.#nodes, at)) this.setErrorPolicy(stage, onError);
   }
 

@@ -1,8 +1,12 @@
 import type { Session } from "./session.ts";
 
 /**
- * Returns a server process that `holder` keeps from locking a table or from finishing a concurrent
- * index build on one of the holder's tables, or with which it is in a deadlock.
+ * Returns the PID of a server process that waits for the process with the PID `holder`, if it
+ *
+ * - waits to lock a table,
+ * - is in a deadlock with the holder, or
+ * - builds an index concurrently on one of the holder's tables. Such a build holds a
+ *   `ShareUpdateExclusiveLock` on the table, and waits for the `virtualxid` of older transactions.
  */
 export async function blockedProcess(sql: Session, holder: string): Promise<number | undefined> {
   const [blocked] = await sql.select<{ pid: number }[]>(`

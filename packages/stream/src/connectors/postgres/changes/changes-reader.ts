@@ -57,7 +57,11 @@ export interface CheckedTables {
   readonly onPartition: (table: string, oid: number) => void;
 }
 
-/** Too many connections, which a takeover frees, and a lock, for which the start itself waits. */
+/**
+ * SQLSTATEs that do not fail `check`, because the real start may still succeed: too many
+ * connections (53300), which the run being replaced will free, and a lock timeout, since the start
+ * waits for locks.
+ */
 const INCONCLUSIVE_STATES: readonly unknown[] = ["53300", LOCK_NOT_AVAILABLE];
 
 type ReaderContext = Pick<SourceContext, "id" | "signal" | "hasDurableCheckpoints">;
@@ -97,10 +101,22 @@ export class ChangesReader {
   #blockingPid: number | undefined;
   #hasWarnedOfLocks = false;
   #timer: Timer | undefined;
-  /** The ticks that connecting or the current poll has taken. Unset between polls. */
+  /**
+   * The timer ticks that connecting or the current poll has taken. Unset between polls. While it is
+   * set, no other poll starts, and the attempt fails once the ticks exceed `timeoutMs`.
+   */
   #busyTicks: number | undefined = 0;
+  /**
+   * The tables' columns and files in the catalog, as last read. A difference at the next poll can
+   * mean that rows changed without a replication message.
+   */
   #storage: readonly TableStorage[] = [];
+  /**
+   * Whether the slot has the marker that allows a later run to replace it. The marker is set before
+   * the snapshot, and removed once a checkpoint depends on the slot.
+   */
   #isMarked = false;
+  /** Whether the retained WAL was above `warnAtRetainedBytes` at the last poll. */
   #hasWarned = false;
   #closed: Promise<void> | undefined;
 
@@ -167,6 +183,7 @@ export class ChangesReader {
     signal.addEventListener("abort", onAbort);
     try {
       this.#scheduleTick();
+      // `hasMore` keeps the source from counting as idle while it connects and waits for locks.
       yield { records: [], position: this.#start, hasMore: true };
       yield* this.#read();
     } catch (error) {
@@ -348,7 +365,9 @@ export class ChangesReader {
     this.#hasWarned = isHigh;
   }
 
-  /** The wait for the slot's advisory lock is part of a takeover, and has a timeout. */
+  /**
+   * Ignores the slot's advisory lock: waiting for it is normal in a takeover, and has a timeout.
+   */
   async #warnIfBlocked(): Promise<void> {
     const [blocking] = await this.#sql.select<{ pid: number }[]>(`
       SELECT unnest(pg_blocking_pids(pid)) AS pid FROM pg_locks
@@ -362,7 +381,10 @@ export class ChangesReader {
     this.#warn("QUORATE_STREAM_SLOT_BLOCKED", `cannot start its snapshot until ${cause} ends`);
   }
 
-  /** The snapshot does not give way, because its rows have been delivered and it cannot resume. */
+  /**
+   * Warns if the snapshot's table locks block another process. The snapshot is not aborted to
+   * release them, because its rows have been delivered and it cannot resume.
+   */
   async #warnIfBlocking(): Promise<void> {
     if (this.snapshotPid === undefined || this.#hasWarnedOfLocks) return;
     const pid = await blockedProcess(this.#sql, this.snapshotPid);

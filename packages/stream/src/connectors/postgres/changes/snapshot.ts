@@ -21,6 +21,8 @@ export async function beginSnapshot(
   tables: readonly Table[],
 ): Promise<{ readonly lsn: string; readonly timeMs: number }> {
   const lsn = await createSlotAndLock(replication, slot, isTemporary, tables);
+  // A table can be rewritten between the snapshot and the lock. The query detects that, because
+  // `pg_class` shows the file as of the snapshot, and `pg_relation_filenode` the current one.
   const [{ rewritten, timeMs }] = await replication.select<
     [{ rewritten: string | null; timeMs: number }]
   >(`

@@ -10,6 +10,7 @@ export interface Table {
   /** The qualified and quoted name. */
   readonly sqlName: string;
   readonly isPartitioned: boolean;
+  /** The columns of the primary key. Empty if there is none. */
   readonly key: readonly string[];
 }
 
@@ -52,7 +53,11 @@ export async function checkServer(sql: Session, needsFailover = false): Promise<
   throw setupError(sql, problem, ["ALTER SYSTEM SET wal_level = logical"]);
 }
 
-/** Resolves the names as a query would. It must pass before any of the tables is published. */
+/**
+ * Resolves the names as a query would, and checks that whole rows can be read from the tables. It
+ * must pass before any of them is published, because PostgreSQL rejects updates and deletes on a
+ * published table without a usable replica identity.
+ */
 export async function checkTables(
   sql: Session,
   names: readonly string[],

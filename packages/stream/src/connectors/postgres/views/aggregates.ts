@@ -33,6 +33,7 @@ type FieldType<V> = V extends number
             ? never
             : "jsonb";
 type Fields<R> = { readonly [C in keyof R]?: FieldType<R[C]> };
+/** The type in a collected row of a value `V` that is collected as the SQL type `Type`. */
 type Field<V, Type> = V extends null | readonly unknown[]
   ? V
   : Type extends "jsonb"
@@ -84,6 +85,7 @@ export interface Group<R, Empty = never> {
 type Unnamed = Omit<AggregateDefinition, "name">;
 
 const DEFAULT_MAX_ROWS = 10_000;
+/** Captures the column, the collation, `desc`, and `first` or `last` of an `orderBy` item. */
 const SORT_KEY = /^(.+?)( collate "C")?(?: asc|( desc))?(?: nulls (first|last))?$/s;
 
 const GROUP: Readonly<Record<keyof Group<never>, (column: never, options: never) => Unnamed>> = {
@@ -116,6 +118,7 @@ function collect(types: Readonly<Record<string, string>>, options: never): Unnam
     maxRows: is.integer({ min: 1 }),
   });
   const order = orderBy.map((text): SortKey => {
+    // As in PostgreSQL, NULLs come first by default only in descending order.
     const [, column = "", collation, desc, nulls = desc && "first"] = SORT_KEY.exec(text)!;
     return {
       column,

@@ -31,8 +31,9 @@ const SLICE_RECORDS = 8;
 const YIELD_MS = 20;
 const BEGIN = `BEGIN ISOLATION LEVEL READ COMMITTED; SET CONSTRAINTS ALL DEFERRED; SELECT ${DURABLE_COMMIT}`;
 
-/** The end of the WAL, and the calls of `caughtUp` that were made before it was read. */
+/** A reading of the end of the WAL. Outputs that have reached it are current as of its time. */
 interface Probe extends WalPoint {
+  /** The number of calls of `caughtUp` before the reading. Reaching it resolves them. */
   readonly requests: number;
   /** The local monotonic time minus the server's time. */
   readonly offsetMs: number;
@@ -40,7 +41,10 @@ interface Probe extends WalPoint {
 
 /** Builds the views from a snapshot, and keeps the outputs up to date until anything fails. */
 export class ViewsAttempt {
-  /** The server process of the application for which the attempt was ended. */
+  /**
+   * Set if the attempt gave way: it ended itself to release locks that blocked the server process
+   * with this PID.
+   */
   gaveWayTo: number | undefined;
   readonly #settings: ViewsSettings;
   readonly #status: StatusRow;
@@ -108,6 +112,7 @@ export class ViewsAttempt {
     await sql.watch(settings.clock, settings.timeoutMs);
     await this.#status.createTable(sql);
     await this.#status.poll(sql);
+    // The first call records the schema. The checks repeat until it has not changed during them.
     await this.#schema.changedTable(sql);
     for (;;) {
       const inputs = await checkTables(sql, [...settings.tables.keys()], () => {});
@@ -135,6 +140,8 @@ export class ViewsAttempt {
   async #apply({ records, committed }: ChangesBatch): Promise<void> {
     const { clock } = this.#settings;
     for (let at = 0; at <= records.length && !this.#ended.signal.aborted; at += SLICE_RECORDS) {
+      // The position of the commit boundary within this slice. It can follow the last record, even
+      // in an empty batch, which is why the loop includes `at === records.length`.
       const count = (committed?.records ?? -1) - at;
       this.#state.add({
         records: records.slice(at, at + SLICE_RECORDS),
@@ -161,8 +168,10 @@ export class ViewsAttempt {
       if (!isWanted && clock.now() - polledAtMs < POLL_MS) continue;
       polledAtMs = clock.now();
       const next = await this.#probe();
+      // A cut has the outputs' changes up to a boundary between transactions. With 0, any will do.
       const cut = await this.#checkedCut(0n);
-      // Under a backlog, only a probe that is kept until it is reached proves anything.
+      // Under a backlog, the cut never reaches the newest probe. An older one is therefore kept
+      // until it is reached, so that `caughtUp` still resolves.
       const reached = [next, probe].find(({ lsn }) => lsn <= cut.lsn);
       if (reached) probe = next;
       timeMs = Math.max(timeMs, cut.timeMs, reached?.timeMs ?? 0);
@@ -177,6 +186,7 @@ export class ViewsAttempt {
 
   /** The claim and the first write are one transaction, so a run that cannot write fences nobody. */
   async #takeOver(): Promise<Probe> {
+    // Waits for the end of the snapshot, during which the reader's connection holds the locks.
     await this.#givingWay(this.#state.reach(0n), () => this.#reader?.snapshotPid);
     const probe = await this.#probe();
     await this.#state.reach(probe.lsn);
@@ -207,7 +217,11 @@ export class ViewsAttempt {
     );
   }
 
-  /** Opens a transaction that has locked all of `outputs`. It waits for one only while it holds none. */
+  /**
+   * Opens a transaction that has locked all of `outputs`. If one is unavailable, it waits for each
+   * in a separate transaction and retries. Waiting while holding a lock could deadlock with a
+   * migration.
+   */
   async #begin(outputs: readonly OutputTable[]): Promise<void> {
     const { clock, commitIntervalMs } = this.#settings;
     const names = outputs.map(({ sqlName }) => sqlName);

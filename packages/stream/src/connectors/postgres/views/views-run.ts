@@ -11,7 +11,10 @@ import { type ViewsMetrics, ViewsProgress } from "./views-progress.ts";
 /** SQLSTATE classes of a wrong value, constraint, login, database, schema, privilege or trigger. */
 const SETUP_STATE = /^(0A|2[238]|3[DF]|42|P0)...$|^55000$/;
 
-/** Giving way is not a failure, so it does not count against `restart`. */
+/**
+ * The backoff after an attempt gave way, which means that it ended itself because its locks blocked
+ * another process. That is not a failure, so it does not count against `restart`.
+ */
 const AFTER_GIVING_WAY = /* @__PURE__ */ exponentialDelay({ maxMs: 5_000 });
 
 /** Running views. After a failure or a change of the schema, they are built again. */
@@ -75,8 +78,10 @@ export class ViewsRun implements AsyncDisposable {
     const { signal } = this.#stopped;
     const progress = this.#progress;
     const status = new StatusRow(this.#settings);
+    // A rebuild that starts after this time keeps its locks, so that it can finish. The deadline is
+    // set when an attempt gives way, and cleared when one has gone live.
     let givesWayUntilMs = maxGiveWayMs > 0 ? Infinity : -Infinity;
-    for (let failures = 0, concessions = 0; !signal.aborted;) {
+    for (let failures = 0, timesGivenWay = 0; !signal.aborted;) {
       const startedAtMs = clock.now();
       this.#attempt = new ViewsAttempt(
         this.#settings,
@@ -86,24 +91,29 @@ export class ViewsRun implements AsyncDisposable {
       );
       const error = withRemedy(await this.#attempt.run());
       const { gaveWayTo } = this.#attempt;
-      // Being live for as long as the rebuild took resets the backoff.
+      // An attempt is live from its first commit, so Infinity means that it never committed. Being
+      // live for as long as the rebuild took resets the backoff.
       const { liveSinceMs = Infinity } = progress;
-      if (clock.now() - liveSinceMs >= liveSinceMs - startedAtMs) failures = concessions = 0;
+      if (clock.now() - liveSinceMs >= liveSinceMs - startedAtMs) failures = timesGivenWay = 0;
       this.#attempt = progress.liveSinceMs = progress.size = undefined;
       if (signal.aborted) return;
       if (liveSinceMs < Infinity && maxGiveWayMs > 0) givesWayUntilMs = Infinity;
       if (gaveWayTo) givesWayUntilMs = Math.min(givesWayUntilMs, clock.now() + maxGiveWayMs);
-      // A rebuild holds less than a bulk update does, and sees no row that was corrected since.
-      const isOfViews = error.code === "record-failed" || error.code === "state-failed";
-      if (isOfViews ? liveSinceMs === Infinity : isPermanent(error, progress.commits > 0))
+      // In a live attempt, a rebuild may cure these errors: it needs less memory than a bulk
+      // update, and does not see a bad row that has since been corrected. In a rebuild, they are
+      // permanent.
+      const isViewError = error.code === "record-failed" || error.code === "state-failed";
+      if (isViewError ? liveSinceMs === Infinity : isPermanent(error, progress.commits > 0))
         throw error;
       const delayMs =
         gaveWayTo === undefined
           ? restart.delayMs(++failures)
-          : AFTER_GIVING_WAY.delayMs(++concessions);
+          : AFTER_GIVING_WAY.delayMs(++timesGivenWay);
       if (delayMs === undefined) {
         const message = `the views have stopped: ${error.message}`;
-        throw isOfViews ? error : new StreamError("restarts-exhausted", message, { cause: error });
+        throw isViewError
+          ? error
+          : new StreamError("restarts-exhausted", message, { cause: error });
       }
       progress.rebuilds++;
       let reason = gaveWayTo ? `they gave way to the server process ${gaveWayTo}` : error.message;

@@ -16,6 +16,7 @@ type Present = NonNullable<Value>;
 
 /** The state of one aggregate in one group. It never receives NULL. */
 export interface Accumulator {
+  /** Adds `weight` copies of a value, or removes them if it is negative. */
   add(value: Present, weight: number, row: Row): void;
   /** @param group Describes the group for an error. */
   result(group: () => string): Value;
@@ -107,7 +108,10 @@ export class DistinctCount implements Accumulator {
   }
 }
 
-/** A removed value stays in the heap until it reaches the top, or most of the heap is removed. */
+/**
+ * `min` or `max`, from a heap of the distinct values. Deletion is lazy: a removed value stays in
+ * the heap with a count of 0 until it reaches the top, or such entries are the majority.
+ */
 export class Extreme implements Accumulator {
   readonly #column: string;
   readonly #values: DistinctCount;
@@ -139,7 +143,10 @@ export class Extreme implements Accumulator {
   }
 }
 
-/** In PostgreSQL, NaN is greater than every number. */
+/**
+ * Orders numbers or times as PostgreSQL does, where NaN is greater than every number. The text of a
+ * time sorts correctly only within a year, so years are compared first.
+ */
 export function isLess(a: Present, b: Present): boolean {
   if (a instanceof Decimal || b instanceof Decimal)
     return Decimal.from(a as Decimal).compare(b as Decimal) < 0;

@@ -26,14 +26,16 @@ interface Consumer {
 /** The state of some views. It turns changes of tables into changes of the views, without I/O. */
 export class Dataflow {
   readonly size: StateSize;
-  /** The tables that the views depend on, by name. */
+  /** By name, the function that feeds in the changes of each table that the views depend on. */
   readonly tables: Map<string, Emit> = new Map();
   readonly #outputs: readonly Plan[];
   readonly #names: readonly string[];
   readonly #consumers = new Map<Plan, Consumer[]>();
-  /** Each follows the operators that it reads. */
+  /** In topological order, so one pass of `flush` carries every change to the outputs. */
   readonly #operators: { readonly plan: Plan; readonly operator: Operator }[] = [];
+  /** The last error that `#explain` returned, whose message already describes the view. */
   #explained: StreamError | undefined;
+  /** For each output, the net change in the number of copies of each row since the last `take`. */
   #changes: readonly Bag[];
 
   /** @param names The table of each output, for errors. */
@@ -101,7 +103,11 @@ export class Dataflow {
     return consumers;
   }
 
-  /** An error passes each operator from the one that failed back to the changed table. */
+  /**
+   * Adds context to an error of a view. Operators call each other, so this runs at each level as
+   * the error propagates: the innermost call describes the view that failed, and the call for the
+   * input table adds the changed row.
+   */
   #explain(error: unknown, failed: Plan, change?: readonly [table: string, row: Row]): unknown {
     if (!(error instanceof StreamError) || error.code !== "record-failed") return error;
     let { message } = error;

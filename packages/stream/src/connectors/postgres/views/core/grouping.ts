@@ -26,7 +26,9 @@ interface Group {
   readonly accumulators: readonly Accumulator[];
   /** The grouping columns, and the aggregates if `isEmitted`. */
   row: Row;
+  /** Whether `row` is in the output, so that the next result must replace it. */
   isEmitted: boolean;
+  /** The number of input rows in the group. At 0, the next flush removes a group with a key. */
   rows: number;
 }
 
@@ -39,6 +41,7 @@ export class Grouping implements Operator {
       if (before) this.#add(before, -weight);
     },
   ];
+  /** All columns that affect the result. An update of other columns is ignored. */
   readonly #reads: readonly string[];
   readonly #columns: readonly string[];
   readonly #aggregates: readonly AggregateDefinition[];

@@ -7,13 +7,16 @@ import type { StateSize } from "./state-size.ts";
 export interface JoinDefinition {
   /** The column of the right side that must equal each column of the left side. */
   readonly on: Readonly<Record<string, string>>;
+  /** True for a left join. A left row without a match is output as `build(left)`. */
   readonly keepsUnmatched: boolean;
   readonly build: RowFunction<Row>;
 }
 
 interface Side {
   readonly columns: readonly string[];
+  /** By join key. No bag is empty. Rows with NULL in the key never match, and are not stored. */
   readonly rows: Map<unknown, Bag>;
+  /** The first row that was stored: a sample for comparing the types of the two sides' keys. */
   first?: Row;
 }
 
@@ -46,7 +49,11 @@ export class Join implements Operator {
     else this.#add(side, row, weight, this.#emit, before);
   }
 
-  /** Emits the n-th added and the n-th removed pair as one update, since they may be equal. */
+  /**
+   * Handles an update that changes the join key, as an insert and a delete. The n-th added and the
+   * n-th removed output row are emitted as one update if they have as many copies. They may be
+   * equal, and the dataflow then drops the update instead of passing on two changes.
+   */
   #move(side: Side, row: Row, weight: number, before: Row): void {
     const added: [Row, number][] = [];
     const removed: [Row, number][] = [];
@@ -92,7 +99,8 @@ export class Join implements Operator {
         emit(pair, left.weight * weight, before && build(left.row, before));
         continue;
       }
-      // One copy of the pair replaces the unmatched row, or is replaced by it.
+      // In a left join, the key has got its first right row or lost its last. One copy of the pair
+      // replaces the unmatched row, or is replaced by it. Further copies are plain changes.
       if (addedKeys > 0) emit(pair, left.weight, build(left.row));
       else emit(build(left.row), left.weight, pair);
       if (weight !== addedKeys) emit(pair, left.weight * (weight - addedKeys));
@@ -134,6 +142,11 @@ function joinKeyOf(row: Row, { columns }: Side): unknown {
   return keyOf(row, columns);
 }
 
+/**
+ * Whether two non-NULL values are of one kind: numbers, booleans or strings. Two times must also be
+ * both dates, both timestamps or both with a time zone, because their text is compared. An infinity
+ * fits all three.
+ */
 function areComparable(left: Value, right: Value): boolean {
   if (typeof left !== "string" || typeof right !== "string")
     return ["string", "boolean"].every(

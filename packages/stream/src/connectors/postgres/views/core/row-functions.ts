@@ -5,7 +5,10 @@ import { Decimal } from "./decimal.ts";
 import { JsonText, Opaque } from "./opaque.ts";
 import { hasText, isList, outlineOfRow, type Row, type Value, viewError } from "./rows.ts";
 
-/** V8 copies a shorter substring. */
+/**
+ * V8 represents a substring of at least this length as a slice, which keeps the whole original
+ * string in memory. A shorter one is copied.
+ */
 const MIN_SLICE_LENGTH = 13;
 
 export type RowFunction<Result = unknown> = (row: Row, other?: Row) => Result;
@@ -43,6 +46,8 @@ export function rowBuilder(operator: string, build: RowFunction): RowFunction<Ro
     if (typeof row !== "object" || !row) fail(`an object, not ${describeKind(row)}`);
     columns ??= Object.keys(row);
     let count = 0;
+    // A regular row can be returned without a copy: it has the columns in order, no `undefined`,
+    // and no new string that may be a slice.
     let isRegular = true;
     for (const column in row) {
       const value = row[column];
@@ -67,12 +72,15 @@ function mayBeSlice(value: unknown): value is string {
   return typeof value === "string" && value.length >= MIN_SLICE_LENGTH;
 }
 
-/** Copies a part of a string, which would keep the whole string in memory. */
+/** Returns an equal value. The concatenation makes V8 copy a slice, and release its original. */
 function detached(value: Value): Value {
   return mayBeSlice(value) ? ` ${value}`.slice(1) : value;
 }
 
-/** An opaque value that `collect` has not checked need not be JSON. */
+/**
+ * Whether `row` can be an element of a list. A list is written as JSON with its opaque values
+ * verbatim, so they must be `JsonText`, which `collect` has checked.
+ */
 function isListedRow(row: Row): boolean {
   if (!row || Object.getPrototypeOf(row) !== Object.prototype) return false;
   return Object.values(row).every((value) =>

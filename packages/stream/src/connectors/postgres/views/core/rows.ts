@@ -9,14 +9,21 @@ export type Row = { readonly [column: string]: Value };
 
 /**
  * Adds `weight` copies of a row, or removes them if it is negative. With `before`, they replace as
- * many copies of that row. An update stays one change, so it ends where its two rows become equal.
+ * many copies of that row. An update travels as one change, not as a delete and an insert, so the
+ * dataflow can drop it as soon as an operator makes its two rows equal.
  */
 export type Emit = (row: Row, weight: number, before?: Row) => void;
 
-/** As long as a UUID. The start of a digest would reveal too much of a shorter text. */
+/**
+ * Errors show the start of a text's MD5 only from this length, which is that of a UUID. For a
+ * shorter text, it would help too much in guessing the value.
+ */
 const MIN_DIGESTED_LENGTH = 36;
 
-/** A date or timestamp as PostgreSQL prints it in UTC. Within a year, the text sorts by time. */
+/**
+ * A date or timestamp as PostgreSQL prints it in UTC. Within a year, the text sorts by time. Group
+ * 1 is the time of day, and group 2 the offset of a `timestamptz`.
+ */
 export const TIME: RegExp = /^(?:\d{4,}-\d\d-\d\d( [\d:.]+)?(\+00)?(?: BC)?|-?infinity)$/;
 
 export function valueAt(row: Row, column: string): Value {
@@ -35,7 +42,11 @@ export function comparable(value: Value, column: string): Value {
   throw viewError(`cannot join, group, order or identify rows by ${column}, which is ${remedy}`);
 }
 
-/** Returns a key for a `Map`. Equal numbers of different types have the same one. */
+/**
+ * Returns a key for a `Map`. Equal numbers of different types have the same one: a `number` for a
+ * safe integer or a fraction that prints the same as one, a `bigint` for any other integer, and
+ * decimal text for any other fraction.
+ */
 export function keyOfValue(value: Value): unknown {
   if (typeof value === "number") return isPlain(value) ? value : keyOfValue(Decimal.from(value));
   if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : value;
@@ -89,7 +100,7 @@ export function hasText(value: Value): boolean {
   return typeof value === "string" || value instanceof Opaque || isList(value);
 }
 
-/** Helps to find a value, and reveals no text. */
+/** Describes a value for an error, so that its row can be found without revealing any text. */
 export function outlineOf(value: Value): string {
   if (isList(value)) return `${value.length} rows`;
   if (!hasText(value)) return String(value);
@@ -110,6 +121,7 @@ function isPlain(value: number): boolean {
   return (size >= 1e-6 && size <= Number.MAX_SAFE_INTEGER) || size === 0 || !Number.isFinite(size);
 }
 
+/** Strings get their length as a prefix, so that values can be joined without ambiguity. */
 function encode(value: Value): string {
   if (typeof value === "string") return `${value.length}:${value}`;
   if (typeof value === "number") return String(keyOfValue(value));

@@ -17,8 +17,9 @@ export interface LockHolder {
 }
 
 /**
- * Settles like `work`, and meanwhile terminates its server process if that blocks the application.
- * Only work that lasts longer than one check needs the connection for this.
+ * Settles like `work`. In the meantime, it terminates the server process that does the work if that
+ * process blocks another one, such as a migration of the application. The checks use a connection
+ * of their own, which is opened only if the work lasts longer than `CHECK_MS`.
  */
 export async function givingWay<T>(
   { pool, clock }: ViewsSettings,

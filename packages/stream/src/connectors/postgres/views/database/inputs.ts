@@ -10,7 +10,10 @@ import { setupError } from "./setup-error.ts";
 
 interface ColumnFacts {
   readonly name: string;
-  /** The type below any domains. */
+  /**
+   * The type below any domains. It is `record` for a composite type or an array of one, `anyenum`
+   * for an enum, and `anyarray` for any other array.
+   */
   readonly type: string;
   readonly isNullable: boolean;
   readonly isDeterministic: boolean | null;
@@ -84,6 +87,8 @@ async function parsersOf(
     const remedy = `Declare it as "${fitting}${isNullable ? "?" : ""}"`;
     const parse = parserOf(kind, type) ?? reject(`its type is ${type}. ${remedy}`);
     if (isNullable && !kind.endsWith("?")) reject(`it can be NULL. ${remedy}, or make it NOT NULL`);
+    // Renaming an enum label changes rows without a replication message, so the schema watch must
+    // know each label that was read.
     const parseLabel: ValueParser = (label) => {
       schema.use(table.name, label);
       return parse(label);

@@ -23,7 +23,10 @@ const STAGED = "pg_temp.quorate_staged";
 
 interface Change {
   readonly row: Row;
-  /** 1 inserts the row, -1 deletes it, and 0 updates it. */
+  /**
+   * In `applyChanges`, 1 inserts the row, -1 deletes it, and 0 updates it. In `replaceRows`, it is
+   * the number of copies that the view has.
+   */
   readonly weight: number;
 }
 
@@ -55,6 +58,7 @@ export async function replaceRows(sql: Session, table: OutputTable, bag: Bag): P
       isNullable ? `ARRAY[t.${to}] = ARRAY[${from}]` : `t.${to} = ${from}`,
     ),
   );
+  // Without a key, the view has one row. If the table has several, all are deleted first.
   const isSurplus =
     keys.length > 0
       ? `NOT EXISTS (SELECT FROM ${STAGED} s WHERE ${matches})`
@@ -81,6 +85,7 @@ export async function applyChanges(sql: Session, table: OutputTable, bag: Bag): 
         WHEN NOT MATCHED AND s.weight = 1 THEN ${insert}`;
       written += (await sql.query({ text })).rowCount ?? 0;
     }
+    // A change writes nothing if it inserts a key that exists, or updates or deletes a missing one.
     if (written !== changes.length) throw mismatch(table);
   }
 }
@@ -93,6 +98,7 @@ function byNullColumns(table: OutputTable, bag: Bag): Iterable<readonly Change[]
     const other = byKey.get(key);
     if (Math.abs(change.weight) > 1 || (other && other.weight !== -change.weight))
       throw mismatch(table);
+    // A removed and an added row with the same key become one update to the added row.
     byKey.set(key, other ? { row: (change.weight > 0 ? change : other).row, weight: 0 } : change);
   }
   const groups = new Map<string, Change[]>();
@@ -116,6 +122,7 @@ interface Clauses extends Record<"definition" | "update" | "insert" | "differs",
 }
 
 function clausesOf(table: OutputTable, row: Row): Clauses {
+  // Throws if the view does not have a column of the key.
   for (const name of table.key) valueAt(row, name);
   const names = Object.keys(row);
   const columns = names.map((name, at) => {
@@ -137,6 +144,7 @@ function clausesOf(table: OutputTable, row: Row): Clauses {
   };
 }
 
+/** Returns a JSON string with the value's text. The text of a list is itself JSON. */
 function jsonOf(value: Value): string {
   return toJson(isList(value) ? toJson(value) : String(value));
 }
@@ -145,6 +153,7 @@ function all(conditions: readonly string[]): string {
   return conditions.join(" AND ") || "true";
 }
 
+/** Yields the rows in chunks, each as a FROM item `s` with the columns `weight`, `c0`, `c1`, … */
 function* sourcesOf(
   changes: Iterable<Change>,
   names: readonly string[],

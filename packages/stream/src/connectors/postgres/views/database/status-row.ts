@@ -34,7 +34,10 @@ export class StatusRow {
   readonly #name: string;
   readonly #clock: Clock;
   readonly #startedAtMs: number;
-  /** Set by the first poll, and kept through rebuilds, so a replaced run never takes over again. */
+  /**
+   * Set by the first poll, and kept through rebuilds, so a replaced run never takes over again.
+   * `poll` may raise it, but only before the first claim.
+   */
   #epoch: bigint | undefined;
   #hasClaimed = false;
 
@@ -70,6 +73,7 @@ export class StatusRow {
         coalesce((SELECT epoch FROM ${this.#table} WHERE name = ${this.#name}), 0) AS epoch`);
     const stored = BigInt(epoch);
     this.#epoch ??= BigInt(Math.floor(Number(ms) - ageMs)) * US_PER_MS;
+    // If the stored epoch is as high as ours but not from a later start, this run must still win.
     if (
       !this.#hasClaimed &&
       stored >= this.#epoch &&
@@ -104,7 +108,8 @@ export class StatusRow {
    * that this run must reach, so that the outputs do not go back.
    */
   async claim(sql: Session, outputs: readonly OutputTable[]): Promise<bigint> {
-    // After a restore from a dump, the stored LSN can lie beyond the end of the WAL.
+    // The upsert creates or locks the row, and changes no existing one. The LSN is capped, because
+    // after a restore from a dump, the stored one can lie beyond the end of the WAL.
     const { lsn } = await sql.command<"lsn">(`
       INSERT INTO ${this.#table} AS status VALUES (${this.#name}, 0, '{}', '0/0')
       ON CONFLICT (name) DO UPDATE SET epoch = status.epoch
@@ -137,7 +142,10 @@ export class StatusRow {
     throw new StreamError("position-lost", `their row in ${this.#table} was deleted or restored`);
   }
 
-  /** They stay listed as ours, so that a release which keeps them again needs no `overwrite`. */
+  /**
+   * Warns of the tables that these views once wrote and no longer do. Those stay listed in
+   * `outputs`, so that a release which writes them again needs no `overwrite`.
+   */
   async #warnOfRetired(sql: Session, kept: string): Promise<void> {
     const retired = await sql.select<{ table: string }[]>(`
       SELECT c.oid::regclass AS table FROM ${this.#table} JOIN pg_class c ON c.oid = ANY(outputs)
@@ -151,8 +159,9 @@ export class StatusRow {
 }
 
 /**
- * An epoch in the future shows that the clock has gone back. One that is not a whole millisecond is
- * of version 0.1.0, and is the time of a takeover instead of a start.
+ * Whether `stored` is the epoch of a run that started after ours. Two kinds of higher epoch do not
+ * show that. One in the future means that the server's clock has gone back. One that is not a whole
+ * millisecond was written by version 0.1.0, and is the time of a takeover, not of a start.
  */
 function isLaterStart(stored: bigint, own: bigint, nowMs: number): boolean {
   return stored > own && stored % US_PER_MS === 0n && stored / US_PER_MS <= nowMs;
