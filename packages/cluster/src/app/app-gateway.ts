@@ -58,7 +58,7 @@ export async function createAppGateway(
 ): Promise<AppGateway> {
   const { nodes, tls } = environment;
   const { requestTimeoutMs } = plan;
-  // The proxy's HTTP client takes long to load.
+  // Imported only if a service needs it, because the proxy's HTTP client is slow to load.
   const proxied = plan.kinds.some(({ service }) => service?.fetch)
     ? await import("../gateway/proxied-service.ts")
     : undefined;
@@ -137,7 +137,8 @@ function standardGateway(
   );
   const restarts = new RequestedRestarts(
     connectCoordination(nodes.known.ids, nodes.known.transport),
-    // A service deregisters before it stops, and a background process afterwards.
+    // The time that a service may take to stop. It deregisters first, so it looks down for all of
+    // that time. A background process deregisters last, and needs no such allowance.
     (service) =>
       plan.declaration.services?.[service]?.stopTimeoutMs || requestTimeoutMs + STOP_GRACE_MS,
   );
@@ -207,10 +208,10 @@ function forwardDeclaredRoutes(
   balancer: BalancedServices,
 ): ServiceBalancer {
   const names = Object.keys(routes);
-  const those = (test: (route: Exclude<Route, RouteHandler>) => boolean): string[] =>
+  const routesWhere = (test: (route: Exclude<Route, RouteHandler>) => boolean): string[] =>
     names.filter((name) => typeof routes[name] === "object" && test(routes[name]));
-  const idempotencyKeyRoutes = those(declaresIdempotencyKey);
-  const repeatableRoutes = those(({ isRepeatable = false }) => isRepeatable);
+  const idempotencyKeyRoutes = routesWhere(declaresIdempotencyKey);
+  const repeatableRoutes = routesWhere(({ isRepeatable = false }) => isRepeatable);
   const options = { isPublic, idempotencyKeyRoutes, repeatableRoutes };
   const forwarded = forwardRoutes(balancer, names, options);
   void server.register(async (scope) => {

@@ -77,7 +77,9 @@ const QUOTA_SETTING: Setting = {
   description: `an integer of at least ${MIN_QUOTA_BYTES}`,
 };
 
+/** The built-in commands. Each service or process adds a command with its own name. */
 const COMMANDS = "up node gateway status config nodes backup locks keys certs token fs help";
+/** The built-in top-level keys of `cluster.toml`, where each service or process adds a table. */
 const FILE_KEYS = "cluster data certificates keys listen tokens log alerts nodes gateways";
 /** Groups and directories that every node has. */
 const NODE_PARTS = "coordination config raft queue files";
@@ -230,7 +232,10 @@ export class ClusterPlan {
     }
   }
 
-  /** Returns the settings that a local cluster lacks for the declared parts that it already has. */
+  /**
+   * Returns the settings to add for declared parts (stores and the queue) that a local cluster
+   * already has, but that its `cluster.json` does not record.
+   */
   unrecordedParts(directory: ClusterDirectory, warn: (message: string) => void): object {
     return missingRecord(directory, this.#declaredParts(directory.settings), warn);
   }
@@ -248,11 +253,12 @@ export class ClusterPlan {
     );
   }
 
-  /** Separates the quota from the application's settings in a cluster file, which take precedence. */
+  /** Separates the quota from the application's settings in a cluster file. */
   splitQuota(inFile: Readonly<Record<string, unknown>>): {
     readonly requested: Readonly<Record<string, unknown>>;
     readonly quotaBytes?: number | undefined;
   } {
+    // If the application declares a setting with this key, the value is not the quota.
     if (this.format.settings?.[QUOTA_KEY] !== QUOTA_SETTING) return { requested: inFile };
     const { [QUOTA_KEY]: quotaBytes, ...requested } = inFile;
     return { requested, quotaBytes: quotaBytes as number | undefined };
@@ -268,7 +274,9 @@ export class ClusterPlan {
           `directory, or after a rename set "$application" to "${name}" in its cluster.json`,
       );
     }
-    // Older directories have no name. In these cases, `settings.check` or `stores` decides.
+    // An older directory records no application, so the rest infers it from the stores and
+    // settings. If the program computes those, its `stores` function or `settings.check` must
+    // reject them.
     if (typeof stores === "function") return;
     const { storeNames } = stored as StoredNames;
     if (application === undefined && storeNames?.every((store) => !stores.includes(store))) {
@@ -301,7 +309,8 @@ export class ClusterPlan {
 
   /**
    * Returns the parts as nodes and gateways see them: those that the cluster was created with,
-   * even if they are no longer declared, and the declared ones that must be added.
+   * even if they are no longer declared. `laterShards` names the other declared parts, which must
+   * be added to the cluster, with `ADDED_QUEUE` for the queue.
    */
   clusterStores(settings: object): StoreOptions & Required<Pick<StoreOptions, "laterShards">> {
     return { ...this.stores(settings), ...initialParts(settings, this.#declaredParts(settings)) };
@@ -336,8 +345,10 @@ export class ClusterPlan {
         const options = wiring
           ? wiring.configure(start, withoutParts(settings))
           : { ...start, ...stores };
-        // A later part must start with its own voters, and only once the cluster has recorded it.
-        // A queue that was declared in another way before keeps running in the meantime.
+        // The parts in `shards` and `queue` start with the cluster's first nodes as their voters. A
+        // part that was declared later has its own voters, so it starts from `addedStores`, once
+        // the cluster has recorded it there. Until then, a queue that already has a directory on
+        // this node keeps running: it was declared in another way before.
         const shards = options.shards.filter((name) => !laterShards.includes(name));
         const queue = laterShards.includes(ADDED_QUEUE)
           ? hasQueue(options.directory)

@@ -52,15 +52,19 @@ export function declaredPart(
     };
     try {
       const context = await openContext(plan, cluster, stopping.signal, cleanup);
-      // It closes first, so that running jobs finish while the stores and locks are open.
+      // Cleanups run in reverse order. The queue is opened last and so closes before the stores and
+      // locks, which its running jobs may need.
       const opened = plan.declaration.queue ? await openQueue(cluster.nodes, cleanup) : undefined;
       Object.assign(context, opened);
-      // Jobs may use what the program's `stop` closes. Without time to stop, they may wait for it.
+      // With `stopTimeoutMs`, the workers finish their jobs before the program's `stop`, which may
+      // close what those jobs use. Without it the order is reversed, because a job may be waiting
+      // for that `stop`.
       const addStop = (program: void | { stop?(): unknown }): void => {
         cleanup.add(() => program?.stop?.());
         if (stopTimeoutMs !== undefined) cleanup.add(() => opened?.queue.stopWorkers());
       };
-      // The watchdog spares `start`, which may load much data, but it outlasts `stop`.
+      // The watchdog starts after `start`, which may block while it loads data. Its cleanup is
+      // added now, so that it runs after the program's `stop` and that is watched too.
       let stopWatchdog: (() => unknown) | undefined;
       cleanup.add(() => stopWatchdog?.());
       const watch = (): void => {
@@ -87,7 +91,10 @@ export function declaredPart(
   return restartOnRequest(part, { stopTimeoutMs, requestTimeoutMs: plan.requestTimeoutMs });
 }
 
-/** An immediate exit would reset the request that caused it, and the gateway would repeat that. */
+/**
+ * Lets the requests in flight finish before an uncaught exception ends the process. An immediate
+ * exit would reset the request that caused it, and the gateway could retry it on another instance.
+ */
 function drainOnUncaught(program: SupervisedProgram, { warn, fail }: ProcessContext): () => void {
   let isDraining = false;
   return handleUncaught((error) => {
@@ -108,7 +115,8 @@ function limitOf(plan: ClusterPlan, name: string): Pick<WatchdogOptions, "maxBlo
   if (service) {
     return { maxBlockedMs: Math.max(MAX_BLOCKED_MS, 2 * plan.requestTimeoutMs), kills: true };
   }
-  // Programs with `start` rely on computing for as long as they need, and would never finish.
+  // A process with `start` only gets a warning. It may rely on long synchronous work, which would
+  // never finish if each attempt were killed.
   return { maxBlockedMs: MAX_BLOCKED_MS, kills: hasRun(process) };
 }
 
@@ -159,6 +167,7 @@ async function startService(
   const { fetch, routes = {}, start, registeredAs = name, maxBlockedMs } = plan.kind(name).service!;
   const { requestTimeoutMs: timeoutMs } = plan;
   const started = await start?.(context);
+  // Without a declared limit, the watchdog kills only for code of a request that has no response.
   if (maxBlockedMs === undefined) spareOutsideRequests();
   addStop(started);
   if (fetch) {

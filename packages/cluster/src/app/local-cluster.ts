@@ -105,7 +105,7 @@ export async function startLocalCluster(
   const ids = instanceIds(plan, options);
   const inspected = await findInspected(ids, options);
   for (const [name, own] of ids) {
-    // Each instance would load the whole application again after every save.
+    // With `watch`, a service defaults to one instance, because each reloads after every save.
     const isSingle = options.watch && options.instances?.[name] === undefined;
     if (isSingle && plan.kind(name).service) ids.set(name, own.slice(0, 1));
   }
@@ -171,6 +171,7 @@ async function openBackup({ restore, at, keys }: StartOptions): Promise<Restore 
 /** Returns the IDs of the instances of each service and background process. */
 function instanceIds(plan: ClusterPlan, { instances = {} }: StartOptions): Map<string, string[]> {
   for (const [name, count] of Object.entries(instances)) {
+    // Throws for an unknown name.
     plan.kind(name);
     if (count !== undefined) validate.argument(`instances.${name}`, count, INSTANCE_COUNT);
   }
@@ -260,7 +261,8 @@ async function startProcesses(
   const others = background.flatMap(([, each]) => each);
   const services = all.filter((each) => !others.includes(each));
   const watched = { nodes: nodes.processes.processes, services, others };
-  // A process that has been stopped is not reported as down while others drain.
+  // The background processes that alerts cover. Those that stop before the gateway are removed, so
+  // that they are not reported as down.
   const monitored = [...others];
   const reloader =
     watch && new (await import("./reloader.ts")).Reloader(plan, dataDirectory, watched);
@@ -279,7 +281,8 @@ async function startProcesses(
   // These run in reverse order: the gateway drains, then the instances stop, then the nodes.
   cleanup.add(() => Promise.all(all.map((each) => each.stop())));
   cleanup.add(() => gateway.stop());
-  // Before those, long work finishes, which may call a service. A service may call one that listens.
+  // Before all of that, the background processes with a `stopTimeoutMs` stop, because their
+  // remaining work may call a service. One that `listens` stays up, since a service may call it.
   const draining = background.flatMap(([name, each]) => {
     const { stopTimeoutMs, listens } = plan.kind(name).process!;
     return !stopTimeoutMs || listens ? [] : each;
@@ -289,8 +292,9 @@ async function startProcesses(
     const closing = draining.length > 0 && drainConnections(gateway.server.server);
     return Promise.all([closing, ...draining.map((each) => each.stop())]);
   });
-  // No request is accepted, and no other process starts, before a restore has finished or the
-  // nodes have created the new stores. With a queue, `start` may create topics, which must not time out.
+  // The nodes start alone if a restore or the creation of new stores must finish before the first
+  // request. So they do with a queue: a `start` that creates topics would time out waiting for
+  // them.
   const { queue } = plan.declaration;
   const areNodesFirst = backup !== undefined || nodes.processes.hasNewStores || queue;
   if (areNodesFirst) await waitForStart(nodes.start(), nodes.processes.processes, signal);
@@ -303,12 +307,14 @@ async function startProcesses(
   const othersStarted = Promise.all(
     others.map((each) => (requireProcesses ? each.start() : startOrReport(each))),
   );
-  // A required background process that fails ends the start at once, but a slow one delays nothing.
+  // Waits for the nodes and services only, but rejects as soon as a required background process
+  // fails.
   const canServe = Promise.race([started, othersStarted.then(() => started)]);
   await waitForStart(canServe, [...nodes.processes.processes, ...services], signal);
   await requireNoRestore(nodes.coordination);
   await gateway.start();
-  // Only a start that succeeds shows that the cluster has these parts.
+  // The unrecorded parts are stored only now, because only a successful start shows that the
+  // cluster has them.
   if (Object.keys(unrecorded).length > 0)
     await nodes.processes.keep({ settings: { ...nodes.processes.folder.settings, ...unrecorded } });
   if (requireProcesses) await waitForStart(othersStarted, others, signal);

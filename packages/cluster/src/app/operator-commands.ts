@@ -24,13 +24,17 @@ type JobFlags = Flags & LetterFilter & { readonly limit?: number; readonly all?:
 
 /** The gateway limits the wait for each instance. Ctrl-C ends the command, but not the restart. */
 const RESTART_TIMEOUT_MS = 24 * 3_600_000;
-/** Longer than the timeouts of its three store operations. */
+/** Longer than the timeouts of the three store operations that `store reclaim` needs. */
 const RECLAIM_TIMEOUT_MS = 30_000;
 /** The gateway limits each of its calls to the queue, but their number grows with the letters. */
 const DEAD_LETTERS_TIMEOUT_MS = 3_600_000;
 
-/** Adds `restart`, `store` and `jobs`, unless a process, and so a command, has that name. */
+/**
+ * Adds `restart`, `store` and `jobs`. Each service or process is also a command, and one with such
+ * a name takes precedence.
+ */
 export function addOperatorCommands(program: Command, given: FileFormat<string>): void {
+  // These routes are always under `ADMIN_PATH`, even if the other admin routes are not.
   const format = { ...given, adminPath: ADMIN_PATH };
   const isFree = (name: string): boolean => program.commands.every((each) => each.name() !== name);
   if (isFree("restart")) addRestart(program, format);

@@ -13,14 +13,18 @@ interface Uncommitted {
 
 type Published = Extract<PublishOutcome, { readonly kind: "committed" }>;
 
-/** The outcome of `publish` is its own result. For a store's result, this adds nothing. */
+/**
+ * Lets `committed` accept the outcome of `publish`, which has no `result` field and is returned
+ * whole. It is `never` unless `Result` is a type that such an outcome fits, other than `unknown` or
+ * `any`.
+ */
 type Accepted<Result> = unknown extends Result
   ? never
   : [Published] extends [Result]
     ? Published
     : never;
 
-/** The rejections that a retry would meet again, so that they must not get 503. */
+/** HTTP status by reason, for the rejections that would recur. A 503 would invite a retry. */
 const PERMANENT: Readonly<Record<string, number>> = {
   "request-too-large": 413,
   "key-too-large": 413,

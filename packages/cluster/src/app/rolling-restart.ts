@@ -1,4 +1,8 @@
-/** A gateway's side of a restart. `restart-requests.ts` describes the protocol. */
+/**
+ * A gateway's side of a restart. It writes an instance's request key in the coordination store. The
+ * instance then stops, and its successor deletes the key once it has been up for a while.
+ * `restart-requests.ts` has the instance's side.
+ */
 import { type KvClient, type KvLease, put, utf8, version } from "@quorate/kv";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
@@ -83,8 +87,11 @@ class RollingRestart {
   readonly #target: RestartTarget;
   readonly #options: RestartOptions;
   readonly #clock: Clock;
-  /** The messages of the instances that exceeded their declared limit. The others are still restarted. */
-  readonly #cuts: string[] = [];
+  /**
+   * A message from each instance whose stop exceeded its declared `stopTimeoutMs`. These fail the
+   * restart, but only after the remaining instances have been restarted.
+   */
+  readonly #overruns: string[] = [];
 
   constructor(
     coordination: KvClient,
@@ -102,7 +109,8 @@ class RollingRestart {
 
   async run(): Promise<string[]> {
     const { name, ids, stateOf } = this.#target;
-    // Those that are down go first, so that repeating a failed restart takes no further one down.
+    // Instances that are down go first, so that repeating a failed restart stops no healthy one
+    // while they still fail.
     const order = ids.toSorted((a, b) => Number(stateOf(a).isReady) - Number(stateOf(b).isReady));
     for (const [index, id] of order.entries()) {
       try {
@@ -113,8 +121,8 @@ class RollingRestart {
         throw new ChangeRejected(message);
       }
     }
-    if (this.#cuts.length === 0) return order;
-    throw new ChangeRejected(`restarted ${order.join(", ")}, but ${this.#cuts.join(". ")}`);
+    if (this.#overruns.length === 0) return order;
+    throw new ChangeRejected(`restarted ${order.join(", ")}, but ${this.#overruns.join(". ")}`);
   }
 
   #isIndispensable(id: string): boolean {
@@ -137,7 +145,8 @@ class RollingRestart {
         return this.#target.stateOf(spare.id).isReady;
       });
       await this.#restart(id);
-      // Unlike `stop`, a request to restart lets it drain.
+      // The spare is ended by a restart request, which lets it drain, unlike `stop`. Calling `stop`
+      // when it exits keeps its supervisor from starting it again.
       let hasEnded = false;
       spare.onEvent(({ kind }) => {
         if (kind !== "ended") return;
@@ -157,10 +166,11 @@ class RollingRestart {
     await this.#request(id);
     await this.#until(id, "did not come back", async () => {
       const { isReady, restarts, reason = "it exited again" } = stateOf(id);
+      // One restart is the requested one. A second means that the successor has exited too.
       if (restarts > before + 1) {
         throw new ClusterError("not-ready", `${id} did not come back: ${reason}`);
       }
-      // An unreachable store leaves the request pending.
+      // The successor deletes the request. If the store is unreachable, it counts as still pending.
       const request = await this.#coordination.get(RESTART_REQUESTS + id).catch(() => true);
       return isReady && !request;
     });
@@ -175,6 +185,7 @@ class RollingRestart {
     throw new ClusterError("not-ready", `${id} ${effect} asked to restart: ${outcome.reason}`);
   }
 
+  /** Polls until `isDone`, and then reports it if the stop of instance `id` exceeded its limit. */
   async #until(
     id: string,
     problem: string,
@@ -182,10 +193,11 @@ class RollingRestart {
   ): Promise<void> {
     const { signal } = this.#options;
     const startMs = this.#clock.now();
+    // The instance publishes this when it starts to stop, and only if it declares a limit.
     let stopTimeoutMs: string | undefined;
     for (;;) {
       const hasSucceeded = await isDone();
-      // The loss of the lease deletes a request too.
+      // Checked first: losing the lease also deletes the request, which would look like success.
       const { lost } = this.#lease;
       if (lost.aborted) throw new ClusterError("not-ready", "the gateway lost the nodes");
       if (hasSucceeded) break;
@@ -200,7 +212,7 @@ class RollingRestart {
       await pause(this.#clock, POLL_INTERVAL_MS, [signal]);
     }
     const cut = await this.#read(CUT_STOPS + id);
-    if (cut && stopTimeoutMs !== undefined) this.#cuts.push(cut);
+    if (cut && stopTimeoutMs !== undefined) this.#overruns.push(cut);
     else if (cut) this.#options.warn?.(cut);
   }
 

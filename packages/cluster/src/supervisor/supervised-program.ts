@@ -121,7 +121,10 @@ export async function runSupervised(
 
 let stopTimeoutMs = STOP_TIMEOUT_MS;
 
-/** Applies this program's option `stopTimeoutMs`. Its supervisor may run an older declaration. */
+/**
+ * Applies this program's option `stopTimeoutMs`, and sends it to the supervisor, which may have
+ * loaded an older version of the declaration.
+ */
 export function declareStopTimeout(declaredMs: number | undefined): void {
   stopTimeoutMs = declaredMs ?? STOP_TIMEOUT_MS;
   if (isSupervised()) void send({ stopTimeoutMs: declaredMs ?? null });

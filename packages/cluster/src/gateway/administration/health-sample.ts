@@ -4,7 +4,10 @@ import { diagnose, subjectsOf } from "../core/diagnosis.ts";
 import { partsOf } from "../part-status.ts";
 import type { AdministeredStatus } from "./status.ts";
 
-/** Returns the measurements of a status for the alert rules. It omits what is planned. */
+/**
+ * Converts a status to the input of the alert rules. It omits the effects of requested changes,
+ * such as the lag of a joining node or an instance that is down for a restart.
+ */
 export function sampleOf(
   status: AdministeredStatus & { readonly backgroundProcesses: readonly BackgroundStatus[] },
 ): ClusterHealth {
@@ -28,7 +31,8 @@ export function sampleOf(
   return {
     groups: [...shards, ...parts.filter(({ isLeaderMissing }) => isLeaderMissing)],
     replicas,
-    // An instance that is registered is running, even if the balancer avoids it.
+    // `down` also has the instances that the balancer merely avoids. They are registered and so are
+    // running, which is why the state must agree.
     processes: [...nodes, ...backgroundProcesses, ...services].map((each) => ({
       ...each,
       isUp: !down.has(each.id) || (each.state !== "down" && each.state !== "unregistered"),

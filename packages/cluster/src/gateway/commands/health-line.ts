@@ -7,11 +7,12 @@ import { describeProblem, remedyForAlert } from "../core/remedies.ts";
 export function healthLine(status: Observed, alerts: readonly Alert[]): string {
   const { problems, planned } = diagnose(status);
   const [worst] = problems;
-  // An alert takes some seconds to resolve, and a node that has left must not be started again.
+  // Skips `down` alerts for processes that are leaving or have left. Such an alert takes some
+  // seconds to resolve, and its remedy would advise starting the process again.
   const alert = alerts.find(
     ({ rule, subject }) => rule !== "down" || !subject || isKnown(subject, status),
   );
-  // An alert says more than a node's own words.
+  // A diagnosed problem wins over an alert, unless it is only a line that a node has `reported`.
   if (worst && !(alert && worst.kind === "reported")) {
     const text = describeProblem(worst, status).join(". ");
     return isOutage(worst) ? pc.red(`Unhealthy: ${text}`) : pc.yellow(`Degraded: ${text}`);

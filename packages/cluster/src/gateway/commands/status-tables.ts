@@ -16,7 +16,7 @@ import { grouped, tableOf } from "./terminal.ts";
  */
 export interface ShownStatus extends Pick<ClusterStatus, "change"> {
   readonly nodes: readonly NodeStatus[];
-  /** The number that `counted` names is a property of each shard, or of its `state`. */
+  /** The `counted` argument of `statusTables` names a number in each shard or in its `state`. */
   readonly shards: readonly (ShardStatus & {
     /** Fraction of the hash ring that this shard owns, from 0 to 1. */
     readonly shareOfRing?: number;
@@ -144,7 +144,10 @@ function sizeTable(shards: readonly ShownShard[]): string {
   return more > 0 ? `${table}\n${pc.dim(`--json also lists the ${more} smaller stores`)}` : table;
 }
 
-/** A shard that no node has reported has zeros in its status, which would look like lost data. */
+/**
+ * Formats a number about `shards`, or returns "?" if no node has reported one of them. Such a shard
+ * has zeros in its status, which would look like lost data.
+ */
 function formatFor(shards: readonly ShownShard[], value: number): string {
   const isUnknown = shards.some(({ leader, term }) => leader === undefined && term === 0);
   return isUnknown ? "?" : grouped(value);

@@ -69,7 +69,7 @@ export function respond(
   headers: Readonly<Record<string, string>> = {},
 ): ApiResponse {
   let body = JSON.stringify(value) ?? "";
-  // A replacer is slow, and the values that need it appear as empty objects.
+  // A Map, Set or Promise serializes as "{}". The replacer is slow, so it runs only in that case.
   if (body.includes("{}")) body = JSON.stringify(value, replaceOpaque);
   return { status, headers: { "content-type": JSON_TYPE, ...plainHeaders(headers) }, body };
 }
@@ -171,7 +171,7 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
     (error instanceof QuorateError && code === "unknown") ||
     (error instanceof KvError && code !== "invalid-option");
   if (isStoreFailure) {
-    // An outage shows in the status, but a closed or full queue shows only here.
+    // An outage shows in the cluster's status. A closed or full queue does not, so it is logged.
     if (isQueueError && code !== "unavailable" && code !== "unknown") logFailure(error, route);
     // The handler may have committed a write before the call that failed.
     if (!isRead) return unknownOutcome(messageOf(error));

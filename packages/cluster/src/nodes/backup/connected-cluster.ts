@@ -74,8 +74,11 @@ const LOST_QUEUE =
   "the queue, which has no majority because its voters are down or have left the cluster";
 /** Long enough for an election, or for nodes that are busy. */
 const CALL = { timeoutMs: 30_000 };
-/** A cut is repeated if a section's state at that instant can no longer be fetched. */
+/** Attempts at a cut. It is repeated if a section's result is `LOST`. */
 const MAX_CUTS = 3;
+/**
+ * The result for a section whose state at the cut can no longer be fetched. Compared by identity.
+ */
 const LOST = {
   failure: `its state was lost after each of ${MAX_CUTS} cuts, because its leader changed or too many backups run concurrently; try again`,
 };
@@ -143,7 +146,8 @@ export class ConnectedCluster implements BackupCluster {
         new Map([...shards, [COORDINATION, coordination]]),
         { ...CALL, during: (current) => mark(true, current) },
       );
-      // Writes are delayed during the cut, so it includes only the sections that gain from it.
+      // Writes are delayed during the cut, so only the sections that can later export their state
+      // at that instant are marked inside it. The others are marked now.
       const marks = [...captured, ...(await mark(false, revisions))];
       const positions = await Promise.all(marks.map((fetch) => fetch()));
       if (attempt < MAX_CUTS && positions.some(([, position]) => position === LOST)) continue;
@@ -171,7 +175,7 @@ export class ConnectedCluster implements BackupCluster {
       await untilPaused(coordination);
       await this.#requireNoData();
     } catch (error) {
-      // This call wrote the marker, and nothing was restored yet.
+      // Removing the marker is safe: this call wrote it, and nothing was restored yet.
       await unmarkRestore(coordination, "nothing");
       throw error;
     }
@@ -194,6 +198,7 @@ export class ConnectedCluster implements BackupCluster {
     const used: string[] = [];
     for (const [name, shard] of this.#data.shards) {
       const { revision } = await shard.range(ALL_KEYS, { ...CALL, limit: 1, keysOnly: true });
+      // A new store is at revision 1, so this also finds one whose keys were all deleted.
       if (revision > 1) used.push(name);
     }
     for (const { name } of await this.#data.sections()) {

@@ -13,8 +13,11 @@ import type { Counts, SectionLayout, SectionPart, SectionParts } from "./backup-
 export interface Section {
   /** Descriptions of the data that `import` does not bring back. */
   readonly notIncluded?: readonly string[];
-  /** Returns JSON that identifies the current state. */
+  /** Returns a position: JSON that identifies the current state. */
   capture(coordinationRevision: number): Promise<unknown>;
+  /**
+   * Exports the state at `position`. With `since`, an earlier position, it may hold only changes.
+   */
   export(position: unknown, since?: unknown): Promise<SectionPart>;
   /** Whether `import` would accept the target. */
   isEmpty(): Promise<boolean>;
@@ -24,8 +27,9 @@ export interface Section {
 export interface NamedSection extends SectionLayout {
   readonly section: Section;
   /**
-   * Replaces a slow `capture` inside the cut. It fixes the instant, and returns a function that
-   * fetches the position afterwards, or returns undefined if that state is no longer available.
+   * Replaces a slow `capture` inside the cut, during which writes wait. It only fixes the instant.
+   * The function that it returns is called after the cut, and resolves to the position, or to
+   * undefined if that state is no longer available.
    */
   readonly mark?: () => Promise<() => Promise<unknown>>;
   /** Whether it can export an earlier state. Only then is it captured inside the cut. */
@@ -87,7 +91,8 @@ export function settingsSection(config: SectionClients["config"]): NamedSection 
     capture: async () => hashOf(await read()),
     export: async (position, since) => {
       const settings = await read();
-      // Otherwise, changing them back later would look like no change.
+      // The part must match its hash. If newer settings were stored under the old hash and later
+      // changed back, the next backup would see no change and keep the wrong ones.
       if (hashOf(settings) !== position)
         throw new Error("they changed during the backup; try again");
       const chunks = writeRecords(SETTINGS, [settings]);

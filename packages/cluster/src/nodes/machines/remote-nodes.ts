@@ -48,7 +48,10 @@ export interface ServedProcess {
   leave(): void;
 }
 
-/** Older gateways send `start-again` without having removed the node, so it has no effect. */
+/**
+ * Every request returns a report. `rejoin` restarts a node for its repair. `start-again` is
+ * ignored, because the older gateways that send it have not removed the node first.
+ */
 type ProcessRequest = "report" | "rejoin" | "start-again" | "leave";
 
 const PROTOCOL = "quorate/cluster/process";
@@ -110,10 +113,13 @@ export class RemoteProcess {
   readonly #transport: Transport;
   readonly #clock: Clock;
   #lastReport: ProcessReport | undefined;
+  /** Why the last request failed. While it is set, `#lastReport` is stale. */
   #failure: string | undefined = "the node has not responded yet";
   #restarts = 0;
   #requestedRestarts = 0;
+  /** Set from an announced stop until the process's successor responds. */
   #isStopAnnounced = false;
+  /** The number of the last election that was emitted as an event. A restart resets it. */
   #lastElection = 0;
   readonly #listeners = new Listeners<[event: ProcessEvent]>();
 
@@ -146,6 +152,7 @@ export class RemoteProcess {
     this.#isStopAnnounced = true;
   }
 
+  /** Why the node is not up, or undefined if it is. */
   get lastWords(): string | undefined {
     return this.isUp ? undefined : (this.#failure ?? this.#lastReport?.reason);
   }
@@ -312,13 +319,17 @@ export class RemoteNodes {
     return `the data directory of ${id}`;
   }
 
-  /** The address of `newNode` is stored in the same write, so a rejected request leaves none. */
+  /**
+   * Stores changes to the member list. The address of `newNode` is part of the same write, so a
+   * rejected request leaves no address behind.
+   */
   async keep(
     { nodeIds, formerIds, ...rest }: Partial<ClusterDirectory>,
     newNode?: WantedChange["newNode"],
   ): Promise<void> {
-    // A node that never responded has never voted, so its name can still be used.
-    // A recorded name stays, because that node may have responded to another gateway.
+    // `formerIds` lists names that cannot be used again. A node that never responded has never
+    // voted, so its name is not added. One that is already listed stays, because that node may have
+    // responded to another gateway.
     const { formerIds: recorded, addresses } = this.#members.known;
     const gone = formerIds?.filter((id) => recorded.includes(id) || !this.#absent.has(id));
     await this.#members.keep({
