@@ -17,12 +17,12 @@ import {
 import { RequestDeadlines } from "./request-deadlines.ts";
 import type { Dependencies, Store } from "./store.ts";
 
-interface Patience {
-  /** Block bytes in the request or its response, for which it waits for room on the link. */
+interface WaitHints {
+  /** Block bytes in the request or its response. They count toward the link's congestion window. */
   readonly bytes?: number;
-  /** Number of packets that a live node may fetch first, each with its own timeout. */
+  /** Packets that the node must first fetch from other nodes. Each adds `timeoutMs`. */
   readonly packets?: number;
-  /** Whether prompt nodes can take over, so that a slow one gets no extra time. */
+  /** Whether other nodes can take over. If so, the timeout is not extended. */
   readonly hasAlternative?: () => boolean;
 }
 
@@ -56,7 +56,7 @@ export class NodeCalls {
     node: string,
     request: Request | Buffer,
     workBytes: number = 0,
-    { bytes = 0, packets = 0, hasAlternative }: Patience = {},
+    { bytes = 0, packets = 0, hasAlternative }: WaitHints = {},
   ): Promise<Buffer> {
     const { clock, transport, kv } = this.#store.dependencies;
     const message = Buffer.isBuffer(request) ? request : encodeRequest(request);
@@ -90,6 +90,7 @@ export class NodeCalls {
       .catch(() => undefined);
   }
 
+  /** Whether the node has not failed recently, and responds within half of the timeout. */
   isPrompt(node: string): boolean {
     const isSlow = this.#deadlines.delayMsOf(node) > this.#store.options.timeoutMs / 2;
     return !isSlow && !this.hasFailedRecently(node);
@@ -153,7 +154,10 @@ export class NodeCalls {
     );
   }
 
-  /** A client dials a new node by its name. A member's peers already follow the membership. */
+  /**
+   * Sends a request. A client that does not know the node yet dials it, if its name is an address.
+   * A storage node never does, because its transport's peers already follow the membership.
+   */
   async #request(node: string, message: Buffer, options: RequestOptions): Promise<Uint8Array> {
     const { transport } = this.#store.dependencies;
     try {
@@ -174,6 +178,7 @@ export class NodeCalls {
     chunks: number,
   ): Promise<Buffer> {
     const { nodeId } = this.#store.dependencies.transport;
+    // Preference: the local replica, remote ones, damaged ones, and last the nodes that failed.
     const costOf = ({ node, isDamaged }: Replica): number =>
       this.hasFailedRecently(node) ? 3 : isDamaged ? 2 : Number(node !== nodeId);
     const failures: string[] = [];
@@ -204,7 +209,10 @@ export class NodeCalls {
   }
 }
 
-/** Only a client from `connectKv` has this method. Any other may use the blocks' transport. */
+/**
+ * Whether metadata calls have their own connections. Only a client from `connectKv`, recognized by
+ * its `reloadTls`, is known to. Any other may share the transport that carries the blocks.
+ */
 function ownsConnections(kv: Dependencies["kv"]): boolean {
   return ("reloadTls" satisfies keyof ConnectedKvClient) in kv;
 }

@@ -5,6 +5,9 @@ import { type Load, PacketWindow } from "./packet-window.ts";
 interface Pending {
   readonly node: string;
   readonly sentMs: number;
+  /**
+   * The timeout counts from here: `sentMs`, or the last success of an earlier request to `node`.
+   */
   sinceMs: number;
 }
 
@@ -21,7 +24,10 @@ export class RequestDeadlines {
   readonly #lastMs = new Map<string, number>();
   readonly #windows = new Map<string, PacketWindow>();
 
-  /** Clients, restores and repairs that share a transport wait behind each other's packets. */
+  /**
+   * Returns the instance for a transport. Clients, restores and repairs that share the transport
+   * must share it too, because they wait behind each other's packets.
+   */
   static of(transport: Transport | undefined, clock: Clock): RequestDeadlines {
     const found = transport && this.#shared.get(transport);
     const deadlines = found && found.#clock === clock ? found : new RequestDeadlines(clock);
@@ -40,10 +46,11 @@ export class RequestDeadlines {
   }
 
   /**
-   * Aborts `send` when neither it nor an earlier request to `node` succeeds for `timeoutMs`. Earlier
-   * requests do not count if the caller `hasAlternative`.
+   * Runs `send`, and aborts it after `timeoutMs`. Each success of an earlier request to `node`
+   * restarts that time, unless `hasAlternative` reports that another node can take over.
    *
-   * @param load A request without one never waits for room.
+   * @param load The block bytes of the request. With them, it first waits for room in the link's
+   *   congestion window.
    */
   async run<T>(
     node: string,

@@ -41,9 +41,15 @@ export class Upload {
   #length = 0;
   /** Number of bytes in `#packet` that have not been sent. */
   #buffered = 0;
+  /**
+   * Room for the request's header, followed by frames: a checksum and a chunk of data each. It
+   * starts with the size of an inline write, and grows to a full packet on demand.
+   */
   #packet = Buffer.allocUnsafe(HEADER_BYTES + framedLength(INLINE_BYTES));
   #block: BlockWriter | undefined;
+  /** The previous packet, which is sent while the next one fills. */
   #sending: Promise<void> = Promise.resolve();
+  /** Set once the upload has a record in the metadata store. An inline or empty one never has. */
   #renewal: Timer | undefined;
   #isReleased = false;
 
@@ -61,6 +67,8 @@ export class Upload {
     const { blockBytes } = this.#layout;
     for (let at = 0; at < bytes.length;) {
       const inBlock = this.#length % blockBytes;
+      // A full packet is sent only when more data arrives, so `finish` always has one to mark as
+      // last.
       if (this.#buffered > 0 && (inBlock === 0 || this.#buffered === PACKET_CHUNKS * CHUNK_BYTES))
         await this.#send(inBlock === 0);
       const inChunk = this.#buffered % CHUNK_BYTES;
@@ -93,7 +101,10 @@ export class Upload {
     return [{ length, upload: this.#id, blockBytes: this.#layout.blockBytes }];
   }
 
-  /** Extends a change so that it ends the upload. It then fails if the collector has aborted it. */
+  /**
+   * Extends a change so that it also removes the upload's record. The change then fails if the
+   * collector has aborted the upload. A retry (`attempt` above 0) throws if that was the reason.
+   */
   async publishWith({ compares = [], writes }: Change, attempt: number): Promise<Change> {
     if (!this.#renewal) return { compares, writes };
     const { uploads } = this.#store;
@@ -145,6 +156,7 @@ export class Upload {
     this.#sending.catch(() => {}); // The next `#send` or `finish` throws the error.
   }
 
+  /** Records the upload. The collector aborts one whose record is not renewed for `graceMs`. */
   async #start(): Promise<void> {
     const store = this.#store;
     const { uploads } = store;
@@ -164,8 +176,9 @@ export class Upload {
 /** Throws if the collector has aborted the upload. Call it only before the upload is published. */
 async function requireUpload(store: Store, id: string): Promise<void> {
   if ((await store.uploads.get(id)).value) return;
-  // Evidence: the writer knows that it has not published the upload, and now it never can. Replicas
-  // that it sent after the collector's tombstones would otherwise remain as orphans.
+  // Discarding all its blocks is safe: the upload was not published, and without its record it
+  // never can be. The collector has done the same, but replicas that this writer sent after the
+  // collector's tombstones would remain as orphans.
   await store.commit([], store.discard({ unused: [[id, 0]] })).catch(() => {});
   throw new DfsError(
     "unavailable",
@@ -237,6 +250,10 @@ class BlockWriter {
     await this.#addHolders(this.#quorum, message);
   }
 
+  /**
+   * Records the block in the metadata store once a quorum has it. Spares replace the holders that
+   * failed or are draining, by fetching the block from the nodes in `from`.
+   */
   async #record(): Promise<void> {
     const store = this.#store;
     for (let from = this.#block; ;) {
@@ -251,6 +268,7 @@ class BlockWriter {
         ...this.#holders.map((node) => store.draining.isAbsent(node)),
       ];
       if (await store.commit(compares, [store.blocks.put(this.#id, this.#block)])) break;
+      // Either the upload was aborted, or a holder is draining. That one still serves as a source.
       await requireUpload(store, this.#upload);
       from = this.#block;
       this.#holders = (await store.draining.getAll(this.#holders))
@@ -270,7 +288,8 @@ class BlockWriter {
   /** Returns the nodes that accepted the message. */
   async #sendTo(nodes: readonly string[], message: Message): Promise<string[]> {
     const bytes = message.isFetch ? 0 : message.bytes.length;
-    // A slow fetch looks like a hung disk, so only the last spare gets time for each packet.
+    // A slow fetch cannot be told from a hung disk, so a node gets extra time for each packet that
+    // it fetches only if no spare is left to try instead.
     const isLastFetch = message.isFetch && this.#spares.length === 0;
     const packets = isLastFetch ? Math.floor(chunksIn(this.#length) / PACKET_CHUNKS) : 0;
     const hasAlternative = (): boolean => {

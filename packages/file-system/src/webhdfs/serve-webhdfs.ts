@@ -66,7 +66,10 @@ export interface WebHdfsServer extends AsyncDisposable {
 
 /** A connection without traffic is closed after this long. */
 const IDLE_TIMEOUT_MS = 600_000;
-/** Maximum time for which `stop` spares idle connections, on which a busy client is about to send. */
+/**
+ * Maximum time for which `stop` leaves idle connections open. A busy client may be about to reuse
+ * one, and closing it would fail that request.
+ */
 const REUSE_WINDOW_MS = 1_000;
 /** After this long without a request or a new connection, no client counts as busy. */
 const QUIET_MS = 100;
@@ -131,6 +134,7 @@ export async function serveWebHdfs(
   });
   const inFlight = new Set<ServerResponse>();
   let closed: Promise<void> | undefined;
+  // Set when `stop` no longer waits for clients to reuse their idle connections.
   let isReuseOver = false;
   let lastActiveMs = -Infinity;
   const noteActivity = (): void => void (lastActiveMs = systemClock.now());
