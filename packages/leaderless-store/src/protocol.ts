@@ -53,7 +53,10 @@ export interface CopyRequest extends Accepts {
   readonly resume?: boolean;
   /** Asks for empty values, to list keys. A node that ignores it sends the same keys. */
   readonly keysOnly?: boolean | undefined;
-  /** Limits the node's wait for its disk, which the requester cannot tell from a slow link. */
+  /**
+   * Limits the node's wait for its disk. The node must enforce this, because the requester cannot
+   * tell a slow disk from a slow link.
+   */
   readonly diskTimeoutMs?: number | undefined;
 }
 
@@ -72,7 +75,7 @@ export type Request =
       readonly dot: Dot;
       /** Asks for one page of the value, from this byte. */
       readonly offset?: number | undefined;
-      /** Asks for less than a page. */
+      /** Limits that page to fewer bytes than usual. */
       readonly maxBytes?: number | undefined;
     }
   /** Version 2. A recovering node passes its own incarnation. */
@@ -213,6 +216,7 @@ export function parseStatusResponse(message: unknown): StatusResponse {
   };
 }
 
+/** A number stands for its decimal string, because JavaScript programs use numeric IDs as keys. */
 function parseKey(key: unknown): string {
   return typeof key === "number" ? String(key) : parseString("key", key);
 }
