@@ -78,7 +78,8 @@ export async function* exportRecords(
       const before = earlier?.get(key);
       if (before?.end === partition.end) continue;
       const label = `partition ${index} of "${name}"`;
-      // A transaction that was open in the earlier part may have committed since.
+      // Starts at the earlier part's last stable offset, not its end, because a transaction that
+      // was open then may have committed since.
       const from = Math.max(partition.start, before ? stableOffsetOf(before) : 0);
       yield* new PartitionExport(link, state, { ...partition, key, label }).records(from);
     }
@@ -106,7 +107,7 @@ class PartitionExport {
     for (let restarts = 0; restarts <= MAX_RESTARTS; restarts++) {
       if (yield* this.#run(restarts === 0 ? from : this.#partition.start)) return;
     }
-    throw this.#overtaken("the partition was compacted repeatedly during the export");
+    throw this.#overtakenError("the partition was compacted repeatedly during the export");
   }
 
   /** Returns false if the partition must be exported again from its start. */
@@ -126,9 +127,12 @@ class PartitionExport {
       const next = Math.min(page.next, end);
       const batches = splitBatches(page.records).filter((batch) => headerOf(batch).offset < end);
       if (hasGaps(batches, offset, next)) {
+        // The message that replaced a missing one may then be too new to be in the backup.
         if (page.compactedUpTo > stableOffsetOf(this.#partition))
-          throw this.#overtaken("the partition was compacted beyond the captured offset");
-        // A gap may be a removed tombstone, whose values were exported before their removal.
+          throw this.#overtakenError("the partition was compacted beyond the captured offset");
+        // A gap may be a removed tombstone. If the values that it deleted are already in the
+        // backup, a restore would bring them back. They may be in an earlier part (`from > start`),
+        // or in a page read before this compaction (another `generation`).
         if (page.compactedUpTo > offset && (from > start || page.generation !== generation))
           return false;
       }
@@ -147,7 +151,7 @@ class PartitionExport {
       throw new QueueError("unknown-topic", message, { cause });
     });
     if (page.end < end)
-      throw this.#overtaken(`the partition ends at offset ${page.end} instead of ${end}`);
+      throw this.#overtakenError(`the partition ends at offset ${page.end} instead of ${end}`);
     return page;
   }
 
@@ -171,13 +175,13 @@ class PartitionExport {
         (captured?.offset ?? start) < newStart ||
         captured?.jobs.some(([offset]) => offset >= start && offset < newStart);
       if (!hadWork || isDeepStrictEqual(captured, current)) continue;
-      throw this.#overtaken(
+      throw this.#overtakenError(
         `retention removed messages before offset ${newStart} that the group ${JSON.stringify(name)} had not consumed at the capture`,
       );
     }
   }
 
-  #overtaken(reason: string): QueueError {
+  #overtakenError(reason: string): QueueError {
     const message = `cannot back up ${this.#partition.label}: ${reason}; start a new backup`;
     return new QueueError("out-of-range", message);
   }

@@ -5,7 +5,10 @@ export type Delta =
   | { readonly fields: Readonly<Record<string, Delta>> }
   | { readonly items: readonly Item[] };
 
-/** A run of unchanged items, or one item as the delta to an earlier one. A new item has index -1. */
+/**
+ * `[index, count]` copies that many unchanged items of the old list, starting at `index`. `[index,
+ * delta]` is the old item at `index` with the delta applied. A new item has index -1.
+ */
 type Item = [index: number, countOrDelta: number | Delta];
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -36,13 +39,17 @@ function deltaOfLists(before: readonly unknown[], after: readonly unknown[]): De
     const index = indexes.get(identityOf(item) ?? at) ?? -1;
     const delta = deltaOf(before[index], item);
     const last = items.at(-1);
+    // An unchanged item extends the previous run if it directly follows that run in `before`.
     if (!delta && typeof last?.[1] === "number" && last[0] + last[1] === index) last[1]++;
     else items.push([index, delta ?? 1]);
   }
   return items.length === 1 && items[0]![1] === before.length ? null : { items };
 }
 
-/** Returns a job's offset, a position's key or a name. A poor match only makes a delta larger. */
+/**
+ * Returns the value that pairs an old item with a new one: a job's offset, which is its first
+ * element, a position's key, or a name. A wrong pairing only makes the delta larger.
+ */
 function identityOf(item: unknown): unknown {
   return isObject(item) ? (item[0] ?? item["key"] ?? item["name"]) : undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * Stores the state of an incremental part as its difference from the previous part's. The program
- * that writes a chain does this, because only it can always read the previous state.
+ * A backup is a chain of parts, and each part starts with the queue's captured state. This file
+ * stores the state of an incremental part as its difference from the previous part's. The program
+ * that writes the chain does this, because only it can always read the previous state.
  */
 import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
 import { hash } from "node:crypto";
@@ -37,7 +38,8 @@ export function verifyState(state: CapturedState | undefined, record?: FirstReco
 /** @throws {QueueError} `corrupt`; {BackupRecordsError} as `readRecords`. */
 export async function readChainEnd(parts: readonly OpenPart[]): Promise<ChainEnd> {
   const records: FirstRecord[] = [];
-  // The batches grow, so that a short chain of changes reads few parts in vain.
+  // Reads backward to the last part with a whole state, and drops the parts before that one. The
+  // batches double in size, so that few parts are read needlessly if it is near the end.
   for (let end = parts.length; end > 0 && records[0]?.type !== "state";) {
     const start = Math.max(0, end - Math.min(records.length + 1, MAX_CONCURRENT_READS));
     const batch = await Promise.all(parts.slice(start, end).map(firstRecordOf));

@@ -75,6 +75,7 @@ export async function* subscribe<T>(
   const { maxMessages = 500, drainTimeoutMs = DRAIN_TIMEOUT_MS } = settings;
   /** The batches that wait for the loop, each with the function that resumes its partition. */
   const offers = new Map<Delivery<T>, () => void>();
+  /** Resumes the loop when there is a new offer, or the member has left the group. */
   let wake: (() => void) | undefined;
   /** The batch that the loop holds, and the function that resumes or releases its partition. */
   let held: (Delivery<T> & { readonly done: () => void }) | undefined;
@@ -82,6 +83,9 @@ export async function* subscribe<T>(
   let hasLeft = false;
   const warn = warnerOf(topic, settings);
 
+  // Runs once per assigned partition. It offers one batch at a time, and waits until the loop has
+  // finished with it. If the partition is revoked, a batch that the loop has not taken is
+  // withdrawn.
   const serve = async (claim: Claim): Promise<void> => {
     for await (const delivery of batchesOf(claim, codec, maxMessages)) {
       if (claim.signal.aborted) return;
@@ -154,6 +158,8 @@ async function* batchesOf<T>(
   maxMessages: number,
 ): AsyncGenerator<Delivery<T>> {
   const { partition, signal } = claim;
+  // The offsets after the last batch that was yielded, and after the last one that the application
+  // asked to commit.
   let delivered = claim.position.offset;
   let processed = delivered;
   const commit = async (offset: number): Promise<CommitOutcome> => {
@@ -169,7 +175,8 @@ async function* batchesOf<T>(
     }
   };
   for await (const { records, next } of claim.pages()) {
-    // Transaction markers and the retries of other groups must not count as lag.
+    // A page may hold only transaction markers and retries of other groups. Committing past it
+    // keeps them from counting as lag, but is safe only if every delivered batch was processed.
     if (records.length === 0 && processed >= delivered) await commit(next);
     for (let at = 0; at < records.length;) {
       const messages: Message<T>[] = [];

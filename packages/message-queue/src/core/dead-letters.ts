@@ -52,8 +52,10 @@ export function defaultDeadLetterTopic(topic: string): string {
 }
 
 /**
- * Records that a partition holds letters whose jobs' topic does not follow from its name. Only the
- * counts read the mark, so a replica of an earlier version, which does not set it, stays compatible.
+ * Marks a partition of a dead-letter topic that a worker has named instead of using the default.
+ * The topic of its letters' jobs then does not follow from its name, so counting must read them.
+ * Only the counts use the mark, so a replica of an earlier version, which does not set it, stays
+ * compatible.
  */
 export function markAsNamed(state: QueueState, key: PartitionKey): void {
   // The letter must be stored even if no further group can be created.

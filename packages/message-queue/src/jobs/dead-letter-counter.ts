@@ -12,21 +12,25 @@ import { committedRecords } from "../records.ts";
 import type { Census } from "./census.ts";
 
 const PAGE_BYTES = 256 * 1_024;
-/** Per partition and count. The next count continues from there. */
+/** Pages read per partition in one count. The next count continues from there. */
 const MAX_PAGES = 32;
 
 /** The progress in one partition. It is valid until messages are removed or resolved. */
 interface Scan {
+  /** The partition's start and its number of resolved letters. A change invalidates the scan. */
   readonly version: string;
+  /** The first offset that has not been read. */
   next: number;
   /** Unresolved letters before `next`, by the topic of their jobs. */
   readonly counts: Map<string, number>;
+  /** The topic of the last counted letter's job. */
   lastOrigin?: string;
 }
 
 /**
- * Counts unresolved dead letters by the topic of their jobs. It reads only the partitions that a
- * worker has named, because these can be shared, and only the letters record their jobs' topic.
+ * Counts unresolved dead letters by the topic of their jobs. For a default topic, `TOPIC.dead`, the
+ * count follows from the offsets. A topic that a worker has named can be shared by the jobs of
+ * several topics, so its letters must be read: each records the topic of its job.
  */
 export class DeadLetterCounter {
   readonly #broker: Broker;

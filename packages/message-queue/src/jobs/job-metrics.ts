@@ -75,10 +75,12 @@ export class JobMetrics {
     const { clock } = this.#broker.env;
     const atMs = clock.now();
     this.#nextCountAtMs = Infinity;
-    // The node has lost its majority or cannot read a file, which `explain` reports.
+    // A count fails if the node has lost its majority or cannot read a file. `explain` reports
+    // both.
     this.#census = await this.#count(atMs).catch(() => undefined);
     const tookMs = clock.now() - atMs;
-    // The pause must not outlast the counts, and a timeout was not work.
+    // The pause is capped so that the counts are renewed before they expire. A failed count gets
+    // none, because it may have spent its time waiting for a timeout, which is no load.
     const pauseMs = this.#census ? Math.min(PAUSE_FACTOR * tookMs, MAX_AGE_MS / 2) : 0;
     this.#nextCountAtMs = clock.now() + pauseMs;
   }
