@@ -75,7 +75,10 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   readonly #prefix: string;
   readonly #deadline: Deadline;
   readonly #decisions: Decisions;
-  /** The same store, for calls that no prepared branch is waiting for. */
+  /**
+   * The same store with limited concurrency, for sagas and lookups of an ID. These must not delay
+   * the decisions of prepared transactions, which hold locks.
+   */
   readonly #queued: Decisions;
   readonly #report: (error: unknown, logFields?: object) => void;
   readonly #recovery: Recovery;
@@ -85,6 +88,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   readonly #inFlight = new InFlight();
   /** Present between `start` and `stop`. Aborting it stops the background loops. */
   #running: AbortController | undefined;
+  /** Counts the calls of `stop`, so that `start` can detect one that happened while it waited. */
   #stops = 0;
 
   /** @throws {TransactionsError} `invalid-option`. */
@@ -321,6 +325,8 @@ export class Transactions<P extends Participants = Participants> implements Asyn
       this.#settings;
     let backoff: Backoff | undefined;
     for (let retry = 0; ; retry++) {
+      // No commit is proposed after this time. An abort of this ID is pruned after `keepMs`, and
+      // could then no longer prevent the commit.
       const expiresMs = clock.now() + keepMs / 2;
       const earlier = givenId === undefined ? undefined : await this.#earlierOutcome(givenId);
       if (earlier) return earlier;
@@ -328,6 +334,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
       onAttempt();
       const result = await new Attempt({
         id,
+        // Several attempts can share a given ID, so a random suffix tells them apart.
         attempt: givenId === undefined ? id : `${id}~${this.#token()}`,
         prefix: this.#prefix,
         participants,

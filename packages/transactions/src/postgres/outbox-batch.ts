@@ -105,8 +105,9 @@ export async function deliverBatch(options: BatchOptions): Promise<BatchResult> 
 }
 
 /**
- * Every version locks the table's OID, so old and new processes exclude each other. Under read
- * committed, the next query sees what the previous holder of the lock has deleted.
+ * Begins the transaction, and returns whether it got the lock. The lock's key is the table's OID in
+ * every release, so old and new processes exclude each other. Under read committed, the next query
+ * takes a new snapshot, and so omits the rows that the lock's previous holder has deleted.
  */
 async function beginAndLock(client: PostgresClient, options: BatchOptions): Promise<boolean> {
   const table = quoted(qualified(options.pool, "quorate_outbox"));

@@ -19,7 +19,10 @@ export interface Page {
 
 /** A page ends with the message that brings its bodies to this size. */
 const MAX_PAGE_BYTES = 2 ** 20;
-/** If the table lacks one of these columns, its name refers to this row instead. */
+/**
+ * Supplies nulls for columns that the outbox may lack, such as `nonce` in a table of an earlier
+ * release. In a lateral subquery, a name that is not a column of the table resolves to this row.
+ */
 const ABSENT = "(select null::text as nonce, null::xid as xmin) absent";
 
 /** Returns the oldest messages, whatever their size. */
@@ -39,15 +42,19 @@ export async function readMessages(
 }
 
 /**
- * Reads the oldest messages again and again. The table decides which they are, but the body of a
- * row that is unchanged since the previous page is not transferred again.
+ * Reads the oldest messages, a page at a time. After a failed delivery, the next page has mostly
+ * the same rows. Each read therefore queries the table, but omits the bodies of the rows that are
+ * unchanged since the previous page.
  */
 export class PageReader {
   readonly #pool: PostgresPool;
   readonly #maxMessages: number;
-  /** The server decompresses this many rows to measure them, so it follows the size of the pages. */
+  /**
+   * Rows per query. The server decompresses all of them to measure their size, even those that do
+   * not fit into the page, so this is at most twice the length of the last full page.
+   */
   #limit: number;
-  /** The previous page, by the version of each row. */
+  /** The previous page, by row version: `id/xmin/nonce`, which changes if the row is replaced. */
   #known = new Map<unknown, StoredMessage>();
 
   constructor(pool: PostgresPool, maxMessages: number) {
@@ -84,6 +91,7 @@ export class PageReader {
 }
 
 function messageOf({ id, topic, body, nonce }: Readonly<Record<string, unknown>>): StoredMessage {
+  // The random `nonce` tells apart equal messages that got the same ID, as after a restore.
   const digest = hash("sha256", JSON.stringify([id, nonce, topic]) + String(body));
   return { id, topic, body, idempotencyKey: digest.slice(0, 32) } as StoredMessage;
 }

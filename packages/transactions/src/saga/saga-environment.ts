@@ -31,7 +31,10 @@ export type LazySignal<Signal = AbortSignal> = () => Signal;
 const BACKOFF = { minBackoffMs: 100, maxBackoffMs: 30_000 };
 /** Time for which one failing call to the store is retried. The saga then stays open. */
 const STORE_RETRY_MS = 15 * 60_000;
-/** Time that `drain` waits for releases without any progress, and after its deadline. */
+/**
+ * `drain` waits for releases in rounds of this length, until a round completes none. Once its
+ * deadline has passed, it starts no round but the first.
+ */
 const RELEASE_TIMEOUT_MS = 1_000;
 /** SQLSTATE classes for invalid data, missing tables or rights, and exceeded limits. */
 const PERMANENT_SQL_STATE = /^(22|42|54)[0-9A-Z]{3}$/;
@@ -47,7 +50,10 @@ export class SagaEnvironment {
   readonly #random: Random;
   readonly #inFlight = new InFlight();
   readonly #releases = new InFlight();
-  /** By `keyOf`, the newest holder in this process of each saga's claim. */
+  /**
+   * By `keyOf`, the release function of the newest `hold` on each saga. It serves as a token, so
+   * that releasing an older hold leaves a newer one in place.
+   */
   readonly #holders = new Map<string, object>();
   readonly #meters = new Map<string, SagaMeter>();
   #stopped = sharedController();
@@ -159,7 +165,7 @@ export class SagaEnvironment {
 
   /**
    * Waits for the tracked work until `deadline` aborts. It then aborts `stopped`, and waits for the
-   * releases. Resolves to the number of those that are still in flight.
+   * releases. Resolves to the number of releases that are still in flight.
    */
   async drain(deadline: AbortSignal): Promise<number> {
     const releases = this.#releases;
@@ -168,7 +174,7 @@ export class SagaEnvironment {
       await unlessAborted(deadline, this.#inFlight.settled()).catch(() => {});
     }
     this.#stopped.abort(new TransactionsError("unavailable", "the coordinator has stopped"));
-    // The sagas that this has ended start their releases.
+    // Yields, so that the sagas that the abort has ended can start to release their claims.
     if (this.#inFlight.size > 0) await pause(this.clock, 0);
     for (let before = Infinity; releases.size > 0 && releases.size < before;) {
       before = releases.size;

@@ -1,12 +1,13 @@
 /**
- * The records of one saga in the decision store. The first write to a key wins.
+ * The records of one saga in the decision store. The first write to a key wins. A claim is a lease
+ * on the saga: the process that writes the next claim number holds it. The open record is claim 0.
  *
  * | key                        | record                                                        |
  * | -------------------------- | ------------------------------------------------------------- |
  * | `saga/open/NAME/ID`        | The input and the step list. Removed when the saga ends.      |
  * | `saga/steps/NAME/ID/STEP`  | The step's result or failure. For the last step, the end.     |
  * | `saga/undone/NAME/ID/STEP` | Exists once the step is compensated.                          |
- * | `saga/claims/NAME/ID/N`    | The owner of the Nth claim. The open record is the first one. |
+ * | `saga/claims/NAME/ID/N`    | The owner of the Nth claim, from 1 on.                        |
  * | `saga/released/NAME/ID/N`  | Exists if the owner of the Nth claim has ended its work.      |
  * | `saga/resumed/NAME/ID/N`   | The Nth takeover in a row that no process has survived yet.   |
  * | `saga/error/NAME/ID`       | The last error of a step or compensation that is retried.     |
@@ -170,7 +171,9 @@ export class SagaJournal {
   async readProgress(open: OpenRecord, defined: StepList): Promise<SagaProgress> {
     const { steps, pivot } = open;
     const progress = initialProgress(steps ? { steps, pivot } : defined);
-    // Listed first, so that a step that is recorded concurrently does not count as unexpected.
+    // Without a stored step list, the definition may have changed since the saga started. Recorded
+    // steps that the loop does not reach show that, and are returned as `unexpected`. They are
+    // listed before the loop, so that a step that is recorded concurrently is not among them.
     const recorded = new Set(steps ? [] : await this.#listSteps(defined));
     for (const step of progress.steps) {
       const key = this.#key("steps", step);

@@ -130,7 +130,8 @@ export class Sagas {
       const key = keyOf(ref);
       const { atMs = -Infinity, isStuck = false } = this.#nextChecks.get(key) ?? {};
       const isDefined = this.#definitions.has(ref.saga);
-      // Another process, such as a worker, may define the saga. It gets time to resume it.
+      // A saga that is not defined here waits twice as long, so that a process that defines it,
+      // such as a worker, can resume it before this one reports it as stuck.
       const isDue = clock.now() >= atMs && ref.ageMs >= (isDefined ? overdueMs : 2 * overdueMs);
       const isReleased = isDefined && !isStuck && this.#releases.has(key);
       if ((isDue || isReleased) && !this.#active.has(key)) this.#queued.set(key, ref);
@@ -145,9 +146,11 @@ export class Sagas {
     for (const ref of await listOpenSagas(decisions)) {
       const journal = new SagaJournal(ref, decisions);
       try {
-        // An open record that outlived its end record would start the saga again.
+        // Closes an ended saga before its end record can be pruned. An open record that outlived it
+        // would start the saga again.
         if (await this.#runner(journal).closeIfEnded()) continue;
-        // The other half of `keepMs` is the time that pruning may take.
+        // A younger saga has no record that reaches `keepMs`, provided that pruning takes less than
+        // the other half.
         if (ref.ageMs < keepMs / 2) continue;
       } catch (error) {
         if (!isPermanent(error)) throw error;
