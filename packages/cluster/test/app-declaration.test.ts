@@ -62,6 +62,15 @@ describe("a declaration", () => {
     );
   });
 
+  it("opens its own directory with a quota after its stores function has become a list", async () => {
+    const directory = await mkdtemp(join(tmpdir(), "quorate-app-"));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const open = (stores) =>
+      new ClusterApp({ ...HOTEL, stores, quotaBytes: 2 ** 20 }).openDataDirectory({ directory });
+    await keepFolder(await open(() => ({ shards: ["rooms"] })));
+    expect((await open(["rooms"])).settings).toMatchObject({ $quotaBytes: 2 ** 20 });
+  });
+
   it("rejects a directory that has the same stores under another name", async () => {
     const directory = await mkdtemp(join(tmpdir(), "quorate-app-"));
     onTestFinished(() => rm(directory, { recursive: true }));

@@ -287,7 +287,7 @@ export class ClusterPlan {
       );
     }
     if (settings || storeNames) return;
-    const [foreign] = Object.keys(withoutParts(stored));
+    const foreign = Object.keys(withoutParts(stored)).find((key) => key !== "$quotaBytes");
     if (foreign === undefined) return;
     throw new ClusterError(
       "wrong-folder",

@@ -82,8 +82,8 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
   /** Adds the application's metrics to `GET /metrics`. */
   readonly metrics?: (snapshot: MetricsSnapshot, status: S) => void;
   /**
-   * Names what clients write. With `exists`, writes acknowledged around a failure are read back
-   * after it.
+   * Names what clients write. With `exists`, a demo reads back the writes that were acknowledged
+   * around a failure.
    */
   readonly writes?: Pick<AuditedWrites, "name"> &
     Partial<AuditedWrites> & {
