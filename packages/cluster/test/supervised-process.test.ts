@@ -178,6 +178,31 @@ describe("a supervised process", () => {
     expect(args).toHaveBeenCalledTimes(forks);
   });
 
+  it("that is taken down while start() waits for its turn can be started again", async () => {
+    const clock = new VirtualClock();
+    const turns = new StartLimiter(1, clock);
+    const worker = supervise(["first"], { clock, turns });
+    void turns.run(() => new Promise(() => {}));
+    const failure = worker.start().catch((error) => error.message);
+    await worker.takeDown();
+    await clock.advance(5_000);
+    expect(await failure).toBe("w1 could not start: takeDown() was called first");
+    await worker.startAgain();
+    expect(worker.isUp).toBe(true);
+  });
+
+  it("forks once for several starts that wait for their turn", async () => {
+    const clock = new VirtualClock();
+    const turns = new StartLimiter(1, clock);
+    const args = vi.fn(() => ["first"]);
+    const worker = supervise(args, { clock, turns });
+    void turns.run(() => new Promise(() => {}));
+    const starts = [worker.start(), worker.takeDown(), worker.startAgain()];
+    await clock.advance(5_000);
+    await Promise.all(starts);
+    expect({ isUp: worker.isUp, forks: args.mock.calls.length }).toEqual({ isUp: true, forks: 1 });
+  });
+
   it("on Windows, explains that it cannot pause, and stops gracefully without a signal", async () => {
     const worker = supervise(["first"]);
     await worker.start();

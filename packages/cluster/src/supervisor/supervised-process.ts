@@ -101,8 +101,8 @@ export class SupervisedProcess implements AsyncDisposable {
   /** Resolves when the exit of the latest process has been handled. */
   #exited: Promise<void> | undefined;
   #restartTimer: Timer | undefined;
-  /** The only launch that may fork when it gets its turn. A later one or `takeDown` cancels it. */
-  #queuedLaunch: symbol | undefined;
+  /** The launch that waits for its turn. Further launches share it, so that only one forks. */
+  #queuedLaunch: Promise<boolean> | undefined;
   /** Set by `stop`, and never reset. No process is forked after that. */
   #isStopping = false;
   /**
@@ -196,8 +196,9 @@ export class SupervisedProcess implements AsyncDisposable {
    *   unless `keepRestarting` is set.
    */
   async start(options?: { readonly keepRestarting?: boolean }): Promise<void> {
+    this.#isHeldDown = false;
     if ((await this.#launch()) || this.#halted !== undefined) return;
-    if (!options?.keepRestarting) await this.stop();
+    if (!options?.keepRestarting && !this.#isHeldDown) await this.stop();
     throw this.#startFailure();
   }
 
@@ -245,7 +246,6 @@ export class SupervisedProcess implements AsyncDisposable {
   /** Sends SIGKILL and resolves after the exit. The process stays down until `startAgain`. */
   async takeDown(): Promise<void> {
     this.#isHeldDown = true;
-    this.#queuedLaunch = undefined;
     this.#restartTimer?.cancel();
     this.kill();
     await this.#exited;
@@ -361,8 +361,17 @@ export class SupervisedProcess implements AsyncDisposable {
   #launch(): Promise<boolean> {
     const { turns } = this.#options;
     if (!turns) return this.#fork();
-    const launch = (this.#queuedLaunch = Symbol());
-    return turns.run(async () => this.#queuedLaunch === launch && this.#fork());
+    if (this.#queuedLaunch) return this.#queuedLaunch;
+    let isQueued = true; // If a slot is free, `run` calls its argument synchronously.
+    const launch = turns.run(async () => {
+      isQueued = false;
+      this.#queuedLaunch = undefined;
+      if (!this.#isHeldDown) return this.#fork();
+      this.#exitReason = "takeDown() was called first";
+      return false;
+    });
+    if (isQueued) this.#queuedLaunch = launch;
+    return launch;
   }
 
   #fork(): Promise<boolean> {
