@@ -129,4 +129,8 @@ export {
   MAX_RESULT_BYTES,
 } from "./limits.ts";
 export { QUOTA_EXEMPT } from "./store/quota.ts";
-export type { MemberHealth, MemberMetrics, Members } from "@quorate/replication/member";
+export type {
+  MemberHealth,
+  MemberMetrics,
+  Members as KvMembers,
+} from "@quorate/replication/member";

@@ -8,8 +8,8 @@ export { replicate, replicateInMemory } from "./replicate.ts";
 export {
   ReplicationError,
   type ReplicationErrorCode,
-  type Outcome,
-  type ReadResult,
+  type Outcome as ProposalOutcome,
+  type ReadResult as LogReadResult,
   type StateMachine,
 } from "@quorate/replication";
 export type { Consensus, MemberHealth } from "@quorate/replication/member";

@@ -43,7 +43,11 @@ export { LogWalStorage, type LogWalStorageOptions } from "./storage/log-wal-stor
 export { recoverPaxosLog } from "./storage/recover-paxos-log.ts";
 export type { PaxosLogStorage, RecoveredNode } from "./storage/paxos-log-storage.ts";
 export type { Change, Life } from "../deprecated.ts";
-export type { Outcome, ReadResult, StateMachine } from "@quorate/replication";
+export type {
+  Outcome as ProposalOutcome,
+  ReadResult as LogReadResult,
+  StateMachine,
+} from "@quorate/replication";
 export type { LogPosition, NodeMetrics } from "@quorate/replication/driver";
 export type { Consensus } from "@quorate/replication/member";
 // Loads the main entry point's types, so that an app's declarations can name them.
