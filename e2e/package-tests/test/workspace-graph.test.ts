@@ -10,7 +10,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join, posix } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { ROOT } from "@quorate/packaging/workspace";
+import { manifestOf, publicPackages, ROOT } from "@quorate/packaging/workspace";
 
 const PACKAGE_PARENTS = ["packages", "tools", "e2e"];
 const GENERATED_DIRECTORIES = new Set(["node_modules", "dist", "coverage"]);
@@ -115,6 +115,17 @@ function unpinnedInternals(root: string): string[] {
 describe("the workspace", () => {
   it("imports `/internal` only from dependencies with the exact range `workspace:*`, and from no peer", () => {
     expect(unpinnedInternals(ROOT)).toEqual([]);
+  });
+
+  it("lists each subpath in `typesVersions`, for TypeScript's `node10` resolution", () => {
+    const unlisted = publicPackages().flatMap(({ folder }) => {
+      const { name, exports, typesVersions } = manifestOf(folder);
+      return Object.keys(exports)
+        .filter((subpath) => subpath !== "." && exports[subpath].require)
+        .filter((subpath) => !typesVersions?.["*"][subpath.slice(2)])
+        .map((subpath) => posix.join(name, subpath));
+    });
+    expect(unlisted).toEqual([]);
   });
 
   it("has no relative module reference that leaves its package", () => {
