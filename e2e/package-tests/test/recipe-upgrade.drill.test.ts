@@ -167,6 +167,7 @@ it("the previous release's recipe is upgraded one process at a time, and no requ
       await command(project, gateway, "backup", "create", join(project, "backups"));
     }
     await command(current, "g1", "backup", "create", backups);
+    await command(old, "g2", "backup", "create", backups);
   }
   await command(current, "g1", "restart", "bookings");
   load.abort();

@@ -15,7 +15,8 @@ it("reports more results than one exchange holds, while jobs arrive", async () =
   await publish([5_200]);
   await clock.advance(300);
   expect(app.calls.map(({ argument }) => argument.results?.length)).toContain(5_000);
-  expect([values.length, new Set(values).size, await lag()]).toEqual([5_201, 5_201, 0]);
+  const [runs, distinct] = [values.length, new Set(values).size];
+  expect({ runs, distinct, lag: await lag() }).toEqual({ runs: 5_201, distinct: 5_201, lag: 0 });
 });
 
 it("counts and runs a key's backlog of more bytes than one round reads, while jobs arrive", async () => {
