@@ -17,6 +17,11 @@ const HEADLINE = [
   "load-balancer",
   "mapreduce",
   "stream",
+  "cluster",
+  "wal",
+  "kv",
+  "keeper",
+  "records",
 ];
 
 let root: string;
@@ -93,7 +98,7 @@ describe(".ci/run", () => {
     write("cache/nodejs-24.16/installed");
     write("cache/nodejs-24.16/bin/micromamba", '#!/bin/sh\nmkdir -p "$5"');
     for (const name of ["actionlint", "shellcheck"]) write(`cache/nodejs-24.16/bin/${name}`);
-    for (const name of ["kv", "zab"]) {
+    for (const name of ["sharding", "zab"]) {
       write(`packages/${name}/test/a.long.test.ts`);
       write(`packages/${name}/sim/${name}.mutants.ts`);
     }
@@ -104,18 +109,18 @@ describe(".ci/run", () => {
 
   it("the gate has the long tests of the headline packages, and of those that have changed", async () => {
     const base = commit(...HEADLINE.map((name) => `packages/${name}/test/a.long.test.ts`));
-    writeRecord(await othersPassedAt(base, "mutants:kv"));
-    const head = commit("packages/kv/src/a.ts");
+    writeRecord(await othersPassedAt(base, "mutants:sharding"));
+    const head = commit("packages/sharding/src/a.ts");
     const { status, commands } = await run([]);
     expect(status).toBe(0);
     expect(commands.filter((command) => command.startsWith("test:long packages"))).toEqual(
-      [...HEADLINE, "kv"].toSorted().map((name) => `test:long packages/${name}/`),
+      [...HEADLINE, "sharding"].toSorted().map((name) => `test:long packages/${name}/`),
     );
-    expect(commands).toContain(`sim mutants --minutes 5 kv zab@${base}`);
+    expect(commands).toContain(`sim mutants --minutes 5 sharding zab@${base}`);
     expect(readRecord()).toMatchObject({
       test: head,
       simulation: head,
-      "long:packages/kv": head,
+      "long:packages/sharding": head,
       "long:packages/zab": base,
       "mutants:zab": base,
     });
@@ -130,13 +135,13 @@ describe(".ci/run", () => {
       expect(started.toSorted((a, b) => a.localeCompare(b))).toEqual([
         "changed-mutants",
         "e2e-20",
-        "long:packages/kv",
+        "long:packages/sharding",
         "long:packages/zab",
         "simulation",
         "static",
         "test",
       ]);
-      expect(commands).toContain("sim mutants --minutes 5 kv zab");
+      expect(commands).toContain("sim mutants --minutes 5 sharding zab");
     },
   );
 
@@ -145,7 +150,7 @@ describe(".ci/run", () => {
     const { status, output } = await run(["simulation", "mutants"], '"sim all") exit 1;;');
     expect(status).toBe(1);
     expect(output).toMatch(/\n3 passed, 1 failed\n$/);
-    expect(readRecord()).toEqual({ "mutants:kv": first, "mutants:zab": first });
+    expect(readRecord()).toEqual({ "mutants:sharding": first, "mutants:zab": first });
   });
 
   it.each([
@@ -164,7 +169,7 @@ describe(".ci/run", () => {
   it("--due runs fresh seeds, the oldest check however long it is, and then those that fit", async () => {
     const [second, third, head] = [commit("a"), commit("a"), commit("a")];
     const old = [
-      ["mutants:kv", third],
+      ["mutants:sharding", third],
       ["site", second],
       ["explore", first, 7_200],
       ["chaos", ABSENT_COMMIT, 7_200],
@@ -176,20 +181,23 @@ describe(".ci/run", () => {
       "fresh-seeds",
       "chaos",
       "site",
-      "mutants:kv",
+      "mutants:sharding",
     ]);
     expect((await run(["--due", "30"])).started).toEqual(["fresh-seeds", "explore"]);
   });
 
   it("--full resumes after an interruption, and starts again when a source changes", async () => {
     const interruptAt = (command) => `"${command}") kill $RUN_PID; exec tail -f /dev/null;;`;
-    writeRecord(await othersPassedAt(first, "test", "mutants:kv", "site"));
-    expect(await run(["--full"], interruptAt("sim mutants kv"))).toMatchObject({
+    writeRecord(await othersPassedAt(first, "test", "mutants:sharding", "site"));
+    expect(await run(["--full"], interruptAt("sim mutants sharding"))).toMatchObject({
       status: 130,
-      started: ["test", "mutants:kv"],
+      started: ["test", "mutants:sharding"],
     });
     commit(); // only the record
-    expect(await run(["--full"])).toMatchObject({ status: 0, started: ["mutants:kv", "site"] });
+    expect(await run(["--full"])).toMatchObject({
+      status: 0,
+      started: ["mutants:sharding", "site"],
+    });
     commit("README.md");
     expect((await run(["--full"], interruptAt("test"))).started).toEqual(["static", "test"]);
   });
@@ -217,7 +225,7 @@ describe(".ci/run", () => {
     expect(runWith(["flock"]).stderr).toContain("needs micromamba");
   });
 
-  it.each(["--due", "--due soon", "--full test", "test long:packages/k"])(
+  it.each(["--due", "--due soon", "--full test", "test long:packages/s"])(
     "rejects `%s` before it runs anything",
     async (args) => {
       expect(await run(args.split(" "))).toMatchObject({ status: 2, commands: [] });

@@ -18,6 +18,9 @@ const LONG_IN_GATE = [
   "stream",
   "cluster",
   "wal",
+  "kv",
+  "keeper",
+  "records",
 ].map((name) => `long:packages/${name}`);
 const OTHER_PARTS = [
   "previous-release",
