@@ -1,34 +1,11 @@
 import { QueueError } from "@quorate/message-queue";
-import { Command } from "commander";
-import { expect, it, onTestFinished, vi } from "vitest";
-import { addOperatorCommands } from "../src/app/operator-commands.ts";
+import { expect, it, vi } from "vitest";
 import { guard, rejectCrossSite } from "../src/gateway/administration/guard.ts";
-import { runProgram } from "../src/gateway/commands/index.ts";
 import { Access, generateToken } from "../src/nodes/machines/access.ts";
 import { gatewayWithQueue } from "./dead-jobs.ts";
+import { commandLine } from "./job-command-line.ts";
 
-const FORMAT = { kinds: { nodes: "peers", gateways: "public" }, required: [] } as const;
 const LIST = "/_cluster/jobs/dead?topic=mail";
-
-async function commandLine() {
-  const fixture = await gatewayWithQueue();
-  const { port } = new URL(await fixture.gateway.listen({ host: "127.0.0.1", port: 0 }));
-  onTestFinished(() => void (process.exitCode = undefined));
-  const run = async (...args: string[]) => {
-    using out = vi.spyOn(process.stdout, "write").mockReturnValue(true);
-    using error = vi.spyOn(process.stderr, "write").mockReturnValue(true);
-    const program = new Command("app");
-    addOperatorCommands(program, FORMAT);
-    process.exitCode = undefined;
-    await runProgram(program, ["node", "app", "jobs", "dead", ...args, "--port", port]);
-    const result = { out: out.mock.calls.join(""), error: error.mock.calls.join("") };
-    expect(process.exitCode).toBe(result.error ? 2 : undefined);
-    return result;
-  };
-  const list = async (...args: string[]) =>
-    JSON.parse((await run("list", "mail", "--json", ...args)).out);
-  return { ...fixture, run, list };
-}
 
 it("dead letters are found in any topic, and each is retried or discarded once", async () => {
   const { topic, fail, run, list } = await commandLine();
@@ -52,14 +29,6 @@ it("dead letters are found in any topic, and each is retried or discarded once",
   topic.work({ group: "send", concurrency: 1 }, ({ value }) => ran.push(value));
   await expect.poll(() => ran).toEqual(["a", "b", "d"]);
 });
-
-it("a list is limited in length and in size, and says when there are more", async () => {
-  const { fail, run, list } = await commandLine();
-  await fail(Array.from({ length: 20 }, () => "x".repeat(1_000_000)));
-  expect(await list("--limit", "2")).toMatchObject({ letters: { length: 2 }, hasMore: true });
-  expect(await list()).toMatchObject({ letters: { length: 17 }, hasMore: true });
-  expect((await run("list", "mail", "--limit", "1")).out).toMatch(/--json\)\nthere are more/);
-}, 30_000);
 
 it("a job's contents cannot control the terminal", async () => {
   const { fail, run, list } = await commandLine();

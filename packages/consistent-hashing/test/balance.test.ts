@@ -9,26 +9,8 @@ import {
   createRing,
   type Locator,
 } from "../src/index.ts";
-import { ALL, keys, names } from "./all-algorithms.ts";
-
-const KEYS = keys(200_000);
-
-/** Returns each node's key count divided by its fair share by weight. */
-function loads(locator: Locator, sample: readonly string[] = KEYS): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const key of sample) {
-    const name = locator.locate(key);
-    counts.set(name, (counts.get(name) ?? 0) + 1);
-  }
-  const nodes = locator.nodes();
-  const total = nodes.reduce((sum, { weight }) => sum + weight, 0);
-  return new Map(
-    nodes.map(({ name, weight }) => [
-      name,
-      ((counts.get(name) ?? 0) * total) / (sample.length * weight),
-    ]),
-  );
-}
+import { ALL, names } from "./all-algorithms.ts";
+import { KEYS, loads } from "./key-loads.ts";
 
 function deviation(values: Iterable<number>): number {
   const all = [...values];
@@ -95,19 +77,6 @@ describe("balance matches the theory", () => {
 
 describe("shares follow weights within 2%", () => {
   const nodes = [1, 2, 3, 2].map((weight, index) => ({ name: `node-${index}`, weight }));
-  const weighted: Readonly<Record<string, Locator>> = {
-    rendezvous: createRendezvous({ nodes }),
-    jump: createJump({ nodes }),
-    maglev: createMaglev({ nodes }),
-    anchor: createAnchor({ nodes, capacity: 32 }),
-    memento: createMemento({ nodes }),
-    "multi-probe": createMultiProbe({ nodes, probes: 101 }),
-    "ring of 20,000 points": createRing({ nodes, pointsPerWeight: 20_000 }),
-  };
-
-  it.each(Object.entries(weighted))("%s", (_name, locator) => {
-    for (const load of loads(locator).values()) expect(Math.abs(load - 1)).toBeLessThan(0.02);
-  });
 
   it("the default ring is within three standard deviations of the weights", () => {
     const shares = createRing({ nodes }).shares();

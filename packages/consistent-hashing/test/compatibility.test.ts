@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import {
   createEnvoyMaglev,
@@ -8,7 +7,6 @@ import {
   jumpHash,
   type Locator,
 } from "../src/index.ts";
-import type { PlacedLocator } from "../src/placed-locator.ts";
 import guava from "./vectors/guava.json" with { type: "json" };
 import { KETAMA_CASES, KETAMA_SERVERS } from "./vectors/ketama-cases.ts";
 import libmemcached from "./vectors/libmemcached.json" with { type: "json" };
@@ -41,18 +39,6 @@ describe("ketama", () => {
     },
   );
 
-  it("matches the checksum in libketama's test.sh, which covers a million keys", () => {
-    const ketama = createKetama({ nodes: KETAMA_SERVERS, client: "libketama" });
-    const { starts } = (ketama as PlacedLocator).segments() ?? { starts: new Float64Array() };
-    const points = Array.from(starts.subarray(1), (start) => start - 1);
-    const digest = createHash("md5").update("\n");
-    for (let key = 0; key < 1_000_000; key++) {
-      const hash = ketama.hashOf(String(key)) as number;
-      digest.update(`${hash} ${pointAfter(points, hash)} ${ketama.locateHash(hash)}\n`);
-    }
-    expect(digest.digest("hex")).toBe("5672b131391f5aa2b280936aec1eea74");
-  });
-
   it("matches libketama's Python test with weights 600 and 400", () => {
     const nodes = [
       { name: "127.0.0.1:11211", weight: 600 },
@@ -63,17 +49,6 @@ describe("ketama", () => {
     expect(ketama.locate("test")).toBe("127.0.0.1:11211");
   });
 });
-
-function pointAfter(points: readonly number[], hash: number): number {
-  let low = 0;
-  let high = points.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((points[middle] as number) < hash) low = middle + 1;
-    else high = middle;
-  }
-  return points[low % points.length] as number;
-}
 
 const HOSTS = [90, 91, 92, 93, 94, 95].map((port) => `127.0.0.1:${port}`);
 

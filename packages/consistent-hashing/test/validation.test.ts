@@ -2,7 +2,7 @@ import { runInNewContext } from "node:vm";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import * as hashing from "../src/index.ts";
 import { createRangeMap, rangeMapFromJSON } from "../src/ranges/index.ts";
-import { ALL, keys, names } from "./all-algorithms.ts";
+import { ALL, names } from "./all-algorithms.ts";
 
 const { boundLoads, compare, createAnchor, createJump, createMemento, createRing } = hashing;
 const { fromJSON } = hashing;
@@ -192,17 +192,6 @@ describe("range map", () => {
 });
 
 describe("documented limits", () => {
-  it("a locator holds 1,048,576 nodes and rejects one more", () => {
-    const locator = createJump({ nodes: names(2 ** 20).toReversed() });
-    expect(locator.has(locator.locate("key"))).toBe(true);
-    expect(() => locator.add("extra")).toThrow(error("full", "1048576 nodes"));
-  });
-
-  it("Envoy's ring holds more nodes than a function call can have arguments", () => {
-    const locator = hashing.createEnvoyRing({ nodes: names(200_000) });
-    expect(new Set(keys(10).map((key) => locator.locate(key))).size).toBe(10);
-  });
-
   it("ketama can change a weight at its limit of 104,857 nodes", () => {
     const locator = hashing.createKetama({ nodes: names(104_857) });
     locator.setWeight("node-0", 2);

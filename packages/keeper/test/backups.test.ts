@@ -1,32 +1,8 @@
-import { createFile, type FileSystem, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
-import type { Keeper } from "../src/index.ts";
+import { expect, it } from "vitest";
 import { OPCODE, STATUS } from "../src/protocol/codes.ts";
 import { generator, SESSIONS, Side } from "./comparison.ts";
 import { authenticate, create, FLAG, RawClient, request } from "./raw-client.ts";
-import { startTestKeeper } from "./test-keeper.ts";
-
-const fileSystem = new MemoryFileSystem();
-let paths = 0;
-const newPath = (): string => `/${paths++}`;
-
-async function start(
-  directory = newPath(),
-  files: FileSystem = fileSystem,
-): Promise<{ keeper: Keeper; client: RawClient }> {
-  const keeper = await startTestKeeper({ directory }, { fileSystem: files });
-  return { keeper, client: await RawClient.open(keeper.port) };
-}
-
-async function backUp(keeper: Keeper): Promise<string> {
-  const file = newPath();
-  await keeper.backup(file);
-  return file;
-}
+import { backUp, fileSystem, newPath, start } from "./backed-up-keeper.ts";
 
 it("restores data, ACLs, Stats and sequence numbers, without sessions and ephemeral znodes", async () => {
   const source = await start();
@@ -88,23 +64,6 @@ it.for(["a", "b", "c"])(
   },
 );
 
-it("restores a file of several chunks, and accepts a client while a restart replays them", async () => {
-  const root = await mkdtemp(join(tmpdir(), "quorate-keeper-"));
-  onTestFinished(() => rm(root, { recursive: true, force: true }));
-  const source = await start(join(root, "source"), systemFileSystem);
-  const values = Array.from({ length: 12 }, (_, at) => `${at},`.repeat(100_000));
-  await Promise.all(values.map((value, at) => source.client.call(create(`/${at}`, value))));
-  await source.keeper.backup(join(root, "backup"));
-  const { keeper } = await start(join(root, "target"), systemFileSystem);
-  await keeper.restore(join(root, "backup"));
-  await keeper.stop();
-  const { client } = await start(join(root, "target"), systemFileSystem);
-  const responses = await Promise.all(
-    values.map((_, at) => client.call(request(OPCODE.getData, `/${at}`, false))),
-  );
-  expect(responses.map(({ body }, at) => body.data === values[at])).toEqual(values.map(() => true));
-});
-
 it("overwrites neither a file nor an ensemble with znodes", async () => {
   const { keeper, client } = await start();
   const file = await backUp(keeper);
@@ -113,24 +72,4 @@ it("overwrites neither a file nor an ensemble with znodes", async () => {
   await expect(keeper.restore(file)).rejects.toMatchObject({ code: "not-empty" });
   await expect(keeper.restore(newPath())).rejects.toMatchObject({ code: "not-found" });
   expect((await client.call(request(OPCODE.exists, "/a", false))).status).toBe(STATUS.ok);
-});
-
-it("rejects a file that is truncated or altered at any byte, before it writes anything", async () => {
-  const source = await start();
-  await source.client.call(create("/a", "data"));
-  const backup = await fileSystem.open(await backUp(source.keeper), { readOnly: true });
-  const bytes = Buffer.alloc(await backup.size());
-  await backup.read(bytes, 0);
-  const { keeper } = await start();
-  const { commitIndex } = keeper.metrics();
-  for (let at = 0; at < bytes.length; at++) {
-    const altered = Buffer.from(bytes);
-    altered[at]! ^= 0x80;
-    for (const damaged of [bytes.subarray(0, at), altered]) {
-      const file = newPath();
-      await createFile(fileSystem, file, [damaged], systemRandom);
-      await expect(keeper.restore(file), `byte ${at}`).rejects.toMatchObject({ code: "corrupt" });
-    }
-  }
-  expect(keeper.metrics().commitIndex).toBe(commitIndex);
 });

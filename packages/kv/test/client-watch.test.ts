@@ -10,6 +10,7 @@ import {
   withPrefix,
 } from "../src/index.ts";
 import { RaftCluster } from "./raft-cluster.ts";
+import { takeEvents } from "./take-events.ts";
 
 let cluster: RaftCluster;
 let client: KvClient;
@@ -25,19 +26,7 @@ async function write(key: string, value: string): Promise<void> {
   expect(await cluster.settled(client.put(key, value))).toMatchObject({ kind: "committed" });
 }
 
-/** Reads batches until there are `count` events, formatted as "key=value@revision". */
-async function taken(watch: KvWatch, count: number): Promise<string[]> {
-  const events: string[] = [];
-  while (events.length < count) {
-    const { value, done } = await cluster.settled(watch.next());
-    if (done) break;
-    for (const { kind, kv } of value.events) {
-      const what = kind === "put" ? `=${utf8(kv.value)}` : " deleted";
-      events.push(`${utf8(kv.key)}${what}@${kv.modRevision}`);
-    }
-  }
-  return events;
-}
+const taken = (watch: KvWatch, count: number) => takeEvents(cluster, watch, count);
 
 describe("watches through the client", () => {
   it("delivers puts and deletes, starting after the current revision", async () => {
@@ -160,30 +149,6 @@ describe("watches through the client", () => {
     await expect(cluster.settled(watch.next())).rejects.toMatchObject({ isStoreReplaced: true });
   });
 
-  it("a slow reader gets every event from history, or fails as `compacted`", async () => {
-    const value = "x".repeat(500_000);
-    const slow = client.watch("k");
-    const other = client.watch("k");
-    await cluster.settled(Promise.all([slow.started, other.started]));
-    for (let each = 0; each < 24; each++) await write("k", value);
-    const { value: first } = await cluster.settled(slow.next());
-    expect(first.events.length).toBeGreaterThan(0);
-    let received = first.events.length;
-    while (received < 24) received += (await cluster.settled(slow.next())).value.events.length;
-    expect(received).toBe(24);
-    // The reader's buffer is bounded, and the remaining events are compacted.
-    await write("k", "small");
-    await cluster.settled(client.compact(26));
-    await cluster.clock.advance(100);
-    let missed = 0;
-    const reading = (async () => {
-      for await (const { events } of other) missed += events.length;
-    })();
-    await expect(cluster.settled(reading)).rejects.toMatchObject({ code: "compacted" });
-    expect(missed).toBeGreaterThan(0);
-    expect(missed).toBeLessThan(12);
-  });
-
   it("an idle watch survives compaction and failover, because progress marks advance it", async () => {
     const watch = client.watch("quiet");
     await cluster.settled(watch.started);
@@ -271,17 +236,5 @@ describe("watches through the client", () => {
       const invalid = expect.objectContaining({ code: "invalid-option" }) as Error;
       expect(() => client.watch("k", options)).toThrow(invalid);
     }
-  });
-
-  it("thousands of watches share one stream and all receive their events", async () => {
-    const watches = Array.from({ length: 3_000 }, (_, at) => client.watch(at % 2 ? "k" : `k${at}`));
-    await cluster.settled(Promise.all(watches.map(({ started }) => started)));
-    await cluster.settled(
-      client.transaction({ compares: [], success: [put("k", "1"), put("k8", "1")], failure: [] }),
-    );
-    const received = watches.filter((_, at) => at % 2 || at === 8).map((watch) => taken(watch, 1));
-    expect(await cluster.settled(Promise.all(received))).toHaveLength(1_501);
-    const streams = [...cluster.members.values()].map((each) => each.watches.streams);
-    expect(streams.toSorted((a, b) => a - b)).toEqual([0, 0, 1]);
   });
 });

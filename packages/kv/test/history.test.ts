@@ -12,17 +12,6 @@ function at(machine: KvStateMachine, revision: number, key: string): unknown {
   return query(machine, { kind: "range", key, revision });
 }
 
-/** The versions that must survive the compaction. No result can contain the others. */
-function kept({ versions, compactRevision }: NaiveStore): Version[] {
-  return versions.filter((each, index) => {
-    if (each.modRevision >= compactRevision) return true;
-    const isReplaced = versions
-      .slice(index + 1)
-      .some(({ key, modRevision }) => key === each.key && modRevision < compactRevision);
-    return !isReplaced && each.version > 0;
-  });
-}
-
 /** Applies the same commands to the store and the model, skipping statically invalid ones. */
 function both(commands: readonly Command<string>[]): {
   readonly machine: KvStateMachine;
@@ -64,39 +53,6 @@ describe("history", () => {
         },
       ),
       { numRuns: 300 },
-    );
-  });
-
-  it("compaction removes exactly the versions that no read can return", () => {
-    fc.assert(
-      fc.property(fc.array(arbitraryCommand, { maxLength: 40, size: "medium" }), (commands) => {
-        const { machine, naive } = both(commands);
-        const bytes = kept(naive).map(({ key, value }) => 64 + key.length + value.length);
-        expect(machine.bytes).toBe(bytes.reduce((sum, each) => sum + each, 0));
-      }),
-      { numRuns: 500 },
-    );
-  });
-
-  it("a restored snapshot has the same history, leases and hash, and the same later results", async () => {
-    const commands = fc.array(arbitraryCommand, { maxLength: 30, size: "medium" });
-    await fc.assert(
-      fc.asyncProperty(commands, commands, async (before, after) => {
-        const { machine } = both(before);
-        const copy = new KvStateMachine();
-        await copy.restore(machine.snapshot());
-        for (const command of after) {
-          expect(run(copy, command)).toEqual(run(machine, command));
-          expect(copy.hash()).toBe(machine.hash());
-        }
-        for (let revision = 1; revision <= machine.revision; revision++) {
-          expect(query(copy, { ...all, revision })).toEqual(query(machine, { ...all, revision }));
-        }
-        expect(copy.leases()).toEqual(machine.leases());
-        for (const { id } of machine.leases()) expect(copy.lease(id)).toEqual(machine.lease(id));
-        expect(copy.bytes).toBe(machine.bytes);
-      }),
-      { numRuns: 200 },
     );
   });
 

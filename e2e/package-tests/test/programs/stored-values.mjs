@@ -1,5 +1,5 @@
 // Prints a line of JSON for each seed, with all that replicas must compute alike from generated
-// values. stored-values.test.ts bundles it with the sources of two releases.
+// values. stored-values.long.test.ts bundles it with the sources of two releases.
 import { createHash } from "node:crypto";
 import { inspect } from "node:util";
 import { encodeResult } from "@quorate/replication/src/replicate/client/protocol.ts";

@@ -1,15 +1,9 @@
 import type { Batch } from "@quorate/stream";
-import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type KvClient, KvError, put } from "../../src/index.ts";
 import { type LocalKv, startLocalKv } from "../../src/local/index.ts";
 import { kvSource } from "../../src/stream/index.ts";
-
-const PREFIX = "orders/";
-
-/** Decodes a record as its key without the prefix. */
-const decode = ({ key }: { readonly key: Uint8Array }): string =>
-  Buffer.from(key).toString().slice(PREFIX.length);
+import { decode, PREFIX, readOrders } from "./read-orders.ts";
 
 describe("a store as a source", () => {
   let store: LocalKv;
@@ -33,23 +27,8 @@ describe("a store as a source", () => {
     for (const key of keys) await kv.put(PREFIX + key, "");
   }
 
-  async function read(
-    position: number | undefined,
-    count: number,
-    client: KvClient = kv,
-  ): Promise<{ records: string[]; batches: Batch<string>[] }> {
-    const positions = new Map(position === undefined ? [] : [["shard", position]]);
-    const source = kvSource({ stores: { shard: client }, prefix: PREFIX, decode });
-    const context = { id: "orders", subtask: 0, subtasks: 1, positions, signal: ending.signal };
-    const records: string[] = [];
-    const batches: Batch<string>[] = [];
-    for await (const batch of (await source.open(context)) as AsyncIterable<Batch<string>>) {
-      batches.push(batch);
-      records.push(...batch.records);
-      if (records.length >= count) break;
-    }
-    return { records, batches };
-  }
+  const read = (position: number | undefined, count: number, client: KvClient = kv) =>
+    readOrders(client, position, count, ending.signal);
 
   it("yields existing keys and then new ones, in write order", async () => {
     await write("c", "a", "b");
@@ -83,28 +62,6 @@ describe("a store as a source", () => {
       if (batch.caughtUpAtMs !== undefined && events.push("caught up") >= 3) break;
     }
     expect(events).toEqual(["new", "caught up", "caught up"]);
-  });
-
-  it("a position always yields the same records, regardless of compaction", async () => {
-    const keys = fc.uniqueArray(fc.integer({ min: 0, max: 999 }).map(String), {
-      minLength: 2,
-      maxLength: 40,
-    });
-    await fc.assert(
-      fc.asyncProperty(keys, fc.nat(), fc.integer({ min: 1, max: 30 }), async (all, cut, keep) => {
-        await store[Symbol.asyncDispose]();
-        await start({ keepRevisions: keep });
-        const before = all.slice(0, 1 + (cut % (all.length - 1)));
-        const after = all.slice(before.length);
-        await write(...before);
-        const { batches } = await read(undefined, before.length);
-        await write(...after);
-        const position = batches.at(-1)!.position as number;
-        expect((await read(position, after.length)).records).toEqual(after);
-        expect((await read(undefined, all.length)).records).toEqual(all);
-      }),
-      { numRuns: 60 },
-    );
   });
 
   it("a slow reader resumes after compaction without duplicates or gaps", async () => {

@@ -5,37 +5,10 @@ import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { customInput } from "../../src/input/custom-input.ts";
 import { fixedRecords } from "../../src/input/fixed-records.ts";
-import type { Input, RecordBatch, Split } from "../../src/input/input.ts";
+import type { Input } from "../../src/input/input.ts";
 import { csvFiles, jsonLines, textLines } from "../../src/input/text-input.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
-
-function diskWith(files: Readonly<Record<string, string | Uint8Array>>): MemoryDisk {
-  const disk = new MemoryDisk();
-  for (const [path, content] of Object.entries(files)) {
-    disk.makeFolder(path.slice(0, path.lastIndexOf("/")));
-    const file = disk.create(path);
-    file.append(Buffer.from(content));
-    file.close();
-  }
-  return disk;
-}
-
-function textsOf({ bytes, starts, ends, count }: RecordBatch): string[] {
-  return Array.from({ length: count }, (_, index) =>
-    Buffer.from(bytes.subarray(starts[index], ends[index])).toString(),
-  );
-}
-
-async function readSplit(input: Input, split: Split, maxRecordBytes = 1e6): Promise<string[]> {
-  const records: string[] = [];
-  for await (const batch of input.read(split, { maxRecordBytes })) records.push(...textsOf(batch));
-  return records;
-}
-
-async function readAll(input: Input, splitBytes = 1e6): Promise<string[]> {
-  const splits = await input.splits({ splitBytes });
-  return (await Promise.all(splits.map((split) => readSplit(input, split)))).flat();
-}
+import { diskWith, readAll, readSplit, textsOf } from "./split-readers.ts";
 
 const filesOf = async (input: Input): Promise<string[]> =>
   (await input.splits({ splitBytes: 1e6 })).map(({ file }) => file);
@@ -255,25 +228,6 @@ describe("compressed files", () => {
         place: { file: `/a${extension}`, offset: 0 },
       });
     });
-
-    it("fails with invalid-input if one bit is flipped", async ({ skip }) => {
-      skip(
-        extension === ".zst" && !("createZstdDecompress" in zlib),
-        "not applicable: before Node.js 22.15, zstd is decoded without verifying checksums",
-      );
-      const compressed = compress(plain);
-      const bits = Array.from({ length: 16 }, (__, index) =>
-        Math.floor((compressed.length * index) / 16),
-      );
-      for (const at of bits) {
-        const corrupt = Buffer.from(compressed);
-        corrupt[at + 20] = (corrupt[at + 20] ?? 0) ^ 4;
-        const disk = diskWith({ [`/a${extension}`]: corrupt });
-        await expect(readAll(textLines(`/a${extension}`, {}, { disk }))).rejects.toMatchObject({
-          code: "invalid-input",
-        });
-      }
-    });
   });
 
   it("a reader that stops early closes the file", async () => {
@@ -439,24 +393,6 @@ describe("customInput", () => {
         yield* records;
       },
     });
-
-  it("batches strings and bytes of any number and size", async () => {
-    const records = fc.array(
-      fc.oneof(
-        fc.string({ unit: "grapheme" }),
-        fc.nat(2_000_000).map((length) => "y".repeat(length)),
-      ),
-      { maxLength: 20 },
-    );
-    await fc.assert(
-      fc.asyncProperty(records, async (texts) => {
-        const input = inputOf(texts.map((text, index) => (index % 2 ? Buffer.from(text) : text)));
-        expect((await readSplit(input, split, 1e8)).join("|") === texts.join("|")).toBe(true);
-      }),
-      { numRuns: 30 },
-    );
-    expect(await readSplit(inputOf(Array(70_000).fill("a")), split)).toHaveLength(70_000);
-  });
 
   it("an oversized record fails with its location, or is skipped without shifting offsets", async () => {
     const input = inputOf(["ab", "too large", "cd"]);

@@ -1,109 +1,17 @@
-import { join } from "node:path";
-import { seededRandom } from "@quorate/runtime";
 import { describe, expect, it } from "vitest";
 import { OutputCommitter } from "../../src/output/committer.ts";
 import { recoverOutput } from "../../src/output/recover-output.ts";
-import { MemoryDisk, type Survival } from "../../src/testing/index.ts";
-
-const OUTPUT = "/data/out";
-
-function write(disk: MemoryDisk, path: string, text: string): void {
-  const file = disk.create(path);
-  file.append(Buffer.from(text));
-  file.sync();
-  file.close();
-}
-
-function contentOf(disk: MemoryDisk, path: string): string {
-  const file = disk.open(path);
-  const bytes = Buffer.alloc(file.size);
-  file.read(bytes, 0);
-  return bytes.toString();
-}
-
-/** Returns the contents of all files below a directory, by relative path. */
-function filesIn(disk: MemoryDisk, directory: string): Record<string, string> {
-  const files: Record<string, string> = {};
-  for (const name of disk.list(directory)) {
-    const path = join(directory, name);
-    if (!disk.isFolder(path)) files[name] = contentOf(disk, path);
-    else {
-      for (const [below, text] of Object.entries(filesIn(disk, path))) {
-        files[`${name}/${below}`] = text;
-      }
-    }
-  }
-  return files;
-}
-
-/** Returns the job whose parts are at the output path, or "nothing". Fails if they are mixed. */
-function outputOf(disk: MemoryDisk): string {
-  if (!disk.exists(OUTPUT)) return "nothing";
-  const { _SUCCESS: success, ...parts } = filesIn(disk, OUTPUT);
-  const texts = new Set(Object.values(parts));
-  expect(texts.size).toBe(1);
-  const [text = ""] = texts;
-  expect(Object.keys(parts)).toEqual(["part-00000", "place=far/part-00001"]);
-  expect(JSON.parse(success ?? "")).toEqual({ job: text, tasks: 2 });
-  return text;
-}
-
-/** Runs a job of two tasks, one of which has two attempts. Each part contains the job's ID. */
-function runJob(disk: MemoryDisk, job: string, overwrite: boolean): void {
-  const committer = new OutputCommitter({ output: OUTPUT, job, overwrite }, { disk });
-  committer.begin();
-  const first = committer.makeAttemptFolder({ task: 0, attempt: 0 });
-  write(disk, `${first}/part-00000`, "written by a losing attempt");
-  const second = committer.makeAttemptFolder({ task: 0, attempt: 1 });
-  write(disk, `${second}/part-00000`, job);
-  committer.commitTask({ task: 0, attempt: 1 });
-  const other = committer.makeAttemptFolder({ task: 1, attempt: 0 });
-  disk.makeFolder(`${other}/place=far`);
-  write(disk, `${other}/place=far/part-00001`, job);
-  committer.commitTask({ task: 1, attempt: 0 });
-  committer.commitJob(2);
-}
-
-function diskWith(job: string | undefined): MemoryDisk {
-  const disk = new MemoryDisk();
-  disk.makeFolder("/data");
-  disk.syncFolder("/");
-  if (job !== undefined) runJob(disk, job, false);
-  return disk;
-}
-
-const SURVIVALS: [name: string, survival: () => Survival][] = [
-  ["nothing", () => "nothing"],
-  ["all", () => "all"],
-  ...Array.from({ length: 4 }, (_, seed): [string, () => Survival] => [
-    `some (${seed})`,
-    () => seededRandom(`survival-${seed}`),
-  ]),
-];
-
-/**
- * Runs `action` on a fresh disk repeatedly, crashing at its first operation, its second, and so on.
- */
-function crashingEverywhere(
-  prepare: () => MemoryDisk,
-  action: (disk: MemoryDisk) => void,
-  survival: () => Survival,
-  check: (disk: MemoryDisk, at: number, isDone: boolean) => void,
-): number {
-  for (let at = 1; ; at += 1) {
-    const disk = prepare();
-    disk.stopAt(disk.operations + at);
-    let isDone = true;
-    try {
-      action(disk);
-    } catch {
-      isDone = false;
-    }
-    disk.crash(survival());
-    check(disk, at, isDone);
-    if (isDone) return at;
-  }
-}
+import { MemoryDisk } from "../../src/testing/index.ts";
+import {
+  crashingEverywhere,
+  diskWith,
+  filesIn,
+  OUTPUT,
+  outputOf,
+  runJob,
+  SURVIVALS,
+  write,
+} from "./committed-jobs.ts";
 
 describe("OutputCommitter", () => {
   it("publishes the committed attempts as one output, and leaves nothing else", () => {
@@ -234,102 +142,6 @@ describe("OutputCommitter", () => {
         );
         expect(operations).toBeGreaterThan(40);
         expect([...seen].sort()).toEqual(["new", "nothing"]);
-      });
-
-      it("leaves the old or the new output, and a second crash does not change which", () => {
-        const prepare = (): MemoryDisk => diskWith("old");
-        const seen = new Set<string>();
-        crashingEverywhere(
-          prepare,
-          (disk) => runJob(disk, "new", true),
-          survival,
-          (disk, _at, isDone) => {
-            recoverOutput(disk, OUTPUT);
-            const found = outputOf(disk);
-            seen.add(found);
-            disk.crash();
-            recoverOutput(disk, OUTPUT);
-            expect(outputOf(disk)).toBe(found);
-            if (isDone) expect(found).toBe("new");
-          },
-        );
-        expect([...seen].sort()).toEqual(["new", "old"]);
-      });
-
-      it("followed by a crash at any operation of the recovery still leaves the new output", () => {
-        const prepare = (): MemoryDisk => diskWith("old");
-        let recoveries = 0;
-        const interrupted = (at: number): MemoryDisk => {
-          const disk = prepare();
-          disk.stopAt(disk.operations + at);
-          expect(() => runJob(disk, "new", true)).toThrow("io-error");
-          disk.crash(survival());
-          return disk;
-        };
-        const all = crashingEverywhere(
-          prepare,
-          (disk) => runJob(disk, "new", true),
-          survival,
-          () => undefined,
-        );
-        for (let at = 1; at < all; at += 1) {
-          if (!interrupted(at).exists("/data/.out.replacing")) continue;
-          crashingEverywhere(
-            () => interrupted(at),
-            (disk) => recoverOutput(disk, OUTPUT),
-            survival,
-            (disk) => {
-              recoverOutput(disk, OUTPUT);
-              expect(outputOf(disk)).toBe("new");
-              recoveries += 1;
-            },
-          );
-        }
-        expect(recoveries).toBeGreaterThan(0);
-      });
-
-      it("identifies the job of a Parquet output, whose _SUCCESS is empty", () => {
-        const committer = (disk: MemoryDisk, job: string) =>
-          new OutputCommitter({ output: OUTPUT, job, overwrite: true }, { disk });
-        const writeParquet = (disk: MemoryDisk): void => {
-          const id = { task: 0, attempt: 0 };
-          const own = committer(disk, "new");
-          own.begin();
-          write(disk, `${own.makeAttemptFolder(id)}/part-00000.parquet`, "new");
-          own.commitTask(id);
-          own.commitJob(1);
-        };
-        crashingEverywhere(
-          () => diskWith("old"),
-          writeParquet,
-          survival,
-          (disk) => {
-            const isNew = committer(disk, "new").isCommitted();
-            expect(committer(disk, "old").isCommitted()).toBe(!isNew);
-            if (!isNew) writeParquet(disk);
-            expect(filesIn(disk, OUTPUT)).toEqual({
-              _SUCCESS: "",
-              "_job-new": "",
-              "part-00000.parquet": "new",
-            });
-            expect(disk.list("/data")).toEqual(["out"]);
-          },
-        );
-      });
-
-      it("lets the same job resume from its committed tasks", () => {
-        crashingEverywhere(
-          () => diskWith("old"),
-          (disk) => runJob(disk, "new", true),
-          survival,
-          (disk) => {
-            const options = { output: OUTPUT, job: "new", overwrite: true };
-            const committer = new OutputCommitter(options, { disk });
-            if (!committer.isCommitted()) runJob(disk, "new", true);
-            expect(outputOf(disk)).toBe("new");
-            expect(disk.list("/data")).toEqual(["out"]);
-          },
-        );
       });
     },
   );
