@@ -17,11 +17,13 @@ async function setUp(options = {}) {
   return { disk, fileSystem, directory: "/folder" };
 }
 
-async function textOf(file) {
+async function bytesOf(file) {
   const into = Buffer.alloc(await file.size());
   await file.read(into, 0);
-  return into.toString();
+  return into;
 }
+
+const textOf = async (file) => (await bytesOf(file)).toString();
 
 fileSystemCompliance("EncryptedFileSystem", setUp);
 
@@ -100,7 +102,10 @@ describe("EncryptedFileSystem", () => {
   });
 
   it("encrypt() loses nothing if any of its operations fails", async () => {
-    const text = `${"the recipe of the soup ".repeat(100_000)}${"\0".repeat(3_000_000)}`;
+    const bytes = Buffer.concat([
+      Buffer.from("the recipe of the soup ".repeat(100_000)),
+      Buffer.alloc(3_000_000),
+    ]);
     let steps = 0;
     for (let isDone = false; !isDone; steps++) {
       let left = Infinity;
@@ -110,7 +115,7 @@ describe("EncryptedFileSystem", () => {
       };
       await disk.makeDirectory("/folder");
       const plain = await disk.open("/folder/a", { create: "new" });
-      await plain.write(Buffer.from(text), 0);
+      await plain.write(bytes, 0);
       const fileSystem = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk });
       left = steps;
       isDone = await fileSystem.encrypt("/folder/a").catch(() => false);
@@ -121,7 +126,7 @@ describe("EncryptedFileSystem", () => {
         ["a"],
         true,
       ]);
-      expect((await textOf(await fileSystem.open("/folder/a"))) === text).toBe(true);
+      expect((await bytesOf(await fileSystem.open("/folder/a"))).equals(bytes)).toBe(true);
     }
     expect(steps).toBeGreaterThan(10);
   });
