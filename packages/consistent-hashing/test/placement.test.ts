@@ -2,87 +2,17 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createRing, fromJSON, type Locator } from "../src/index.ts";
 import { ALGORITHMS, ALL, COMPATIBLE, type Create, keys, names } from "./all-algorithms.ts";
-
-const KEYS = keys(1_000);
-
-function located(locator: Locator): string[] {
-  return KEYS.map((key) => locator.locate(key));
-}
-
-/** Returns [from, to] for each key that changed owner. */
-function moves(before: readonly string[], after: readonly string[]): [string, string][] {
-  return before.flatMap((from, index) => {
-    const to = after[index] as string;
-    return from === to ? [] : [[from, to] as [string, string]];
-  });
-}
-
-/** Returns the moves whose source is not the `allowed` node. */
-function movesNotFrom(before: readonly string[], after: readonly string[], allowed: string) {
-  return moves(before, after).filter(([from]) => from !== allowed);
-}
-
-/** Returns the moves whose destination is not the `allowed` node. */
-function movesNotTo(before: readonly string[], after: readonly string[], allowed: string) {
-  return moves(before, after).filter(([, to]) => to !== allowed);
-}
-
-const MINIMAL = Object.entries(ALGORITHMS).filter(([name]) => name !== "maglev");
-const REMOVABLE = MINIMAL.filter(([name]) => name !== "jump");
-
-/** Generates nodes with integer weights and distinct names of any valid characters. */
-const nodeSets = fc.uniqueArray(
-  fc.record({
-    name: fc.oneof(
-      fc.string({ minLength: 1, maxLength: 12 }),
-      fc.string({ unit: "grapheme", minLength: 1, maxLength: 6 }),
-    ),
-    weight: fc.integer({ min: 1, max: 4 }),
-  }),
-  { selector: ({ name }) => name, minLength: 2, maxLength: 12 },
-);
+import {
+  KEYS,
+  located,
+  moves,
+  movesNotFrom,
+  movesNotTo,
+  nodeSets,
+  REMOVABLE,
+} from "./key-moves.ts";
 
 describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
-  it("removing a node moves only its keys, and adding it again restores them", () => {
-    fc.assert(
-      fc.property(nodeSets, fc.nat(), (nodes, pick) => {
-        const leaving = nodes[pick % nodes.length] as (typeof nodes)[number];
-        const locator = create(nodes);
-        const before = located(locator);
-        locator.remove(leaving.name);
-        const without = located(locator);
-        expect(movesNotFrom(before, without, leaving.name)).toEqual([]);
-        expect(without).not.toContain(leaving.name);
-        locator.add(leaving);
-        expect(located(locator)).toEqual(before);
-      }),
-      { numRuns: 30 },
-    );
-  });
-
-  it("after any sequence of changes, keys move only to added nodes and from removed ones", () => {
-    const changes = fc.array(fc.record({ join: fc.boolean(), pick: fc.nat() }), { maxLength: 15 });
-    fc.assert(
-      fc.property(changes, (list) => {
-        const locator = create(names(5));
-        let next = 5;
-        let before = located(locator);
-        for (const { join, pick } of list) {
-          const members = locator.nodes();
-          const gone = members[pick % members.length]?.name as string;
-          if (join) locator.add(`node-${next++}`);
-          else if (members.length > 1) locator.remove(gone);
-          else continue;
-          const after = located(locator);
-          if (join) expect(movesNotTo(before, after, `node-${next - 1}`)).toEqual([]);
-          else expect(movesNotFrom(before, after, gone)).toEqual([]);
-          before = after;
-        }
-      }),
-      { numRuns: 25 },
-    );
-  });
-
   it("raising a weight only moves keys to the node, and lowering it only moves keys away", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 5 }), (low, more) => {
@@ -131,20 +61,6 @@ describe("maglev, nearly minimal disruption", () => {
 });
 
 describe.each(Object.entries(ALL))("%s", (name, create) => {
-  it("locateAll starts with the primary node, has no duplicates and can return every node", () => {
-    fc.assert(
-      fc.property(nodeSets, fc.string(), fc.nat(14), (nodes, key, count) => {
-        const locator = create(nodes);
-        const all = locator.locateAll(key, count);
-        expect(all).toHaveLength(Math.min(count, nodes.length));
-        expect(new Set(all).size).toBe(all.length);
-        if (count > 0) expect(all[0]).toBe(locator.locate(key));
-        expect(locator.locateAll(key, nodes.length).slice(0, count)).toEqual(all);
-      }),
-      { numRuns: 40 },
-    );
-  });
-
   it("locateAll with distinctBy returns the most preferred node of each zone", () => {
     const zones = ["a", "b", "c"];
     const nodes = names(12).map((one, index) => ({ name: one, zone: zones[index % 3] as string }));
@@ -229,11 +145,6 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
   });
 });
 
-// The first three number their buckets by history, and Envoy's ring depends on the node order.
-const ORDER_FREE = Object.entries(ALL).filter(
-  ([name]) => !["jump", "anchor", "memento", "envoy-ring"].includes(name),
-);
-
 const envoyRing = ALL["envoy-ring"] as Create;
 
 describe("envoy-ring with fractional shares of points", () => {
@@ -244,27 +155,6 @@ describe("envoy-ring with fractional shares of points", () => {
         for (const node of nodes) ring.add(node);
         expect(located(ring)).toEqual(located(envoyRing(nodes)));
         expect(located(fromJSON(ring.toJSON()))).toEqual(located(ring));
-      }),
-      { numRuns: 20 },
-    );
-  });
-});
-
-describe.each(ORDER_FREE)("%s, order independence", (_name, create) => {
-  it("placement depends only on the final nodes and weights", () => {
-    fc.assert(
-      fc.property(nodeSets, fc.infiniteStream(fc.nat()), (nodes, order) => {
-        const picks = [...order.take(nodes.length)];
-        const shuffled = nodes
-          .map((node, index) => ({ node, pick: picks[index] as number }))
-          .toSorted((a, b) => a.pick - b.pick)
-          .map(({ node }) => node);
-        const joined = create(["detour-1", "detour-2"]);
-        for (const node of shuffled) joined.add({ ...node, weight: 1 });
-        joined.remove("detour-1");
-        for (const { name, weight } of nodes) joined.setWeight(name, weight);
-        joined.remove("detour-2");
-        expect(located(joined)).toEqual(located(create(nodes)));
       }),
       { numRuns: 20 },
     );

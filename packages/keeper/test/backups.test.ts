@@ -2,7 +2,9 @@ import { expect, it } from "vitest";
 import { OPCODE, STATUS } from "../src/protocol/codes.ts";
 import { generator, SESSIONS, Side } from "./comparison.ts";
 import { authenticate, create, FLAG, RawClient, request } from "./raw-client.ts";
+import type { Keeper } from "../src/index.ts";
 import { backUp, fileSystem, newPath, start } from "./backed-up-keeper.ts";
+import { startTestKeeper } from "./test-keeper.ts";
 
 it("restores data, ACLs, Stats and sequence numbers, without sessions and ephemeral znodes", async () => {
   const source = await start();

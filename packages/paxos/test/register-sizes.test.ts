@@ -1,61 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { committed, SimulatedRegister, times } from "./simulated-register.ts";
-
-const PATIENT = { timeoutMs: 500_000 };
-const NEW_MEMBERS = ["n4", "n5"];
-const SMALL_PAGES = { maxMessageBytes: 10_000, options: { maxValueBytes: 1_000 } };
-
-function fill(register: SimulatedRegister, keys: number, bytes: number): Promise<string[]> {
-  const node = register.node("n1");
-  return times(keys, (at) => committed(node.set(`k${at}`, new Uint8Array(bytes), PATIENT)));
-}
-
-function versionsOf(register: SimulatedRegister, keys: number): Promise<(string | undefined)[]> {
-  const node = register.node("n4");
-  return times(keys, async (at) => (await committed(node.get(`k${at}`, PATIENT)))?.version);
-}
-
-/** Writes until `work` has finished. The first writer rewrites one key, and a second adds keys. */
-async function underWrites(
-  register: SimulatedRegister,
-  work: Promise<unknown>,
-  count = 2,
-): Promise<void> {
-  const finished = new AbortController();
-  const writers = times(count, async (writer) => {
-    for (let at = 0; !finished.signal.aborted; at++) {
-      await register.node("n2").set(writer === 0 ? "busy" : `new${at}`, Uint8Array.of(at));
-    }
-  });
-  await work.finally(() => finished.abort());
-  await writers;
-}
+import { fill, NEW_MEMBERS, SMALL_PAGES, underWrites, versionsOf } from "./register-changes.ts";
 
 describe("a change of members finishes and keeps every value", () => {
-  it.each([
-    { name: "several pages and batches", keys: 600, bytes: 500, conditions: {} },
-    { name: "a small message limit", keys: 100, bytes: 500, conditions: SMALL_PAGES },
-  ])("under continuing writes, with $name", async ({ keys, bytes, conditions }) => {
-    const register = new SimulatedRegister(conditions);
-    await register.run(async () => {
-      const versions = await fill(register, keys, bytes);
-      const change = register.node("n1").changeMembers(NEW_MEMBERS, { timeoutMs: 3_000 });
-      await underWrites(register, committed(change));
-      expect(await versionsOf(register, keys)).toEqual(versions);
-    });
-  });
-
-  it("on a link so slow that each page outlasts timeoutMs, and all of them a minute", async () => {
-    const register = new SimulatedRegister({ bytesPerSecond: 30_000 });
-    await register.run(async () => {
-      const versions = await fill(register, 24, 60_000);
-      const startMs = register.world.clock.now();
-      await committed(register.node("n1").changeMembers(NEW_MEMBERS));
-      expect(register.world.clock.now() - startMs).toBeGreaterThan(60_000);
-      expect(await versionsOf(register, 24)).toEqual(versions);
-    });
-  });
-
   it("although a faster node preempts every ballot for a busy key", async () => {
     const register = new SimulatedRegister({});
     await register.run(async () => {
