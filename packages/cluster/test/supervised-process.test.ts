@@ -1,6 +1,7 @@
 import { ChildProcess } from "node:child_process";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { StartLimiter } from "../src/supervisor/restarts.ts";
 import { canPause } from "../src/supervisor/supervised-process.ts";
 import { DAMAGE } from "./damage.js";
 import { next, started, supervise } from "./supervised-worker.ts";
@@ -114,6 +115,54 @@ describe("a supervised process", () => {
     await worker.takeDown();
     await clock.advance(60_000);
     expect([worker.pid, worker.restarts]).toEqual([undefined, 0]);
+  });
+
+  it.for([
+    { calls: "takeDown()", forks: 0 },
+    { calls: "takeDown() and startAgain()", forks: 1 },
+  ])("whose restart waits for its turn starts $forks times after $calls", async ({ forks }) => {
+    const clock = new VirtualClock();
+    const turns = new StartLimiter(1, clock);
+    const args = vi.fn(() => ["first"]);
+    const worker = supervise(args, { clock, turns });
+    await worker.start();
+    void turns.run(() => new Promise(() => {})); // It holds the only slot for 5 s.
+    const ended = next(worker, "ended");
+    worker.kill();
+    await ended;
+    await clock.advance(2_000);
+    expect({ restarts: worker.restarts, pid: worker.pid }).toEqual({ restarts: 1, pid: undefined });
+    args.mockClear();
+    await worker.takeDown();
+    const startedAgain = forks > 0 && worker.startAgain();
+    await clock.advance(60_000);
+    await startedAgain;
+    expect(args).toHaveBeenCalledTimes(forks);
+  });
+
+  it("that is taken down while start() waits for its turn can be started again", async () => {
+    const clock = new VirtualClock();
+    const turns = new StartLimiter(1, clock);
+    const worker = supervise(["first"], { clock, turns });
+    void turns.run(() => new Promise(() => {}));
+    const failure = worker.start().catch((error) => error.message);
+    await worker.takeDown();
+    await clock.advance(5_000);
+    expect(await failure).toBe("w1 could not start: takeDown() was called first");
+    await worker.startAgain();
+    expect(worker.isUp).toBe(true);
+  });
+
+  it("forks once for several starts that wait for their turn", async () => {
+    const clock = new VirtualClock();
+    const turns = new StartLimiter(1, clock);
+    const args = vi.fn(() => ["first"]);
+    const worker = supervise(args, { clock, turns });
+    void turns.run(() => new Promise(() => {}));
+    const starts = [worker.start(), worker.takeDown(), worker.startAgain()];
+    await clock.advance(5_000);
+    await Promise.all(starts);
+    expect({ isUp: worker.isUp, forks: args.mock.calls.length }).toEqual({ isUp: true, forks: 1 });
   });
 
   it("on Windows, explains that it cannot pause, and stops gracefully without a signal", async () => {
