@@ -127,7 +127,7 @@ it("the previous release's recipe is upgraded one process at a time, and no requ
   await Promise.all(MACHINES.flat().map((id) => start(id, old)));
   await untilWhole();
 
-  const rooms = [];
+  const rooms: string[] = [];
   const failures = [];
   const load = new AbortController();
   onTestFinished(() => load.abort());

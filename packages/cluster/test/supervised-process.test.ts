@@ -123,7 +123,7 @@ describe("a supervised process", () => {
   ])("whose restart waits for its turn starts $forks times after $calls", async ({ forks }) => {
     const clock = new VirtualClock();
     const turns = new StartLimiter(1, clock);
-    const args = vi.fn(() => ["first"]);
+    const args = vi.fn<() => string[]>(() => ["first"]);
     const worker = supervise(args, { clock, turns });
     await worker.start();
     void turns.run(() => new Promise(() => {})); // It holds the only slot for 5 s.
@@ -156,7 +156,7 @@ describe("a supervised process", () => {
   it("forks once for several starts that wait for their turn", async () => {
     const clock = new VirtualClock();
     const turns = new StartLimiter(1, clock);
-    const args = vi.fn(() => ["first"]);
+    const args = vi.fn<() => string[]>(() => ["first"]);
     const worker = supervise(args, { clock, turns });
     void turns.run(() => new Promise(() => {}));
     const starts = [worker.start(), worker.takeDown(), worker.startAgain()];
