@@ -1,4 +1,6 @@
 import { readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { publicPackages } from "@quorate/packaging/workspace";
 import { expect, it } from "vitest";
 import { foundBugs, withBugCounts } from "../src/bug-counts.ts";
 import { documents } from "../src/documents.ts";
@@ -9,6 +11,25 @@ it("the published counts of planted bugs are current; `pnpm docs:results` regene
     return withBugCounts(text, foundBugs) !== text;
   });
   expect(stale).toEqual([]);
+});
+
+it("a count is that of the package that its section or README describes, and otherwise of all", () => {
+  const packages = publicPackages();
+  const counts = documents().flatMap((path) =>
+    readFileSync(path, "utf8")
+      .split(/^## /m)
+      .flatMap((section) => {
+        const heading = section.split("\n", 1)[0].toLowerCase().replaceAll(" ", "-");
+        const subject =
+          packages.find(({ name }) => name === heading) ??
+          packages.find(({ folder }) => folder === dirname(path));
+        return [...section.matchAll(/<!-- bugs (\S+) -->/g)].map(([, counted]) => {
+          return { path, heading, counted, described: subject?.name ?? "all" };
+        });
+      }),
+  );
+  expect(counts).not.toEqual([]);
+  expect(counts.filter(({ counted, described }) => counted !== described)).toEqual([]);
 });
 
 it.each([
