@@ -8,7 +8,8 @@ import { freePort } from "@quorate/servers";
 import { transform } from "esbuild";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { examplesIn } from "../src/code-blocks.ts";
-import { createExampleDirectory } from "../src/run-example.ts";
+import { run, withOwnPorts } from "../src/command.ts";
+import { createExampleDirectory, EXAMPLE_TIMEOUT_MS } from "../src/run-example.ts";
 
 const STOCK = 1_000_000_000;
 const CALLERS = 50;
@@ -115,6 +116,95 @@ test.each(["raft", "paxos", "zab"])(
     expect(unreported).toBeLessThanOrEqual(unknown + KILLS * CALLERS);
   },
 );
+
+describe("the counter of the getting started guide", () => {
+  /** Replaces the import of `replicate`. The node's clock jumps ten minutes after its start. */
+  const VIRTUAL_TIME = `
+import { replicate as original } from "@quorate/raft";
+import { VirtualClock } from "@quorate/runtime/testing";
+async function replicate(options) {
+  const clock = new VirtualClock();
+  const node = await original(options, { clock });
+  setImmediate(async () => {
+    await clock.advance(600_000);
+    setImmediate(() => process.stdout.write("still waiting", () => process.exit(0)));
+  });
+  return node;
+}
+`;
+
+  /** Saves an edited copy of the program, and returns the arguments of the guide's three commands. */
+  async function saveCounter(edit) {
+    const guide = await withOwnPorts(readFileSync(join(ROOT, "docs/getting-started.md"), "utf8"));
+    const { code } = await transform(edit(examplesIn(guide)[0].code), { loader: "ts" });
+    const cwd = await createExampleDirectory();
+    onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+    writeFileSync(join(cwd, "counter.mjs"), code);
+    const commands = [...guide.matchAll(/^npx tsx counter\.mts (.+)$/gm)];
+    expect(commands).toHaveLength(3);
+    return { cwd, commands: commands.map(([, args]) => ["counter.mjs", ...args.split(" ")]) };
+  }
+
+  test("waits while the reader opens the other two terminals", async () => {
+    const { cwd, commands } = await saveCounter((code) =>
+      code.replace('import { replicate } from "@quorate/raft";', VIRTUAL_TIME),
+    );
+    const ran = await run(process.execPath, commands[0], { cwd, timeoutMs: EXAMPLE_TIMEOUT_MS });
+    expect([ran.exitCode, ran.stdout], ran.report).toEqual([0, "still waiting"]);
+  });
+
+  test("shares one total among three nodes, through a kill and a restart of the leader", async () => {
+    const { cwd, commands } = await saveCounter((code) => code.replace("(1_000)", "(20)"));
+    const nodes = [];
+    let leaderPid;
+    let onChange = () => {};
+    const kill = ({ child, closed }) => (child.kill("SIGKILL"), closed);
+    onTestFinished(() => Promise.all(nodes.map(kill)));
+    const start = (args) => {
+      const child = spawn(process.execPath, args, { cwd, stdio: ["ignore", "pipe", "inherit"] });
+      const node = { args, child, closed: once(child, "close"), totals: [], hasLed: false };
+      nodes.push(node);
+      child.on("exit", () => onChange());
+      createInterface(child.stdout).on("line", (line) => {
+        const [, total] = /^total: (\d+)$/.exec(line) ?? [];
+        const [, pid] = /^This node leads\b.* kill -9 (\d+)$/.exec(line) ?? [];
+        if (total) node.totals.push(Number(total));
+        if (pid) [node.hasLed, leaderPid] = [true, Number(pid)];
+        onChange();
+      });
+      return node;
+    };
+    const until = (isReached) =>
+      new Promise((resolve, reject) => {
+        onChange = () => {
+          const exited = nodes.find(({ child }) => child.exitCode !== null);
+          if (exited) reject(new Error(`a node exited with ${exited.child.exitCode}`));
+          else if (isReached()) resolve();
+        };
+        onChange();
+      });
+    const allTotals = () => nodes.flatMap(({ totals }) => totals);
+    const repeatedTotals = () => allTotals().filter((total, at, all) => all.indexOf(total) !== at);
+
+    for (const args of commands) start(args);
+    await until(() => leaderPid && nodes.every(({ totals }) => totals.length > 1));
+    expect(repeatedTotals()).toEqual([]);
+
+    const leader = nodes.find(({ child }) => child.pid === leaderPid);
+    const others = nodes.filter((node) => node !== leader);
+    await kill(leader);
+    // Each node may have had one call in flight.
+    const beforeKill = Math.max(...allTotals()) + nodes.length;
+    await until(() => others.every(({ totals }) => totals.at(-1) > beforeKill));
+    await until(() => others.some(({ hasLed }) => hasLed));
+
+    const beforeRestart = Math.max(...allTotals());
+    const restarted = start(leader.args);
+    await until(() => restarted.totals.length > 1);
+    expect(restarted.totals[0]).toBeGreaterThan(beforeRestart);
+    expect(repeatedTotals()).toEqual([]);
+  });
+});
 
 describe("the hotel of the cluster's README", { timeout: 120_000 }, () => {
   /** Serves the same routes under /expired, as if every holder's lock had expired unnoticed. */
