@@ -34,7 +34,7 @@ const ADVICE = 'keep "quorate" and "@quorate/*" external';
 
 /** Entry points that are thread programs, or need a peer that the app has not installed. */
 const NOT_LOADED =
-  /\/(thread|compliance|etcd|zookeeper|parquet)$|^quorate\/stream\/(kafka|postgres|websocket)$|lock\/(redis|postgres)$/;
+  /\/(thread|s3-thread\/internal|compliance|etcd|zookeeper|parquet)$|^quorate\/stream\/(kafka|postgres|websocket)$|lock\/(redis|postgres)$/;
 const ENTRY_POINTS = publicPackages()
   .flatMap(({ name, manifest }) =>
     Object.entries(manifest.exports)
