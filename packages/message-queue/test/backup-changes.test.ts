@@ -33,10 +33,10 @@ it("a delta reproduces the exact JSON of any value, and is null only for an equa
 
 describe("a chain of changes", () => {
   /** Returns parts between which only the attempts of one job change. */
-  async function chainOf(length: number) {
+  async function chainOf(length: number, jobCount = 200) {
     const queue = await started();
     await queue.createTopic("t");
-    const jobs = new Map(upTo(100).map((offset) => [offset, [0, 1e12, 1e6]]));
+    const jobs = new Map(upTo(jobCount).map((offset) => [offset, [0, 1e12, 1e6]]));
     const key = keyOf((await queue.describeTopic("t")).id, 0);
     const { state } = MessageQueue.partsOf(queue).broker;
     groupOf(state, "g").positions.set(key, { offset: 0, metadata: "", jobs });
@@ -57,11 +57,23 @@ describe("a chain of changes", () => {
     return { parts, end };
   }
 
-  it("is continued by reading a limited number of its parts", async () => {
-    const { parts, end } = await chainOf(MAX_DEPTH + 3);
-    expect(await readChainEnd(parts.slice(0, -2))).toMatchObject({ depth: MAX_DEPTH });
-    const unreadable = () => expect.unreachable();
-    expect(await readChainEnd([unreadable, ...parts.slice(-3)])).toEqual(end);
+  it.each([100, 1_000])(
+    "stores a state of %i jobs whole again after one difference for each of its KiB",
+    async (jobCount) => {
+      const { parts, end } = await chainOf(70, jobCount);
+      const ends = await Promise.all(parts.map((_, at) => readChainEnd(parts.slice(0, at + 1))));
+      const kibibytes = Math.ceil(JSON.stringify(end.state).length / 1_024);
+      expect(Math.max(...ends.map(({ depth }) => depth))).toBe(kibibytes);
+      const unreadable = () => expect.unreachable();
+      expect(await readChainEnd(parts.with(0, unreadable))).toEqual(end);
+    },
+  );
+
+  it("stores even a large state whole again after a limited number of differences", async () => {
+    const { state } = (await chainOf(1, 40_000)).end;
+    const depthAfter = (depth) =>
+      extendChain({ state, depth }, state, (async function* () {})()).end.depth;
+    expect([MAX_DEPTH - 1, MAX_DEPTH].map(depthAfter)).toEqual([MAX_DEPTH, 0]);
   });
 
   it("is rejected if a part is missing, although the messages are complete", async () => {

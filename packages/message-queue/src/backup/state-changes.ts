@@ -20,6 +20,8 @@ export interface ChainEnd {
 
 /** Limits the parts that `readChainEnd` opens. The next part holds the whole state again. */
 export const MAX_DEPTH = 500;
+/** The cost of opening one more part, expressed in bytes of a whole state. */
+const OPEN_BYTES = 1_024;
 const MAX_CONCURRENT_READS = 32;
 
 /** Returns the state of a part, given that of the part before it. It is not verified. */
@@ -72,6 +74,8 @@ export function extendChain(
   const whole = { end: { state, depth: 0 }, chunks };
   if (!base || base.depth >= MAX_DEPTH) return whole;
   const json = JSON.stringify(state);
+  // A small state is cheaper to store again than to rebuild from many parts in each later run.
+  if (base.depth * OPEN_BYTES >= json.length) return whole;
   const changes = pack({
     type: "changes",
     delta: deltaOf(base.state, state),
