@@ -56,11 +56,13 @@ export class DrivenLoadBalancer implements LoadBalancer {
   readonly #gate: ConcurrencyGate;
   readonly #checks: ActiveChecks | undefined;
   readonly #probes: Probes | undefined;
+  /** By slot, which is an endpoint's index in the core's fleet. */
   readonly #meters: (EndpointMeter | undefined)[] = [];
   readonly #listeners = new Listeners<[event: HealthEvent]>();
   readonly #avoidanceListeners = new Listeners<[event: AvoidanceEvent]>();
   readonly #source: SnapshotIterator<EndpointInput> | undefined;
   readonly #ignored: IgnoredOptions;
+  /** The latest consecutive picks of one endpoint, not counting sticky ones, for `explain`. */
   readonly #streak = { slot: -1, picks: 0 };
   #picks = 0;
   #snapshot: readonly Endpoint[] = [];
@@ -258,7 +260,8 @@ export class DrivenLoadBalancer implements LoadBalancer {
       const transmissionMs = upgraded ? 0 : latencyMs - firstByteMs;
       meter.record(queueMs + firstByteMs - processingMs, processingMs, transmissionMs);
     }
-    // When an upgraded connection closes, the latency of its handshake is long out of date.
+    // -1 means no latency sample. When an upgraded connection closes, the latency of its handshake
+    // is long out of date, and `EXCUSED` marks a wait that the caller caused.
     const waitMs = upgraded || outcome === EXCUSED ? -1 : firstByteMs;
     const responseMs = result === "success" || result === "rejected" ? waitMs : -1;
     if (firstByteAtMs >= 0) this.#core.fleet.countStream(slot, -1);

@@ -87,7 +87,7 @@ interface Tally {
   ejectedUntilMs: number;
   /** Whether the endpoint is ejected and counts toward `maxEjectionPercent`. */
   countsTowardLimit: boolean;
-  /** Whether it is ejected only because a standby works. */
+  /** Whether `replace` ejected it while the standbys worked. It is readmitted if they fail. */
   isReplaced?: boolean;
 }
 
@@ -123,7 +123,7 @@ export class OutlierDetector {
   #lastServedMs = -Infinity;
   #intervalEndsMs: number;
 
-  /** @param avoidance If given, it keeps requests from a failing endpoint, so ejection can wait. */
+  /** @param avoidance If given, it steers requests off failing endpoints, so ejection can wait. */
   constructor(
     options: OutlierOptions,
     listener: OutlierListener,
@@ -207,8 +207,9 @@ export class OutlierDetector {
   }
 
   /**
-   * Call it after `failed` for an endpoint that a standby can replace. If its failures have lasted
-   * while another endpoint has served, it is ejected past the limit, as briefly as an unavailable one.
+   * Call it after `failed` for an endpoint that a standby (of a less preferred zone or priority)
+   * can replace. If another endpoint still serves requests `BURST_MS` after its failures began,
+   * they are not shared. It is then ejected past the limit, as briefly as an unavailable one.
    */
   replace(slot: number, nowMs: number, latencyMs: number, standbysFail: boolean): void {
     const { maxEjectionPercent, unavailableEjectionMs = UNAVAILABLE_EJECTION_MS } = this.#options;
@@ -220,7 +221,7 @@ export class OutlierDetector {
     const isRepeat = tally.unavailableEjections > 0;
     const hasLasted = this.#lastServedMs - tally.failingSinceMs >= BURST_MS;
     if (!this.#isAtLimit() || !(isRepeat || hasLasted)) return;
-    // The first timeouts may be late reports of a stall that is over.
+    // Only a repeat scales with latency: the first timeouts may report a stall that is over.
     const { baseEjectionMs = BASE_EJECTION_MS } = this.#options;
     const costMs = isRepeat ? Math.min(baseEjectionMs, CONNECT_TIME_FACTOR * latencyMs) : 0;
     const baseMs = Math.max(unavailableEjectionMs, costMs);

@@ -3,7 +3,7 @@ import type { Random } from "@quorate/runtime";
 import type { PickContext } from "../pick.ts";
 import type { Fleet } from "./fleet.ts";
 
-/** The slots that a chooser picks from: the first `count` elements of `slots`. */
+/** A chooser picks from the first `count` of `slots`, which are endpoints' indexes in `Fleet`. */
 export interface Candidates {
   readonly slots: Int32Array;
   readonly count: number;

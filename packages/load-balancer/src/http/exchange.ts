@@ -53,13 +53,14 @@ export class Exchange implements RawHandler {
   #resume: (() => void) | undefined;
   #endpoint: Endpoint | undefined;
   #totalTimer: Timer | undefined;
+  /** Limits the wait for a slow client. It stays set after the first pause of the response. */
   #drainTimer: Timer | undefined;
   /** The endpoint's socket, after it has switched protocols. */
   #upstream: Duplex | undefined;
   #isTunnel = false;
   #forwardsTrailers = false;
   #flushesChunks = false;
-  /** Behind compression middleware, `writableEnded` is set some time after `end`. */
+  /** Whether `terminate` has called `end`. Compression middleware sets `writableEnded` later. */
   #isEnding = false;
   #isUpstreamDone = false;
 
@@ -195,6 +196,7 @@ export class Exchange implements RawHandler {
       if (!upgrade) throw new Error("the endpoint switched protocols without an upgrade offer");
       this.#writeHead(101, "Switching Protocols", raw ?? []);
       this.#upstream = upstream;
+      // Called once the 101 response has been sent.
       upgrade.takeOver = () => {
         if (this.#response.destroyed) return;
         this.#isTunnel = true;

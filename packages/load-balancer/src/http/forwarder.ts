@@ -48,8 +48,9 @@ export class Forwarder {
   /** Number of pipelined requests that are waiting, by client socket. */
   readonly #pipelined = new WeakMap<object, number>();
   readonly #listeners: readonly unknown[];
-  #hasRedirected = false;
+  #hasWarnedOfRedirects = false;
   #hasWarnedOfSlashes = false;
+  /** Ends the wait of `#close` when no exchange is left in flight. */
   #onDrained: (() => void) | undefined;
   /** Resolves once every server that was passed to `drain` is empty or out of time. */
   #draining: Promise<unknown> | undefined;
@@ -134,6 +135,10 @@ export class Forwarder {
     return (this.#closing ??= this.#close());
   }
 
+  /**
+   * Stops a server and waits for its clients to leave. Several servers can share the proxy, so it
+   * closes only after all of their drains. The connections that remain are then cut.
+   */
   async drain(server: DrainedServer): Promise<void> {
     for (const exchange of this.#inFlight) exchange.disableKeepAlive();
     const drained = drainServer(server, this.#context.clock, this.#settings.drainTimeoutMs, () => {
@@ -142,7 +147,7 @@ export class Forwarder {
     const counted = drained.then((count) => (this.#lateConnections += count));
     this.#draining = Promise.all([this.#draining, counted]);
     await counted;
-    // By now, this includes the servers that were passed later.
+    // Calls of `drain` during that wait have added their servers to `#draining`.
     await this.#draining;
     await this.close();
     server.closeAllConnections();
@@ -177,9 +182,9 @@ export class Forwarder {
   }
 
   /**
-   * Holds a pipelined request until its response gets the socket. This preserves the order of
-   * unsafe requests (RFC 9112 §9.3.2). It also prevents a leak: Node.js does not emit `close` on a
-   * queued response when the client disconnects.
+   * Holds a pipelined request, whose response has no socket until the earlier ones are sent. This
+   * preserves the order of unsafe requests (RFC 9112 §9.3.2). It also prevents a leak: Node.js does
+   * not emit `close` on a queued response when the client disconnects.
    */
   #forwardInOrder(
     request: IncomingMessage,
@@ -204,7 +209,7 @@ export class Forwarder {
     const settings = this.#settings;
     const head = parseClientHead(request);
     const offer = upgradeOffer(request);
-    // The server has stopped parsing this connection, so the body cannot be streamed.
+    // Node.js stops parsing a connection at an upgrade request, so a body cannot be streamed.
     if (offer && head.hasBody) throw new RefusedRequest(400, "an upgrade must not have a body");
     if (isAddressedToProxy(request)) {
       response.writeHead(204);
@@ -248,13 +253,15 @@ export class Forwarder {
   }
 
   /**
-   * Returns the location to redirect to, if the path cannot be forwarded as it is.
+   * Checks for a path that an endpoint may normalize to another one, such as `//admin` or
+   * `/%61dmin`. If it could bypass a guard, returns the normalized location to redirect to.
    *
-   * @throws {RefusedRequest} 400 if it cannot be redirected either.
+   * @throws {RefusedRequest} 400 if the options reject the path, or it cannot be redirected.
    */
   #checkPath(request: IncomingMessage): string | undefined {
     const { allowDotSegments, ambiguousPaths } = this.#settings;
     const { url = "/" } = request;
+    // It differs from `url` if Express has removed a mount path.
     const target = clientTarget(request);
     if (!allowDotSegments) {
       rejectDotSegments(url);
@@ -267,8 +274,8 @@ export class Forwarder {
     if (!this.#mayBeGuarded(request)) return undefined;
     const location = normalizeTarget(target);
     if (location === undefined) throw ambiguityError(ambiguity);
-    if (!this.#hasRedirected) {
-      this.#hasRedirected = true;
+    if (!this.#hasWarnedOfRedirects) {
+      this.#hasWarnedOfRedirects = true;
       emitWarning(
         "QUORATE_AMBIGUOUS_PATH",
         `the proxy redirects paths with ${ambiguity}, because they could bypass a guard; if no ` +

@@ -106,13 +106,14 @@ export function upstreamHeaders(
 ): string[] {
   const { rawHeaders, headers: current } = request;
   const headers: string[] = [];
+  // Claims are the unverified headers about earlier hops, such as X-Forwarded-For.
   const claims: ClientClaims = {};
   const edited: string[] = [];
   for (const name of Object.keys(current)) {
     const value = current[name];
     if (value === undefined || NOT_COPIED.has(name)) continue;
     const at = head.positions.get(name);
-    // Without raw headers, a client's claim would pass for that of a middleware.
+    // A serverless adapter has no raw headers, so a claim would look like a middleware's edit.
     if (rawHeaders.length === 0 && isClaim(name)) claims[name] = String(value);
     else if (at === undefined || !isClientValue(rawHeaders, at, name, value)) edited.push(name);
     else if (name === "host" || head.hopByHop.includes(name)) continue;
@@ -128,7 +129,10 @@ export function upstreamHeaders(
   return edited.length === 0 ? headers : withEdits(headers, edited, request, settings);
 }
 
-/** Node.js joins repeated lines with ", " or drops the later ones, so any prefix counts. */
+/**
+ * Whether a header still has the value that the client sent. Node.js joins repeated lines with ", "
+ * or drops the later ones, so any prefix of the joined lines counts.
+ */
 function isClientValue(
   rawHeaders: readonly string[],
   at: number,

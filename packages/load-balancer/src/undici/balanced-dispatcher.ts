@@ -270,7 +270,7 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
 
   #close(dispatcher: Dispatcher): void {
     let abort: PendingWork["abort"] = () => {};
-    // A Pool with queued requests never finishes closing if it is destroyed in the meantime.
+    // `abort` resolves this too: a Pool with queued requests never finishes closing once destroyed.
     const finished = new Promise<void>((resolve) => {
       abort = (error) => void dispatcher.destroy(error).then(resolve, resolve);
       dispatcher.close().then(resolve, resolve);
