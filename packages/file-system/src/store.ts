@@ -84,6 +84,7 @@ export const DEPENDENCY_RULES: OptionRules<
 export interface Trash {
   /** ID of a directory that was removed with all its contents. */
   readonly folder?: string | undefined;
+  /** The blocks to free: for each upload, those from a given index onward. */
   readonly unused: readonly Unused[];
 }
 

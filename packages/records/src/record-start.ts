@@ -92,6 +92,7 @@ function unquotedLineEnd(
   // Quotes at the starting point may be the tail of a longer run, so they prove nothing.
   let at = from;
   while (window.at(at) === QUOTE) at++;
+  // `isQuoted` is the state at `at`, and undefined until a quote or `QUOTELESS_BYTES` decides it.
   for (let isQuoted: boolean | undefined; ;) {
     let quote: number;
     if (isQuoted === false) {
@@ -110,6 +111,7 @@ function unquotedLineEnd(
     while (window.at(at) === QUOTE) at++;
     // An even run of quotes is an empty field or escaped quotes, and changes nothing.
     if ((at - quote) % 2 === 0) continue;
+    // A quote with a field border on both sides may open or close, so an unknown state stays so.
     if (isQuoted !== undefined) isQuoted = !isQuoted && isFieldStart(quote);
     else if (!isFieldStart(quote)) isQuoted = false;
     else if (!isFieldEnd(at)) isQuoted = true;

@@ -13,9 +13,10 @@ export interface FileJournalDependencies {
   readonly random?: Random;
 }
 
+// An entry's first byte is its kind. Each `open` appends `OPENED`, and the epoch is their number.
 const OPENED = Uint8Array.of(0);
 const RECORD = 1;
-/** The limit of the write-ahead log. */
+/** The limit of the write-ahead log. A record that would exceed it is compressed. */
 const MAX_RECORD_BYTES = 64 * 2 ** 20;
 
 /**

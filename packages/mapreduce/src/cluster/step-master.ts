@@ -172,6 +172,7 @@ export class StepMaster {
     this.#apply({ kind: "committed", attempt });
   }
 
+  /** Discards the output first, or an earlier master could commit it in addition to the retry's. */
   async #commitFailed(attempt: AttemptId, cause: unknown): Promise<void> {
     if (this.#isStopped) return;
     try {
@@ -211,6 +212,8 @@ export class StepMaster {
     }
     const isCurrentStep = sync.job === job && sync.step === step;
     const isKnown = this.#roster.hasJoined(sync.worker) && isCurrentStep;
+    // A worker joins in two syncs: `join` names the step, and it replies with the map output that
+    // it `holds`. A restarted master thereby learns which maps it must rerun.
     if (!isKnown && !(isCurrentStep && sync.holds)) {
       // JSON has no Infinity.
       const deadAfterMs = Math.min(

@@ -39,6 +39,7 @@ export async function planned(job: Job, settings: RunSettings): Promise<JobPlan>
     await checkCsvLayouts(job.sources[0]!.input, all, settings);
   }
   const reduces = job.kind === "reduce" ? settings.partitions : 0;
+  // Only `byRanges()` is an object. It needs a sample of the keys to choose the boundaries.
   const ranges =
     job.kind === "reduce" && typeof job.partition === "object" && reduces > 1
       ? await sampledRanges(job, splits, job.partition.sampleRecords, settings)

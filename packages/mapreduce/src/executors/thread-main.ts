@@ -38,7 +38,7 @@ function serve(port: MessagePort, data: ThreadData): void {
   }
   const memory = new TaskMemory();
   let modules: JobModules | undefined;
-  /** The release from which this thread has loaded the job. */
+  /** The URL from which the job was loaded. After a deployment, `loadRelease` may try several. */
   let release: string | undefined;
   const load = async (reference: JobReference): Promise<RunAssignment> => {
     isLoaded = false;
@@ -49,6 +49,7 @@ function serve(port: MessagePort, data: ThreadData): void {
     );
     return assignmentRunner(loaded, memory);
   };
+  /** Loads a chain's next step under a new URL, so that it gets fresh module-level state. */
   const reload = async (reference: JobReference): Promise<RunAssignment> => {
     try {
       const reloaded = await load({ ...reference, module: modules!.nextUrl() });
@@ -61,7 +62,8 @@ function serve(port: MessagePort, data: ThreadData): void {
     }
   };
   let runner = loadRelease(job.module, job.version, (url) => {
-    // A thread in which a load has failed is not reused.
+    // `maxLeftoverBytes` is set if steps may share a thread. A second URL means that a load has
+    // failed, and such a thread is not reused.
     const isReusable = maxLeftoverBytes && release === undefined;
     modules = isReusable ? new JobModules(url, maxLeftoverBytes) : undefined;
     release = url;

@@ -46,7 +46,7 @@ export function badRecordsPath(output: string): string {
   return `${output}/_bad-records${s3PathOf(output) ? "-*" : ""}.jsonl`;
 }
 
-/** The empty file that identifies the job of an output whose `_SUCCESS` is empty. */
+/** Identifies the job of a Parquet output, in which Polars accepts only empty extra files. */
 export function jobMarkerName(job: string): string {
   return `_job-${job}`;
 }

@@ -139,6 +139,7 @@ function checkFiles(
     else if (removed.has(path)) throw new Error(`${path} has deleted or replaced rows`);
     else throw new Error(`${path} is not in its log; a write may be in progress or have failed`);
   }
+  // The caller may leave files out on purpose. A file that no listing can find is an error.
   for (const path of unread) {
     const isInside = !/^(\/|\.\.\/|[a-z][\w+.-]*:\/)/i.test(path);
     if (!isInside || !table.exists(`${root}/${path}`))

@@ -17,11 +17,11 @@ import { checkDeltaTables } from "./delta-table.ts";
 
 const INTEGER = /^(0|-?[1-9]\d*)$/;
 const DATE = /^\d{4}-\d\d-\d\d$/;
-/** Older versions of DuckDB wrote this for a null. Among other strings, it is a string. */
+/** Older versions of DuckDB wrote this for a null. It is one only among integers or dates. */
 const NULL = /^null$/i;
 
 /**
- * Returns the part of the table for each file.
+ * Returns, for each file, the values of the columns that it does not store: a partition, or null.
  *
  * @param selected The `columns` option.
  * @throws {MapReduceError} `invalid-input`

@@ -172,6 +172,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
   #joined({ worker, host, slots, holds }: Input.WorkerJoined): void {
     const { workers } = this.#state;
     const known = workers.find(({ id }) => id === worker);
+    // A rejoin also clears the blame for failed fetches, and an exclusion that followed from it.
     const fresh = { isMissing: false, apartFrom: [], suspected: 0, isCutOff: false };
     if (known) Object.assign(known, { host, slots, ...fresh });
     else workers.push({ id: worker, host, slots, busy: 0, ...fresh });
@@ -215,6 +216,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
     }
   }
 
+  /** The first attempt to finish wins. A stale one's output is deleted, unless it is the winner. */
   #finished({ worker, attempt, report, tookMs }: Input.AttemptFinished<M>): void {
     if (!this.#ledger.end(worker, attempt)) {
       if (!this.counts(worker, attempt)) this.#effects.push({ kind: "forget", worker, attempt });

@@ -107,6 +107,7 @@ export class ColumnPages {
       const reader = readerOf(new Uint8Array(this.#source.slice(this.#position, end)));
       try {
         const header = parquetHeader(reader);
+        // A header that fills the slice may have been cut off without an error.
         if (reader.offset >= length && end < this.#end) continue;
         this.#position += reader.offset;
         return header;

@@ -170,6 +170,7 @@ export class ParquetFile {
 
   /** Yields a row group's rows in batches. @throws {RecordsError} `invalid-input` */
   async *rows(rowGroup: ParquetRowGroup): AsyncGenerator<ParquetRows> {
+    // This second decoding is lazy: it runs only if a job asks for a row's offset.
     const offsets = new LineOffsets(this.#decode(rowGroup), rowGroup.firstRow, rowGroup.offset);
     let { firstRow } = rowGroup;
     for (const decoded of this.#decode(rowGroup)) {
