@@ -15,8 +15,9 @@ interface Jiti {
 }
 
 /**
- * Imports a module of the user. Node.js, or the process's loader, has the first try. jiti transpiles
- * the TypeScript that they cannot load: Node.js only strips types, and only from version 22.18.
+ * Imports a user's module with `import()`, and falls back to the transpiler jiti for TypeScript
+ * that this cannot load. Node.js strips types from version 22.18, but compiles no enums and
+ * resolves no imports without an extension.
  *
  * @param loadJiti Pass `() => import("jiti")`, so that only the calling package depends on jiti.
  * @internal
@@ -33,12 +34,13 @@ export async function importModule(url: string, loadJiti: () => Promise<Jiti>): 
   try {
     return jiti.createJiti(url, { tsconfigPaths: true }).import(url);
   } catch {
-    // A deployed tsconfig.json may extend a development dependency that is not installed.
+    // The import is not awaited, so only `createJiti` gets here. It reads tsconfig.json, which may
+    // extend a development dependency that is not deployed.
     return jiti.createJiti(url).import(url);
   }
 }
 
-/** To Node.js, all exports of an ES module that was compiled to CommonJS are one default export. */
+/** Unwraps an ES module that was compiled to CommonJS: Node.js puts its exports in `default`. */
 function compiledExports(namespace: unknown): unknown {
   const { default: exports } = namespace as { readonly default?: unknown };
   return Reflect.get(Object(exports), "__esModule") && "default" in Object(exports)
@@ -52,10 +54,12 @@ function importNatively(url: string): Promise<unknown> {
 
 /**
  * Whether Node.js would run this TypeScript file as CommonJS, without converting its `import` and
- * `export`. That fails only during evaluation and prints a warning, so it is not attempted.
+ * `export`. That prints a warning, and fails only during evaluation, so `canLink` would blame the
+ * module's own code. Such a file therefore goes straight to jiti.
  */
 function isStrippedAsCommonJs(url: string): boolean {
   if (!Reflect.get(process.features, "typescript") || !/^file:.*\.c?ts$/.test(url)) return false;
+  // A loader such as ts-node registers the extension, and converts the file itself.
   const hasLoader = ".ts" in nodeModule.createRequire(url).extensions;
   if (hasLoader) return false;
   if (url.endsWith(".cts")) return true;
@@ -76,9 +80,11 @@ async function needsTranspiling(url: string, error: unknown): Promise<boolean> {
 }
 
 /**
- * Whether a module and its imports can be resolved, parsed and linked. If so, its error came from
- * its own code, which must not run again. An error's class or code does not show this. The probe's
- * first import throws as soon as evaluation starts.
+ * Whether a module and its imports can be resolved, parsed and linked. If so, the failed import ran
+ * the module's code, which jiti must not run again. The error's class or code does not show this.
+ *
+ * Node.js links a whole import graph before it evaluates any module. The probe's first import
+ * therefore throws "linked" only if linking succeeded, and before the user's code can run.
  */
 async function canLink(url: string): Promise<boolean> {
   const probe = `import "data:text/javascript,throw 'linked'"; import ${JSON.stringify(url)};`;
