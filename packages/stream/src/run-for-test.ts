@@ -115,7 +115,8 @@ interface TestCheckpoint extends Checkpoint {
   readonly dropped: DropReport;
 }
 
-/** Small limits, so that short tests reach batch boundaries and run out of credits. */
+// Small limits, so that even a short test fills the batches between subtasks, runs out of their
+// flow-control credits, and encodes a checkpoint's state in several pieces between batches.
 const TEST_BATCH_RECORDS = 3;
 const TEST_CREDITS = 2;
 const TEST_PIECES = { rows: 2, atOnceRows: 0 };
@@ -129,9 +130,11 @@ class Attempt {
   readonly #random: ReturnType<typeof seededRandom>;
   readonly #subtasks: readonly Subtask[];
   readonly #droppedBefore: DropReport;
+  /** Ends the wait in `#nextBatch`, when a source or an asynchronous call becomes ready. */
   #wake: () => void = () => {};
   /** Number of batches read. */
   #batches = 0;
+  /** The value of `#batches` when the latest checkpoint started. */
   #batchesAtBarrier = 0;
 
   constructor(
@@ -157,6 +160,7 @@ class Attempt {
     while (await this.#nextBatch()) {
       await this.#settle();
       if (this.#isAt(crash, "batch")) return false;
+      // No checkpoint can start while a source is at a position from which it cannot resume.
       if (this.#subtasks.some(({ defersCheckpoints }) => defersCheckpoints)) continue;
       const isDue = this.#batches - this.#batchesAtBarrier >= checkpointEvery;
       if (!isDue && !this.#isAt(crash, "before-commit")) continue;
@@ -245,8 +249,8 @@ class Attempt {
    */
   async #wait(woken: Promise<void>): Promise<void> {
     const { batchMs = 0 } = this.#options;
-    if (batchMs === 0 || !this.#isDeferring) return woken;
-    const isTurn = await Promise.race([woken, turn()]);
+    if (batchMs === 0 || !this.#hasAsyncCalls) return woken;
+    const isTurn = await Promise.race([woken, nextLoopTurn()]);
     if (isTurn) this.#tick();
   }
 
@@ -255,7 +259,7 @@ class Attempt {
     for (const { job } of this.#subtasks) job.tick(this.nowMs);
   }
 
-  get #isDeferring(): boolean {
+  get #hasAsyncCalls(): boolean {
     return this.#subtasks.some(({ job }) => job.isDeferring);
   }
 
@@ -278,7 +282,8 @@ class Attempt {
   }
 
   /**
-   * Takes and stores a checkpoint. Each subtask reads one more batch while its rows are encoded.
+   * Takes and stores a checkpoint, without committing the sinks. While its state is being encoded,
+   * each subtask may read one more batch, as in a real run, which the checkpoint must not include.
    * Returns false if the crash happens at that batch.
    */
   async #prepare(crash: Crash | undefined): Promise<boolean> {
@@ -287,6 +292,7 @@ class Attempt {
     this.#batchesAtBarrier = this.#batches;
     const turns: (readonly string[])[] = [];
     const parts: CheckpointPart[] = [];
+    // The subtasks that still owe their part, and those that may still read the extra batch.
     const waiting = new Set(this.#subtasks);
     const reading = new Set(this.#subtasks);
     while (waiting.size > 0) {
@@ -306,8 +312,8 @@ class Attempt {
         waiting.delete(subtask);
         parts[at] = part;
       }
-      // Asynchronous calls may be blocking the sources.
-      if (waiting.size > 0 && this.#isDeferring && (await turn())) this.#tick();
+      // Asynchronous calls may hold up the barrier, so let them finish or time out.
+      if (waiting.size > 0 && this.#hasAsyncCalls && (await nextLoopTurn())) this.#tick();
     }
     this.checkpoint = {
       id,
@@ -331,7 +337,6 @@ class Attempt {
   }
 }
 
-/** Resolves in the next turn of the event loop. */
-function turn(): Promise<true> {
+function nextLoopTurn(): Promise<true> {
   return new Promise((resolve) => void setImmediate(resolve, true));
 }

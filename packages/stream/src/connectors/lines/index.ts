@@ -95,6 +95,7 @@ export function linesSink<T>(
   encode: (value: T) => string | PromiseLike<string> = strictString,
 ): Sink<T> {
   validate.argument("encode", encode, is.function);
+  // `String` would turn an object into "[object Object]" before the check could reject it.
   const toLine =
     encode === String ? strictString : (value: T) => andThen(encode(value), strictString);
   return chunksSink<T>(writable, (values) =>

@@ -26,6 +26,7 @@ export interface TableStorage {
 
 interface Leaf {
   readonly name: string;
+  /** Its file node. `TRUNCATE` and `VACUUM FULL` both change it. */
   readonly file: string;
   /** Whether it has a row estimate, which `TRUNCATE` removes and `VACUUM FULL` sets. */
   readonly isCounted: boolean;

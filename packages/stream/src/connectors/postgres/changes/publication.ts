@@ -33,6 +33,7 @@ export async function publish(
     await create(sql, name, tables, version);
     return publish(sql, name, tables, version);
   }
+  // Without `pubviaroot`, the publication lists the partitions instead of their table.
   const isHidden = (table: Table): boolean => table.isPartitioned && !found.pubviaroot;
   const actions = tables
     .filter((table) => !found.oids.includes(table.oid) && !isHidden(table))

@@ -9,6 +9,7 @@ export interface Types {
   /** The OIDs of the types that a domain can be based on, by qualified name. */
   readonly oids: ReadonlyMap<string, number>;
   readonly parserOf: (oid: number) => ValueParser;
+  /** For views: the only columns to read, with their parsers, by table. */
   readonly declared?: DeclaredColumns | undefined;
   readonly onPartition?: (table: string, oid: number) => void;
 }
@@ -39,7 +40,7 @@ export class Relations {
   readonly #baseTypes = new Map<number, number>();
   readonly #relations = new Map<number, Relation>();
   readonly #layouts = new Map<number, Layout>();
-  /** The partitions that lack the full identity, and the columns that their old rows omit. */
+  /** The partitions without REPLICA IDENTITY FULL, and the columns that their old rows omit. */
   readonly #keyOnly = new Map<number, { root: number; omitted: ReadonlySet<string> }>();
 
   constructor({ slot, tables }: ChangesPosition, types: Types) {
@@ -79,6 +80,7 @@ export class Relations {
       const reason = `a row of ${table} changed while its table or partition lacked REPLICA IDENTITY FULL`;
       throw positionLost(this.#slot, reason);
     }
+    // The server omits an unchanged TOAST value from the new row.
     const after = message.after.map((text, at) => (text === undefined ? before[at] : text));
     if (kind === "update" && keyIndexes.every((at) => before[at] === after[at])) {
       changes.push({ table, op: "update", row: parse(after), timeMs, before: parse(before) });
@@ -89,7 +91,10 @@ export class Relations {
       changes.push({ table, op: "insert", row: parse(after), timeMs, isSnapshot: false });
   }
 
-  /** The server pads a partition's key with nulls, and marks it as whole if the root's rows are. */
+  /**
+   * Whether an old row may hold only a partition's key. If just the root has REPLICA IDENTITY FULL,
+   * the server pads that key with nulls and marks it as a whole row, so only the nulls reveal it.
+   */
   #isKeyOnly(oid: number, before: Tuple): boolean {
     if (this.#keyOnly.size === 0) return false;
     const { columns } = this.#relations.get(oid) as Relation;
@@ -109,7 +114,7 @@ export class Relations {
     return isWider && isDeepStrictEqual(parserOf(from)("1"), parserOf(to)("1"));
   }
 
-  /** Runs at the first delivered row, since a replay can contain outdated definitions. */
+  /** Not done in `define`: the skipped part of a replay can contain outdated definitions. */
   #createLayout(oid: number): Layout | undefined {
     const table = this.tables.find((item) => item.oid === oid);
     if (!table) return undefined;
@@ -128,7 +133,7 @@ export class Relations {
         this.#slot,
         `a primary key column of ${table.name} was renamed or dropped`,
       );
-    // The catalog shows nothing if the column has its name back by the next poll.
+    // Polling the catalog would miss a column that is renamed and then renamed back.
     for (const column of Object.keys(table.types).filter((name) => !Object.hasOwn(types, name))) {
       const message = `the rows of ${table.name} no longer have the column ${column}, so output that uses it is wrong. ${START_OVER}`;
       emitWarning("QUORATE_STREAM_MISSING_COLUMN", message, { table: table.name, column });

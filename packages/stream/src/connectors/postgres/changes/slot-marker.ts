@@ -1,5 +1,6 @@
-// A slot may be replaced only until a checkpoint depends on it. For that time it has a marker: an
-// unused physical slot, which survives a crash, retains no WAL and needs no further privilege.
+// A start without a checkpoint may replace an existing slot only if no checkpoint depends on it,
+// as after an interrupted snapshot. So a slot has a marker until its first checkpoint: an unused
+// physical slot, which survives a crash, retains no WAL and needs no further privilege.
 import { createHash } from "node:crypto";
 import { quoteText, type Session } from "./session.ts";
 import { lockKeyOf, readSlot } from "./slot.ts";
@@ -27,7 +28,7 @@ export async function markSlot(sql: Session, slot: string): Promise<void> {
   const marker = markerOf(slot);
   if (await readSlot(sql, marker)) return;
   await checkReplaceable(sql, slot);
-  // A server that refuses the marker is usable, but an interrupted snapshot then fails as above.
+  // A server may refuse the marker. `checkReplaceable` then fails after an interrupted snapshot.
   await sql
     .command(`SELECT pg_create_physical_replication_slot(${quoteText(marker)})`)
     .catch(() => {});

@@ -16,9 +16,10 @@ export interface Cut extends WalPoint {
  * result only between two transactions.
  */
 export class LiveState {
+  /** Whether a change has entered the dataflow since the last cut. */
   hasChanged = false;
   readonly #dataflow: Dataflow;
-  /** Unset during the snapshot and inside a transaction. */
+  /** The point that the dataflow has reached. Unset in the snapshot and inside a transaction. */
   #lsn: bigint | undefined;
   #timeMs = 0;
   #waiter: { readonly lsn: bigint; readonly resume: () => void } | undefined;
@@ -28,6 +29,7 @@ export class LiveState {
   }
 
   add({ records, committed }: ChangesBatch): void {
+    // The records from `count` on belong to the snapshot or to an unfinished transaction.
     const count = committed?.records ?? 0;
     for (let at = 0; at < count; at++) this.#apply(records[at]!);
     if (committed) {

@@ -67,6 +67,7 @@ export function postgresViews(
     },
     run() {
       if (outputs.length === 0) invalid("call keep before run");
+      // This dataflow is built only to find the tables that the outputs read.
       const used = new Dataflow(
         outputs.map(({ plan }) => plan),
         Infinity,

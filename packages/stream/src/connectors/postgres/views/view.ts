@@ -56,6 +56,7 @@ export class View<R> {
       inputs: [this.plan],
       create: (emit) => ({
         inputs: [
+          // `weight` copies of `row` are added, or removed if negative. They replace any `before`.
           (row, weight, before) => {
             const removed = before && passes(before) ? before : undefined;
             if (passes(row)) emit(row, weight, removed);

@@ -18,7 +18,9 @@ interface OutputFacts extends Omit<OutputTable, keyof Output> {
   /** The table, its partitions, and the tables of which it is a partition. */
   readonly family: readonly number[];
   readonly hasChildren: boolean;
+  /** Whether a unique index has only columns of the key, and lets no NULL repeat. */
   readonly hasUniqueKey: boolean;
+  /** The SQL statements that must be run before the table can be written. */
   readonly fixes: readonly string[];
 }
 
