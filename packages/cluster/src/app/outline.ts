@@ -1,4 +1,7 @@
-/** The parts of a declaration that take effect only when `up` starts. */
+/**
+ * An outline holds the parts of a declaration that take effect only when `up` starts. `up --watch`
+ * compares its own with that of each reloaded process, to report changes that need a restart.
+ */
 import type { ClusterPlan } from "./cluster-plan.ts";
 
 /** Serialized values by the name of the option. */

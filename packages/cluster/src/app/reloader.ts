@@ -16,9 +16,10 @@ import { SavedFiles } from "./saved-files.ts";
 const POLL_INTERVAL_MS = 150;
 /** An open stream or a breakpoint must not delay a reload, unless the service has `stopTimeoutMs`. */
 const SERVICE_STOP_MS = 1_000;
-/** Further lines are printed each time that they occur. */
+/** Limit of the lines that are deduplicated. Further ones are printed each time they occur. */
 const MAX_REMEMBERED_LINES = 1_000;
 
+/** `others` are the background processes. */
 type Processes = Readonly<Record<"nodes" | "services" | "others", readonly SupervisedProcess[]>>;
 
 /** Create it before the processes start, because they report each module as they load it. */
@@ -28,7 +29,9 @@ export class Reloader {
   readonly #dataDirectory: string;
   readonly #processes: Processes;
   readonly #files = new SavedFiles();
-  /** The files of instances. Only nodes or the gateway have loaded the others. */
+  /**
+   * Env files, and files that a service or background process has loaded. A reload applies them.
+   */
   readonly #reloadable = new Set(envFilesOf(process.execArgv));
   /** The lines printed since the last save, each with the process that wrote it first. */
   readonly #shown = new Map<string, number | undefined>();
@@ -82,6 +85,7 @@ export class Reloader {
       if (event.kind === "up") loadedAtMs = systemClock.now() + loadingMs;
       if (!this.#isRunning || instance.isReloading || event.kind === "reported") return;
       const { services } = this.#processes;
+      // The background processes wait until all services are up again, or one has failed.
       const isOthersTurn =
         event.kind === "up"
           ? services.every(({ isUp, isReloading }) => isUp && !isReloading)
@@ -136,7 +140,10 @@ export class Reloader {
     }
   }
 
-  /** A process may repeat its own lines, as a stack trace does. */
+  /**
+   * Records a line, and returns whether to print it: if it is new since the last save, or is
+   * repeated by the process that wrote it first, as in a stack trace.
+   */
   #isNew(line: string, pid?: number): boolean {
     if (this.#shown.has(line)) return pid !== undefined && this.#shown.get(line) === pid;
     if (this.#shown.size < MAX_REMEMBERED_LINES) this.#shown.set(line, pid);

@@ -89,6 +89,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   /** What backups and membership changes cover: the declared, added and reported parts. */
   #parts: PartList = { shards: [] };
   #sections: Promise<readonly NamedSection[]> | undefined;
+  /** Whether any node has ever responded to `#findParts`. */
   #hasReport = false;
   readonly #isQueueDeclared: boolean;
   /** Whether an undeclared queue cannot elect a leader. It must not block the other parts. */
@@ -210,8 +211,9 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   }
 
   /**
-   * Whether the queue lacks a majority that the other parts have, because its voters are not the
-   * members. A majority must report it, because an empty or lagging replica knows earlier voters.
+   * Whether the queue cannot elect a leader because its voters are not the cluster's members, and
+   * at most half of them can vote. A majority of the members must report this, because an empty or
+   * lagging replica knows only earlier voters.
    */
   async #lacksQueueMajority(): Promise<boolean> {
     const { nodeIds, change } = this.processes.folder;
@@ -222,7 +224,8 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
         fetchStanding(this.known.transport, id, QUEUE, REPORT_TIMEOUT_MS).catch(() => undefined),
       ),
     );
-    // A silent node is down, as in the status. One that joins learns of its vote last.
+    // A node that does not respond counts as down. A joining node counts as voting, because it is
+    // the last to learn that it has a vote.
     const voting = up.filter(
       (id, at) => reports[at] && (reports[at].votes || id === change?.joins),
     );

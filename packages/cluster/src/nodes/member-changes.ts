@@ -44,6 +44,7 @@ export interface PendingChange extends MemberChange {
   readonly failure?: string;
 }
 
+/** `folder` is the membership record, `keep` persists changes to it, `end` stops a node. */
 type ChangingNodes = Pick<NodeProcesses, "folder" | "end"> &
   RepairedNodes & {
     keep(changed: Partial<ClusterDirectory>, newNode?: WantedChange["newNode"]): Promise<void>;
@@ -411,8 +412,9 @@ export class MemberChanges {
   }
 
   /**
-   * Returns the nodes that are up and vote in every part. A node may have joined through a gateway
-   * that did not know of the queue. If the queue has a leader, the next change gives it that vote.
+   * Returns the nodes that are up and vote in every part. A node that joined through a gateway that
+   * did not know of the queue has no vote there. It counts anyway if the queue has a leader,
+   * because the next change gives it that vote.
    */
   async #activeVoters(): Promise<string[]> {
     const nodes = this.#nodes.processes.filter(({ isUp }) => isUp);

@@ -125,6 +125,7 @@ async function reportOrPrevious(
     });
   await pause(clock, MAX_WAIT_MS, [], request);
   const previous = latest.get(process);
+  // A result from before a restart cannot stand in, so the first query of a run waits.
   if (fresh || previous?.restarts !== process.restarts) return request;
   return "report" in previous ? { report: previous.report, isSlow: true } : previous;
 }

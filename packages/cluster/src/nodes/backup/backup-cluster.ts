@@ -19,8 +19,9 @@ export interface SectionLayout {
   /** Whether every change needs a full export, so that slow exports must be spaced out. */
   readonly isAlwaysFull: boolean;
   /**
-   * Set for the queue, whose position is its whole state. Parts then hold the changes to that state,
-   * and manifests omit it. A gateway of an earlier version cannot restore such parts.
+   * Set for the queue, whose position (see `Cut.sections`) is its whole state except the messages.
+   * The exported parts then hold the changes to that position, and manifests omit it. A gateway of
+   * an earlier version cannot restore such parts.
    */
   readonly storesChanges?: true | undefined;
 }
@@ -31,7 +32,10 @@ export interface Cut {
   readonly identity: string;
   /** The revision of each shard and of the coordination store. */
   readonly revisions: Readonly<Record<string, number>>;
-  /** The position of each section, or the reason why it could not be read. */
+  /**
+   * The position of each section, or the reason why it could not be read. A position is a value in
+   * the section's own format that identifies the state for `exportSection`.
+   */
   readonly sections: Readonly<Record<string, { position: unknown } | { failure: string }>>;
 }
 

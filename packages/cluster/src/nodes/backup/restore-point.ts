@@ -2,11 +2,14 @@ import type { ObjectStore, Position } from "@quorate/kv/archive";
 import { createHash } from "node:crypto";
 import { ClusterError } from "../../cluster-error.ts";
 
-/** One backup of a whole cluster. Its manifest is written last, so its parts are complete. */
+/**
+ * One backup of a whole cluster. Its data is in parts: a full export, and a chain of incremental
+ * ones. This record is stored in a manifest after the parts, so it never names an unfinished one.
+ */
 export interface RestorePoint {
-  /** The time just after the cut, in ms since 1970. */
+  /** The time just after the instant that the backup represents, in ms since 1970. */
   readonly timeMs: number;
-  /** Same as `Cut.identity`. */
+  /** Changes when the cluster is wiped or restored, which makes earlier positions meaningless. */
   readonly identity: string;
   /** Same as `ClusterLayout.placement`. */
   readonly placement?: unknown;
@@ -14,21 +17,27 @@ export interface RestorePoint {
   readonly stores: Readonly<Record<string, Position>>;
   readonly sections: Readonly<Record<string, SavedSection>>;
   readonly notIncluded: readonly string[];
-  /** The stored sizes of the newest full parts by name. The next backup compares them. */
+  /** The sizes of the newest full parts by name. If one has changed, the next backup is full. */
   readonly fullPartBytes?: Readonly<Record<string, number>>;
 }
 
-/** The state of a section in a restore point. */
+/** The state of a section: data other than key-value stores, such as the queue or the files. */
 export interface SavedSection {
   /** The name of the last part of its chain. */
   readonly part: string;
-  /** The position from which the next export continues. Undefined if the parts hold it. */
+  /**
+   * Identifies this state, in the section's own format, so that the next export can continue from
+   * it. Undefined for the queue, whose position is large and is stored in its parts.
+   */
   readonly position: unknown;
-  /** The time of this state. It is before the restore point's if the export lagged. */
+  /** The time of this state. Earlier than the restore point's if an older export was reused. */
   readonly timeMs: number;
 }
 
-/** In format 2, a section's parts can hold changes to its position. Other manifests keep format 1. */
+/**
+ * The newest format, in which a section may have no `position`. Other manifests are still written
+ * in format 1, so that earlier releases can read them.
+ */
 const FORMAT = 2;
 const MAX_MANIFEST_BYTES = 64 * 1_024 * 1_024;
 

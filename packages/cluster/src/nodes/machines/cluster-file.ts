@@ -156,6 +156,7 @@ function misplacedSettings(document: Document, format: FileFormat<string>): Prob
     // `listen` is the only setting whose value looks like an address.
     return port > 0 || (name !== "listen" && (isIP(host) !== 0 || host === "localhost"));
   };
+  // Keys of the built-in tables. An application may have a top-level setting of the same name.
   const ownKeys = ["name", "role", "level", "webhook", "restarts", "requests"];
   return tables.flatMap(([table, entries]) =>
     Object.entries(Object(entries))

@@ -57,6 +57,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
   #entered: { readonly entry: Entry; readonly members: MemberList } | undefined;
   #announceStop: (() => void) | undefined;
   #onDown: (() => unknown) | undefined;
+  /** Stops everything that has started so far. Each stage of the startup replaces it. */
   #stop: () => Promise<unknown> = async () => {};
 
   constructor(own: OwnProcess, options: MachineNodeOptions<S, C>) {
@@ -94,6 +95,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     return this.stop();
   }
 
+  /** The node's side of a repair: quarantines its corrupt parts, and restarts to rejoin them. */
   async #startAgain({ clock, fileSystem }: Environment): Promise<void> {
     const { damages = [] } = this.#state;
     if (damages.length === 0) return;
@@ -110,6 +112,11 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     await this.start();
   }
 
+  /**
+   * Starts the node according to its kind: a `founder` is an initial node that has never voted, a
+   * `newcomer` is not an initial node, a `lost` one is an initial node whose directory is gone, and
+   * one that `returns` has its data. After `entry.hasEntered()`, every later start `returns`.
+   */
   async #enter(nodes: KnownNodes): Promise<void> {
     const { id, file, log } = this.#own;
     const { transport } = nodes;
@@ -171,7 +178,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
       },
       founding.settings as S,
     );
-    // A member without a bootstrap record joined with a different disk, so it has lost its data.
+    // A newcomer that is already a member joined with an earlier disk, so it has lost its data.
     const isMember = members.known.nodeIds.includes(id);
     const isLost = entry.kind === "lost" || (entry.kind === "newcomer" && isMember);
     if (isLost) return this.#halt(lossOf(options), true);
@@ -209,8 +216,9 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
       Object.entries(members.known.addedStores ?? {}).find(
         ([name]) => !Object.hasOwn(running, name),
       );
-    // A store stays new until it has data. An empty voter that is not new needs the confirmation of
-    // the initial voters, and those may have been replaced by the next start.
+    // `isNew` means that an empty store is not data loss, so it stays set until the store has data.
+    // Cleared earlier, a restart would need the confirmation of the store's initial voters, which
+    // may have been replaced by then.
     const recordData = async (name: string): Promise<void> => {
       await node.untilLeaderKnown(name);
       running[name] = { voters: running[name]!.voters };
