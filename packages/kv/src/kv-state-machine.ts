@@ -76,7 +76,7 @@ const LISTENER_RULE = is.object("a StoreListener, such as { committed() {} }");
 export class KvStateMachine implements StateMachine {
   /** `snapshot` captures a fixed view, so commands can be applied while it is being read. */
   readonly concurrentSnapshots: boolean = true;
-  /** @internal */
+  /** `apply` never modifies a command, so the log need not copy it. @internal */
   readonly borrowsCommands?: boolean = true;
   readonly #options: MachineSettings;
   readonly #writer = new ByteWriter(MAX_RESULT_BYTES, "result-too-large");
@@ -86,7 +86,8 @@ export class KvStateMachine implements StateMachine {
   /** @throws {KvError} `invalid-option`. */
   constructor(options?: KvMachineOptions, dependencies?: KvMachineDependencies) {
     if (Object(options).engine || [options, dependencies].some(ENGINE_RULE.accepts)) {
-      // Nothing is lost, because the log and its snapshots restore a state that is in memory.
+      // The engine was passed in `options`, or as a whole argument. A warning is enough: the state
+      // is then held in memory, and the log and its snapshots rebuild it after a restart.
       emitWarning(
         "QUORATE_UNKNOWN_OPTION",
         "KvStateMachine ignores an engine in the wrong argument, and holds its state in memory; " +
@@ -118,7 +119,7 @@ export class KvStateMachine implements StateMachine {
     return this.#store.bytes;
   }
 
-  /** Whether writes are rejected with `no-space`. `disarm` clears this. */
+  /** Whether writes are rejected with `no-space`. It stays set until a `disarm` command. */
   get isFull(): boolean {
     return this.#store.isFull;
   }
@@ -146,7 +147,8 @@ export class KvStateMachine implements StateMachine {
   }
 
   /**
-   * Lets the replicated log store its own records with the state. Set only for an on-disk engine.
+   * Lets the replicated log store its own records in the engine, atomically with the state. Set
+   * only for an on-disk engine.
    */
   get durable(): DurableState | undefined {
     const { engine } = this.#store;
@@ -257,11 +259,13 @@ export class KvStateMachine implements StateMachine {
     this.#adopt(engine, await importBackup(engine, parts, options));
   }
 
+  /** Returns an empty engine to load into, so that a failed load leaves the state unchanged. */
   async #freshEngine(): Promise<StoreEngine> {
     await this.#store.engine.flush();
     return this.#store.engine.fresh();
   }
 
+  /** Atomically replaces the state with `store`, which was loaded into `engine`. */
   #adopt(engine: StoreEngine, store: Store): void {
     store.save();
     engine.adopt();
@@ -283,6 +287,7 @@ export class KvStateMachine implements StateMachine {
       return encoded;
     } catch (error) {
       store.rollback();
+      // As with etcd's alarm, one write over the quota also blocks later ones that would fit.
       if (commandErrorCode(error) === "no-space") {
         store.setFull(true);
         store.commit();
@@ -305,6 +310,7 @@ export class KvStateMachine implements StateMachine {
     }
   }
 
+  /** Compacts to `keepRevisions` once the history is twice as long, so that it runs rarely. */
   #autoCompact(): void {
     const { keepRevisions } = this.#options;
     const { revision, compactRevision } = this.#store;
@@ -324,6 +330,7 @@ export class KvStateMachine implements StateMachine {
     return decoded;
   }
 
+  /** Turns the error of an invalid command into a `refused` result. Other errors propagate. */
   #resultOrRefusal(run: () => Uint8Array): Uint8Array {
     try {
       return run();
