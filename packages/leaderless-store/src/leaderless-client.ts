@@ -174,6 +174,8 @@ export class LeaderlessClient {
     const versions = responses.reduce(merge, NO_VERSIONS);
     const { siblings } = versions;
     for (const response of responses) {
+      // Read repair. A dot is the ID of a write, so these are the values that the node is missing.
+      // With none missing, a different count means that it still has replaced values.
       const dots = siblings.map(({ dot }) => dot).filter((dot) => !find(response, dot));
       if (dots.length === 0 && response.siblings.length === siblings.length) continue;
       this.remote.replicate(response.node, [{ key, dots, versions }]).catch(() => {});
@@ -263,7 +265,8 @@ export class LeaderlessClient {
         this.#counts.failedReads++;
         throw new UnavailableError(failure ? `${count}; ${failure}` : count);
       }
-      // A read from a minority prefers availability, so it accepts recovering nodes in the end.
+      // Enough nodes responded, but some are recovering: they started with an empty disk and may
+      // miss writes. A read from a minority prefers availability, so it accepts them.
       if (copies < majorityOf(nodes.length)) return responses;
       if (this.#clock.now() + RECOVERY_POLL_MS >= deadline) {
         const names = responses.flatMap(({ node, recovering }) => (recovering ? [node] : []));

@@ -18,7 +18,8 @@ export async function readKeyPage(
   node: string,
   after: string | undefined,
 ): Promise<KeyPage> {
-  // A page does not say whether its node is recovering, and a run never returns to that state.
+  // A page does not say whether its node is recovering, so the status is read first. It stays valid
+  // for the page, because a node that has recovered does not relapse without a restart.
   const { incarnation, recovering } = await remote.status(node);
   const page = await remote.keys(node, after);
   if (page.incarnation === incarnation) return { ...page, recovering };
@@ -41,7 +42,8 @@ export function mergeKeyPages(pages: readonly CopyResponse[]): {
   }
   const states = pages.map(({ changes, clock }) => {
     const byKey = new Map(changes.map(({ key, versions }) => [key, versions]));
-    // For a key that a page skips, the node's clock shows what was deleted.
+    // A node that omits a key has no value for it. Its clock covers the writes that it has seen, so
+    // the merge drops those of them that other pages still list: they were deleted.
     return (key: string): Versions => byKey.get(key) ?? { siblings: [], context: clock };
   });
   const listed = new Set(pages.flatMap(({ changes }) => changes.map(({ key }) => key)));

@@ -36,7 +36,10 @@ interface Dependencies {
   readonly clock: Clock;
 }
 
-/** Handles the requests of clients and peers. */
+/**
+ * Handles the requests of clients and peers. A request without `maxBytes` comes from an earlier
+ * version, which cannot read responses that omit contexts or values.
+ */
 export class RequestHandler {
   readonly #limits: Limits;
   readonly #stored: StoredReplica;
@@ -134,12 +137,16 @@ export class RequestHandler {
     return isFull ? { kind: "full" } : undefined;
   }
 
-  /** The limits do not apply here: another node may already have acknowledged these writes. */
+  /**
+   * Stores writes that a peer or a read repair sends. The limits do not apply here: another node
+   * may already have acknowledged them.
+   */
   async #take(changes: readonly Change[]): Promise<object> {
     await Promise.all(changes.map((change) => this.#stored.apply([change])));
     return {};
   }
 
+  /** Returns a page of the writes that a peer has not seen, or none if it needs a full copy. */
   #missing(from: string, seen: SeenState, accepts: Accepts): object {
     const { replica, isRecovering } = this.#stored;
     this.#antiEntropy.recordPeerClock(from, seen.upTo);
@@ -175,8 +182,8 @@ export class RequestHandler {
       clock: replica.clock,
     };
     this.#antiEntropy.recordCopyRequest(from, page.isLast ? "end" : "page");
-    // Flush first. A page carries no dots, so if a crash lost one of its writes here, the receiver
-    // would not pass that write on to other nodes.
+    // Flush first. A page carries no dots (write IDs) for the receiver to record as seen, so if a
+    // crash lost one of its writes here, the receiver would not pass that write on to other nodes.
     const { diskTimeoutMs = MAX_TRANSFER_MS } = request;
     const flushed = this.#stored.flush();
     const expiry = pause(this.#clock, diskTimeoutMs, [], flushed).then(() => {
@@ -214,7 +221,7 @@ export class RequestHandler {
     return { incarnation, recovering, isInitialMember, seen, size };
   }
 
-  /** Half of a message is left for the clock. */
+  /** A page fills at most half of a message, which leaves room for the node's vector clock. */
   #pageLimit(accepts: Accepts): PageLimit {
     return {
       maxBytes: Math.min(this.#limits.pageBytes, this.#messageLimit(accepts) / 2),
