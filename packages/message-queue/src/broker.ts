@@ -96,6 +96,7 @@ export class Broker {
   readonly compactionHolds: CompactionHolds = new CompactionHolds();
   readonly retainedCaptures: RetainedCaptures = new RetainedCaptures();
   readonly dispatchers: Dispatchers = new Dispatchers(this);
+  /** The long polls, by the partition key, group name or topic ID whose change ends them. */
   readonly #waiting = new Map<string, Set<() => void>>();
   /** By topic ID, for the topics that members watch. */
   readonly #trackers = new Map<string, ChangeTracker>();

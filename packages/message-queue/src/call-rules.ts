@@ -10,14 +10,18 @@ import { QueueError, validate } from "./queue-error.ts";
 
 type Fields = Readonly<Record<string, Rule>>;
 
-/** Fields without a rule are ignored, but a deeply nested one could overflow a replica's stack. */
+/**
+ * Nesting limit of an argument. Fields without a rule are not checked but still reach the log, and
+ * a deeply nested one could overflow a replica's stack.
+ */
 const MAX_DEPTH = 16;
 const MAX_POLL_MS = 60_000;
 
 const TEXT = is.string;
 const COUNT = is.integer({ min: 0 });
+/** For a field that only the node's own Kafka handlers may set. */
 const ABSENT: Rule = { expected: "absent", accepts: (value) => value === undefined };
-/** For a value that the command checks itself, in order to throw a more specific code. */
+/** Rejects only objects. The call itself checks the value, to throw a more specific code. */
 const SCALAR: Rule = {
   expected: "a string, a number or a boolean",
   accepts: (value) => typeof value !== "object" || value === null,
@@ -26,6 +30,7 @@ const TOPIC_ID: Rule = {
   expected: "32 hexadecimal digits",
   accepts: (value) => typeof value === "string" && /^[\da-f]{32}$/.test(value),
 };
+/** `[attempts, dueAtMs?, delayMs?, interruptions?]`. */
 const JOB_STATE: Rule = {
   expected: "a job state",
   accepts: (value) =>
@@ -63,14 +68,18 @@ const DIGEST: Rule = {
   expected: `${DIGEST_BYTES} bytes`,
   accepts: (value) => value instanceof Uint8Array && value.length === DIGEST_BYTES,
 };
+/** Finished, given back, or failed with `[attempts, delayMs]`. */
 const JOB_RESULT = is.either(is.oneOf(null, "returned"), tupleOf(COUNT, COUNT));
 
-/** A command without an entry is used only within a node, and is rejected from the network. */
+/**
+ * The fields of each call's argument. A command, which is a call that is written to the log, is
+ * rejected from the network unless it has an entry. A read needs none.
+ */
 const RULES: { readonly [Name in keyof Calls]?: Fields } = {
   createTopic: { ...SETTINGS, id: TOPIC_ID },
   changeTopic: SETTINGS,
   deleteTopic: { id: TOPIC_ID },
-  dropBefore: { key: TEXT, offset: is.integer({ min: -1 }) },
+  dropBefore: { key: TEXT, offset: is.integer({ min: -1 }) }, // -1 is the partition's end.
   advertise: { node: TEXT, host: TEXT, port: COUNT },
   newProducer: {},
   append: { key: TEXT, batch: is.bytes, transaction: ABSENT },
@@ -88,7 +97,7 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
   reconcile: {
     group: TEXT,
     member: TEXT,
-    epoch: is.integer({ min: -2 }),
+    epoch: is.integer({ min: -2 }), // As in Kafka: 0 joins, -1 leaves, -2 leaves temporarily.
     instance: orNull(TEXT),
     client: TEXT,
     host: TEXT,
@@ -176,7 +185,8 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
 };
 
 /**
- * Checks a decoded request, and returns its name and argument.
+ * Checks a decoded request, and returns its name and argument. The argument is typed `never`, so
+ * that it can be passed to the handler of any call.
  *
  * @throws {QueueError} `invalid-option`, or `corrupt` for a malformed record batch.
  */
@@ -191,6 +201,7 @@ export function parseCall(request: unknown): readonly [name: keyof Calls, argume
     validate.argument(`${name}.${field}`, argument[field], rule);
   if (!isShallow(argument, MAX_DEPTH))
     throw new QueueError("invalid-option", `the argument of a call is nested too deeply`);
+  // `bury` and `buryJob` append a dead letter.
   if (name === "append" || name === "bury" || name === "buryJob") {
     const batch = argument["batch"] as Buffer;
     requireBatch(batch);

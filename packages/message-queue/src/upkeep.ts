@@ -24,8 +24,9 @@ const FULL_DISK_INTERVAL_MS = 500;
 const WARNING_INTERVAL_MS = 3_600_000;
 
 /**
- * The background work of a node. Ticks expire members and transactions and maintain the disk
- * reserve. Rounds write checkpoints and apply retention and compaction.
+ * The background work of a node. Ticks expire members and transactions and maintain the reserve,
+ * which is disk space that is set aside for when the disk is full. Rounds write checkpoints and
+ * apply retention and compaction.
  */
 export class Upkeep {
   /** The problems of the last round. */
@@ -102,6 +103,8 @@ export class Upkeep {
         await pause(env.clock, Math.min(intervalMs, FULL_DISK_INTERVAL_MS), [signal]);
       else await pause(env.clock, intervalMs, [signal, this.#wake.signal]);
       if (signal.aborted) return;
+      // `isLow` is set when the disk fills up, and stays set until the log is trimmed with space
+      // left.
       if ((await raft.machine.checkpoint()) && reserve.isLow) this.#trimLog();
       await this.#cleanTopics();
     }

@@ -18,6 +18,7 @@ import { stateAfter, verifyState } from "./state-changes.ts";
 /** Opens a part. It may be called more than once. */
 export type OpenPart = () => AsyncIterable<Uint8Array>;
 
+/** Consecutive batches of one partition within one part. */
 interface Run {
   readonly key: PartitionKey;
   /** A later run replaces the batches from this offset on. */
@@ -36,7 +37,7 @@ interface Plan {
 /** Size of one command, unless a single batch is larger. */
 const COMMAND_BYTES = 1_024 * 1_024;
 const MAX_POSITIONS_IN_FLIGHT = 32;
-/** No real producer has this ID. */
+/** Producer ID of the transaction marker that pads a partition's end. No real producer has it. */
 const MARKER_PRODUCER = 0;
 
 export async function importParts(
@@ -108,6 +109,7 @@ async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
   if (!state) throw corruptPart("the backup has no parts");
   verifyState(state, first);
 
+  // Each run is valid up to the lowest offset at which a later run of its partition starts.
   const lowest = new Map<PartitionKey, number>();
   for (const run of runs.toReversed()) {
     run.replacedFrom = lowest.get(run.key) ?? Infinity;

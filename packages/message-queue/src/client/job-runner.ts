@@ -30,7 +30,7 @@ import type { WorkSettings } from "./worker.ts";
 /** Beyond this many abandoned handlers, each further one occupies its slot until it returns. */
 export const MAX_ABANDONED_HANDLERS = 1_000;
 
-/** Handlers that block the event loop are started for this long, and then other events get a turn. */
+/** `startAll` yields to the event loop after this long, in case handlers block it. */
 const START_SLICE_MS = 20;
 
 /** A result that the queue has not confirmed, with the member ID under which the job was leased. */
@@ -101,7 +101,7 @@ export class JobRunner {
     this.#unstarted.push([job, member]);
   }
 
-  /** Starts the added jobs. Heartbeats and signals must not wait for the sum of their durations. */
+  /** Starts the added jobs in slices, so that synchronous handlers do not starve heartbeats. */
   async startAll(): Promise<void> {
     if (this.#isStarting) return;
     this.#isStarting = true;
@@ -158,7 +158,10 @@ export class JobRunner {
     for (const run of this.#runs) run.abandon();
   }
 
-  /** Resolves with undefined for a job that has become a dead letter. */
+  /**
+   * Resolves with `null` if the job is finished, "returned" if it must run again without losing an
+   * attempt, `[attempts, delayMs]` after a failure, and undefined if it has become a dead letter.
+   */
   async #attempt(leased: GrantedJob, member: string): Promise<JobResult | undefined> {
     const context = this.#context;
     const { settings } = context;
@@ -228,6 +231,10 @@ export class JobRunner {
     return traceJob(source, job, run, () => this.#start(job, attempt, run));
   }
 
+  /**
+   * The first version stored a running job as only the number of its attempt. Such a job counts as
+   * interrupted once, and has at least one attempt left.
+   */
   #stateOf(state: JobState): JobState {
     if (!isFirstVersionRun(state)) return state;
     return interruptedJob(Math.min(attemptsOf(state), this.#context.settings.attempts - 1), 1);

@@ -52,8 +52,9 @@ const RETRY_BACKOFF = { minBackoffMs: 5, maxBackoffMs: 250, jitter: 0 };
 const lives = new WeakMap<object, string>();
 
 /**
- * These calls use a separate protocol. A node of the first version would append an unknown call to
- * the log, and every node would then fail to apply it.
+ * These calls use a separate protocol, which a node of the first version does not serve. It would
+ * append an unknown call to the log, and every node would then fail to apply it. The protocol is
+ * named `queue-backup` for all of them.
  */
 const NEWER_CALLS: ReadonlySet<keyof Calls> = new Set([
   "captureBackup",
@@ -175,7 +176,8 @@ export class LeaderLink {
     const endMs = clock.now() + timeoutMs;
     const extraMs = options.maxTimeoutMs ? Math.max(0, options.maxTimeoutMs - timeoutMs) : 0;
     const isEnded = (): boolean => signal.aborted || this.closed.aborted;
-    // A message can expire while it waits behind another batch, whose error then names the cause.
+    // A publish can use up its time behind another batch, and then makes no attempt. It reports the
+    // cause for which the previous call timed out.
     let cause = timeoutMs > 0 ? undefined : this.#lastTimeoutCause;
     let isInDoubt = false;
     let backoff: Backoff | undefined;

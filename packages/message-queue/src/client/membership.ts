@@ -221,7 +221,8 @@ export class Membership {
   /** While nothing changes, neither the request nor the response lists the partitions. */
   async #heartbeat(epoch: number): Promise<Assignment> {
     const steady = this.#steady;
-    // A leader that has responded with `isUnchanged` is known to understand `assigned`.
+    // `null` means unchanged. It is sent only to a leader that has responded with `isUnchanged`,
+    // which shows that it can check the assignment by its size, `assigned`.
     const owned = steady?.isUnchanged ? null : [...this.#served.keys()];
     const beat = { ...this.#identity, epoch, owned, assigned: steady?.keys.length };
     const response = await this.#link.call("reconcile", beat, heartbeatLimits(beat.sessionMs));
@@ -246,7 +247,7 @@ export class Membership {
       const message = `${member} lost its partitions${next}: ${cause}`;
       this.#warn("QUORATE_QUEUE_REVOKED", new QueueError("revoked", message));
     }
-    // A subscriber whose loop is stuck could not process any partition.
+    // Rejoining must wait: a subscriber whose loop is stuck could not process its new partitions.
     await this.#allEnded();
   }
 

@@ -163,7 +163,8 @@ export class QueueClient implements AsyncDisposable {
     const publisher = this.#publishers.get(name);
     if (!publisher?.forgetTopic(id)) return;
     this.#publishers.delete(name);
-    // The copy has only the numbers. The original refers to all earlier counts.
+    // Spreading copies only the numbers. The result itself retains its inputs, and so would retain
+    // the counts of every topic that was ever deleted.
     this.#removedCounts = { ...clientMetrics([this.#removedCounts, publisher.metrics()]) };
   }
 

@@ -143,6 +143,7 @@ export function startWorker<T>(
 ): Worker {
   const settings = settingsOf(topic, options);
   validate.argument("the job handler", handle, is.function);
+  // The stages of a shutdown: start no more jobs, give up on reporting results, and finished.
   const stopping = sharedController();
   const disconnected = sharedController();
   const stopped = sharedController();

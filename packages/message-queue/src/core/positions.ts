@@ -1,6 +1,7 @@
 // A group's position in a partition: the next offset to read, and the unfinished jobs before it.
 // Kafka clients set positions with `commitOffsets`. Quorate's subscribers lease a partition with
 // `take` and then report their progress with `advance`. So do the workers of earlier versions.
+// Branches on a command's `version` keep its earlier effect, so that an older log replays the same.
 import { QueueError } from "../queue-error.ts";
 import { recordBuried } from "./buried-jobs.ts";
 import { type Identity, requireGeneration } from "./classic-group.ts";
@@ -82,6 +83,7 @@ function afterCommit(
   const next = nextOffsetOf(partition, position);
   if (previous?.cancelled) position.cancelled = previous.cancelled;
   if (previous?.ahead && previous.offset === offset) position.ahead = previous.ahead;
+  // The offset up to which the group has read. Jobs and dead letters from there on are dropped.
   const read = position.ahead?.offset ?? next;
   if (previous?.firstOffset) position.firstOffset = Math.min(previous.firstOffset, next);
   if (previous?.buried) {
@@ -233,6 +235,8 @@ export function storeDeadLetter(
 export function unreadOf(partition: Partition, position: Position | undefined): number {
   const next = Math.max(partition.start, nextOffsetOf(partition, position));
   const ahead = Math.max(next, position?.ahead?.offset ?? 0);
+  // Unread are all messages from `ahead` on, and those with a long delay between `next` and
+  // `ahead`, which a group at its limit of jobs has skipped.
   let unread = Math.max(0, stableOf(partition) - ahead) + deferredOf(partition, position);
   unread -= countReplaced(partition, ahead, stableOf(partition)).all;
   for (const [offset, hasLongDelay] of position?.cancelled ?? [])
@@ -296,7 +300,8 @@ export function oldestJob(
     const position = group.positions.get(key);
     let offset = nextOffsetOf(partition, position);
     for (const each of position?.jobs?.keys() ?? []) if (each < offset) offset = each;
-    // An ordered worker may still run a job that another has finished. Its message shows its lanes.
+    // An ordered worker may still run a job that another has finished. Its message must stay,
+    // because it has the key whose later jobs must wait.
     for (const { leases } of group.consumers.values()) {
       for (const [leasedKey, each] of leases?.held.values() ?? [])
         if (leasedKey === key && each < offset) offset = each;

@@ -103,7 +103,10 @@ export interface Partition {
   replaced?: ReplacedRange[];
 }
 
-/** Replaced messages up to but not including `end`, and how many of them had a long delay. */
+/**
+ * Jobs that later ones have replaced, from `first` up to but not including `end`, and how many of
+ * them had a long delay (over a minute).
+ */
 export type ReplacedRange = readonly [first: number, end: number, longDelays: number];
 
 export interface Producer {
@@ -157,7 +160,10 @@ export interface Group {
   /** Members that use KIP-848, which include Quorate's subscribers and workers. */
   readonly consumers: Map<string, Consumer>;
   readonly positions: Map<PartitionKey, Position>;
-  /** The number of `dispatchJobs` commands so far, for each topic whose messages are its jobs. */
+  /**
+   * The number of `dispatchJobs` commands so far, for each topic whose messages are its jobs. A
+   * dispatch that was planned at another count is stale.
+   */
   dispatches?: Map<string, number>;
   /** The topics on which the worker that joined last was ordered. */
   orderedTopics?: Map<string, true>;
@@ -204,7 +210,10 @@ export interface Leases {
   /** By lease ID. An ordered worker keeps the lease of a job that another has finished meanwhile. */
   readonly held: Map<string, HeldJob>;
   readonly isOrdered?: true;
-  /** Another worker of the same process has died with jobs since the last grant. */
+  /**
+   * Set if another worker of the same process has died with jobs since the last grant. One of those
+   * may have caused the crash, so it is not blamed on this worker's job.
+   */
   wasNotAlone?: true;
 }
 
@@ -233,15 +242,19 @@ export interface Position {
 
 /** The jobs that most recently became dead letters. */
 export interface BuriedJobs {
-  /** No dead letter from this offset on is missing. */
+  /** From this offset on, `offsets` lists every job that became a dead letter. */
   completeFrom: number;
   readonly offsets: number[];
 }
 
-/** How far a group that is at its limit has read beyond its position, without the long delays. */
+/**
+ * A group at its limit of unfinished jobs reads on beyond its position, but skips the messages with
+ * a long delay (over a minute) and returns to them later.
+ */
 export interface ReadAhead {
+  /** The offset up to which it has read in this way. */
   readonly offset: number;
-  /** The number of messages that it has left out. */
+  /** The number of messages that it has skipped. */
   readonly deferred: number;
 }
 
