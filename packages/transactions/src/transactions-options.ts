@@ -12,7 +12,11 @@ import type { Decisions } from "./decisions.ts";
 import type { Participants } from "./participant.ts";
 import { TransactionsError, validate } from "./transactions-error.ts";
 
-/** Options of `createTransactions`. */
+/**
+ * Options of `createTransactions`. A participant is a database or service that transactions use, a
+ * branch is one transaction's work in one participant, and the decision is the stored record of
+ * whether the transaction commits. A prepared branch is in doubt until it learns that decision.
+ */
 export interface TransactionsOptions<P extends Participants> {
   /**
    * Processes with the same name recover each other's transactions, so they must have the same
@@ -204,6 +208,8 @@ export function runSettingsOf(
   { keepMs, retries }: Settings,
 ): { readonly id: string | undefined; readonly timeoutMs: number; readonly retries: number } {
   const given = validate.options("run", options, RUN_RULES);
+  // An attempt must commit within `keepMs / 2`, while a recorded abort of its ID is certain to be
+  // retained. The callback gets at most half of that time.
   const maxMs = keepMs / 4;
   const timeoutMs = given.timeoutMs ?? Math.min(10_000, maxMs);
   if (timeoutMs > maxMs) {
@@ -213,7 +219,10 @@ export function runSettingsOf(
   return { id: given.id ?? undefined, timeoutMs, retries: given.retries ?? retries };
 }
 
-/** Also accepts integers, since IDs often come from a database. They are stored as text. */
+/**
+ * Returns a rule for text that matches `pattern`. It also accepts an integer whose digits match,
+ * because IDs often come from a database.
+ */
 function matching(pattern: RegExp, expected: string): Rule {
   return {
     expected,

@@ -7,9 +7,9 @@ import { describeSaga, type OpenRecord, SagaJournal, type SagaRef } from "./saga
 /** Renewals within `overdueMs`, so that a claim survives the loss of two of them. */
 const RENEWALS_PER_EXPIRY = 3;
 /**
- * Number of recent claims that stay in the store. A claim number is thus not free again until the
- * previous claim has expired. A holder whose claim is fresh can therefore detect a takeover from
- * the result of its own write, without a read.
+ * Number of recent claims that stay in the store. After a takeover, the number that the previous
+ * holder would write next therefore stays taken until that holder's claim has expired. While its
+ * claim is fresh, its write fails, so it detects the takeover without a read.
  */
 const RETAINED_CLAIMS = RENEWALS_PER_EXPIRY;
 
@@ -25,6 +25,7 @@ export class SagaClaim {
   readonly #lost = new AbortController();
   #isLost = false;
   #nextNumber: number;
+  /** When this process started to write its newest claim, or -Infinity if it has none yet. */
   #heldAtMs: number;
   #renewal: Promise<void> | undefined;
   #timer: Timer | undefined;

@@ -36,7 +36,10 @@ export interface ClaimedSaga {
   readonly open: OpenRecord;
   readonly progress: SagaProgress;
   readonly claim: SagaClaim;
-  /** Absent if this process has started the saga. */
+  /**
+   * Absent if this process has started the saga. A takeover counts as a crash, toward the limit at
+   * which the saga is stuck, until `survived` shows that the step did not kill the process.
+   */
   readonly takeover?: Takeover;
 }
 
@@ -127,6 +130,8 @@ export class SagaExecution {
         await this.#handleLate(step, attempt);
         throw error;
       });
+      // A record with a `kind` is the saga's end: the last step writes it, and so does abandoning.
+      // This execution is late if it finds an end other than `finished`, or another owner's record.
       if ("kind" in record && record.kind === "finished") return record;
       if ("kind" in record || record.owner !== claim.owner) {
         await this.#handleLate(step, attempt);
@@ -149,7 +154,8 @@ export class SagaExecution {
   /** Runs the step until it has succeeded, or has failed in a way that the saga can compensate. */
   async #runStep(step: NamedStep): Promise<StepAttempt> {
     const { progress } = this.#saga;
-    // While a call that timed out can still succeed, the failure of a retry proves nothing.
+    // Counts the calls that timed out and are still running. While one of them can still succeed,
+    // the failure of a retry proves nothing.
     let unsettled = 0;
     let lateResult: StoredResult | undefined;
     return this.#retry(step.name, async () => {
@@ -165,6 +171,7 @@ export class SagaExecution {
       });
       if (lateResult) return { result: lateResult };
       const isUnknown = (isTimedOut || unsettled > 0) && !hasCompensation(step.step);
+      // Throwing retries the step. Returning the error fails it, which starts the compensation.
       if (isUnknown || isPastPivot(progress)) throw error;
       return attempt;
     });

@@ -80,6 +80,7 @@ export class SagaRunner {
     if (end) {
       this.#compareInput(input, end.inputHash);
     } else if (open.owner === owner) {
+      // This call wrote the open record, which serves as claim 0.
       const claim = new SagaClaim(this.#environment, this.#ref, open, { number: 0, heldAtMs });
       end = await this.#execute({ ref: this.#ref, open, progress: initialProgress(list), claim });
     } else {

@@ -17,8 +17,8 @@ export interface SagaContext<Input, Results> {
   /**
    * Idempotency key, `ID/STEP`. It is the same each time this step runs or is compensated. Send it
    * to the service, so that the service can recognize a repeated request. It does not include the
-   * saga's name, so two sagas can share a key, as can the step `b/c` of the ID `a` and the step `c`
-   * of the ID `a/b`.
+   * saga's name, so different sagas can produce the same key: from the same ID and step name, or
+   * from the ID `a` with the step `b/c` and the ID `a/b` with the step `c`.
    */
   readonly key: string;
   /**
@@ -28,7 +28,7 @@ export interface SagaContext<Input, Results> {
   readonly signal: AbortSignal;
 }
 
-/** The argument of a step's `compensate`. */
+/** The argument of a step's `compensate`. `results` also has the step's own, under its `Name`. */
 export interface CompensationContext<
   Input,
   Results,
@@ -57,10 +57,10 @@ export interface SagaStep<Input, Results, Result, Name extends string = never> {
   undo?(context: CompensationContext<Input, Results, Result, Name>): Promise<unknown>;
   /**
    * Timeout for one call of `run` or `compensate`, in ms. A step that times out may still have its
-   * effect. It therefore counts as failed only if it has a compensation and does not come after the
-   * pivot. Otherwise it is retried, with exponential backoff of up to 30 s. While the call that
-   * timed out is still running in this process, a retry that throws is repeated. Afterwards, a
-   * retry that throws fails the step, unless the step comes after the pivot.
+   * effect, so it counts as failed only if it can be compensated. If it has no compensation, or
+   * comes after the pivot (see `SagaSteps.pivot`), it is retried with exponential backoff of up to
+   * 30 s. A retry that throws fails the step, unless the step comes after the pivot, or the call
+   * that timed out is still running in this process and may yet succeed.
    *
    * @default No timeout.
    */
@@ -88,14 +88,20 @@ const STEP: OptionRules<AnyStep> = {
   undo: COMPENSATION,
   timeoutMs: is.number({ min: 1, max: Infinity }),
 };
-/** A misspelled compensation would silently leave the step's effect in place. */
+/**
+ * Makes a key such as `rollback` an error instead of a warning, because a misspelled compensation
+ * would leave the step's effect in place.
+ */
 const STEP_WITHOUT_COMPENSATION: OptionRules<AnyStep> = {
   ...STEP,
   compensate: critical(COMPENSATION, ["compensation", "rollback", "revert", "cancel"]),
   undo: critical(COMPENSATION),
 };
 
-/** For each list, the names that were added to it or to any list with the same origin. */
+/**
+ * The names of all added steps, in one set that is shared by every list built from the same initial
+ * list. A name that the final list is missing shows that a result of `step` was discarded.
+ */
 const addedNames = new WeakMap<object, Set<string>>();
 
 /** The steps of a saga, in order. Adding a step returns a new list; this one is unchanged. */
@@ -144,7 +150,7 @@ export class SagaSteps<Input, Results extends object = object> {
     }
     for (const { name: other } of this.all) {
       if (other === name) throw invalid(`${label} is defined twice; give each step its own name`);
-      // The step "b/c" of the saga "a" would share its key with the step "c" of the saga "a/b".
+      // Keys are `ID/STEP`, so ID "a" with step "b/c" would collide with ID "a/b" with step "c".
       if (other.endsWith(`/${name}`) || name.endsWith(`/${other}`)) {
         throw invalid(`${label} can have the same key as ${describeValue(other)}; rename one`);
       }
