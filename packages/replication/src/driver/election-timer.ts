@@ -12,7 +12,10 @@ export class ElectionTimer {
   #timeoutMs: number;
   readonly #silence: Silence;
 
-  /** `timeoutMs` is the election timeout plus a random delay, for a node without a turn. */
+  /**
+   * After the election timeout, a node waits for its turn in `succession`. If it has none, it
+   * expires at `timeoutMs`, which is the election timeout plus a random delay.
+   */
   constructor(
     electionTimeoutMs: number,
     timeoutMs: number,
@@ -53,8 +56,9 @@ export class ElectionTimer {
   }
 
   /**
-   * Advances the timer. During a restore, it stops a quarter of its delay before it would
-   * expire, so that nodes that finish restoring together do not start elections together.
+   * Advances the timer. During a restore, it stops short of expiry by a quarter of this node's
+   * delay after the election timeout. The delays differ, so nodes that finish restoring together do
+   * not start elections together.
    */
   tick(elapsedMs: number, isRestoring: boolean): void {
     this.#silence.ms += elapsedMs;

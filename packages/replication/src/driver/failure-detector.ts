@@ -6,7 +6,10 @@ import { startTicking } from "./start-ticking.ts";
 import { trySend } from "./try-send.ts";
 
 const PROTOCOL = "quorate/alive";
-/** A probe is empty. A heartbeat holds a random incarnation ID, generated at each start. */
+/**
+ * A probe is empty, and asks a peer for heartbeats. A heartbeat holds a random incarnation ID,
+ * generated at each start.
+ */
 const HEARTBEAT_BYTES = 8;
 const MAX_INCARNATION = 2 ** 52;
 /** Number of heartbeats, one per interval, that a peer receives after each of its probes. */
@@ -109,7 +112,10 @@ export class FailureDetector {
     }
   }
 
-  /** A frame that started before the peer was suspected stands in for its heartbeats and probes. */
+  /**
+   * A large frame delays the peer's heartbeats and probes. If it started before the peer was
+   * suspected, it counts as both.
+   */
   #onArriving(from: string, forMs: number): void {
     if (!this.#watched.get(from)?.silence.excuse(forMs)) return;
     this.#subscribers.set(from, HEARTBEATS_PER_PROBE);

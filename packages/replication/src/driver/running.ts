@@ -33,8 +33,11 @@ export interface Running<Message, Write, Proof, Core extends ConsensusCore<Messa
   readonly forwarding: Forwarding;
   readonly snapshots: SnapshotKeeper;
   readonly newcomers: Newcomers;
+  /** Keeps a node that has lost its data from voting. */
   readonly admission: Admission | undefined;
+  /** Keeps out the messages of other clusters. */
   readonly gate: ClusterGate;
+  /** Gives the cluster its ID, if it has none. */
   readonly upgrade: ClusterUpgrade;
   readonly unwatchLeaderExit: Unsubscribe;
   readonly unwatchArrivals: Unsubscribe | undefined;
@@ -86,10 +89,12 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
   const { snapshot } = core.server;
   const { position = snapshot } = machine;
   const applied = position.index > snapshot.index ? position : snapshot;
-  // A state from another log says nothing about the entries in this one.
+  // A durable state may have been applied from another log of this cluster, such as one that was
+  // lost. Its position then says nothing about the entries in this log.
   const isOwnState = context.stateOrigin === "own";
   const { index: ownIndex, term: ownTerm } = isOwnState ? applied : snapshot;
   if (machine.machine.durable) core.appliedBefore?.(ownIndex, ownTerm);
+  // With a blank log, the state's history can be checked only once the cluster's term is known.
   let isStateConfirmed = context.stateOrigin !== "unconfirmed";
   const receive = (from: string, message: Message): void => {
     core.receive(from, message);
@@ -206,6 +211,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     isTransferring: () => core.isTransferring === true,
     isQuiescent: () => core.quiescentWith !== undefined,
   });
+  // A large frame that is still arriving counts as contact with its sender, up to a total time.
   const patience = new Patience(electionTimeoutMs);
   return {
     core,

@@ -22,6 +22,7 @@ export interface Stalls {
   readonly followers: readonly string[];
 }
 
+/** A wait for a position to reach `index`. The target stays fixed until it is reached. */
 interface Wait {
   readonly index: number;
   readonly sinceMs: number;
@@ -29,8 +30,10 @@ interface Wait {
 
 /** Distinguishes stalls from entries in flight, by comparing samples of a node's status. */
 export class StallDetector {
+  /** The waits at the last sample, by the position that waits: commit, apply or a follower. */
   #waits = new Map<string, Wait>();
 
+  /** Call it periodically, because a wait starts at the first sample that shows it. */
   sample(status: ReplicationStatus & Partial<MemberStatus>, nowMs: number): Stalls {
     const { appliedIndex, commitIndex, lastIndex, followers } = status;
     const previous = this.#waits;
@@ -42,9 +45,11 @@ export class StallDetector {
       this.#waits.set(key, wait);
       return nowMs - wait.sinceMs >= STALL_MS;
     };
+    // Waits only for the next entry, if there is one, so any progress ends the wait.
     const isStuckAt = (key: string, index: number): boolean =>
       isStalled(key, index, Math.min(index + 1, lastIndex));
     return {
+      // Only a leader has `followers`.
       commit: followers !== undefined && isStuckAt("commit", commitIndex),
       apply: isStalled("apply", appliedIndex, commitIndex),
       followers: Object.entries(followers ?? {})

@@ -162,7 +162,10 @@ export class ClusterWatch {
     if (!this.#signal.aborted) contacts.dial(views.keys());
   }
 
-  /** Whether this node's cluster was recovered, and the view shows another recovery with a leader. */
+  /**
+   * Whether this node's cluster was recovered, and the view shows another recovery with a leader.
+   * Each recovery from a lost majority starts a random era, a range of terms. Era 0 means none.
+   */
   #isRival(view: ClusterView): boolean {
     const own = eraOf(this.#log.status().term);
     const other = eraOf(view.term);
@@ -177,9 +180,10 @@ export class ClusterWatch {
   }
 
   /**
-   * Whether this node has no cluster ID, and no member that follows `leader` and omits this node has
-   * the storage ID that this node recorded. Wiped members may have created a second cluster, which
-   * would confirm any removal.
+   * Whether `leader` may lead a second cluster that wiped members have created, which would confirm
+   * any removal. A cluster ID rules that out. So does a member that follows `leader`, omits this
+   * node, and still has the storage ID that this node recorded for it. If there are no storage IDs
+   * to compare, `leader` is trusted.
    */
   #mayBeSecondCluster(views: ReadonlyMap<string, ClusterView>, leader: string): boolean {
     if (this.#lastClusterId !== undefined) return false;

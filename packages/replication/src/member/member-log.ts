@@ -22,13 +22,15 @@ import { ReplicationError, validate } from "../replication-error.ts";
 import type { StateMachine } from "../state-machine.ts";
 import { Waiters } from "../waiters.ts";
 
-/** Further calls fail immediately while the node has no cluster. */
+/** Maximum number of calls that wait for the node to start. Further ones fail immediately. */
 const MAX_WAITING_CALLS = 10_000;
 const NO_LEADER: RejectedOutcome = { kind: "rejected", reason: "not-leader" };
 
 /**
- * The log of a member. An empty node cannot start its consensus node before it knows whether it
- * creates a cluster or joins one. Until then, this behaves like a follower without a leader.
+ * The log of a member: a stable wrapper around its consensus node, which is replaced if the member
+ * loses its data and joins again. An empty member cannot start that node before it knows whether it
+ * creates a cluster or joins one. While it waits, this behaves like a follower without a leader:
+ * linearizable reads and calls with `forward` wait, and other proposals are rejected.
  */
 export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> {
   readonly #clock: Clock;
@@ -36,6 +38,9 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
   readonly #failureListeners = new Listeners<[error: ReplicationError]>();
   readonly #waitingCalls: Waiters;
   #node: ReconfigurableNode<S>;
+  /**
+   * Why the member waits for a cluster. Set from `wait` until the end of `run`, or until `stop`.
+   */
   #waitReason: string | undefined;
   #failure: ReplicationError | undefined;
   #isStopped = false;
@@ -168,7 +173,10 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
     throw new ReplicationError("unavailable", `cannot read: ${this.#waitReason}`);
   }
 
-  /** Resolves to the options with the time that is left, or to `undefined` if the wait continues. */
+  /**
+   * Waits for `#waitReason` to clear, and resolves to the options with the time that is left.
+   * Resolves to `undefined` if the call times out or aborts first, or too many calls are waiting.
+   */
   async #afterWait<Options extends WaitOptions>(options: Options): Promise<Options | undefined> {
     const { signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     signal?.throwIfAborted();

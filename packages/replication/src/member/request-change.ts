@@ -122,8 +122,9 @@ async function findLeader(
 }
 
 /**
- * Aborts a request once two successive polls have found another leader. A recipient that is running
- * responds between them. It takes polls, because a new leader does not contact a joining node.
+ * Aborts a request once two successive polls have found another leader. The interval between them
+ * gives a deposed recipient time to respond. Polling is necessary because a new leader does not
+ * contact a joining node.
  */
 async function abortOnceReplaced(
   link: ClusterLink,

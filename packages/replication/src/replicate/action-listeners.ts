@@ -12,7 +12,7 @@ import { deepCopy } from "./state/value-copier.ts";
 
 interface Subscription {
   readonly listener: (event: ActionEvent) => void;
-  /** The index up to which it has had the events, or -1 before its first. */
+  /** The index up to which the listener has had the events. Initially -1, which yields a gap. */
   index: number;
 }
 
@@ -76,7 +76,10 @@ export class ActionListeners {
     outsideTraces(() => this.#parts.whenReadable(() => this.#deliverAll()));
   }
 
-  /** A gap covers everything up to now, so a local read in the listener matches its index. */
+  /**
+   * A listener whose events are no longer in the history gets one gap instead. It has the current
+   * index, so a local read in the listener sees the state at that index.
+   */
   #deliverAll(): void {
     this.#isScheduled = false;
     const index = this.#parts.index();

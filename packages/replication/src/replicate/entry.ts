@@ -2,8 +2,9 @@ import { ReplicationError } from "../replication-error.ts";
 import { decodeValue, encodeValue } from "./state/state-codec.ts";
 
 /**
- * The name of an action and its arguments. A call of a timer gets those from the timer, and instead
- * lists the actions that its proposer does not have, whose timers it need not wait for.
+ * The name of an action and its arguments. If `timer` is set, the call runs that timer with its
+ * stored arguments. Timers run in order of time, and `args` then lists the actions whose timers may
+ * be overtaken, because the proposer's code does not have them.
  */
 export type Call = readonly [action: string, args: unknown[], timer?: string];
 
@@ -29,12 +30,15 @@ export interface Batch {
   readonly memberWithoutTimers?: string;
 }
 
-/** The digests of the calls from number `from` on, as computed by a replica that was in sync. */
+/**
+ * The hashes of each call's writes, from call number `from` on, as computed by a replica that was
+ * in sync. The other replicas compare them with their own to detect divergence.
+ */
 export interface Checkpoint {
   readonly kind: "checkpoint";
   readonly from: number;
   readonly digests: readonly number[];
-  /** The effects of the same calls. Earlier releases neither write nor read them. */
+  /** The hashes of the same calls' net changes. Earlier releases neither write nor read them. */
   readonly effects?: readonly (number | undefined)[];
 }
 

@@ -27,7 +27,7 @@ interface Profile {
   /** A hash of the actions' source text. A release that reports it also supports `keepsState`. */
   readonly source?: number;
   readonly isServing?: boolean;
-  /** Same as in `Checkpoints`. */
+  /** Whether the node, as the leader, writes the checkpoint of every call without delay. */
   readonly writesFirst?: boolean;
   /** The longest time that the pending migration has taken on this node. */
   readonly migrationMs?: number;
@@ -55,6 +55,7 @@ const SILENCE_MS = 5_000;
 export class Peers {
   readonly stop: Unsubscribe;
   readonly #parts: Parts;
+  /** The members that are running. `#prune` drops those that are silent for `SILENCE_MS`. */
   readonly #peers = new Map<string, Peer>();
   /** By member. Retained while it is silent, because it may return with the same code. */
   readonly #profiles = new Map<string, Profile & { readonly missingActions: readonly string[] }>();
@@ -133,7 +134,10 @@ export class Peers {
     return this.#others.every((node) => this.#peers.get(node)?.offset);
   }
 
-  /** If so, poll before using `timeMs`: all clocks may have jumped, as after a suspension. */
+  /**
+   * Whether the wall clock has jumped against the monotonic clock since the last poll. If so, poll
+   * before using `timeMs`: the peers' offsets may be outdated too, as after a suspension.
+   */
   get hasOwnClockJumped(): boolean {
     if (this.#parts.clock instanceof TestClock) return false;
     return Math.abs(this.#ownOffsetMs - this.#polledOffsetMs) > MAX_SKEW_MS / 2;
@@ -175,6 +179,7 @@ export class Peers {
     return lines;
   }
 
+  /** Whether `leader` writes checkpoints without delay, so that this node can leave them to it. */
   writesFirst(leader: string | undefined): boolean {
     const profile = leader === undefined ? undefined : this.#profiles.get(leader);
     return profile?.version === this.#parts.program.version && profile.writesFirst === true;
@@ -254,7 +259,10 @@ export class Peers {
     }
   }
 
-  /** A slow response is no evidence of skew, so a clock that may equal `ownMs` counts as equal. */
+  /**
+   * Returns `ownMs`, unless it is far from the median of all clocks. A peer's clock is known only
+   * within a round trip, so it counts as equal to `ownMs` if it may be.
+   */
   #agreedTime(ownMs: number): number {
     const { clock, log } = this.#parts;
     // All members read this same clock, and their last reports may precede a jump.

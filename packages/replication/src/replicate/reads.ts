@@ -21,7 +21,10 @@ export class Reads {
     this.#parts = parts;
   }
 
-  /** Same as `latest`, but repeats `use` if the state that it saw turns out to be out of sync. */
+  /**
+   * Same as `latest`, but while results need confirmation, waits for a checkpoint to verify the
+   * state that `use` saw. Repeats `use` if that state turns out to be out of sync.
+   */
   async confirmed<Result>(use: () => Result, options: WaitOptions = {}): Promise<Result> {
     const { clock, timeoutMs } = this.#parts;
     const deadlineMs = clock.now() + (options.timeoutMs ?? timeoutMs);
@@ -63,6 +66,7 @@ export class Reads {
       const read = await this.#parts.log.read(attempt, wait).catch(() => undefined);
       signal?.throwIfAborted();
       if (!read) break;
+      // The state became unreadable during the read.
       if (!read.value) continue;
       if ("error" in read.value) throw read.value.error;
       return read.value.result;

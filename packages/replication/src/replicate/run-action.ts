@@ -12,7 +12,10 @@ export interface CallResult extends Hashes {
   readonly value: unknown;
   /** Whether its changes were undone. A result that cannot be copied also counts as thrown. */
   readonly isRolledBack?: true;
-  /** Whether `value` is the copy of a Map or Set of the state that `set` or `add` may have returned. */
+  /**
+   * Whether the action may have returned a whole Map or Set of the state by accident, as the result
+   * of `set` or `add`. Copying it is expensive, so this can cause a warning.
+   */
   readonly mayBeResultOfWrite?: true;
   /** The events that the action has emitted, unless it was rolled back. */
   readonly events?: readonly EmittedEvent[];
@@ -96,7 +99,8 @@ function detachThrown(scope: Transaction | QueryScope, thrown: unknown): unknown
 
 export function requireSynchronous<Result>(result: Result, subject: string): Result {
   if (!isObject(result) || typeof Reflect.get(result, "then") !== "function") return result;
-  // The rest of the function fails when it touches the state. The error below reports the cause.
+  // The async function will reject when it resumes and touches the state. Ignore that, because the
+  // error below reports the cause.
   const ignore = (): void => {};
   Promise.resolve(result).then(ignore, ignore);
   throw new ReplicationError("invalid-option", `${subject} must not be async or return a promise`);

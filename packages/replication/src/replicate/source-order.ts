@@ -6,6 +6,7 @@ export class SourceOrder {
   readonly #timeoutMs: number;
   /** Least recently failed first. */
   #failed: readonly string[] = [];
+  /** When the current offer counts as failed. Repeating an offer does not extend it. */
   #deadlineMs: number | undefined;
 
   constructor(timeoutMs: number) {
@@ -17,6 +18,7 @@ export class SourceOrder {
     return [...members.filter((member) => !this.#failed.includes(member)), ...this.#failed];
   }
 
+  /** Records an offer to send the state. Call it at each poll until the state is replaced. */
   offered(member: string, nowMs: number): void {
     this.#deadlineMs ??= nowMs + this.#timeoutMs;
     if (nowMs >= this.#deadlineMs) this.failed(member);

@@ -39,7 +39,9 @@ export class Timers {
   readonly #actions: Program["actions"];
   /** In the order in which they were scheduled. */
   readonly #byName = new Map<string, ScheduledCall>();
-  /** The timers of each action, and some that are no longer pending. */
+  /**
+   * One heap per action. Replaced and cancelled timers stay until they reach the top or a rebuild.
+   */
   readonly #heaps = new Map<string, MinHeap<Queued>>();
   /** The number of timers queued since the heaps were built. */
   #queued = 0;
@@ -59,7 +61,7 @@ export class Timers {
     return [...this.#heaps.keys()].filter((action) => !this.#actions.has(action));
   }
 
-  /** The earliest timer that this node's code cannot run, if there is any. */
+  /** The earliest timer whose action this node's code does not have, if there is any. */
   get orphan(): ScheduledCall | undefined {
     return this.#earliest([...this.#actions.keys()])?.timer;
   }
@@ -98,6 +100,7 @@ export class Timers {
       if (!next || next.atMs > nowMs) break;
       due.push(this.#heaps.get(next.action)!.pop()!);
     }
+    // The timers were popped only to find the next ones. They stay pending until they run.
     for (const queued of due) this.#heaps.get(queued.timer.action)!.push(queued);
     return due.map(({ timer }) => timer);
   }
@@ -129,6 +132,7 @@ export class TimerChanges {
   readonly #actions: Program["actions"];
   /** The last change of each name, with its hash. */
   readonly #changes = new Map<string, readonly [timer: ScheduledCall | undefined, hash: number]>();
+  /** The net change in the number of pending timers. */
   #growth = 0;
 
   constructor(timers: Timers, { actions }: Program) {

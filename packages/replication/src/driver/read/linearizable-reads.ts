@@ -22,15 +22,17 @@ interface Confirmed {
  */
 export class LinearizableReads {
   readonly #requestIndex: (listener: ReadIndexListener) => boolean;
+  /** All pending reads. `renewed` periodically replaces the set with a copy, to save GC work. */
   #reads = new Set<PendingRead>();
   #added = 0;
   /** Reads to retry on the next tick, because no leader was known or it did not respond. */
   readonly #toRetry = new Set<PendingRead>();
+  /** Reads that have their read index, and wait for it to be applied. */
   #confirmed: Confirmed[] = [];
   #appliedIndex: number;
   /** Since when reads have been waiting for a known leader, which has confirmed none of them. */
   #unconfirmedSinceMs: number | undefined;
-  /** The last tick with such a read. A retry soon after a timeout continues the same wait. */
+  /** The last tick with an unconfirmed read. */
   #lastUnconfirmedMs = -Infinity;
   /** Whether there was a moment without reads since that tick. */
   #wasIdle = false;
@@ -95,6 +97,10 @@ export class LinearizableReads {
     this.#confirmed = [];
   }
 
+  /**
+   * The start of the wait that `explain` reports. A read that is retried within `STALL_MS` of its
+   * timeout continues the same wait, so that short timeouts do not hide a stall.
+   */
   #waitStartMs(nowMs: number): number {
     const isNew = this.#wasIdle && nowMs - this.#lastUnconfirmedMs > STALL_MS;
     return isNew ? nowMs : (this.#unconfirmedSinceMs ?? nowMs);

@@ -115,7 +115,8 @@ export class ReadIndexService {
       const answer = await this.#transport.request(leader, this.#protocol, NOTHING, options);
       return new ByteReader(answer).number();
     } catch {
-      // After any error, the read retries until its deadline.
+      // The read retries until its deadline. The leader may be gone, so restart the election timer
+      // if the group is quiescent.
       this.#engine.input((core) => core.wake?.());
       return undefined;
     }

@@ -60,6 +60,7 @@ export class SnapshotKeeper {
   /** Number of consecutive snapshots that could not be written. */
   #failures = 0;
   #lastFailure = "";
+  /** After a failed snapshot, `takeIfDue` starts none before this time. */
   #notBeforeMs = 0;
   #stopped = false;
 
@@ -212,7 +213,8 @@ export class SnapshotKeeper {
   /** The position that a snapshot taken now would have. */
   get #position(): LogPosition | undefined {
     if (!this.#machine.machine.durable) return this.#applier.last;
-    // Until this log has passed a borrowed state, it does not know the members at that position.
+    // If the state was applied from another log, this log knows the members at the state's position
+    // only once it has passed that position.
     return this.#applier.last.index > this.#borrowedIndex ? this.#machine.position : undefined;
   }
 
@@ -254,10 +256,15 @@ export class SnapshotKeeper {
     this.#report("taken", position.index);
   }
 
-  /** Compacts the core's log. A newcomer has the same allowance as a lagging follower. */
+  /**
+   * Compacts the core's log, and returns its new base. The log retains up to `idle` bytes before
+   * the snapshot, or up to `lagging` bytes for a follower that needs them. A newcomer, which was
+   * sent a snapshot and is not a member yet, counts as such a follower.
+   */
   #compact(position: LogPosition): LogPosition {
     const { snapshotAfterBytes, catchUpEntries, catchUpBytes = snapshotAfterBytes } = this.#policy;
-    // Writes that are slower than a transfer add less than the snapshot's size in its course.
+    // A follower needs the entries that are written while it receives a snapshot. If writes are
+    // slower than the transfer, those are smaller than the snapshot, so its size is enough.
     const isFixed = this.#policy.catchUpBytes !== undefined || this.#storage.isLowOnSpace?.();
     const lagging = Math.max(LAGGING_FACTOR * catchUpBytes, isFixed ? 0 : this.#sender.lastBytes);
     const neededEntries = position.index - (this.#newcomers?.neededAfter() ?? Infinity);

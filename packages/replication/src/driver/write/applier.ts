@@ -51,6 +51,7 @@ export class Applier {
   readonly #events: ApplierEvents;
   /** Entries waiting to be applied. They share their memory with the log. */
   readonly #queue: QueuedEntries[] = [];
+  /** Set while the next turn is scheduled, or waits for a durable machine's disk. */
   #nextTurn: Timer | undefined;
   #pendingRestores = 0;
   #pause: { readonly sinceMs: number; readonly ended: Promise<void> } | undefined;
@@ -191,6 +192,8 @@ export class Applier {
   #work(): void {
     if (this.#stopped || this.isRestoring || this.#pause || this.#nextTurn) return;
     const { durable } = this.#machine.machine;
+    // Only a machine that commits in the background has this method. It returns a promise while its
+    // disk is behind.
     const backlog = durable?.backlog?.();
     if (!durable?.backlog) {
       this.#applyTurn(SLICE_ENTRIES, true);
@@ -201,7 +204,10 @@ export class Applier {
     this.#events.caughtUp();
   }
 
-  /** Applies queued entries for up to `TURN_MS`, and returns the position that it has reached. */
+  /**
+   * Applies queued entries for up to `TURN_MS`, and returns the position that it has reached. With
+   * `savesEach`, a durable machine stores its position with each slice. Otherwise the caller does.
+   */
   #applyTurn(sliceEntries: number, savesEach: boolean): LogPosition {
     const endsAtMs = this.#clock.now() + TURN_MS;
     for (let next = this.#queue[0]; next && this.#clock.now() < endsAtMs; next = this.#queue[0]) {

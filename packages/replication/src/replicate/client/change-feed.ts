@@ -11,8 +11,9 @@ interface Subscription {
   /** Undefined for all actions. */
   readonly actions: ReadonlySet<string> | undefined;
   readonly onConnection: ListenerOptions["onConnection"];
-  /** The last status that it knows. */
+  /** The status last passed to `onConnection`. Initially true, so only changes are reported. */
   isConnected: boolean;
+  /** Whether the listener has had its first event, which is always a gap. */
   hasStarted: boolean;
 }
 
@@ -21,6 +22,7 @@ export class ChangeFeed {
   readonly #link: NodeLink;
   readonly #clock: Clock;
   readonly #subscriptions = new Set<Subscription>();
+  /** The position up to which events were delivered. Undefined before the first reply. */
   #cursor: Cursor | undefined;
   #isFollowing = false;
   /** The actions to request, or undefined for all. It shrinks only after a reply. */
@@ -108,6 +110,7 @@ export class ChangeFeed {
   }
 
   #encodeRequest(): Uint8Array {
+    // A long poll would delay the report that the connection is back.
     const isImmediate = [...this.#subscriptions].some(({ isConnected }) => !isConnected);
     return encode({
       kind: "changes",

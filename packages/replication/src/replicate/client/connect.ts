@@ -78,8 +78,12 @@ const LISTENER_RULES: OptionRules<ChangeOptions> = {
   actions: is.arrayOf(is.string),
   onConnection: is.function,
 };
+/** Time for which `stop` waits for pending calls. */
 const DRAIN_MS = 2_000;
-/** The key is a client's `actions`, so that a shallow copy of the client works too. */
+/**
+ * For `withSignal`: each client's function that binds its calls to a signal. The key is the
+ * client's `actions`, so that a shallow copy of the client works too.
+ */
 const BINDERS = new WeakMap<object, (signal?: AbortSignal) => object>();
 
 /**
@@ -265,6 +269,9 @@ function withBackgroundTimers(clock: Clock): Clock {
   };
 }
 
+/**
+ * Keeps the process alive during `work`, which the client's sockets and background timers do not.
+ */
 async function keepingAlive<T>(clock: Clock, work: () => Promise<T>): Promise<T> {
   const timer = clock.setTimer(Infinity, () => {});
   try {

@@ -41,9 +41,12 @@ export interface Hashes {
 export class Transaction implements DraftScope {
   readonly root: object;
   readonly #drafts: Draft[] = [];
-  /** Each draft, by its base and by its view. */
+  /**
+   * Each draft, by the state's object (`base`) and by the stand-in that the action sees (`view`).
+   */
   readonly #draftOf = new Map<object, Draft>();
   readonly #onTouch: ((object: object) => void) | undefined;
+  /** The action's own objects that it has written to the state. They get no draft. */
   #created: Set<unknown> | undefined;
   #isOpen = true;
   #wasLastAccessWrite = false;
@@ -101,6 +104,8 @@ export class Transaction implements DraftScope {
     if (!isObject(value) || this.#created?.has(value)) return value;
     const known = this.#draftOf.get(value);
     if (known) return known.view;
+    // Both are hashes of keys from the root: `path` of those that the action followed, and `place`
+    // of those that led to the object before the action, if there was only one way to it.
     const { path, place } = parent.route;
     const hasOnePlace = place !== undefined && !possiblyShared.has(value);
     const route = {

@@ -27,6 +27,7 @@ interface Unfilled {
   readonly copy: object;
   readonly kind: ValueKind;
   readonly parent: Unfilled | undefined;
+  /** Its key in `parent`. For the root, the `name` that was passed to `copy`. */
   readonly key: unknown;
 }
 
