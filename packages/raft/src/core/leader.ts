@@ -30,7 +30,11 @@ export class Leader implements Role {
   readonly #quiescence: Quiescence;
   /** Index of this term's first entry. The commit index is unknown until it is committed (§8). */
   readonly #firstOwnIndex: number;
+  /**
+   * The last index known to be on this node's disk. The leader acknowledges its writes to itself.
+   */
   #ownMatchIndex = 0;
+  /** Size of the uncommitted entries of this term. Entries of earlier terms do not count. */
   #uncommittedBytes = 0;
   #sinceHeartbeatMs = 0;
   #sinceQuorumCheckMs = 0;
@@ -50,7 +54,9 @@ export class Leader implements Role {
       commitIndex: () => server.commitIndex,
       sendEntries: (to, index, entries) =>
         this.#sendAppend(to, { index, term: server.log.termAt(index)! }, entries),
-      // No log has an entry of the next term, so the follower rejects this with its last position.
+      // An inquiry checks whether a follower has lost entries. No log has an entry of the next
+      // term, so the follower rejects this append with its last position, and echoes `id` as the
+      // index.
       sendInquiry: (to, id) => this.#sendAppend(to, { index: id, term: server.term + 1 }, []),
     });
     this.#transfer = new Transfer(this.followerSet.all, (node, { progress }) =>
@@ -92,7 +98,7 @@ export class Leader implements Role {
     return this.#uncommittedBytes === 0 || this.#uncommittedBytes + bytes <= maxUncommittedBytes;
   }
 
-  /** The followers that are quiescent together with this node. */
+  /** The followers that have stopped their timers together with this node, because it is idle. */
   get quiescentWith(): readonly string[] {
     return this.#quiescence.peers;
   }
@@ -172,7 +178,8 @@ export class Leader implements Role {
     const hasWork = this.#transfer.successor || !this.reads.isEmpty || this.changes.isInProgress;
     const isIdle = !hasWork && this.#quiescence.isDue;
     for (const [to, { progress }] of this.followerSet.all) {
-      // Among many groups, the heartbeats of the busy ones would outnumber their appends.
+      // An acknowledged append replaces a heartbeat. Among many groups, the heartbeats of the busy
+      // ones would otherwise outnumber their appends.
       const isInContact = progress.takeExchanged() && options.quiesces && !hasWork;
       // With no entries left to send, only an empty append can reveal the follower's position.
       const isUnknown = progress.state === "probe" && progress.nextIndex > log.lastIndex;

@@ -38,7 +38,9 @@ export class Election {
     else this.#broadcast();
   }
 
-  /** Once a quorum votes for this node, an epoch later than any that the others have accepted. */
+  /**
+   * The epoch to propose once a quorum votes for this node: later than any that it has heard of.
+   */
   get wonEpoch(): number | undefined {
     const { id, term } = this.#peer;
     if (this.#vote !== id || !this.#hasQuorum(({ votesForYou }) => votesForYou)) return undefined;
@@ -50,6 +52,7 @@ export class Election {
     this.#heard.set(from, { notification, ageMs: 0 });
     const previous = this.#vote;
     this.#vote = this.#choose();
+    // Notify a sender that has not heard this node, and the candidates that gain or lose its vote.
     const receivers = new Set(notification.hearsYou ? [] : [from]);
     if (this.#vote !== previous) {
       if (this.#vote === this.#peer.id) return this.#broadcast();

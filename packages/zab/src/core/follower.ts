@@ -10,7 +10,10 @@ const GRACE_HEARTBEATS = 0.2;
 export class Follower {
   readonly #peer: Peer;
   readonly #silence: Silence;
-  /** The last index at which a gap was reported. The proposals in flight would all reveal it. */
+  /**
+   * The log's last index when a gap was last reported. Every proposal in flight would reveal the
+   * same gap, so it is reported only once.
+   */
   #gapAfter: number | undefined;
 
   constructor(peer: Peer) {
@@ -71,7 +74,8 @@ export class Follower {
         return void this.#commit(message.upTo);
       case "ping":
         peer.outbox.send(from, { type: "pong", epoch: message.epoch, round: message.round });
-        // A node that is not a voter may have been wiped since it acknowledged that zxid.
+        // This node has acknowledged `committed`, but a non-voter may have been wiped since. The
+        // leader can also ask for the history, with `inquiry`.
         if (!this.#commit(message.committed) || message.inquiry > 0)
           peer.reportHistory(from, message.inquiry);
     }
@@ -92,6 +96,8 @@ export class Follower {
     const peer = this.#peer;
     const { log } = peer;
     const end = previous.index + entries.length;
+    // The last index that both the log and the proposal reach. If their zxids match there, so do
+    // all earlier ones.
     const shared = Math.min(log.lastIndex, end);
     const epochAtShared = entries[shared - previous.index - 1]?.term ?? previous.term;
     if (shared < previous.index || !this.#contains({ index: shared, term: epochAtShared })) {
@@ -101,10 +107,14 @@ export class Follower {
     }
     for (let at = shared - previous.index; at < entries.length; at++) log.append(entries[at]!);
     peer.commitTo(Math.min(commitIndex, end));
+    // Before NEWLEADER, the entries after `end` are not known to be this leader's.
     peer.acknowledge(leader, peer.history.isSynchronized ? log.lastIndex : end);
   }
 
-  /** A transaction of the leader's own epoch can only follow its initial history. */
+  /**
+   * NEWLEADER. The log must contain the leader's initial history: it either ends at `last`, or ends
+   * in a transaction of the leader's epoch, which can only follow `last`.
+   */
   #synchronize(leader: string, { epoch, last }: NewLeader): void {
     const { log, history } = this.#peer;
     const isInitial = log.lastIndex === last.index && log.has(last);

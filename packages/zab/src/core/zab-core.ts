@@ -96,7 +96,10 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     if (this.#phase instanceof Follower) this.#phase.arriving(from, forMs);
   }
 
-  /** Zab needs no turns, because all nodes choose the same candidate. */
+  /**
+   * Only shortens the timer. Zab need not stagger campaigns, as all nodes choose the same
+   * candidate.
+   */
   campaignInTurn(notBeforeMs: number): void {
     if (this.#phase instanceof Follower) this.#phase.timeOutIn(notBeforeMs);
   }
@@ -107,7 +110,8 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     if (message.type === "notification" && !isOfLaterEra(term, message.epoch)) {
       this.#notified(from, message);
     } else if (message.epoch < term) {
-      // A prospective leader's reply would overtake its NEWEPOCH, which could then not be promised.
+      // In discovery, the reply would overtake this node's NEWEPOCH, which waits for the disk. The
+      // receiver would accept the epoch from the reply, and could then no longer promise it.
       const mayReply = message.type !== "outdated" && !(this.#phase instanceof Discovery);
       if (mayReply) outbox.send(from, { type: "outdated", epoch: term });
     } else if (message.type !== "notification") {
@@ -283,7 +287,7 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     if (phase instanceof Election) return phase.receive(from, notification);
     if (phase instanceof Leader && notification.epoch <= peer.term) phase.noticeLooking(from);
     if (!(phase instanceof Follower)) return;
-    // One of an earlier epoch was sent before its sender learned of the current leader.
+    // A notification of an earlier epoch was sent before its sender learned of the current leader.
     const isCurrent = notification.epoch >= peer.term;
     const hasResigned = isCurrent && from === peer.leader;
     const awaitsLeader = !isCurrent && peer.leader === undefined && peer.promisedTo !== undefined;
@@ -312,7 +316,8 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     } else if (phase instanceof Discovery && phase.isComplete) {
       this.#phase = new Leader(peer, phase.reports);
     } else if (hasFailed(phase)) {
-      // As the initiator, a leader with slow links would win again.
+      // A leader with slow links gives way. It would otherwise win again, because it starts this
+      // election and has the most recent history.
       this.#enter(new Election(peer, phase instanceof Leader && peer.term === this.#slowEpoch));
       this.#advance(); // A sole voter wins at once.
     }
@@ -331,6 +336,7 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     return phase;
   }
 
+  /** Sends the messages that waited for a disk write, unless their epoch has ended since. */
   #releasePromises(): void {
     const { id, history, outbox } = this.server;
     history.release((to, message, proof) => {

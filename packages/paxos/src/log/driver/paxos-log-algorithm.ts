@@ -28,7 +28,8 @@ export function paxosLogAlgorithm(
       bootstrap: options.saysBootstrap,
       isBlank: ({ promised, log }) => promised.round === 0 && log.lastIndex === 0,
       termOf: ({ promised }) => promised.round,
-      // Any other node votes only once it is added, and the configuration pins its storage ID.
+      // Only a node that votes announces its storage ID. Any other gets its vote when it is added,
+      // and that configuration pins its storage ID (`birth`).
       isTold: ({ identity }) => identity.votes,
     },
     pinnedStorageId: ({ server }, name) =>
@@ -68,6 +69,7 @@ function statusOf(core: LogCore, appliedIndex: number): PaxosLogStatus {
   const { nodes, learners } = configurations.at(acceptor.decided + 1);
   return {
     nodeId: server.id,
+    // A canvasser is in the pre-vote phase.
     role: role === "canvasser" ? "candidate" : role,
     leader: server.leader,
     term: server.term,
@@ -84,6 +86,7 @@ function statusOf(core: LogCore, appliedIndex: number): PaxosLogStatus {
       leadership &&
       followerStatuses(
         leadership.peers,
+        // `life` identifies the data that the peer reported. A wiped voter's is not admitted.
         (node, { life }) => life !== undefined && configurations.latest.admits(node, life),
       ),
   };
