@@ -62,6 +62,7 @@ class Switch implements MemoryNetwork, MemorySwitch {
   readonly #options: CheckedMemoryOptions;
   readonly #clock: Clock;
   readonly #random: Random;
+  /** The IDs of all transports that have not stopped. `#nodes` has only those that have started. */
   readonly #names = new Set<NodeId>();
   readonly #nodes = new Map<NodeId, MemoryTransport>();
   readonly #connections = new Map<string, MemoryConnection>();
@@ -151,7 +152,10 @@ class Switch implements MemoryNetwork, MemorySwitch {
     to.handlers.emitPeer(a, "up");
   }
 
-  /** Delivers a stopping node's frames. After a drain, it first rejects the calls on their way. */
+  /**
+   * Delivers a stopping node's frames. After a drain, it first delivers the frames on their way to
+   * that node, so that it rejects those requests and their callers can safely retry.
+   */
   #flush(from: NodeId, hasDrained: boolean): void {
     const { flushTimeoutMs } = this.#options;
     if (flushTimeoutMs === 0) return;

@@ -31,7 +31,10 @@ export const FRAME = {
 /** One of the values of `FRAME`. */
 export type FrameKind = (typeof FRAME)[keyof typeof FRAME];
 
-/** The `number` of an `END` that only returns the peer's, on a side that has written nothing. */
+/**
+ * The `number` of an `END` that is sent after the peer's `END`, by a side that has written no data.
+ * Its loss would not matter, so the TCP transport needs no receipt for it.
+ */
 export const EMPTY_REPLY = 1;
 
 /** Added to the size of each frame, so that the number of small frames is bounded too. */

@@ -17,6 +17,7 @@ export class HandlerTable {
   readonly messages: Map<string, MessageListener> = new Map();
   readonly requests: Map<string, RequestHandler> = new Map();
   readonly streams: Map<string, StreamHandler> = new Map();
+  /** True once `stop()` has removed the handlers. Messages that arrive later are dropped. */
   isCleared = false;
   readonly #peers = new Set<{ readonly listener: PeerListener }>();
   readonly #arrivals = new Set<{ readonly listener: ArrivalListener }>();

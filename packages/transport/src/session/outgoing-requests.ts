@@ -11,7 +11,9 @@ export const DEFAULT_TIMEOUT_MS = 10_000;
 
 const MAX_ID = 0xffff_ffff;
 
-/** The state of a request with `maxTimeoutMs`. */
+/**
+ * The state of a patient request: one with `maxTimeoutMs`, whose `timeoutMs` limits only silence.
+ */
 interface Patience {
   readonly maxTimeoutMs: number;
   readonly endMs: number;
@@ -29,7 +31,9 @@ export class OutgoingRequests {
   #pending = new Map<number, OutgoingRequest>();
   #lastId = 0;
   #patientRequests = 0;
+  /** The last arrival from the peer. Updated only while a patient request is pending. */
   #heardAtMs = -Infinity;
+  /** Whether nothing has arrived since the last ping. All patient requests share one ping. */
   #isPinging = false;
 
   constructor(peer: NodeId, link: Link, context: SessionContext) {
@@ -86,7 +90,10 @@ export class OutgoingRequests {
     this.#link.push(FRAME.CANCEL, 0, id, NO_BYTES);
   }
 
-  /** A patient request pings a peer that is silent for half of its timeout. */
+  /**
+   * Called when a request's timer fires. A patient request pings the peer after half of `timeoutMs`
+   * in silence. After the other half it fails, or calls `onSilence` and waits until `endMs`.
+   */
   expire(id: number, timeoutMs: number): void {
     const request = this.#pending.get(id)!;
     const { patience } = request;

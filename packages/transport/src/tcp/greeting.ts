@@ -31,13 +31,16 @@ export interface Greeting {
   readonly streamWindowBytes: number;
   /** Whether the sender knows `TRACE` frames. */
   readonly acceptsTraces?: boolean;
-  /** Whether the sender counts the frames that it handles, and sends receipts unasked. */
+  /**
+   * Whether the sender counts the one-way frames that it handles, and reports that count unasked.
+   */
   readonly sendsReceipts?: boolean;
   /** How often the sender must hear from a peer that is reading its data. */
   readonly keepAliveMs?: number;
   /**
-   * Asks for that every `PROGRESS_INTERVAL_MS`. A sender that may exit while its kernel still has
-   * data does not, because the next report would discard that data.
+   * Asks the peer to report every `PROGRESS_INTERVAL_MS` while it reads the sender's data. Not set
+   * by a sender that may exit while its kernel still has data to send: a report to the closed
+   * socket would reset the connection and discard that data.
    */
   readonly wantsProgress?: boolean;
 }

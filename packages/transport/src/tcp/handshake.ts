@@ -21,7 +21,10 @@ export class Identity {
   readonly platform: Platform;
   /** The TLS credentials for new connections. Replaced by `reloadTls`. */
   credentials: Credentials | undefined;
-  /** A flaw that `reloadTls` introduced, until a handshake shows that it works. */
+  /**
+   * For `explain`: the warning that reloaded credentials will probably fail. Receiving a greeting
+   * clears it, because that shows that a TLS handshake has succeeded.
+   */
   reloadDoubt: string | undefined;
   readonly #incarnation = globalThis.crypto.randomUUID();
   #sequence = 0;

@@ -171,6 +171,8 @@ export function checkedTcpOptions(options: TcpTransportOptions<NetworkAddress>):
     unref: options.unref ?? false,
     drainTimeoutMs: options.drainTimeoutMs ?? 0,
     flushTimeoutMs: options.flushTimeoutMs,
+    // With a shorter flush, the process may exit while its kernel is still sending. A progress
+    // report from the peer would then reset the connection.
     wantsProgress: (options.flushTimeoutMs ?? MAX_FLUSH_MS) >= MAX_FLUSH_MS,
     tls: options.tls,
   };

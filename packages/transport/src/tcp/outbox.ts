@@ -19,6 +19,7 @@ export class Outbox implements Link {
   readonly #onDrain: () => void;
   #slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
   #view = new DataView(this.#slab.buffer);
+  /** Offsets in the slab. The bytes from `#written` to `#filled` have yet to go to the socket. */
   #written = 0;
   #filled = 0;
   #bytesSent = 0;
@@ -88,6 +89,7 @@ export class Outbox implements Link {
     this.flush();
   };
 
+  /** Flushes, and starts a new slab if the socket still refers to this one. */
   #renew(): void {
     this.flush();
     if (this.#filled === 0) return;
