@@ -39,7 +39,7 @@ interface Source {
 interface Plan extends Omit<Source, "nodes"> {
   readonly path: string;
   readonly steps: RestoreStep["nodes"][];
-  /** Equal for plans with equal steps. */
+  /** A hash of the steps. Never 0, which as a restore's ID means that there has been no restore. */
   readonly fingerprint: number;
 }
 
@@ -49,8 +49,9 @@ const RETRY_MS = 100;
 const CHUNK_BYTES = 512 * 1_024;
 const FINGERPRINT_BYTES = 6;
 /**
- * A restore continues at the current time multiplied by this, which is far above any rate of writes.
- * Fencing tokens thus stay above those issued after the backup, or after an earlier restore.
+ * After a restore, zxids continue from the wall time multiplied by this, which is far above any
+ * rate of writes. Fencing tokens thus stay above those issued after the backup, or after an earlier
+ * restore.
  */
 const ZXIDS_PER_MS = 1_024;
 
@@ -87,9 +88,9 @@ export async function restore(
 }
 
 /**
- * Waits for a quorum, and restores `path` unless the ensemble has finished a restore. Returns whether
- * it had not. The fingerprint is the restore's ID, so nodes with the same source work on one restore
- * together, and continue it after a crash.
+ * Waits for a quorum, and restores `path`. Returns false instead if the ensemble has already
+ * finished a restore. The fingerprint is the restore's ID, so nodes with the same source work on
+ * one restore together, and continue it after a crash.
  */
 export async function restoreOnce(
   log: ReplicatedLog<KeeperMachine>,
@@ -111,6 +112,7 @@ export async function restoreOnce(
   return true;
 }
 
+/** `other`: znodes that no restore created. `none`: an empty tree, or an unfinished restore. */
 type Contents = "restored" | "other" | "none";
 
 async function readContents(log: ReplicatedLog<KeeperMachine>, clock: Clock): Promise<Contents> {
@@ -191,6 +193,7 @@ async function send(
     const applied = log.machine.state.restore;
     if (applied.id === id && applied.step > step) continue;
     const nextZxid = Math.max(lastZxid + 1, Math.floor(clock.wallTime()) * ZXIDS_PER_MS);
+    // A zxid above 0 marks the last step.
     const zxid = step === steps.length - 1 ? nextZxid : 0;
     const entry = encodeEntry({ kind: "restore", id, step, nodes, zxid });
     if (await commit(log, entry, clock, timeoutMs)) continue;

@@ -44,7 +44,8 @@ export class ActiveRuns {
     const run: Run = { holds: [] };
     let held: Held | undefined;
     let operation: Scoped | undefined;
-    // A later call never gets its lock, and loops that repeat it would keep the drain from ending.
+    // A call during the drain never gets its lock. Tracking it would let a retry loop hold up the
+    // drain.
     if (!this.#isDraining) this.#runs.add(run);
     try {
       ({ holds: run.holds, held } = await acquire());

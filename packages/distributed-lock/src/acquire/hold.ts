@@ -14,7 +14,7 @@ const LOSS_REASONS: Readonly<Record<LossCause, string>> = {
   unreachable: "no renewal was acknowledged in time",
 };
 
-/** A session's timer that is later than this shows that the process was not running its timers. */
+/** A loss that is noticed later than this after the deadline is attributed to a blocked process. */
 const MAX_TIMER_DELAY_MS = 100;
 
 /** A lock that this process holds. All handles of the lock share it. */
@@ -32,6 +32,7 @@ export class Hold implements SessionMember {
   readonly #acquiredAtMs: number;
   #endedAtMs = 0;
   #openHandles = 1;
+  /** Whether the contender's removal was requested. A lock can be lost without that. */
   #hasLeft = false;
   #isWatching = false;
 
@@ -164,6 +165,7 @@ export class Hold implements SessionMember {
   #depart(): Departure {
     const { token, hasUnknownJoin } = this.admitted;
     this.#hasLeft = true;
+    // A failed join may still arrive. Leaving without a token makes the store refuse it.
     return { place: this.place, token: hasUnknownJoin ? undefined : token };
   }
 

@@ -178,14 +178,15 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   }
 
   /**
-   * Like `leave`, ignores the abort signal and settles within the request timeout. A script
-   * cannot be cancelled once it is sent. The locks create a signal only if the store reads it, and
-   * that would add a tenth to the client's CPU time for an uncontended lock.
+   * Like `leave`, ignores the abort signal, because a script cannot be cancelled once it is sent,
+   * and settles within the request timeout. The signal is created lazily, and reading it would add
+   * a tenth to the client's CPU time for an uncontended lock.
    */
   join(request: JoinRequest): Promise<ContenderStatus | "refused"> {
     const { queue, sessionId, role, blockers, totalPermits = 1 } = request;
     const isPlain = role === "exclusive" && blockers.roles === "any" && blockers.limit === 1;
     if (!isPlain) return this.#join(request);
+    // Consecutive joins of one session to one queue can share a script call.
     return this.#bursts.add(`${sessionId} ${totalPermits} ${queue}`, request);
   }
 
@@ -223,7 +224,8 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     known?: readonly Contender[],
   ): Promise<readonly Contender[]> {
     if (known) {
-      // Known contenders are not sent, so it is cheap to include as many waiters as holders.
+      // The reply omits the contenders in `known`, so it is cheap to ask for as many waiters as
+      // holders.
       const values = [`${2 * limit}`, ...describeRun(known.map(({ ref }) => ref))];
       const keys = this.#keys.forQueue(queue, "permits");
       return parseFront(await this.#run(PERMIT_FRONT, keys, values, call), queue, known);
@@ -295,7 +297,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   }
 
   async #pollAll(queue: string, watched: readonly string[]): Promise<Presence> {
-    // Tokens have 16 digits, so this is the order of the queue.
+    // A ref starts with its token, which always has 16 digits, so this is the order of the queue.
     const refs = watched.toSorted();
     const values = [...describeRun(refs), `${this.#calls.pollMs}`];
     return parsePresence(
@@ -337,7 +339,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     await this.#run(LEAVE, this.#keys.forLeave(departures), values, call);
   }
 
-  /** Runs a script within the request timeout. */
+  /** Runs a script within the request timeout, after the joins that `#bursts` holds back. */
   #run(script: Script, keys: string[], values: string[], call?: StoreCall): Promise<unknown> {
     this.#bursts.flush();
     return this.#calls.run(call, () => {

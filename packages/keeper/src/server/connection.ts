@@ -73,6 +73,10 @@ export class Connection implements Watcher {
   readonly #output = new Writer();
   readonly #pending: Pending[] = [];
   #pendingBytes = 0;
+  /**
+   * `attaching`: the entry that opens or resumes the session is being committed. `ending`: the last
+   * request has been read, and awaits its response.
+   */
   #phase: "new" | "attaching" | "open" | "ending" | "closed" = "new";
   #attachment: { readonly handshake: Handshake; readonly password: string } | undefined;
   #timeoutMs = 0;
@@ -83,7 +87,7 @@ export class Connection implements Watcher {
   /** When the client last started to wait, or was sent a response, or moved up in a backlog. */
   #progressAtMs: number;
   #respondedAtMs = -Infinity;
-  /** Whether the unsent output has more than events. */
+  /** Whether `#output` holds a response, which needs a recent renewal. Watch events need none. */
   #hasResponse = false;
   #isPaused = false;
   #isFlushDue = false;
@@ -164,7 +168,10 @@ export class Connection implements Watcher {
     this.proceed();
   }
 
-  /** Renews the session in the background, and gives up on a node that has lost its quorum. */
+  /**
+   * Renews an active client's session once a sixth of its timeout has passed. Closes the connection
+   * if a request or a renewal waits too long, so that the client tries a node that has a quorum.
+   */
   tick(nowMs: number): void {
     if (this.#phase === "new") {
       if (nowMs - this.#progressAtMs > HANDSHAKE_TIMEOUT_MS) this.close();

@@ -13,9 +13,11 @@ export const TICK_MS = 100;
 const PROTOCOL = "quorate/keeper/1/renew";
 /** A renewal can wait behind large writes. Later ones are sent in the meantime. */
 const RENEW_TIMEOUT_MS = 5_000;
-/** The size of the container paths at which a cleanup ends. */
+/** A cleanup entry takes no more containers once their paths have this total size. */
 const CLEANUP_BYTES = 256 * 1_024;
-/** Each ends in its own transaction, so this bounds the time that one entry takes. */
+/**
+ * Maximum sessions per cleanup entry. Each is a transaction, so this bounds the time to apply it.
+ */
 const MAX_EXPIRIES = 1_000;
 
 interface Parts {
@@ -89,10 +91,11 @@ export class SessionTimeouts {
     const { log } = this.#parts;
     const renewedAtMs = this.#renewedAtMs;
     const wasLeader = log.status().role === "leader";
-    // The renewal happened some time after the last tick.
+    // `#nowMs` is the time of the last tick. Rounding up keeps the session from expiring early.
     if (wasLeader) for (const id of sessions) renewedAtMs.set(id, this.#nowMs + TICK_MS);
     // The read confirms the leadership, and applies the expiries of earlier leaders.
     if (wasLeader) await log.read(() => {}, { timeoutMs: RENEW_TIMEOUT_MS });
+    // A change of leader replaces the map, and so discards these renewals.
     if (!wasLeader || renewedAtMs !== this.#renewedAtMs)
       throw new KeeperError("unavailable", "this node is not the leader");
     return sessions.filter((id) => this.#expiring.has(id) || !log.machine.state.sessions.has(id));

@@ -7,8 +7,12 @@ import { activate } from "./recovery.ts";
 import { settle, tidy } from "./tidy.ts";
 
 /**
- * Moves every range of `group` to the other groups, and ends every move from or to it. Returns only
- * after one atomic read shows that the group has no record in any state.
+ * Moves every range of `group` to the other groups, and completes or aborts every move from or to
+ * it. Returns only after one atomic read shows that the group has no record in any state.
+ *
+ * A group has one record per range. A record that does not own its range (`moved`, `importing` or
+ * `dropped`) is a leftover of a move. Each round removes the leftovers or, if there are none, moves
+ * one range.
  */
 export function* drain(groups: readonly string[], group: string): Procedure<void> {
   const targets = new Set(groups.filter((name) => name !== group));
@@ -27,19 +31,23 @@ export function* drain(groups: readonly string[], group: string): Procedure<void
   }
 }
 
-/** Returns whether all leftovers among `records` were removed. */
+/** Completes or aborts the moves of the leftovers among `records`. Returns whether all are gone. */
 function* settleLeftovers(
   groups: readonly string[],
   records: readonly Ownership[],
 ): Procedure<boolean> {
   const leftovers = records.filter((record) => !isOwner(record));
   for (const leftover of leftovers) {
+    // The move is decided, but its target may not be serving the range yet.
     if (leftover.state === "moved" && groups.includes(leftover.to ?? "")) yield* activate(leftover);
   }
+  // A leftover may be deleted once a record that was read after it, a witness, shows that another
+  // group owns the range. `settle` returns the leftover if it must be kept.
   const witnesses = yield* readRecords(groups);
   let kept = 0;
   for (const leftover of leftovers) kept += (yield* settle(leftover, witnesses, true)).length;
-  // The range's new owner may itself have crashed after deciding another move.
+  // The new owner may have decided another move that was then interrupted. No group owns the range,
+  // and so there is no witness, until `tidy` completes that move.
   if (kept > 0) yield* tidy(groups, false);
   return kept === 0;
 }
