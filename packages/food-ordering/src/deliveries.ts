@@ -82,6 +82,8 @@ export class Deliveries {
     const fence = String(token).padStart(TOKEN_DIGITS, "0");
     const dispatchedAt = new Date(this.#clock.wallTime()).toISOString();
     const delivery: Delivery = { courier, token: String(token), dispatchedAt };
+    // The compare tests for a stale token, so the dispatch is in `failure`. A value compare fails
+    // on a missing key, which admits the shard's first token.
     const outcome = await this.#storeOf(orderId).transaction({
       compares: [value(FENCE, ">", fence)],
       success: [],

@@ -12,7 +12,10 @@ import type { Batch, Source } from "@quorate/stream";
 import type { DispatchOutcome } from "./deliveries.ts";
 import { type Order, ORDERS } from "./orders.ts";
 
-/** The event for a placed order. Duplicates are possible, and are detected by `after`. */
+/**
+ * The event for a placed order. The events of a shard form a chain: each `after` is the previous
+ * event's `revision`. A reader detects duplicates and gaps by that.
+ */
 interface OrderEvent {
   readonly order: Order;
   readonly shard: string;
@@ -70,7 +73,7 @@ export class OrderEvents {
 
   /**
    * Publishes new orders until the signal aborts or a publish fails. Concurrent relays are
-   * harmless.
+   * harmless, because readers skip duplicate events and a duplicate job has no effect.
    */
   async relay(signal: AbortSignal): Promise<void> {
     await this.#createTopics();
@@ -143,6 +146,7 @@ export class OrderEvents {
       if (!positions.has(split)) positions.set(split, { offset: 0, revision: 0 });
       yield { split, records: [], position: positions.get(split) };
     }
+    // All shards share one topic, which is read in order, so the highest offset covers them all.
     const from = Math.max(...[...positions.values()].map(({ offset }) => offset));
     for await (const { value, offset } of this.#queue
       .topic<OrderEvent>(EVENTS)

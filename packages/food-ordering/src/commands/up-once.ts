@@ -60,6 +60,7 @@ async function report(
     cursorTo(stderr, 0);
     stderr.write(progressBar(placed, requests.length));
   };
+  // `drains` lets the run replace a node permanently, so it needs a temporary data directory.
   const drains = data === undefined;
   const result = await acceptanceRun(cluster, requests, { callers, drains, progress });
   if (stderr.isTTY) clearLine(stderr, 0, () => cursorTo(stderr, 0));

@@ -183,6 +183,7 @@ function updateResponse(
   if (written.kind === "rejected") {
     return problem(503, `the cart was not changed: ${written.reason}`);
   }
+  // A write that any node has stored will spread to the others, so it counts as a success.
   if (written.kind === "written" || written.copies > 0) {
     return respond(200, cartOf(customerId, itemsOf(elements)));
   }

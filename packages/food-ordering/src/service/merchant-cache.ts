@@ -115,6 +115,7 @@ class CachedShard {
   readonly #stopping = new AbortController();
   #cache: KvCache | undefined;
   #loading: Promise<void> | undefined;
+  /** The earliest start of the next load. It is `Infinity` during a load, so only one runs. */
   #nextLoadAtMs = -Infinity;
 
   constructor(store: CacheableKv, maxBytes: number, clock: Clock) {

@@ -99,7 +99,7 @@ export class Purchases {
         earlier = await this.#orders.repeated(order);
       } catch (error) {
         const rejection = rejectedBeforeWrite(error);
-        // An earlier attempt may have found that this ID is already committed.
+        // An earlier attempt may have ended as `repeated`, so a rejection could be wrong.
         return isFirst ? rejection : { ...rejection, kind: "unknown", id };
       }
       if (earlier) return earlier.kind === "repeated" ? this.#ifPaid(id, earlier) : earlier;
@@ -107,6 +107,8 @@ export class Purchases {
       const outcome = await this.#transactions.run(work, { id, timeoutMs: ATTEMPT_TIMEOUT_MS });
       if (outcome.kind === "committed") return { kind: "placed", order };
       if (outcome.kind === "unknown") return { ...outcome, kind: "unknown" };
+      // `rejected` has its own reason. `repeated` has none: another run with this ID has committed,
+      // and the next iteration looks for its order.
       const { reason, cause } = {
         reason: "an earlier request has committed, but the order is not visible yet",
         cause: undefined,
