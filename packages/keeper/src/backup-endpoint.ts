@@ -13,7 +13,10 @@ import { pipeline } from "node:stream/promises";
 interface Endpoint {
   readonly port: number;
   readonly callerToken: string;
-  /** After a crash the file remains, and another program may have the port. */
+  /**
+   * Identifies the node to the caller. After a crash the file remains, and another program may have
+   * the port.
+   */
   readonly nodeToken: string;
 }
 

@@ -12,7 +12,10 @@ export type Operation = { readonly session: number; readonly connection: number 
   | { readonly kind: "write"; readonly identities: Identities; readonly request: Uint8Array }
 );
 
-/** The operations of one node's connections. */
+/**
+ * The operations of one node's connections. The node proposes a batch repeatedly until it has
+ * applied it, and `number` makes the duplicates harmless.
+ */
 export interface Batch {
   readonly kind: "batch";
   /** The address of the node. */

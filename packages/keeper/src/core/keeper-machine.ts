@@ -109,13 +109,16 @@ export class KeeperMachine implements StateMachine {
     );
   }
 
-  /** Deletes the session and all its ephemeral znodes in one transaction. */
+  /**
+   * Deletes the session and all its ephemeral znodes in one transaction. `respond` is passed if the
+   * client closed the session, and omitted if it expired.
+   */
   #endSession(id: number, respond?: () => void): void {
     const { sessions, tree } = this.state;
     const session = sessions.get(id);
     if (!session) return;
     sessions.delete(id);
-    // Its client must learn of the expiry, not see its own znodes disappear and carry on.
+    // Disconnect first, or the client would see its znodes deleted while its session seems alive.
     if (!respond) this.observer?.onDetach(session.connection);
     const ephemerals = [...tree.ownedBy(id)];
     this.#transact(0, (transaction) => {
@@ -145,6 +148,7 @@ export class KeeperMachine implements StateMachine {
     } else if (step !== state.restore.step) return step < state.restore.step;
     for (const [path, node] of nodes) state.tree.put(path, node);
     state.zxid = Math.max(state.zxid, zxid);
+    // Only the last step has a zxid.
     state.restore = { id, step: step + 1, isFinished: zxid > 0 };
     return true;
   }

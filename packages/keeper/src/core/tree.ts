@@ -1,18 +1,25 @@
 import { PERMISSION } from "../protocol/codes.ts";
 import { type Acl, OPEN_ACL } from "./acl.ts";
 
-/** Never changed in place, so a snapshot and a failed multi only need to keep references. */
+/**
+ * Never changed in place, so a snapshot and a failed multi only need to keep references. A zxid is
+ * a transaction's number. The fields follow ZooKeeper's `Stat`.
+ */
 export interface Znode {
   /** One character per byte. */
   readonly data: string | null;
   readonly acl: Acl;
   /** The session of an ephemeral znode, `CONTAINER`, or 0. */
   readonly owner: number;
+  /**
+   * The zxids of the creation, the last change of the data, and the last change of the children.
+   */
   readonly czxid: number;
   readonly mzxid: number;
   readonly pzxid: number;
   readonly ctimeMs: number;
   readonly mtimeMs: number;
+  /** The number of changes of the data, and of the ACL. */
   readonly version: number;
   readonly aversion: number;
   /** Children ever created. It is the suffix of the next sequential one. */

@@ -48,6 +48,7 @@ export class Transaction {
   readonly #tree: Tree;
   readonly #zxid: number;
   readonly #timeMs: number;
+  /** The undo log, which a failed multi applies in reverse. */
   readonly #replaced: (readonly [path: string, previous: Znode | undefined])[] = [];
 
   constructor(tree: Tree, zxid: number, timeMs: number) {

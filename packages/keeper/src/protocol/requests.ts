@@ -30,10 +30,12 @@ export interface NodeRead {
   readonly watch: boolean;
 }
 
-/** The watches that a client had on its previous connection, by the order of their fields. */
+/** The watches that a client had on its previous connection. */
 export interface SetWatches {
   readonly kind: "setWatches";
+  /** The last zxid that the client has seen. */
   readonly zxid: number;
+  /** By kind: data, existence, children, and for `setWatches2` also persistent and recursive. */
   readonly paths: readonly (readonly string[])[];
 }
 

@@ -181,7 +181,10 @@ export class KeeperServer {
     this.#closeAll();
   }
 
-  /** Only the leader that decided and the client's last node report it, so a replay reports nothing. */
+  /**
+   * Reports an expiry only on the leader that decided it, and on the client's last node, which
+   * alone knows `address`. A node that replays its log after a restart is neither.
+   */
   #reportExpiry(
     id: number,
     { timeoutMs }: Session,

@@ -119,7 +119,9 @@ export class WriteQueue {
     while (!this.#isStopped) {
       const applied = this.#log.machine.state.origins.get(origin);
       if (applied?.lastId === id) return;
-      // If another batch has taken the last number, no copy with that number can be applied.
+      // The state applies a batch only if its number equals the count of this origin's batches. If
+      // another batch, such as one from before a restart, has taken our number, the copies proposed
+      // so far can never be applied, so it is safe to renumber.
       const number = applied?.batches ?? 0;
       const entry = encodeEntry({ kind: "batch", origin, number, id, timeMs, operations });
       const timeoutMs = ATTEMPT_MS * Math.ceil(entry.length / BYTES_PER_ATTEMPT);

@@ -54,6 +54,8 @@ export async function readZooKeeperData(
   const replayed = await replayLogs(new Replay(tree), startZxid, logs, read, warnings);
   const zxid = Math.max(startZxid, replayed);
 
+  // ZooKeeper reached every zxid in this snapshot, and in the name of any other, even a corrupt
+  // one. If the data ends before one of them, a log is missing.
   const needed = [lastZxid, ...(named ? snapshots.map((each) => each.zxid) : [])];
   const missing = needed.find((each) => each > zxid && !startsEpoch(each));
   if (missing !== undefined)

@@ -1,5 +1,6 @@
 // ZooKeeper's snapshot: a header, sessions, a table of ACLs, znodes and a seal. Version 3.6 appends a
 // digest and 3.9 the last zxid, each with another seal. The whole file may be compressed.
+// A seal is the Adler-32 checksum of all bytes before it, followed by `END`.
 import { gunzipSync } from "node:zlib";
 import snappy from "snappyjs";
 import { type Acl, OPEN_ACL, readAcl } from "../core/acl.ts";
@@ -17,7 +18,7 @@ const PLAIN = "ZKSN";
 const GZIP = "\x1F\x8B";
 const SNAPPY = "\x82SNA";
 export const MAGIC_BYTES = 4;
-/** Of snappy-java's stream, in which each block then has a length. */
+/** The header of snappy-java's stream format. Length-prefixed blocks follow it. */
 const SNAPPY_HEADER_BYTES = 16;
 const FORMAT = 2;
 const OPEN_ACL_KEY = -1;

@@ -49,7 +49,8 @@ export function translate(tree: StoredTree): { nodes: Map<string, Znode>; warnin
       schemes.add(scheme === "digest" ? "digest without SHA-1" : scheme);
     nodes.set(path, { ...node, acl, owner: owner === CONTAINER_OWNER ? CONTAINER : 0 });
   }
-  // Dropping or keeping these entries would lock clients out, and a keeper has no superuser.
+  // Dropping or keeping an ACL entry that a keeper cannot enforce would lock clients out, and a
+  // keeper has no superuser.
   if (foreign.length > 0)
     throw new Error(
       `a keeper cannot enforce the ACLs (${[...schemes].join(", ")}) of ${describePaths(foreign)}; ` +

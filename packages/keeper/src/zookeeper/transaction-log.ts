@@ -64,7 +64,9 @@ export function* parseLog(bytes: Buffer, onTorn: () => void): Generator<LoggedTr
  */
 export class Replay {
   readonly #tree: StoredTree;
-  /** The paths that a session has had. */
+  /**
+   * By session, the paths of its ephemeral znodes. Some may have been deleted or replaced since.
+   */
   readonly #owned = new Map<bigint, Set<string>>();
 
   constructor(tree: StoredTree) {
@@ -141,7 +143,7 @@ export class Replay {
     this.#owned.delete(session);
   }
 
-  /** The snapshot lacks a znode that a later transaction deletes. */
+  /** Ignores a missing znode: the snapshot may already reflect its later deletion. */
   #update(path: string, fields: Partial<StoredNode>): void {
     const node = this.#tree.get(path);
     if (node) this.#tree.set(path, { ...node, ...fields });
