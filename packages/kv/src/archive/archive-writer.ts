@@ -96,7 +96,10 @@ interface ArchiveEnd {
 
 /** The archive is listed again after this long, in case another process has changed it. */
 const RELIST_AFTER_MS = 3_600_000;
-/** The largest chain that is loaded into memory to compute a state hash that its name is missing. */
+/**
+ * A part's name may have no state hash. The hash is then computed by restoring the part's chain
+ * into memory, if the chain is at most this large.
+ */
 const MAX_REHASH_BYTES = 134_217_728;
 
 export class PartWriter implements ArchiveWriter {
@@ -274,6 +277,9 @@ export class PartWriter implements ArchiveWriter {
 
 /** Returns the reason why an export does not continue `base`, or undefined if it does. */
 function mismatch(base: ArchivedPart, { part, hashes }: Export): FullReason | undefined {
+  // `after` and `mark` hash only one revision's writes, so two stores can agree on them. The state
+  // hashes cover all keys. `after` and `hashes.start` are undefined if compaction has removed the
+  // revision to compare.
   if (part.after !== undefined && part.after !== base.mark) return "another-store";
   if (!hashes) return part.after === undefined ? "forgotten" : undefined;
   if (hashes.start === undefined) return "forgotten";

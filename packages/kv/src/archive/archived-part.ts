@@ -12,7 +12,7 @@ export interface Position {
   readonly revision: number;
 }
 
-/** A backup part stored in an archive. */
+/** One object of an archive: a full copy of the store, or the changes of a range of revisions. */
 export interface ArchivedPart extends StoredObject {
   /** The name of the store, if it has one. */
   readonly store: string | undefined;

@@ -57,7 +57,10 @@ export async function locateBackup(
   return { history: part.history, revision, madeAtMs: part.madeAtMs, parts: chain };
 }
 
-/** Throws if several stores were writing to the archive at `timeMs`. */
+/**
+ * Throws if several stores were writing to the archive at `timeMs`: that is, if a history other
+ * than that of the last eligible part has parts both before and after that time.
+ */
 function requireOneWriter(
   parts: readonly ArchivedPart[],
   eligible: readonly ArchivedPart[],
@@ -70,6 +73,10 @@ function requireOneWriter(
   if (active.size > 1) throw ambiguous(`the time ${formatTime(timeMs)}`, parts, active);
 }
 
+/**
+ * Returns the part from which to restore `revision`: that of the newest history if it has the
+ * revision, and otherwise that of the only other history that has it.
+ */
 async function partWithRevision(
   objects: ObjectStore,
   parts: readonly ArchivedPart[],
@@ -86,6 +93,7 @@ async function partWithRevision(
   let compactRevision = Infinity;
   for (const [index, history] of newestFirst.entries()) {
     let part = covering[index];
+    // This is a later full part. Only its header shows whether it reaches back to the revision.
     if (part && !contains(part)) {
       const first = (await firstRevisionOf(objects, part)) ?? revision;
       compactRevision = Math.min(compactRevision, first);

@@ -20,8 +20,9 @@ export interface Retention {
 /**
  * Returns the parts that may be removed, in creation order.
  *
- * Evidence required: every retained state of the part's history has a complete chain without it,
- * and the full part that replaces it has been read and is intact.
+ * A part may be removed only if every retained state of its history has a complete chain without
+ * it. The parts that replace it are read first. If one is corrupt, the policy is applied again as
+ * if that part did not exist.
  */
 export async function prunable(
   objects: ObjectStore,

@@ -106,6 +106,7 @@ async function buildStore(
     await readers.close(lastIndex--);
     last = await readers.open(lastIndex);
   }
+  // A part lists only the leases at its end. If the revision cuts it short, they must be inferred.
   const isCut = revision < last.header.revision;
   const before = isCut && lastIndex > 0 ? await readers.open(lastIndex - 1) : undefined;
   const standing = {

@@ -77,7 +77,11 @@ async function currentHash(
   return undefined;
 }
 
-/** The hash of the keys at a revision, which can be moved forward and backward. */
+/**
+ * The hash of the keys at a revision, which can be moved forward and backward. It is a sum over the
+ * keys, so a move subtracts the old version of each changed key and adds the new one. Between
+ * moves, `#hash` and `#keys` cover exactly the keys below `#cursor`, as of `#revision`.
+ */
 class LiveHash {
   readonly #store: Store;
   readonly #pause: () => Promise<void>;

@@ -13,6 +13,10 @@ interface PartHeader extends Standing {
 }
 
 interface Versions {
+  /**
+   * `changes` are versions in write order. A full part first has `base` blocks, with each key's
+   * last version from before those changes.
+   */
   readonly kind: "base" | "changes";
   readonly payload: ByteReader;
 }

@@ -20,6 +20,7 @@ export class Call<R extends object> implements ReplyHandler {
   #node: NodeId = "";
   #redirects = 0;
   #sentAtMs = 0;
+  /** The longest time that a node took to reply without a result. It extends later attempts. */
   #slowestMs = 0;
   #hasEnded = false;
   #backoff: Backoff | undefined;
@@ -47,7 +48,10 @@ export class Call<R extends object> implements ReplyHandler {
     this.#handle(last, true);
   }
 
-  /** A result holds whichever attempt it is from. A failure says nothing about the current one. */
+  /**
+   * Called with the reply to an attempt that has timed out. A result is valid whichever attempt it
+   * is from. A failure is ignored, because a later attempt may still succeed.
+   */
   late(reply: Reply): void {
     if (reply.kind === "value" || reply.kind === "committed") this.#handle(reply, false);
   }
@@ -70,7 +74,8 @@ export class Call<R extends object> implements ReplyHandler {
   }
 
   #retry(last: Reply | Error): void {
-    // The first request of a batch is never deferred, so this cannot loop forever.
+    // `deferred` means that the reply did not fit in the batch's response. That never happens to
+    // the first request of a batch, so retrying immediately cannot loop forever.
     if (!(last instanceof Error) && last.kind === "deferred") return this.next(last);
     if (!(last instanceof Error)) {
       this.#slowestMs = Math.max(this.#slowestMs, this.#attempts.now() - this.#sentAtMs);

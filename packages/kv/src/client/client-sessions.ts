@@ -3,6 +3,7 @@ import type { UniqueIds } from "./unique-ids.ts";
 
 /** Assigns sequence numbers to a session's writes, and tracks which of them have finished. */
 class SequenceWindow {
+  /** The finished writes above `#answeredBelow`, which is the lowest unfinished number. */
   readonly #finished = new Set<number>();
   #next = 1;
   #answeredBelow = 1;

@@ -96,6 +96,7 @@ export class WatchedCache implements KvCache {
   /** Set while the watch cannot continue from the view. */
   #needsLoad: "reloading" | "too-large" | undefined;
   #watch: ExtendedKvWatch | undefined;
+  /** Probes whose revision the view has not reached yet, in the order of their replies. */
   #probes: Probe[] = [];
   /** The view has every write acknowledged before this time. */
   #confirmedAtMs = -Infinity;
@@ -375,7 +376,8 @@ export class WatchedCache implements KvCache {
     const view = this.#view;
     while (this.#probes[0] && this.#probes[0].revision <= view.revision) {
       const { sentAtMs, revision, count } = this.#probes.shift()!;
-      // `importFrom` adds keys without events, so a view loaded during a restore is incomplete.
+      // If the view has not changed since the probe's revision, the key counts must agree. They
+      // differ if it was loaded during a restore, because `importFrom` adds keys without events.
       if (view.changedAt <= revision && view.size !== count) this.#requestReload();
       else this.#confirmedAtMs = Math.max(this.#confirmedAtMs, sentAtMs);
     }
@@ -387,7 +389,7 @@ export class WatchedCache implements KvCache {
     const { clock } = this.#dependencies;
     const { state } = this;
     if (state === "stopped") this.#cancelStateTimer();
-    // The timer may be early, because both times only advance. It then sets the next one.
+    // The timer is not reset when `sinceMs` advances. It then fires early, and sets the next one.
     else if (state === "fresh" || state === "lagging") {
       const sinceMs = state === "fresh" ? this.#confirmedAtMs : this.#contactAtMs;
       if (state !== this.#reportedState) this.#cancelStateTimer();
