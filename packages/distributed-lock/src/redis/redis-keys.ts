@@ -36,7 +36,10 @@ export class RedisKeys {
     ];
   }
 
-  /** For places of one session. Only the first can need an index. */
+  /**
+   * For places of one session. The first queue gets all keys of `forQueue`, and the others only
+   * their order and entries. Scripts find keys by position, so the sequence is fixed.
+   */
   forJoin(places: readonly ContenderKey[], totalPermits: number): string[] {
     const { queue, sessionId } = places[0]!;
     const keys = this.forQueue(queue, totalPermits > 1 ? "permits" : "writers");
@@ -70,6 +73,7 @@ export class RedisKeys {
     return `${this.#base}places:${sessionId}`;
   }
 
+  /** The set of places that were left without a token. Later joins of them are refused. */
   #refused(sessionId: string): string {
     return `${this.#base}refused:${sessionId}`;
   }

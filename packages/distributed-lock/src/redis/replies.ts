@@ -50,6 +50,10 @@ export function parseBurst(reply: unknown, count: number): (ContenderStatus | "r
   });
 }
 
+/**
+ * Parses the reply to `joinIfFree` or `joinAll`. It is empty if the join was refused, `["busy"]`,
+ * or two space-separated lists: the holders of a semaphore, and one token per place.
+ */
 export function parseAdmissions(
   reply: unknown,
   places: readonly ContenderKey[],
@@ -71,6 +75,7 @@ function parseHolders(reply: unknown): readonly string[] {
   return text === "" ? [] : text.split(" ").toReversed();
 }
 
+/** Parses the reply of `PERMIT_FRONT`, in which the word `known` stands for all of `known`. */
 export function parseFront(
   reply: unknown,
   queue: string,

@@ -79,8 +79,9 @@ end
  * Defines `standingOf`, which returns a ref followed by the nearest contenders that block it.
  *
  * A reader is blocked only by writers. `indexWriters` copies them to their own sorted set, and
- * stores the last token that it scanned, negated, as the score of `seen`. Each contender is thus
- * scanned once, instead of once for every reader behind it.
+ * records the last token that it scanned, so each contender is scanned once, instead of once for
+ * every reader behind it. That token is the score of the member `seen`, negated so that it lies
+ * outside every range of tokens.
  */
 const STANDING_FUNCTIONS = `${QUEUE_FUNCTIONS}
 local function nearest(key, token, limit, isPresent)
@@ -131,7 +132,8 @@ end
 /**
  * Defines `liveRange`, which returns up to `limit` live refs from a score on, backwards if `isBack`.
  * The number of commands does not depend on `limit`: a session is looked up only if it is listed as
- * expired, or is the oldest contender's, which catches deadlines that were evicted.
+ * expired, or is the oldest contender's. If that one is dead, the set of deadlines may have been
+ * evicted and lists nothing, so every session is looked up.
  */
 const RANGE_FUNCTIONS = `
 local function liveRange(from, limit, isBack)
@@ -157,8 +159,9 @@ end
  * Defines `holdersOf`, which returns the refs of a semaphore's holders in order, and the permits of
  * the holders and the first waiter. The number of commands does not depend on the holders.
  *
- * The index, which replaces `writers` in `KEYS`, has the contenders with several permits and a mark
- * `seen` like that of the writers.
+ * The index, which replaces `writers` in `KEYS`, saves reading each contender's metadata again. It
+ * has the contenders with several permits, scored by their permits, and a member `seen` like that
+ * of the writers, which sorts first. A scanned contender that is not in it has one permit.
  */
 const PERMIT_FUNCTIONS = `${RANGE_FUNCTIONS}
 local index = KEYS[4]

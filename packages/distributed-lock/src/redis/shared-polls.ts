@@ -8,7 +8,10 @@ export interface Presence {
 
 /** One wait for a contender to leave. */
 export interface Poller {
-  /** Resolves with the time until the next poll, or `undefined` if the caller must check alone. */
+  /**
+   * Resolves with the time until the next poll. With `undefined`, the caller must check its
+   * contender itself: no read was shared, or the shared read did not find the contender.
+   */
   poll(): Promise<number | undefined>;
   stop(): void;
 }
@@ -26,6 +29,7 @@ interface Member {
 export class SharedPolls {
   readonly #clock: Clock;
   readonly #read: (queue: string, refs: string[]) => Promise<Presence>;
+  /** By queue: all members, and those of them whose first read has not started yet. */
   readonly #queues = new Map<string, { all: Set<Member>; added: Member[] }>();
 
   /** @param read May omit contenders that are queued. */

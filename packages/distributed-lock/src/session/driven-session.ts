@@ -56,6 +56,7 @@ export class DrivenSession implements LockSession {
     return this.#core.validUntilMs;
   }
 
+  /** Number of places that were left without a token, whose later joins the store must refuse. */
   get retiredPlaces(): number {
     return this.#places.retired;
   }
@@ -231,7 +232,10 @@ export class DrivenSession implements LockSession {
     this.#timer.setKeepsAlive?.(this.#isNeeded);
   }
 
-  /** Whether the session keeps the process alive. One that its user must close always does. */
+  /**
+   * Whether the session keeps the process alive. One without an idle limit always does, until its
+   * user closes it.
+   */
   get #isNeeded(): boolean {
     return this.#places.inUse > 0 || this.#maxIdleMs === Infinity;
   }
@@ -251,6 +255,7 @@ export class DrivenSession implements LockSession {
     for (const limit of Object.values(limits)) limit.throttle(this);
     // A response after the deadline could not save the session.
     const timeoutMs = this.#core.validUntilMs - sentAtMs;
+    // Taken before the request, because the response need not include a later join.
     const expected = this.#places.joinedIds();
     try {
       const renewal = await request(clock, timeoutMs, this.#ended, (call) =>
@@ -259,6 +264,7 @@ export class DrivenSession implements LockSession {
       this.#resumeRequests();
       if (renewal === "expired") return this.refused();
       this.#perform(this.#core.renewed(sentAtMs, renewal.ttlMs, clock.now()));
+      // An asynchronous failover can lose a join (`missing`) or undo a leave (`orphans`).
       const { missing, orphans } = this.#places.reconcile(expected, renewal.contenders);
       for (const orphan of orphans) void this.leave(orphan, undefined);
       for (const member of this.#members) member.sessionRenewed?.(missing);

@@ -8,7 +8,10 @@ import { LockError } from "../lock-error.ts";
 import { asLockError, requestStore, STORE_BACKOFF } from "../request.ts";
 import { DrivenSession } from "./driven-session.ts";
 
-/** The store retains a marker for each retired place, so a session with this many is replaced. */
+/**
+ * A place is retired when it is left without a token. The store retains a marker for each until the
+ * session ends, so a session with this many is replaced.
+ */
 const MAX_RETIRED_PLACES = 1_000;
 /** Maximum number of shared sessions. Beyond it, each acquisition opens a session of its own. */
 const MAX_SHARED_SESSIONS = 64;

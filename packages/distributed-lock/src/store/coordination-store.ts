@@ -189,8 +189,8 @@ export type Renewal =
 export type Role = "exclusive" | "shared";
 
 /**
- * Identifies a contender. The caller chooses it before joining, so it is known even if the response
- * is lost.
+ * A place: the key that identifies a contender. The caller chooses it before joining, so it is
+ * known even if the response is lost.
  */
 export interface ContenderKey {
   /** The lock's name: 1 to 255 bytes of UTF-8 without control characters. */

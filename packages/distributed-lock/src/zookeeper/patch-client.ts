@@ -41,6 +41,7 @@ export function patchClient({ connectionManager: manager }: ZooKeeperClient): vo
     try {
       onSocketData(data);
     } catch (error) {
+      // A request that the client has already dequeued would not fail when the socket closes.
       if (request !== manager.pendingQueue[0]) request?.callback?.(error);
       manager.socket?.destroy(); // The session resumes on the next connection.
     }

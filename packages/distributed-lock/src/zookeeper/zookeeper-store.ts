@@ -318,6 +318,8 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
     try {
       return await this.#calls.run(call, operate);
     } catch (error) {
+      // An error from the client is wrapped as a `cause`, so a timeout is recognized by having
+      // none.
       const isTimeout = error instanceof StoreError && error.cause === undefined;
       if (isTimeout && error.code === "unreachable") connection.reconnect();
       throw error;
@@ -368,6 +370,7 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
    */
   async #ownNode(session: ZooKeeperSession, place: ContenderKey): Promise<string | undefined> {
     const isFirst = !session.nodeOf(place) && !session.isUncertain(place);
+    // The place stays uncertain unless this join gets as far as `setNode`.
     session.setUncertain(place);
     if (isFirst) return undefined;
     const { connection } = session;
@@ -433,7 +436,8 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
 
   /**
    * Confirms that a closed session's nodes are gone. The connection may have broken before the
-   * ensemble received the close request.
+   * ensemble received the close request. ZooKeeper removes a session's nodes in one transaction, so
+   * checking one is enough.
    */
   async #checkGone(session: ZooKeeperSession): Promise<void> {
     const [node] = session.nodes;
