@@ -1,6 +1,7 @@
 /**
- * Envelope encryption. Frames are encrypted with a file's data keys, the data keys with its ring
- * key, and the ring key by the user's `KeyService`.
+ * Envelope encryption. Frames are encrypted with a file's data keys, the data keys (its "ring")
+ * with its ring key, and the ring key by the user's `KeyService`. The encrypted keys are stored in
+ * a key slot, of which the file's header has two copies.
  */
 import { randomBytes } from "node:crypto";
 import { FileSystemError, systemClock, withTimeout } from "@quorate/runtime";
@@ -75,6 +76,7 @@ export function unwrapSlot(
     if (!is.bytes.accepts(key) || key.length !== KEY_BYTES) {
       throw new Error(`unwrap() must return the ${KEY_BYTES} bytes that were passed to wrap()`);
     }
+    // Objects and files of version 1 have no ring: the unwrapped key is their only data key.
     if (!ring) return new Map([[0, key]]);
     const all = aesUnwrap(key, { keyId, wrapped: ring.encrypted });
     const keyAt = (at: number): Uint8Array => all.subarray(at * KEY_BYTES, (at + 1) * KEY_BYTES);

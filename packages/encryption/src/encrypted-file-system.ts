@@ -89,7 +89,10 @@ export class EncryptedFileSystem implements FileSystem {
   readonly #failedRotations = new Set<string>();
   /** Creations and renames in flight. */
   readonly #nameChanges = new Set<Promise<unknown>>();
-  /** During `rotateAll`, the targets of creations and renames. */
+  /**
+   * During `rotateAll`, the targets of creations and renames. The last pass visits them again,
+   * because a file with an earlier key may have replaced the one that was rotated.
+   */
   #newNames: Set<string> | undefined;
   /** Creations and renames wait for this promise during the last pass of `rotateAll`. */
   #namesFrozen: Promise<unknown> | undefined;
@@ -381,8 +384,10 @@ export class EncryptedFileSystem implements FileSystem {
   async #release(open: OpenFile): Promise<void> {
     const { name, file } = open;
     const wasRenamed = await this.#locks.run([name], async () => {
+      // The file was renamed while this call waited, so it must take the lock of the new name.
       if (open.name !== name) return true;
       if (--open.handles > 0) return false;
+      // False if the file was removed or replaced while it was open.
       const hasName = this.#open.get(name) === open;
       if (hasName) this.#open.delete(name);
       await file.close();

@@ -170,6 +170,7 @@ export class EncryptedFile implements File {
     await this.#prepareWrite();
     const { keys, index, durable } = this.#state;
     const keyNumber = keys.current;
+    // A rotation never prunes key 0, or a key that a frame uses.
     if (keyNumber > 0 && !index.keyNumbers.has(keyNumber)) await this.#requireStoredKey(keyNumber);
     const listing = index.dueListing();
     const all: readonly PlainFrame[] = listing
@@ -208,7 +209,8 @@ export class EncryptedFile implements File {
       // Truncating is safe: recovery found no proof that these bytes were ever durable, or the
       // write that added them failed. The sync keeps them from reappearing after new frames.
       assert(index.end >= durable, "durable frames must not be truncated");
-      // One byte stays until then, so that the next process repeats an interrupted repair.
+      // One byte of the tail stays until the sync has finished. If this process is killed before,
+      // the next one still finds a torn tail, and repeats the repair.
       await this.#file.truncate(index.end + 1);
       await this.#syncFile();
       await this.#file.truncate(index.end);
@@ -264,7 +266,10 @@ export class EncryptedFile implements File {
     state.durable = mark.durable;
   }
 
-  /** Recovery may have learned the durable offset from a torn frame, which the repair removes. */
+  /**
+   * Whether the stored mark differs from `durable`. Recovery may have learned that offset from a
+   * torn frame's header. The repair removes that frame, so the mark must then record the offset.
+   */
   #isMarkBehind(): boolean {
     const { keys, syncMarkBytes, durable } = this.#state;
     return keys.hasSyncMark && decodeSyncMark(dataKey(keys, 0), syncMarkBytes)?.durable !== durable;

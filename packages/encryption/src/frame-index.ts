@@ -1,7 +1,10 @@
 import { Extents } from "./extents.ts";
 import { type Frame, FRAME_HEADER_BYTES, FRAME_KINDS, frameEnd } from "./frame.ts";
 
-/** An index frame is written once this many frames follow the previous one. */
+/**
+ * An index frame lists the headers of the frames since the previous one, so that recovery need not
+ * read each of them. It is written once there are this many.
+ */
 const FRAMES_PER_INDEX = 64;
 const ENTRY_BYTES = 16;
 

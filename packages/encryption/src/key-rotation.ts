@@ -50,7 +50,8 @@ export async function rotateFile(
   const old = await openDataKeys(service, path, header);
   await verifyKey(service, path, ringKey);
   const keys = await addDataKey({ file, path, header }, old, ringKey, generation + 1);
-  // A slot is safe to overwrite: the other one is durable, and has every key that is in use.
+  // A slot is safe to overwrite: the other one is durable, and has every key that is in use. For
+  // that, an older or corrupt slot must be written first.
   const order = slots[0]?.generation === generation ? [1, 0] : [0, 1];
   for (const index of order) {
     await file.write(keys.slotBytes.subarray(0, SLOT_BYTES), index * SLOT_BYTES);

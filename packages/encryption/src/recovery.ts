@@ -49,6 +49,7 @@ export async function recoverFile(
   const { hasSyncMark } = keys;
   const storedBytes = await file.size();
   const reader = new FrameReader(file, keys.byNumber);
+  // In a file without a sync mark, the frames start where the mark's page would be.
   const index = new FrameIndex(hasSyncMark ? HEADER_BYTES : SYNC_MARK_AT, hasSyncMark);
   const syncMarkBytes = Buffer.from(hasSyncMark ? header.syncMarkBytes : []);
   // A power loss can tear the mark. The frames alone are enough to read the file.
