@@ -17,7 +17,10 @@ const MAX_CHECKS = 3;
 
 /** One comparison of all block records with the nodes' directories. */
 export class DiskCheck {
-  /** The nodes that failed to respond. None of their replicas counts from then on. */
+  /**
+   * The nodes that failed to respond. Their replicas stay in `present` unchecked, so the caller
+   * must treat these nodes as dead.
+   */
   readonly failed: Set<string> = new Set();
   readonly #store: Store;
   readonly #calls: NodeCalls;

@@ -7,7 +7,7 @@ import type { Store } from "./store.ts";
 /** The result of resolving a path atomically. */
 export interface Found {
   readonly names: readonly string[];
-  /** Enattempt of the root and of each component, as far as they exist. */
+  /** Entries of the root and of each component, as far as they exist. */
   readonly entries: readonly Entry[];
   /** Entry at the full path, if it exists. */
   readonly entry: Entry | undefined;
@@ -151,6 +151,8 @@ export class Names {
         let path = "";
         for (const name of names) {
           const row = rows.get(`${entries.at(-1)!.id}/${name}`);
+          // The parent's ID was not cached, or was stale. It is cached now, so the next attempt
+          // reads this key.
           if (!row) return undefined;
           compares.push(row.isSame);
           if (row.value) entries.push(row.value);

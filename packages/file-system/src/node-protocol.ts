@@ -1,7 +1,8 @@
 import { type Block, isBlock } from "./core/placement.ts";
 import { DfsError } from "./dfs-error.ts";
 
-// A request to a storage node is a 4-byte length and JSON. A write is followed by its frames.
+// A request to a storage node is a 4-byte length, which counts itself, and JSON. A write is
+// followed by its frames, each a checksum and one chunk of data.
 
 /** Identifies one replica file on a node. */
 export interface ReplicaId {

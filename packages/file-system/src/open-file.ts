@@ -41,6 +41,8 @@ export async function* readPieces(
       Math.floor(from / CHUNK_BYTES),
       chunksIn(to),
     );
+    // A packet is whole frames, each a checksum and a chunk. `at` is the offset of a frame in the
+    // packet, and `start` that of its chunk in the block.
     for await (const { chunk, bytes } of packets) {
       for (
         let at = 0, start = chunk * CHUNK_BYTES;

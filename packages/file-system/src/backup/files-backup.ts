@@ -97,6 +97,7 @@ export function filesBackup(
     const isSameHistory =
       since?.storeId === position.storeId && since.revision <= position.revision;
     const base = isSameHistory ? since : undefined;
+    // Refreshes `kv.storeId`, which `requireSameStore` compares.
     await currentStoreId();
     const changes = base && (await history.changesBetween(base.revision, position.revision));
     requireSameStore(position);

@@ -25,7 +25,10 @@ export interface Entry extends Attributes {
   readonly pieces: readonly Piece[];
 }
 
-/** The data of one write or append: inline in base64, or in the blocks of an upload, from 0 on. */
+/**
+ * The data of one write or append: inline in base64, or in blocks. `upload` is the random ID of
+ * that write. Its blocks are numbered from 0, and named by `blockId`.
+ */
 export type Piece =
   | { readonly length: number; readonly data: string; readonly upload?: undefined }
   | { readonly length: number; readonly upload: string; readonly blockBytes: number };
@@ -147,8 +150,9 @@ export function cut(
 }
 
 /**
- * Returns the trailing pieces that should be rewritten as one, if any. A piece is included only if
- * the merge grows it by at least half, so each byte is rewritten a logarithmic number of times.
+ * Returns the trailing pieces that should be rewritten as one, if any. They start at the earliest
+ * piece that the merge grows by at least half, so each byte is rewritten a logarithmic number of
+ * times.
  */
 export function piecesToMerge({ pieces, blockBytes }: Entry): readonly Piece[] {
   const maxBytes =

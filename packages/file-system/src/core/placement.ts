@@ -61,6 +61,8 @@ export function ranked(
   const count = ({ zone }: Member): number =>
     inZone.set(zone, (inZone.get(zone) ?? 0) + 1).get(zone)!;
   holders.forEach(count);
+  // `turn` is the number of replicas that a node's zone would have with it. The second sort is
+  // stable, so the scores decide among equal turns.
   return candidates
     .map((member) => ({ member, score: scoreOf(block, member.name) }))
     .toSorted((a, b) => b.score - a.score)

@@ -46,12 +46,15 @@ export class BlockFiles {
   readonly #receiving = new Map<string, Receiving>();
   /** The names of indexed files that the latest listing of the directory did not contain. */
   #vanished: ReadonlySet<string> = new Set();
+  /** Listings can overlap. They are numbered, so that an older one never replaces a newer one. */
   #startedListings = 0;
   #appliedListing = 0;
   #lastFailure: { readonly atMs: number; readonly message: string } | undefined;
   /** Set once a file turns out to be encrypted. Writing would then store plaintext next to it. */
   #missingEncryption: FileSystemError | undefined;
+  /** Set while the marker, the file that claims the directory for this node, is missing. */
   #missingMarker: FileSystemError | undefined;
+  /** Resolves once the marker records whether this node encrypts. No replica is created before. */
   #requireMarked = async (): Promise<void> => {};
 
   /** @param names The directory's entries. */
@@ -157,6 +160,7 @@ export class BlockFiles {
       // next one is in transit. The last packet waits for everything and reports any failure.
       receiving.position += bytes.length;
       receiving.written = written.then(() => file.write(bytes, position));
+      // The remainder wraps around when the packet reaches a multiple of `SYNC_BYTES`.
       const syncs = isLast || position % SYNC_BYTES > receiving.position % SYNC_BYTES;
       const pending = [receiving.written, synced];
       receiving.synced = Promise.allSettled(pending)

@@ -1,6 +1,7 @@
 /**
- * The marker of a directory also records whether its replicas may be encrypted. A node rewrites it
- * through its `fileSystem` before it stores a replica, so a node with a key leaves it encrypted.
+ * The marker is the file whose name claims a directory for a node. It also records whether the
+ * replicas may be encrypted. A node rewrites it through its `fileSystem` before it stores a
+ * replica, so a node with a key leaves it encrypted. A later start without the key detects that.
  */
 import {
   ENCRYPTED_HEAD_BYTES,

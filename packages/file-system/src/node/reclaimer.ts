@@ -10,6 +10,9 @@ const PURGE_BATCH_BLOCKS = 100;
  * Handles a node's replicas of blocks that have no record. A missing record proves nothing, because
  * the metadata may have been restored from an older backup. Such a replica is deleted only for a
  * tombstone or at an operator's request. Until then it is retained and reported as an orphan.
+ *
+ * A tombstone is a record that the garbage collector writes for one node. It lists freed blocks,
+ * each range as an upload and its first freed block.
  */
 export class Reclaimer {
   /** Blocks with a file on this node, but with no record and no upload in progress. */

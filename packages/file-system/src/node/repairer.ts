@@ -133,6 +133,7 @@ export class Repairer {
     if (!isSuspect && !isDamaged && files.has({ block: id, token })) return undefined;
     // An unreadable replica is marked too. The mark deletes nothing, and a later check can clear it.
     const isIntact = (await files.verify({ block: id, token }, block.length)) === "intact";
+    // If the two differ, the record is right: intact and unmarked, or bad and marked.
     if (isIntact !== isDamaged) return undefined;
     return this.#withOwn(block, isIntact ? { node, token } : { node, token, isDamaged: true });
   }
@@ -178,6 +179,7 @@ export class Repairer {
         `the drained node ${node} retains a replica of block ${id}, because too few other replicas could be verified; if this persists, admit the node`,
       );
     }
+    // The mark is not recorded. It only makes the copy prefer the intact recorded replicas.
     const unverified = tokens.map((token): Replica => ({ node, token, isDamaged: true }));
     return this.#replicate(id, block, [...unverified, ...block.copies]);
   }
@@ -188,6 +190,7 @@ export class Repairer {
     const plan = planFor(id, block, this.members);
     if (plan.kind === "copy" && plan.nodes.includes(this.#name))
       return () => this.#replicate(id, block, block.copies);
+    // Only the node of the first remaining replica trims, so that the others do not repeat it.
     if (plan.kind !== "trim" || plan.keep[0]?.node !== this.#name) return undefined;
     return async () => {
       // Evidence for dropping replicas from the record: every remaining one was just verified.

@@ -243,6 +243,7 @@ export class StorageNode implements AsyncDisposable {
     this.#serve(parts);
     await this.#retryJoin(() => this.#register(parts));
     const collector = new Collector(this.#store, this.#calls);
+    // The first live node by name. While nodes disagree, several collect, which is safe.
     const isCollector = (): boolean =>
       parts.repairer.members.find(({ isDead }) => !isDead)?.name === this.#name;
     const loops = Promise.all([
@@ -416,10 +417,12 @@ export class StorageNode implements AsyncDisposable {
     await this.#attempt("list its directory", () => files.relist());
     const urgent = (await repairer.scan()).map((block) => [block, false] as const);
     this.#queue = new Map([...urgent, ...this.#queue]);
+    // Scans are about `graceMs` apart, so each replica is picked about once per `scrubEveryMs`.
     const sample = files
       .blocks()
       .filter(() => random.next() < graceMs / this.#options.scrubEveryMs);
     this.#enqueue(sample, true);
+    // If the membership changed during the scan, the next scan stays due.
     if (members === repairer.members) this.#nextScanAtMs = clock.now() + graceMs;
   }
 
@@ -438,6 +441,7 @@ export class StorageNode implements AsyncDisposable {
         }
       } catch (error) {
         failure = error;
+        // `damaged` means that no replica has some chunk, so a retry is left to the next scan.
         if (!hasCode(error, "damaged")) this.#enqueue([block], isSuspect);
       }
     }
