@@ -70,6 +70,7 @@ export class Buyer {
         const unspent = this.#customers.reduce((sum, customer) => sum + moneyOf(customer), 0);
         const isBalanced =
           moneyOf(this.#merchant) === earned && unspent === CUSTOMERS * CENTS - earned;
+        // `ofMerchant` lists by descending ID.
         const bought = this.#bought.toSorted().toReversed();
         const areKnown = placed.map(({ id }) => id).join() === bought.join();
         return { purchases: placed.length, isBalanced: isBalanced && areKnown };

@@ -138,6 +138,7 @@ export async function countsOf(
 /**
  * Polls until the live counts match the acknowledged orders plus any other stored orders.
  *
+ * @param killed How often the counting process was killed. It is only copied into the result.
  * @param stored All orders, read after the last request finished.
  */
 export async function checkCounts(

@@ -38,6 +38,7 @@ export class MerchantMover {
     this.#caller = caller;
     this.#merchants = merchants;
     this.#shards = shards;
+    // The offset gives every number two digits, so that the IDs are in key order.
     this.#ids = Array.from({ length: MERCHANTS }, (_, at) => `${run}-${at + MERCHANTS}`);
   }
 
