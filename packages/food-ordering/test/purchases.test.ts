@@ -1,6 +1,6 @@
 import { remove } from "@quorate/kv";
 import { pick, seededRandom } from "@quorate/runtime";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { firstOrders } from "../src/load/order-generator.ts";
 import { purchaseApi, Purchases } from "../src/service/purchases.ts";
 import { MemoryKv } from "./memory-kv.ts";
@@ -80,6 +80,17 @@ describe("purchases", () => {
   it("do not report an identical order without payment as paid", async () => {
     await shards.orders.put("soup", soupFor("ada"));
     expect(await services[0].buy("soup", soupFor("ada"))).toEqual({ kind: "id-taken" });
+  });
+
+  it("never replace an order that is placed just after the check for one", async () => {
+    await supply();
+    const before = await services[0].supplies();
+    vi.spyOn(shards.orders, "repeated").mockImplementationOnce(async () => {
+      await shards.orders.put("soup", soupFor("ben"));
+    });
+    expect(await services[0].buy("soup", soupFor("ada"))).toEqual({ kind: "id-taken" });
+    expect(await shards.orders.find("soup")).toMatchObject({ customerId: "ben" });
+    expect(await services[0].supplies()).toEqual(before);
   });
 
   it("are recognized by their marker alone, or by their commit decision alone", async () => {

@@ -21,6 +21,7 @@ import {
   type Order,
   ORDER_REQUEST_SCHEMA,
   type OrderRequest,
+  ORDERS,
   type OrderStore,
   type Placement,
 } from "../orders.ts";
@@ -172,11 +173,14 @@ export class Purchases {
         throw new NotEnough(`${name} has ${left} left, but the order needs ${amount}`);
       await shard.put(SUPPLIES + name, String(left - amount));
     };
+    const own = this.#shardOf(order.id, shards);
+    // The commit validates this read, so it cannot replace an order that was placed after the check
+    // in `buy`. The next iteration there reports that order.
+    if ((await own.get(ORDERS + order.id)) !== undefined) throw new Error("the ID has an order");
     for (const { dish, quantity } of items) await take(`portions/${merchantId}/${dish}`, quantity);
     await take(`couriers/${district}`, 1);
     await take(`money/${customerId}`, totalCents);
     await take(`money/${merchantId}`, -totalCents);
-    const own = this.#shardOf(order.id, shards);
     for (const [key, value] of entriesOf(order)) await own.put(key, value);
     await own.put(PAID + order.id, "true");
   }
