@@ -201,6 +201,15 @@ describe("restoring a store", () => {
     expect(utf8((await other.get("k/39"))!.value)).toBe("2");
   });
 
+  it("starts no export after an abort or a stop", async () => {
+    await using local = await startLocalKv();
+    const client = await local.client();
+    const signal = AbortSignal.abort(new Error("cancelled"));
+    await expect(client.exportFrom(0, { signal })).rejects.toBe(signal.reason);
+    await client.stop();
+    await expect(client.exportFrom(0)).rejects.toMatchObject({ code: "stopped" });
+  });
+
   it("restores a value of the maximum size", async () => {
     const machine = new KvStateMachine();
     const value = new Uint8Array(MAX_REQUEST_BYTES - 16);

@@ -37,7 +37,12 @@ export class ClientExports {
     const untilMs = this.#clock.now() + (timeoutMs ?? this.#options.timeoutMs);
     const backoff = new Backoff(this.#options.retryBackoff, this.#random);
     const signals = [signal, this.#stopping];
+    const throwIfEnded = (): void => {
+      signal?.throwIfAborted();
+      if (this.#stopping.aborted) throw new KvError("stopped", "the client was stopped");
+    };
     for (let attempt = 1; ; attempt++) {
+      throwIfEnded();
       const nodes = this.#options.nodes();
       // The timeout grows with each attempt, so that an export succeeds even if all nodes are slow.
       const attemptMs = Math.ceil(attempt * this.#options.attemptTimeoutMs);
@@ -49,8 +54,7 @@ export class ClientExports {
       );
       if (!(failure instanceof Error)) return failure;
       if (failure instanceof KvError) throw failure;
-      signal?.throwIfAborted();
-      if (this.#stopping.aborted) throw new KvError("stopped", "the client was stopped");
+      throwIfEnded();
       if (this.#clock.now() >= untilMs) {
         const message = `no node could export the store: ${failure.message}`;
         throw new KvError("unavailable", message, { cause: failure });

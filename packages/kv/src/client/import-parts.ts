@@ -45,19 +45,21 @@ export async function importParts(
     keepHistory: false,
   });
   const revision = backup.revision + 1;
+  const entries = backup.reads.range("\0", "\0");
+  const total = bytesOf(entries);
   let done = 0;
   const load = async (piece: Piece): Promise<void> => {
     const outcome = await write({ kind: "load", revision, ...piece });
     if (outcome.kind !== "committed") throw restoreError(outcome);
-    done += piece.kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-    onProgress?.(done, backup.bytes);
+    done += bytesOf(piece.kvs);
+    onProgress?.(done, total);
   };
   const leases = backup.leases.all();
   for (let at = 0; at === 0 || at < leases.length; at += LEASES_PER_WRITE) {
     await load({ leases: leases.slice(at, at + LEASES_PER_WRITE), kvs: [] });
   }
   const writing = new Set<Promise<void>>();
-  for (const kvs of pieces(backup.reads.range("\0", "\0"))) {
+  for (const kvs of pieces(entries)) {
     const one = load({ leases: [], kvs });
     writing.add(one);
     // A failed write stays in the set, so the next `await` below throws its error.
@@ -69,6 +71,10 @@ export async function importParts(
   }
   await Promise.all(writing);
   return revision;
+}
+
+function bytesOf(entries: readonly (Entry | KeyValue)[]): number {
+  return entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
 }
 
 function* pieces(entries: readonly Entry[]): Generator<KeyValue[]> {

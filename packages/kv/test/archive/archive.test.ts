@@ -249,9 +249,9 @@ describe("an archive", () => {
     await filled();
     await using other = await startLocalKv();
     const progress: number[] = [];
-    const onProgress = (done: number): void => void progress.push(done);
+    const onProgress = (done: number, all: number): void => void progress.push(done / all);
     await archive.restore(await other.client(), { onProgress });
     expect(other.machine.size).toBe(store.size);
-    expect(progress.at(-1)).toBeGreaterThan(0);
+    expect(progress.at(-1)).toBe(1);
   });
 });
