@@ -29,6 +29,8 @@ export function holdRequests(
     const isNew = systemClock.now() < (lastReport?.atMs ?? 0) + DRAIN_MS;
     return isNew && services.status().some((each) => each.id === id && each.state !== "healthy");
   };
+  // A process at a breakpoint is still up, so it has no `reason`, but it stops renewing its
+  // registration. It is then `draining` or `unregistered`.
   const isPaused = ({ service, state, reason }: ServiceStatus): boolean =>
     service === inspected &&
     reason === undefined &&

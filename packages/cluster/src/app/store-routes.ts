@@ -30,7 +30,10 @@ const RESERVED_PREFIXES = [
 ];
 /** Above the limit of a store's write, so that the store is the one to reject it. */
 const MAX_BODY_BYTES = 4 * 2 ** 20;
-/** A store frees only a few thousand versions with each command after a compaction. */
+/**
+ * After a compaction, each command frees only a few thousand versions. `reclaim` therefore sends
+ * `disarm`, which clears the quota alarm and changes no key, this many times.
+ */
 const SWEEPS = 32;
 const querystring = {
   type: "object",

@@ -90,7 +90,8 @@ export class BalancedServices extends ServiceBalancer {
     });
     this.#transport = transport;
     const timeoutMs = (requestTimeoutMs ?? REQUEST_TIMEOUT_MS) + RESPONSE_GRACE_MS;
-    // Without the option, the instances may not limit their handlers, and a hung one is not silent.
+    // With `maxTimeoutMs`, `timeoutMs` limits only silence, and an instance with a hung handler
+    // still replies to pings. So it is set only if the instances are known to time handlers out.
     this.#timeouts = {
       timeoutMs,
       ...(requestTimeoutMs && { maxTimeoutMs: timeoutMs + MAX_TRANSFER_MS }),
@@ -113,8 +114,8 @@ export class BalancedServices extends ServiceBalancer {
 
   /**
    * Sends a request to one instance. After a failure it is retried on another, within the retry
-   * budget and the limits of `RepeatGuard`, if it `isRepeatable` or definitely was not delivered. Service failures are reported in
-   * the outcome and never reject.
+   * budget and the limits of `RepeatGuard`, if it `isRepeatable` or definitely was not delivered.
+   * Service failures are reported in the outcome and never reject.
    *
    * @param isRepeatable Whether a duplicate is harmless, even if it is applied after later writes.
    */
@@ -155,7 +156,7 @@ export class BalancedServices extends ServiceBalancer {
     try {
       const answered = await this.balancer.execute(attempt, {
         idempotent: isRepeatable,
-        // Only a failure is repeated.
+        // The balancer retries only failures, so `CANCELLED` enforces the verdict "stop".
         classify: (result) => (mayRepeat ? outcomeOf(result) : CANCELLED),
         classifyError: () => (mayRepeat ? undefined : CANCELLED),
       });

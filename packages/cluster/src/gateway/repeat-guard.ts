@@ -24,7 +24,8 @@ const CHECK_INTERVAL_MS = 100;
 
 /**
  * Decides whether a request may be repeated. A crash that the request caused looks like any other,
- * so a protected last instance gets it only once the failed one is back, or seems gone for good.
+ * so a repeat could take down the last healthy instance too. With `protectsLast`, that instance
+ * gets the request only once the failed one is ready again, or after `RETURN_WAIT_MS`.
  */
 export class RepeatGuard {
   readonly #balancer: Pick<LoadBalancer, "endpoints">;
@@ -61,7 +62,7 @@ export class RepeatGuard {
     );
     if (others.length === 0) return reached.length === 1 ? "repeat" : "stop";
     if (others.length > 1 || !this.protectsLast) return "repeat";
-    // A frozen instance stays away for longer than a client waits.
+    // A timeout suggests a frozen instance, which would not return before the client gives up.
     if (reason === "timeout") return "stop";
     return this.#isChecking ? { later: this.#returnOf(reached[0]!) } : "repeat";
   }
@@ -116,6 +117,7 @@ export function guardRepeats(balancer: LoadBalancer, guard: RepeatGuard): LoadBa
   const { attempts } = balancer;
   // The set of a request's tried endpoints identifies the request.
   const reachedBy = new WeakMap<object, readonly string[]>();
+  /** The wait that the guard has imposed on a request's next attempt. `acquire` awaits it. */
   const held = new WeakMap<object, Promise<void>>();
   /** The proxy calls `retry` directly after `failover` has returned false. */
   let isStopped = false;

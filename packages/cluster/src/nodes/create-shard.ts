@@ -161,8 +161,8 @@ function logOptions(name: string, nodeId: string, node: ShardOptions): LogContex
     snapshotAfterPercent: SNAPSHOT_AFTER_PERCENT,
     catchUpEntries: CATCH_UP_ENTRIES,
   };
-  // Initial Raft voters ask each other whether one of them has lost its data. A node that joins
-  // later cannot do that, because all initial voters may have been replaced.
+  // Unless its options set `bootstrap`, an empty Raft replica asks the initial voters whether it
+  // has lost data. A node that joins later must not wait for them, as all may have been replaced.
   const isJoining = hasJoined || (bootstrap && !voters.includes(nodeId));
   // The same holds for a node that was down while a shard was added.
   const start = isJoining ? joiningOptions(nodeId, voters) : isNew && { bootstrap };

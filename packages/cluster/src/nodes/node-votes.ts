@@ -185,6 +185,7 @@ function standingOf(log: VotingLog): Standing {
   return { term, ...(leader !== undefined && { leader }), voters, votes };
 }
 
+/** `votes: true` in the result means that the change was committed, even if it is a removal. */
 async function reconfigure(
   log: VotingLog,
   change: Parameters<VotingLog["reconfigure"]>[0],

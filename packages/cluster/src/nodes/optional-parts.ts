@@ -64,7 +64,8 @@ export function optionalParts(
   if (options.queue) {
     add(QUEUE, async (directory, onFailure) => {
       const { createMessageQueue } = await import("@quorate/message-queue");
-      // As with shards, the founders do not bootstrap: they check with each other.
+      // As with shards, the cluster's initial nodes leave `bootstrap` unset, so that Raft asks the
+      // other voters whether an empty directory means data loss.
       const { nodeId } = transport;
       const { voters, isNew } = options.addedStores?.[ADDED_QUEUE] ?? { voters: options.voters };
       const isJoining =

@@ -211,6 +211,8 @@ export class Repair {
   /**
    * Sends a request to each node until one, the leader of a log, carries it out. Another
    * gateway may be ahead of this one, so a request is sent and awaited only while it is needed.
+   *
+   * @returns undefined once a node reports success (`votes`, also for a removal), or the obstacle
    */
   async #requestFromAny(
     part: string,

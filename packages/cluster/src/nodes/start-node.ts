@@ -220,6 +220,8 @@ async function openNode<C>(
   const all = lossOf(options);
   const absent = all.filter(({ folder }) => !present.includes(folder));
   const isEmptied = options.hasRun && absent.length === all.length;
+  // An absent directory may belong to a new part. It counts as data loss here only if a node that
+  // has run has none left, or if the node has joined that part, which creates the directory first.
   const missing = absent.filter(({ part }) => isEmptied || joinedParts.includes(part));
   if (missing.length > 0) return haltedNode(missing, nodes, cleanup);
   const host = await openHost(options, transport, fileSystem);

@@ -38,15 +38,17 @@ function parseAll(texts: readonly string[]): NodeJS.Dict<string> {
 }
 
 /**
- * Returns this process's environment. After `rereadEnvFiles`, variables from files are current.
- * A child would load some of them too late, such as `NODE_EXTRA_CA_CERTS` and `LD_LIBRARY_PATH`.
+ * Returns the environment for a child. After `rereadEnvFiles`, variables that came from files have
+ * the files' current values. Omitting them is not enough, because the child's own `--env-file`
+ * would load some too late, such as `NODE_EXTRA_CA_CERTS` and `LD_LIBRARY_PATH`.
  */
 export function inheritedEnvironment(nodeFlags: readonly string[]): NodeJS.ProcessEnv {
   if (requests === 0) return process.env;
   const files = envFilesOf(nodeFlags);
   if (ownFiles.length === 0 || !ownFiles.every((file) => files.includes(file))) return process.env;
   const loaded = parseAll(firstTexts);
-  // Only Linux can distinguish a real variable that has the same value as in the file.
+  // A variable is taken to come from a file if it has the value that the file had at startup. On
+  // Linux, those that the process was started with can be excluded, even if the values are equal.
   for (const real of readRegularFile("/proc/self/environ")?.split("\0") ?? [])
     delete loaded[real.split("=")[0]!];
   const current = parseAll(ownFiles.map((file, at) => readRegularFile(file) ?? firstTexts[at]!));

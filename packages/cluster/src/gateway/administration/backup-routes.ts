@@ -135,6 +135,10 @@ function sendKvError(reply: FastifyReply, error: unknown): FastifyReply {
   return sendProblem(reply, status, message, { code, compactRevision });
 }
 
+/**
+ * A cut identifies the state of the whole cluster at one instant. It has a position for each
+ * section, which is data outside the key-value stores, such as the queue or the files.
+ */
 function clusterRoutes(gateway: FastifyInstance, cluster: BackupCluster): void {
   gateway.get("/backup", () => cluster.layout());
   gateway.post("/backup/cut", READ_ONLY, () => cluster.cut());

@@ -93,8 +93,8 @@ function parsePort(input: string): number {
 
 /**
  * Sends a request to the gateway of a running cluster, and resolves to the JSON response. If the
- * cluster file lists several gateways, the first one that accepts a connection is used. A request
- * that may have been sent is never retried.
+ * cluster file lists several gateways, the first one that accepts a connection is used. Only a GET
+ * is retried on the next gateway after it may have been sent.
  *
  * @param field A property that the response must have. Without it, the server is not a gateway.
  * @throws {ClusterError} `not-running` if no gateway responds; `invalid-option` for status 400, 401

@@ -261,7 +261,10 @@ function copyStrings(strings: Strings): object {
   return copy;
 }
 
-/** The router matches `/rooms//ada`. A write accepts that only if its schema has decided. */
+/**
+ * Rejects an empty path parameter, which the router matches in `/rooms//ada`. A wildcard may be
+ * empty, and a parameter that the route's schema lists is left to that schema.
+ */
 function requireParameters(params: Strings, { schemas }: ApiRoute): void {
   const { properties = {} } = (schemas?.params ?? {}) as { readonly properties?: object };
   for (const name in params) {

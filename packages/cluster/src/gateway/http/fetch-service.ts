@@ -153,7 +153,10 @@ function withTrueEncoding(response: Response): Response {
   return corrected;
 }
 
-/** Sends a complete response, but closes the connection instead of ending it, to abort the signal. */
+/**
+ * Sends a complete response, and closes the connection instead of calling `end`. That aborts
+ * `request.signal`, so a handler that is still running can stop.
+ */
 function abandon(outgoing: ServerResponse, { status, headers, body }: ApiResponse): void {
   const length = Buffer.byteLength(body);
   outgoing.writeHead(status, { ...headers, "content-length": length, connection: "close" });

@@ -76,7 +76,13 @@ export function compileSchema(route: string, part: RequestPart, given: object): 
   };
 }
 
-/** Checks a path, a query or headers, and converts the fields that are invalid as strings. */
+/**
+ * Checks a path, a query or headers, and converts the fields that are invalid as strings.
+ *
+ * Ajv's conversion can also change a valid field, so it runs on a separate copy, `converted`.
+ * `value` starts as it was sent, and takes one failing field at a time from that copy. If this
+ * does not make it valid, the whole copy is used, provided that the copy is valid.
+ */
 function stringsCheck(route: string, part: RequestPart, compile: Compile): SchemaCheck {
   const strict = compile("strict");
   const allDefaults = compile("allDefaults");
@@ -153,6 +159,8 @@ function withDefaults(
 ): unknown {
   if (allDefaults(value)) return value;
   const original = read();
+  // `value` now has all defaults. On the path of each error, the first property that was not sent
+  // is a default that caused it.
   for (const { instancePath } of allDefaults.errors ?? []) {
     let [sent, filled] = [original, value] as [Fields, Fields];
     for (const name of pathSegments(instancePath)) {

@@ -1,5 +1,7 @@
 /**
- * The objects of a cluster's backups. Names hold all that a listing needs:
+ * The objects of a cluster's backups. A part is one full or incremental export, either of a
+ * key-value store or of a section, which is other data such as the queue or the files. Names hold
+ * all that a listing needs:
  *
  * - `cluster_TIME_ID.json`: the manifest of a restore point. `TIME` orders the objects, so it never
  *   decreases. If the clock showed an earlier time, the name is `cluster_TIME_ID_CLOCK.json`.

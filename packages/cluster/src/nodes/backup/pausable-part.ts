@@ -1,4 +1,8 @@
-/** The side of a process in the protocol of `restore-marker.ts`. */
+/**
+ * The side of a process in the protocol of `restore-marker.ts`. A working process holds a leased
+ * `WORKING` key, which it can write only while `RESTORE_MARKER` is absent. A restore writes that
+ * marker, and then waits until those keys are gone.
+ */
 import { KvError, type KvLease, put, version } from "@quorate/kv";
 import { pause, systemClock } from "@quorate/runtime";
 import { hooksOf, type SupervisedProgram } from "../../supervisor/supervised-program.ts";
@@ -84,6 +88,10 @@ class PausablePart<S> implements SupervisedProgram {
     return true;
   }
 
+  /**
+   * Returns true if this process holds its `WORKING` key, false if a restore is marked, and
+   * undefined if a write was not confirmed.
+   */
   async #mayWork(): Promise<boolean | undefined> {
     const { id, coordination } = this.#cluster;
     const { signal } = this.#stopping;

@@ -183,7 +183,8 @@ export class Restore {
 
   /** @throws {ClusterError} `bad-input` if the backup does not fit into such a cluster. */
   #requireLayout({ shards, sections, placement }: ClusterLayout): void {
-    // Keys are assigned to shards by name alone, unless the backup or the cluster has a placement.
+    // Without a placement, which spreads keys over the shards, each store is addressed by name. The
+    // cluster may then have more stores than the restore point.
     if (this.point && placement === undefined) this.requireStores(shards);
     else this.#requireShards(shards);
     if (!this.point) return;

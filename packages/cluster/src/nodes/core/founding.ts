@@ -39,8 +39,8 @@ export type Origin =
 /**
  * Determines the role of a node without data from the other nodes' responses. The first node in the
  * list creates the cluster once all nodes have reported an empty directory. A node that lost its
- * data is therefore never mistaken for a new one: to have voted, it must have known the bootstrap
- * record, and so did another node.
+ * data is therefore never mistaken for a new one: if its vote ever counted, another node has the
+ * bootstrap record too, and responds with it. That record lists the node's previous storage ID.
  *
  * @param nodes the initial nodes, in the same order on all of them
  * @param responses the responses received so far

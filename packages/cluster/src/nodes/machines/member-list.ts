@@ -54,6 +54,7 @@ export class MemberList implements AsyncDisposable {
   readonly #stopping = new AbortController();
   readonly #fileAddresses: NodeAddresses;
   #known: Members;
+  /** The `modRevision` of `#known`, or 0 until a stored list is seen. It never decreases. */
   #revision = 0;
   #polling: Promise<void> | undefined;
   #onRead!: () => void;
@@ -195,8 +196,9 @@ export class MemberList implements AsyncDisposable {
   }
 
   /**
-   * Waits until every member reports its parts. An older release cannot add a queue, and one that
-   * the nodes' own options have started keeps the founders as its initial voters.
+   * Adds the queue, in the first poll in which every member reports its parts. A member that omits
+   * them runs an older release, which cannot add a queue. If a node's own options have already
+   * started the queue, its initial voters are the founders, and must be recorded as such.
    */
   async #addQueue(): Promise<void> {
     const known = this.#known;
