@@ -101,7 +101,8 @@ class RecordReader {
   #readEarlierFormat({ state, keys, changes }: Fields, isFirst: boolean): void {
     const replica = this.#replica;
     if (state) {
-      // A later snapshot was interrupted, and the records that it was made from still precede it.
+      // Only a snapshot at the start of the log is loaded. A later one may be incomplete, and the
+      // records that it was made from still precede it, so it is skipped with its `keys`.
       this.#isInFirstSnapshot = isFirst;
       if (!isFirst) return;
       this.isRecovering = false;

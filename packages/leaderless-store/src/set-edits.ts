@@ -34,12 +34,14 @@ const CHANGE_RULES: OptionRules<SetChange<unknown>> = {
 /**
  * Validates a change of `elements`.
  *
- * @param ids IDs of the added elements. All attempts share them, so nothing is added twice.
+ * @param ids IDs of the added elements, which this function extends as needed. All attempts of one
+ * update share the array, so nothing is added twice.
  */
 export function editOf<T>(requested: SetChange<T>, elements: Elements<T>, ids: string[]): Edit<T> {
   validate.argument("the result of change", requested, is.options(CHANGE_RULES));
   const { add = [], remove = [] } = requested;
-  // Removing an ID that was looked up and not found has no effect.
+  // An earlier attempt may have stored more elements than this one adds, so the surplus IDs are
+  // removed. `undefined`, from a caller's lookup that found no ID, is ignored.
   const removed = [...remove, ...ids.slice(add.length)].filter((id) => id !== undefined);
   validate.argument("remove", removed, IDS);
   // An absent ID is no mistake, because another client may have removed its element.

@@ -147,6 +147,7 @@ export class StoredReplica {
     await this.#wal.close();
   }
 
+  /** Whether writes grow the log more than twice as fast as the snapshot, beyond an allowance. */
   get #isOutrunningCompaction(): boolean {
     if (this.#compactionStart === undefined) return false;
     const growth = this.#logBytes - this.#compactionStart;
@@ -207,7 +208,8 @@ export class StoredReplica {
       if (isLast) break;
       after = changes.at(-1)?.key;
     }
-    // Records the writes that were forgotten before their page was written.
+    // Writes may have left the index of recent writes before their page was written. The current
+    // clock state marks them as `forgotten`, so a peer that misses them gets a full copy.
     yield this.#clockRecord();
   }
 
