@@ -130,6 +130,7 @@ export class BudgetedAttempts implements AttemptControl {
     this.#latencies.record(responseMs);
   }
 
+  /** The first reset in an interval marks a crash, which explains the requests started by then. */
   #wasLostInCrash({ slot, startedAtMs }: OpenPick, nowMs: number): boolean {
     let crashedAtMs = this.#crashedAtMs[slot];
     if (crashedAtMs === undefined || nowMs - crashedAtMs > CRASH_INTERVAL_MS) {

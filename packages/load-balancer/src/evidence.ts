@@ -83,7 +83,10 @@ const GRPC_STATUSES: ReadonlyMap<unknown, number> = new Map([
   [16, 401],
 ]);
 
-/** A cancellation whose duration says nothing either, because the caller caused the wait. */
+/**
+ * A cancellation that yields no latency sample, because the caller caused the wait. The balancer
+ * tells it from `CANCELLED` by identity.
+ */
 export const EXCUSED: Outcome = { kind: "cancelled" };
 const CONNECT: Outcome = { kind: "failure", reason: "connect" };
 export const TIMEOUT: Outcome = { kind: "failure", reason: "timeout" };

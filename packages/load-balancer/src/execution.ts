@@ -87,9 +87,11 @@ export class Execution<T> {
   readonly #host: ExecutionHost;
   readonly #call: (pick: Pick, attempt: Attempt) => Promise<T>;
   readonly #options: ExecuteOptions<T>;
+  /** IDs of the endpoints that were tried, and of those that the caller excluded. */
   readonly #excluded: Set<string>;
   readonly #running = new Set<RunningAttempt>();
   #attempts = 0;
+  /** The part of `#attempts` that were failovers, which do not count toward `maxAttempts`. */
   #failovers = 0;
   #isFinished = false;
   /** A rejection that was retried. It is more useful than the failure of a later attempt. */
@@ -132,6 +134,7 @@ export class Execution<T> {
     this.#running.add(attempt);
     try {
       const context = { ...this.#options.context, exclude: this.#excluded };
+      // The attempt serves as `AcquireOptions`: its signal aborts a wait in the pending queue.
       attempt.pick = await this.#host.enter(context, attempt);
     } catch (error) {
       this.#running.delete(attempt);

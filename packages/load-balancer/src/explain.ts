@@ -14,7 +14,9 @@ export interface ExplainedState {
   readonly endpoints: readonly EndpointStatus[];
   /** Why an endpoint is avoided, if it is. */
   readonly avoidedFor: (id: string) => string | undefined;
+  /** Whether repeated failures have cost an endpoint the preference of its zone or priority. */
   readonly isFailing: (id: string) => boolean;
+  /** Whether an endpoint's zone or priority gets no first attempts. */
   readonly isStandby: (id: string) => boolean;
   /** Problems with the source of snapshots. */
   readonly sourceProblems: readonly (string | undefined)[];

@@ -12,7 +12,8 @@ interface Symptom {
 
 /**
  * While the other endpoints show none of it, one failure is enough. Rejections and slow bodies
- * often depend on the request, so it takes three. Each symptom includes those before it.
+ * often depend on the request, so it takes three. Each symptom includes those before it: a failure
+ * counts toward all three, and a rejection toward the last two.
  */
 const SYMPTOMS: readonly Symptom[] = [
   { threshold: 8, reason: "it has failed or throttled more requests than the others" },
@@ -22,7 +23,7 @@ const SYMPTOMS: readonly Symptom[] = [
     reason: "it has rejected or been slow to complete more requests than the others",
   },
 ];
-/** Sets of symptoms, with one bit for each. */
+/** The symptoms that each kind of bad outcome counts toward. Bit i stands for `SYMPTOMS[i]`. */
 const FAILED = 0b111;
 const REJECTED = 0b110;
 const SLOW_BODY = 0b100;
@@ -66,9 +67,13 @@ class History {
   readonly ratios: Float64Array = new Float64Array(SYMPTOMS.length).fill(1);
   /** The symptom for which the endpoint is avoided. */
   symptom: Symptom | undefined;
+  /** The time of the latest verdict: the decision to avoid the endpoint, or to keep avoiding it. */
   avoidedAtMs = 0;
+  /** The interval between trials. Verdicts and trials lengthen it, and use shortens it. */
   rounds: number = MIN_ROUNDS;
+  /** The count of all picks at the latest verdict or trial, where the interval starts. */
   waitsSincePick = 0;
+  /** From this time on, `RETRIAL_ROUNDS` are enough for a trial, however long the interval is. */
   overdueAtMs = 0;
   /** The start of the oldest trial without an outcome. */
   openTrialAtMs: number = Infinity;
@@ -127,7 +132,8 @@ export class Avoidance {
   /** Starts a trial of an avoided endpoint if one is due. Returns whether it did. */
   startTrial(slot: number, nowMs: number): boolean {
     const history = this.#histories[slot] as History;
-    // The trial may be a WebSocket or a stream, whose outcome can take hours.
+    // The trial may be a WebSocket or a stream, whose outcome can take hours. One that stays open
+    // this long without failing therefore counts as passed.
     if (nowMs - history.openTrialAtMs >= RETRIAL_MS) {
       this.#restore(history);
       return false;
@@ -160,6 +166,7 @@ export class Avoidance {
     } else if (result === "rejected") symptoms |= REJECTED;
     else if (result !== "cancelled") symptoms |= FAILED;
     else if (bodyMs <= 0) {
+      // Cancelled before the body. A short wait is no evidence, and a long one is like a timeout.
       if (latencyMs <= slowMs) return;
       symptoms = FAILED;
     }
@@ -169,7 +176,8 @@ export class Avoidance {
     const isOvertaken = startedAtMs < history.goodStartAtMs;
     if (symptoms === 0 && !isOvertaken) history.goodStartAtMs = startedAtMs;
     if (history.symptom !== undefined) {
-      // Only a trial can prolong the verdict. A retry brings a request that has failed elsewhere.
+      // A good outcome counts if its request started since the verdict, but a bad one only if it
+      // started since the open trial did. A retry, for example, has already failed elsewhere.
       if (startedAtMs < (symptoms === 0 ? history.avoidedAtMs : history.openTrialAtMs)) return;
     } else if (isOvertaken && (symptoms === SLOW_BODY || result === "cancelled")) return;
     const symptom = this.#test(slot, history, symptoms);
@@ -197,6 +205,8 @@ export class Avoidance {
       if (!isBad && before === 1) continue;
       if (sharedRate < 0) sharedRate = this.#shared.rateWithout(slot);
       const root = Math.sqrt(Math.max(sharedRate, this.#expectedRate(history, index)));
+      // With p = root², a bad outcome is √p / p = 1 / √p times as likely at rate √p as at rate p,
+      // and a good one (1 − √p) / (1 − p) = 1 / (1 + √p) times.
       const ratio = isBad ? before / root : Math.max(1, before / (1 + root));
       ratios[index] = ratio;
       const symptom = SYMPTOMS[index] as Symptom;
@@ -212,7 +222,8 @@ export class Avoidance {
    */
   #expectedRate(own: History, index: number): number {
     const isInUse = own.symptom === undefined;
-    // An endpoint may have been avoided for less than this one does overall.
+    // The last symptom covers all bad outcomes. Avoided endpoints count for it too, because one of
+    // them may have a lower overall rate than this one, which is still in use.
     if (isInUse && index === SYMPTOMS.length - 1) return this.#lowestRate(own, index, true);
     let avoided = 0;
     for (const other of this.#histories) if (other?.symptom && other !== own) avoided++;
@@ -252,7 +263,8 @@ export class Avoidance {
     for (const [index, { threshold }] of SYMPTOMS.entries()) {
       history.ratios[index] = Math.min(history.ratios[index] as number, PROBATION * threshold);
     }
-    // A trial that takes as long as many requests must be that much rarer.
+    // `lostMs` is the time that the bad request wasted. If a trial would waste the time of many
+    // requests, trials must be that much rarer.
     const lostRequests = this.#meanMs > 0 ? lostMs / this.#meanMs : 0;
     history.rounds = Math.max(history.rounds, MIN_ROUNDS * lostRequests);
     const isCheap = lostRequests <= SLOW_FACTOR;

@@ -20,6 +20,7 @@ export class CircuitBreaker {
   readonly #failures: number;
   readonly #openMs: number;
   #consecutiveFailures = 0;
+  /** -1 while the circuit is closed. Otherwise, it is half-open from this time on. */
   #openUntilMs = -1;
   #isTrialInFlight = false;
 

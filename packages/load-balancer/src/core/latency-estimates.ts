@@ -137,6 +137,7 @@ export class LatencyEstimates {
     this.#outlierAtMs[slot] = firstAtMs;
     // An endpoint without an estimate would get the next request of every client at once.
     if (this.#estimateMs[slot] === 0) this.#estimateMs[slot] = limitMs;
+    // A request that was sent before the first outlier arrived does not confirm it.
     return nowMs - latencyMs < firstAtMs;
   }
 

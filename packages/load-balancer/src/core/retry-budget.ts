@@ -22,6 +22,9 @@ export class RetryBudget {
   readonly #bucketMs: number;
   readonly #requests = new Float64Array(BUCKETS);
   readonly #retries = new Float64Array(BUCKETS);
+  /**
+   * The latest time divided by `#bucketMs`. The arrays are rings, indexed by this modulo `BUCKETS`.
+   */
   #bucket = 0;
 
   constructor({ ratio = 0.2, minPerSecond = 10, windowMs = 10_000 }: RetryBudgetOptions = {}) {

@@ -53,6 +53,7 @@ export class RecordPoller {
    */
   async poll(): Promise<Poll> {
     let failure: Error | undefined;
+    // Accepts the first response with an empty list, in case no later name has records.
     let empty: (() => Poll) | undefined;
     for (const name of searchList(this.#options.name, systemResolvConf())) {
       const results = await Promise.all(this.#types.map((type) => this.#query(type, name)));

@@ -233,7 +233,7 @@ function createResponse(
 /**
  * Gives the connection back to the server, with the request in front of the unread bytes and its
  * Upgrade header removed. The server then parses the body with its own limits and timeouts. It
- * closes the connection after the response, so each connection is announced at most twice.
+ * closes the connection after the response, so its `connection` event is repeated at most once.
  */
 function replayWithoutUpgrade(
   request: IncomingMessage,

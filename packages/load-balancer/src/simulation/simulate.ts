@@ -63,6 +63,7 @@ export function simulate(
 interface Request {
   client: number;
   server: number;
+  /** The service time at speed 1, in ms. */
   work: number;
   firstAtMs: number;
   attemptAtMs: number;

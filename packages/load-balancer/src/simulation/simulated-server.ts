@@ -26,7 +26,7 @@ export class SimulatedServer {
     return failure !== undefined && failure.fromMs <= nowMs ? failure.afterMs : 0;
   }
 
-  /** Enqueues a request and returns its completion time. */
+  /** Enqueues a request that takes `work` ms at speed 1, and returns its completion time. */
   accept(nowMs: number, work: number): number {
     const startMs = Math.max(nowMs, this.#freeAtMs);
     while ((this.#changes[this.#changeAt + 1]?.fromMs ?? Infinity) <= startMs) this.#changeAt++;

@@ -55,6 +55,7 @@ export class AttemptHandler implements RawHandler {
   readonly #isFirst: boolean;
   readonly #number: number;
   #stage: Stage = "waiting";
+  /** The outcome according to the response's status. A body that ends early may override it. */
   #outcome: Outcome = SUCCESS;
   #abort: ((reason?: Error) => void) | undefined;
   #discardedBytes = 0;

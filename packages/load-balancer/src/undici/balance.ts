@@ -56,6 +56,8 @@ export function balance(
     sendExternal: (request, handler) => next.dispatch(request, handler),
   });
   return (dispatch) => {
+    // A handler that undici 7's `compose` has wrapped shows that `dispatch` accepts a `RawHandler`.
+    // Otherwise it may need the controller interface, which `rawDispatcher` adds.
     const direct = through({ dispatch } as RawDispatcher);
     const adapted = through(rawDispatcher({ dispatch }));
     return (request, handler) =>

@@ -12,7 +12,10 @@ export class DualHandler implements Dispatcher.DispatchHandler {
   readonly #handler: RawHandler;
   readonly #readsParsed: boolean;
 
-  /** @param readsParsed If false, the raw headers are rebuilt, to include interceptors' changes. */
+  /**
+   * @param readsParsed Whether `handler` takes the parsed headers, which have the changes of
+   * interceptors. If not, the raw list is rebuilt from them, so that it has those changes too.
+   */
   constructor(handler: RawHandler, readsParsed: boolean) {
     this.#readsParsed = readsParsed;
     this.#handler = handler;

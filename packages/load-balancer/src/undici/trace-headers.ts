@@ -58,7 +58,8 @@ export function withTraceHeaders(
 
 /**
  * Lets a tracing library replace the trace headers of any request that has the header value
- * `marker`, until the returned function is called. A pool or an interceptor can delay the request.
+ * `marker`, until the returned function is called. The value identifies the attempt's request,
+ * which a pool or an interceptor can delay, so that it is not the next one that undici creates.
  */
 export function allowReplacing(marker: string): (() => void) | undefined {
   if (!requestCreated.hasSubscribers) return undefined;

@@ -167,9 +167,11 @@ class AdaptiveChooser implements Chooser {
     for (let index = 0; index < this.#count; index++) {
       const slot = slots[index] as number;
       const open = streams[slot] as number;
+      // Streams and overtaken requests may be the same ones, so they are not added up.
       const idling = Math.max(open, (overtaken[slot] as OvertakenRequests).count);
       const requests = (inFlight[slot] as number) - idling + 1;
       let expectedMs = estimatesMs[slot] as number;
+      // Without a sample, the cost is 0 only while the endpoint has nothing in flight.
       if (expectedMs === 0 && requests + idling > 1) expectedMs = unknownMs;
       const busy = requests / (weight[slot] as number);
       let cost = isSquared ? expectedMs * busy * busy : expectedMs * busy;

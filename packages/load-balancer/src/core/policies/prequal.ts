@@ -135,6 +135,7 @@ export class Prequal implements Policy {
         outcomes = count;
       }
       const at = Math.trunc(uniform * count);
+      // The fractional part is uniform again, with fewer random bits.
       uniform = uniform * count - at;
       targets[drawn] = slots[at] as number;
     }
@@ -142,7 +143,10 @@ export class Prequal implements Policy {
     return true;
   }
 
-  /** The paper's b_reuse, rounded up to an integer. */
+  /**
+   * The number of picks that one response may serve, so that the pool does not run empty. This is
+   * the paper's b_reuse, rounded up to an integer, or 2 where its denominator is not positive.
+   */
   #reuses(): number {
     const { probesPerPick, removalsPerPick, poolSize, delta } = this.#options;
     const share = 1 - Math.min(1, poolSize / Math.max(1, this.#candidates.count));
