@@ -175,6 +175,7 @@ export class ClusterMaster implements Master {
     const next = this.#createStep(plan, this.#step.step + 1);
     const failure = await next.output.begin().then(() => undefined, taskError);
     if (this.#isStopped) return;
+    // `output-exists` fails the job below. Any other error stops only this master.
     if (failure && failure.code !== "output-exists") return this.#shutDown(failure);
     const waiting = this.state.workers.map(({ id }) => id);
     this.#step.close();

@@ -87,6 +87,7 @@ export async function fetchSegments(
   const fetchAll = async (): Promise<void> => {
     for (let next = waiting.shift(); next; next = waiting.shift()) {
       if (missing.length > 0 || aborter.signal.aborted) return;
+      // The queue only shrinks, so its length gives each source its own file name.
       const file = `${directory}/from-${waiting.length}`;
       const fetch = new WorkerFetch(
         next[0],

@@ -14,7 +14,8 @@ export interface JobPlan {
   /** The number of reduce tasks. With 0, the output of the map tasks is committed directly. */
   readonly partitions: number;
   /**
-   * For a chain, its total number of steps, if no step repeats again.
+   * For a chain, its total number of steps. This is a lower bound, which grows each time a step
+   * repeats.
    *
    * @default 1
    */

@@ -35,7 +35,10 @@ export interface Sync {
   readonly progressed: readonly AttemptId[];
   /** The worker is stopping, so the master can reassign its tasks immediately. */
   readonly leaves?: true;
-  /** Limits the master's wait for its journal, which the worker cannot tell from a slow link. */
+  /**
+   * The master fails the sync after waiting this long for its journal. The worker waits longer for
+   * a master that replies to pings, because it cannot tell a stalled journal from a slow link.
+   */
   readonly journalTimeoutMs?: number;
   /** Attempts that have ended. They are resent until the master responds. */
   readonly ended: readonly Ended[];

@@ -2,6 +2,7 @@ import type { ByteSink } from "./bytes.ts";
 import { type OrderedCodec, refuse } from "./codec.ts";
 import { numberCopy, withCopy } from "./value-copy.ts";
 
+/** The byte that encodes the integer 0. */
 const ZERO = 0x80;
 /** Integers from -120 to 119 take one byte. Others start with a tag that encodes sign and size. */
 const LOWEST = -120;
@@ -25,6 +26,7 @@ export const int: OrderedCodec<number> = {
     const start = into.length;
     writeMagnitude(Math.abs(value), size, into);
     if (value > 0) return;
+    // A negative number has its bits inverted, so that a larger magnitude sorts first.
     for (let at = start; at < into.length; at++) into.bytes[at] = ~into.bytes[at]!;
   },
   read(bytes: Uint8Array, start: number): number {

@@ -51,7 +51,8 @@ const SHORT_CHARACTERS = 64;
 /**
  * Strings, ordered by code point. JavaScript's `<` compares UTF-16 code units, which differs above
  * U+FFFF. As on the web platform, a lone surrogate is written as U+FFFD, so strings that differ
- * only in a lone surrogate are the same key. A string of up to 64 code units causes a warning.
+ * only in a lone surrogate are the same key. A lone surrogate causes a warning if its string has at
+ * most 64 code units.
  */
 export const utf8: OrderedCodec<string> = {
   name: "utf8",

@@ -127,6 +127,7 @@ export function escapeFrom(start: number, sink: ByteSink): void {
   sink.length = to + END_BYTES;
   bytes[to] = 0;
   bytes[to + 1] = END;
+  // Moves the bytes up, starting with the last. Those before the first 0 are already in place.
   for (let from = to - zeros - 1; to > from + 1; from--) {
     if (bytes[from] === 0) bytes[--to] = ZERO;
     bytes[--to] = bytes[from]!;

@@ -47,7 +47,10 @@ const MIN_VIEW_LENGTH = 13;
 /** Deeper values are left to the codec, which also detects cycles. */
 const MAX_DEPTH = 64;
 
-/** By `write`, so that a codec that is derived from a built-in one is not mistaken for it. */
+/**
+ * The copy functions, by their codec's `write`. `read` must match too, so that a codec that is
+ * derived from a built-in one and replaces either method is not mistaken for it.
+ */
 const copies = new WeakMap<object, { readonly read: unknown; readonly copy: Copy }>();
 
 type Methods = Readonly<Record<"write" | "read", object>>;
@@ -112,6 +115,7 @@ export function copyJson(value: unknown, report: CopyReport, depth = 0): unknown
 /** The copy shares no memory with a longer string, such as the record that it was cut from. */
 export function copyString(value: string, report: CopyReport): string {
   report.bytes += STRING_BYTES + 2 * value.length;
+  // V8 flattens the concatenation into new memory before it slices it.
   return value.length < MIN_VIEW_LENGTH ? value : ` ${value}`.slice(1);
 }
 
