@@ -4,7 +4,10 @@
  */
 export const MODULES_FD = 4;
 
-/** Earlier synchronous hooks break other loaders, and later versions deprecate the asynchronous. */
+/**
+ * Selects synchronous module hooks from Node.js 24.16. In earlier versions they break other
+ * loaders, and later versions deprecate the asynchronous hooks.
+ */
 const [MAJOR = 0, MINOR = 0] = process.versions.node.split(".").map(Number);
 const IS_SYNC = MAJOR > 24 || (MAJOR === 24 && MINOR >= 16);
 
@@ -23,8 +26,9 @@ export ${IS_SYNC ? "" : "async"} function resolve(specifier, context, next) {
 const REGISTER = IS_SYNC ? "Module.registerHooks(hooks);" : "Module.register(url);";
 
 /**
- * Asynchronous hooks see neither `require` nor the imports of a required ES module, which the
- * inspector lists. A thread with its own `execArgv` still reads NODE_OPTIONS.
+ * Reports the modules that the hooks miss. Asynchronous hooks do not see `require`, so it is
+ * wrapped. Nor do they see the imports of a required ES module, which the inspector lists instead.
+ * The flag is also added to NODE_OPTIONS, which reaches a thread that has its own `execArgv`.
  */
 const SET_UP = `
 const { require } = Module.prototype, listed = new WeakSet();
@@ -45,12 +49,18 @@ Object.keys(Module.createRequire(process.execPath).cache).forEach(hooks.report);
 const options = process.env.NODE_OPTIONS ?? "";
 if (!options.includes(import.meta.url)) process.env.NODE_OPTIONS = options + " --import=" + import.meta.url;`;
 
-/** The first hooks see the modules that `flags` preload, and the last what their loaders handle. */
+/**
+ * Registers the hooks twice. Before `flags`, they see the modules that those flags preload. After
+ * `flags`, they run ahead of any preloaded loader, which may not pass a module on to earlier hooks.
+ */
 export function withModuleReports(flags: readonly string[]): string[] {
   return [preload(REGISTER + SET_UP), ...flags, preload(REGISTER)];
 }
 
-/** The child's own children inherit the flag, but not the pipe. */
+/**
+ * Returns a flag that runs `code` only in a direct child of this process. The child's own children
+ * inherit the flag, but not the pipe.
+ */
 function preload(code: string): string {
   return `--import=${dataUrl(`import Module from "node:module";
 const url = "${dataUrl(HOOKS)}", hooks = await import(url);

@@ -2,8 +2,9 @@
 import { createHook, executionAsyncResource } from "node:async_hooks";
 
 /**
- * Above zero during such work. It is shared with the watchdog's thread, which cannot query a main
- * thread that is in a native call.
+ * Above zero during such work: a node counts its pending `spareDuring` calls here, and a service
+ * sets 0 or 1 before each callback. It is shared with the watchdog's thread, which cannot query a
+ * main thread that is in a native call.
  */
 export const spared: Int32Array = new Int32Array(new SharedArrayBuffer(4));
 
@@ -50,7 +51,8 @@ export function spareOutsideRequests(): void {
     },
     after() {
       current = outer.pop();
-      // The gaps between the callbacks of an endless chain of promises count as part of it.
+      // After an outermost callback, `spared` stays as it is until the next one starts. Otherwise a
+      // request that blocks the loop with an endless chain of promises would be spared in between.
       if (outer.length > 0) enter(current);
     },
   }).enable();

@@ -18,6 +18,7 @@ export function pipelineProcess(
   process: Pick<SupervisedProcess, "isUp" | "pid" | "restarts" | "lastWords" | "heard">,
   clock: Clock = systemClock,
 ): PipelineProcess {
+  // `lastWords` and `heard` are the deprecated names of `downReason` and `lastReport`.
   const { isUp, pid, restarts, lastWords, heard } = process;
   const silentMs = heard ? clock.now() - heard.atMs : 0;
   const isSilent = isUp && silentMs >= SILENT_AFTER_MS;

@@ -4,7 +4,9 @@ import { messageOf } from "@quorate/runtime/options";
 import { spared } from "./spared-work.ts";
 import { isSupervised } from "./supervised-program.ts";
 
-/** The default limit. It is far above a garbage collection, and above a gateway's patience. */
+/**
+ * The default limit. It far exceeds a garbage collection and a gateway's default request timeout.
+ */
 export const MAX_BLOCKED_MS = 30_000;
 /** The main thread is sampled this many times within the limit. */
 const TICKS = 30;
@@ -114,6 +116,7 @@ export function startNodeWatchdog(
   warn: WatchdogOptions["warn"],
 ): () => Promise<unknown> {
   const kills = limitMs !== undefined;
+  // With a limit, only spared work causes a warning, and a node spares only a snapshot's restore.
   const advice = kills ? "the node is loading a snapshot" : adviceFor("maxNodeBlockedMs");
   return startWatchdog({ id, maxBlockedMs: limitMs ?? MAX_BLOCKED_MS, kills, advice, warn });
 }
@@ -121,6 +124,7 @@ export function startNodeWatchdog(
 /** Starts a thread that watches this one, and does not keep the process alive. Returns its stop. */
 export function startWatchdog(options: WatchdogOptions): () => Promise<unknown> {
   const { id, maxBlockedMs, kills: mayKill, warn, advice = adviceFor("maxBlockedMs") } = options;
+  // Counts the thread's ticks since this event loop last ran `beat`, which resets both counters.
   const missed = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
   const onError = (error: unknown): void =>
     warn(`a blocked event loop will not be detected: ${messageOf(error)}`);
