@@ -44,8 +44,11 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   readonly #members: Membership;
   protected readonly placement: P;
   readonly #keyHash: KeyHash;
+  /** Returns the low 32 bits of a key's hash. A 64-bit hash leaves its other half in `high64`. */
   protected readonly low: (key: Key) => number;
+  /** Whether keys hash to 64 bits. */
   readonly #hashIsWide: boolean;
+  /** Whether `locateHash` accepts 64 bits, which jump hashing does with any key hash. */
   readonly #wide: boolean;
   readonly #options: Readonly<Record<string, number | string>>;
   /** Node names, indexed by slot. */

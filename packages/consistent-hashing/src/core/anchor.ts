@@ -48,10 +48,11 @@ export class AnchorBuckets implements BucketAlgorithm {
     const remaining = this.#remaining;
     const key = low ^ high;
     let bucket = scaled(key, this.capacity);
-    // A count of 0 also marks the bucket removed last from an empty set, which is never searched.
+    // Removing the only working bucket also stores 0, but an empty set is never searched.
     while ((remaining[bucket] as number) > 0) {
       const limit = remaining[bucket] as number;
       let next = scaled(mix32(key + Math.imul(bucket + 1, GOLDEN)), limit);
+      // A count of at least `limit` means that `next` was removed no later than `bucket`.
       while ((remaining[next] as number) >= limit) next = this.#successor[next] as number;
       bucket = next;
     }

@@ -122,7 +122,8 @@ export class BucketPlacement implements Placement {
       if (slot !== null) this.#append(slot, bucket);
     }
     for (const bucket of removed) this.#algorithm.remove(bucket);
-    // Jump hashing never records a removal, and MementoHash does not record one from the end.
+    // A saved list is invalid if replaying it records fewer removals: jump hashing records none,
+    // and MementoHash shrinks instead if the first removal is that of the last bucket.
     if (this.#algorithm.removed().length !== removed.length) {
       throw invalidState(`${name} cannot have produced this list of removed buckets`);
     }

@@ -12,7 +12,9 @@ export class EnvoyRingPlacement implements Placement {
   readonly #members: Membership;
   readonly #minimum: number;
   readonly #maximum: number;
+  /** Slots in the order they were added. */
   readonly #joined: number[] = [];
+  // The points, sorted by position: the two halves of each position, and the slot that owns it.
   #highs = new Uint32Array(0);
   #lows = new Uint32Array(0);
   #owners = new Int32Array(0);
@@ -95,6 +97,8 @@ export class EnvoyRingPlacement implements Placement {
     const total = this.#joined.reduce((sum, slot) => sum + this.#members.weight(slot), 0);
     const shares = this.#joined.map((slot) => this.#members.weight(slot) / total);
     const minShare = shares.reduce((minimum, share) => Math.min(minimum, share), 1);
+    // The ring size: the smallest from `#minimum` upward that gives the lightest node an integer
+    // number of points, capped at `#maximum`. `target` carries fractions over to the next node.
     const scale = Math.min(Math.ceil(minShare * this.#minimum) / minShare, this.#maximum);
     const highs: number[] = [];
     const lows: number[] = [];

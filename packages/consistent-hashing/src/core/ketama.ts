@@ -23,6 +23,7 @@ export class KetamaPlacement implements Placement {
   readonly #client: KetamaClient;
   /** Slots in the order they were added, which breaks ties between points at the same position. */
   readonly #joined: number[] = [];
+  /** Only `insert` would call the comparator. This ring is always replaced whole, with ranks. */
   readonly #ring = new PointRing(() => true);
   #stale = true;
 

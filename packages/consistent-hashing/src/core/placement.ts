@@ -1,6 +1,7 @@
 /**
- * An algorithm that maps a key's hash to a slot. It reads names and weights from the locator's
- * `Membership`. A hash is passed as two signed 32-bit halves; `high` is 0 for a 32-bit hash.
+ * An algorithm that maps a key's hash to a slot, the small integer that identifies a node while it
+ * is a member. It reads names and weights from the locator's `Membership`. A hash is passed as two
+ * signed 32-bit halves; `high` is 0 for a 32-bit hash.
  */
 export interface Placement {
   /** Returns the slot that owns the hash. Requires at least one node. Does not allocate. */

@@ -20,6 +20,10 @@ export class PointRing {
    * sentinel at the maximum position has the first point's owner, which implements the wraparound.
    */
   #points = new Uint32Array(2);
+  /**
+   * The index. `#starts[position >>> #shift]` is the first point whose leading bits are at least
+   * those of `position`, or the sentinel if there is none.
+   */
   #starts = new Uint32Array(1 << MIN_BUCKET_BITS);
   #shift = 32 - MIN_BUCKET_BITS;
   #count = 0;
@@ -173,6 +177,7 @@ export class PointRing {
     }
   }
 
+  /** Advances each index entry by the number of `added` points with smaller leading bits. */
   #updateIndex(added: Uint32Array): void {
     const starts = this.#starts;
     let bucket = 0;

@@ -13,11 +13,13 @@ import type { Placement } from "./placement.ts";
 export class RendezvousPlacement implements Placement {
   readonly #members: Membership;
   readonly #seed: number;
-  // These arrays are sorted by node name, so the first name wins a tie.
+  // These arrays are parallel and sorted by node name, so the first name wins a tie. `#first` and
+  // `#second` are two hashes of the name.
   #slots = new Int32Array(0);
   #first = new Int32Array(0);
   #second = new Int32Array(0);
   #weights = new Float64Array(0);
+  /** False if all weights are equal. The highest score then has the lowest cost. */
   #weighted = false;
 
   constructor(members: Membership, seed: number) {

@@ -2,7 +2,8 @@ import { bytesOfKey, type Key, keyBytes } from "../key.ts";
 import { validate, type ValueRule } from "../validate.ts";
 
 // Bigint arithmetic allocates at every step, so 64-bit numbers are pairs of 32-bit halves. A
-// function with a 64-bit result returns the low half and stores the high half in `high64`.
+// function with a 64-bit result returns the low half and stores the high half in `high64`. The
+// `mix…` functions and `avalanche` also read the high half of their first argument from there.
 const P1_HIGH = 0x9e3779b1;
 const P1_LOW = 0x85ebca87;
 const P2_HIGH = 0xc2b2ae3d;
@@ -121,6 +122,7 @@ function avalanche(start: number): number {
   return low ^ high64;
 }
 
+/** The four 64-bit accumulators, each as its low half followed by its high half. */
 const lanes = new Int32Array(8);
 
 function stripes(bytes: Uint8Array, end: number, seedLow: number, seedHigh: number): number {
