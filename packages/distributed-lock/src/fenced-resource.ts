@@ -54,7 +54,10 @@ const REFS = is.arrayOf(is.string);
  */
 export class FencedResource {
   #state: FenceState;
-  /** The `alongside` of the newest accepted holder. */
+  /**
+   * The `alongside` of the newest accepted holder. It is not part of `state`, so after a restart
+   * the semaphore holders older than `largestSeen` are rejected.
+   */
   #alongsideNewest: ReadonlySet<string> = new Set();
 
   /**

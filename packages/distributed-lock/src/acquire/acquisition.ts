@@ -29,7 +29,10 @@ export interface LockRequest extends Demand {
   readonly waitMs: number;
 }
 
-/** A place that was taken from a session. It may already have joined. */
+/**
+ * A place, which is the queue, session and ID that a caller chooses before it joins. It was taken
+ * from `session`, and may already have joined.
+ */
 export interface SessionPlace {
   readonly session: DrivenSession;
   readonly place: ContenderKey;
@@ -108,7 +111,10 @@ export class Acquisition implements SessionMember {
     }
   }
 
-  /** The cause may be in another trace, such as that of the code that aborted the signal. */
+  /**
+   * Sends the leave in the caller's trace. The event that causes it may be in another trace, such
+   * as that of the code that aborted the signal.
+   */
   #leave(token: bigint | undefined): void {
     this.leaving = inScopeOf(this.#wait.operation, () => this.#session.leave(this.place, token));
   }
@@ -199,7 +205,8 @@ export class Acquisition implements SessionMember {
 
   #awaitPermits(token: bigint, alongside: readonly string[] | undefined): void {
     const { queue, totalPermits } = this.#request;
-    // The callers of one process start in order, so the store's verdict must not overtake a waiter.
+    // `alongside` is set if the join has already admitted this caller. If other local callers are
+    // still with the watcher, it goes there anyway, so that one process's callers start in order.
     if (alongside && !this.#watchers.hasWaiters(queue, totalPermits)) {
       return this.#perform(this.#core.permitsDecided({ alongside }));
     }

@@ -25,7 +25,11 @@ type Occupied = Map<ContenderKey, bigint | undefined>;
 
 /**
  * One attempt, in one session, to get locks that are free. It retries no request, and must end with
- * `hold` or `withdraw`. DESIGN.md explains the protocol under "Tries".
+ * `hold`, `keepFirst` or `withdraw`.
+ *
+ * If the store cannot decide a try atomically, the attempt joins each queue and may leave again. So
+ * that other tries do not take it for a holder or waiter, it first adds a notice: an entry in a
+ * second queue that names its contender. DESIGN.md explains the protocol under "Tries".
  */
 export class Attempt implements SessionMember {
   readonly #session: DrivenSession;
@@ -87,7 +91,10 @@ export class Attempt implements SessionMember {
     return this.#places[0]!;
   }
 
-  /** Ends the attempt. Its contenders leave first, because one without a notice counts as real. */
+  /**
+   * Ends the attempt. Its contenders leave before its notices, because other tries would take a
+   * contender without a notice for a holder or waiter.
+   */
   async withdraw(): Promise<StoreBug | undefined> {
     this.#end(this.#places.filter((place) => !this.#contenders.has(place)));
     const bug = await this.#leave(this.#contenders);

@@ -10,12 +10,14 @@ const FIRST_NOTICES = 1_000;
 /** How far the first read of a queue extends beyond the holders. */
 const FIRST_WAITERS = 8;
 
-/** For the ID of each undecided try, its notice. */
+/** The notice of each undecided try, by the ID of the try's contender. */
 type Notices = ReadonlyMap<string, Contender>;
 
 /**
- * Reads one queue for a try that the store cannot decide. Only holders and waiters make a lock
- * busy. A contender with a notice is another try, which may be about to leave.
+ * Reads one queue for a try (a call that does not wait) that the store cannot decide. Only holders
+ * and waiters make a lock busy, and not other tries, which may be about to leave. A try marks
+ * itself with a notice in a second queue. It adds the notice before it joins, and removes it only
+ * after it was admitted or has left.
  */
 export class TryReader {
   readonly #env: LockEnv;
@@ -34,7 +36,8 @@ export class TryReader {
     const before = await this.#list(queue, totalPermits + FIRST_WAITERS);
     if (fitsBehind(before, this.#wanted)) return false;
     const notices = await this.#notices();
-    // The absence of a notice proves something only if the contender was queued at that time.
+    // A try may have failed and removed its notice since the first read. A missing notice therefore
+    // proves a holder or waiter only if that contender is still queued afterwards.
     const real = new Set(before.filter(({ id }) => !notices.has(id)).map(({ ref }) => ref));
     const after = await this.#list(queue, totalPermits + FIRST_WAITERS);
     const stayed = after.filter(({ ref }) => real.has(ref));
@@ -57,6 +60,7 @@ export class TryReader {
       const ahead = own === -1 ? front : front.slice(0, own);
       if (own === -1 && front.length < limit) return "gone";
       if (own !== -1 && fitsBehind(ahead, wanted)) return alongsideOf(ahead, wanted);
+      // The contenders ahead joined before this try, and so before the notices were read.
       const real = ahead.filter(({ id }) => !notices.has(id));
       if (!fitsBehind(real, wanted)) return "busy";
       if (own === -1) limit *= 8;

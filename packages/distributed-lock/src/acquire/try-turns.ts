@@ -12,14 +12,17 @@ type Turn = "start" | "busy" | Error;
 interface Line {
   inFlight: number;
   limit: number;
+  /** The number of callers that have had to queue, which is also the next one's key. */
   arrivals: number;
   /** The callers that have not started, by their number of arrival. */
   readonly queued: Map<number, (turn: Turn) => void>;
 }
 
 /**
- * Keeps a burst of equal tries from delaying other requests. Only a few run at a time. One that finds
- * the lock busy answers all that arrived before it started, because it ran entirely within their calls.
+ * Keeps a burst of equal tries (calls that do not wait, for the same locks) from delaying other
+ * requests. Only a few run at a time. If one finds the lock busy, all that were queued before it
+ * started get the same result: it ran entirely within their calls, so the lock was busy during
+ * each.
  */
 export class TryTurns {
   readonly #lines = new Map<string, Line>();
@@ -82,6 +85,7 @@ function waitForTurn(line: Line, signal: Cancellation): Promise<Turn> {
   });
 }
 
+/** Settles the queued callers whose number of arrival is below `arrivals`. */
 function answer({ queued }: Line, arrivals: number, turn: Turn): void {
   for (const [number, settle] of queued) {
     if (number >= arrivals) return;

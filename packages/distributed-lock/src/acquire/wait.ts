@@ -16,6 +16,7 @@ export class Wait extends Canceller {
   failure: LockError | undefined;
   /** The `lock:wait` of this caller, if it is traced. */
   operation: Scoped | undefined;
+  /** Counts the store's responses to all callers, so a timeout can report a silent store. */
   readonly #responses: LockEnv["responses"];
   readonly #responsesAtStart: number;
   readonly #signal: Cancellation | undefined;

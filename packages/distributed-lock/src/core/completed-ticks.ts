@@ -6,7 +6,10 @@ const VERSION = 1;
 const VERSION_WITH_UNFINISHED = 2;
 
 interface Ticks {
-  /** The largest numeric ticks, in ascending order. One tick from a wrong clock blocks no other. */
+  /**
+   * The largest numeric ticks, in ascending order. With only a maximum, one tick from a clock that
+   * is ahead would block all correct ticks below it.
+   */
   readonly numbers: readonly number[];
   /** The most recent string ticks. Strings have no order. */
   readonly strings: readonly string[];
@@ -15,7 +18,10 @@ interface Ticks {
   readonly last: number | string | undefined;
 }
 
-/** The ticks of a job that must not run again, as stored in the record of its queue. */
+/**
+ * The ticks (IDs of scheduled runs) of a job that must not run again, as stored in the record of
+ * its queue.
+ */
 export class CompletedTicks {
   static readonly NONE: CompletedTicks = new CompletedTicks({
     numbers: [],

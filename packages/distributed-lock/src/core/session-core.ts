@@ -36,6 +36,7 @@ export class SessionCore {
   #cause: "expired" | "unreachable" = "unreachable";
   #grantedMs = 0;
   #heartbeatMs = 0;
+  /** The latest time at which a request was sent that the store has acknowledged. */
   #acknowledgedMs = -Infinity;
   #validUntilMs = -Infinity;
   #renewAtMs = 0;
@@ -96,11 +97,13 @@ export class SessionCore {
 
   /** The renewal that was sent at `sentAtMs` was acknowledged, for `grantedMs`. */
   renewed(sentAtMs: number, grantedMs: number, nowMs: number): readonly SessionEffect[] {
+    // A renewal that is due is not sent here, because `#acknowledge` schedules the next one.
     const effects = this.tick(nowMs).filter((effect) => effect !== "renew");
     if (this.#state === "ended") return effects;
     this.#acknowledge(sentAtMs, grantedMs);
     if (this.#state === "safe" || nowMs >= this.#jeopardyAtMs) return effects;
     this.#state = "safe";
+    // A jeopardy that both started and ended in this call is not reported.
     return effects.includes("jeopardy") ? [] : ["safe"];
   }
 

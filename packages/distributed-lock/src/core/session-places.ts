@@ -9,8 +9,9 @@ export interface Differences {
 }
 
 /**
- * The places that one session has in all queues. No ID is used twice, so a contender that a
- * failover brings back cannot be mistaken for a later one.
+ * The places that one session has in all queues. A place is the key of a contender, chosen before
+ * it joins. No ID is used twice, so a contender that a failover brings back cannot be mistaken for
+ * a later one.
  */
 export class SessionPlaces {
   readonly #sessionId: string;
@@ -28,7 +29,10 @@ export class SessionPlaces {
     return this.#inUse.size;
   }
 
-  /** Number of places that were left without a token. The store retains a marker for each. */
+  /**
+   * Number of places that were left without a token. The store retains a marker for each until the
+   * session ends, to reject a join that arrives late.
+   */
   get retired(): number {
     return this.#retired;
   }
@@ -64,7 +68,8 @@ export class SessionPlaces {
    * Compares the places with the contenders that a renewal returned, if it returned any list.
    *
    * @param expected The result of `joinedIds` before the renewal was sent. A later join may have
-   * reached the store after the renewal. A later leave only makes an orphan that is already gone.
+   * reached the store after the renewal, so it must not count as missing. A contender that has left
+   * since then may be reported as an orphan, which only causes a redundant leave.
    */
   reconcile(
     expected: readonly string[],
@@ -76,6 +81,7 @@ export class SessionPlaces {
       missing.delete(id);
       if (this.#inUse.has(id)) continue;
       this.#inUse.add(id);
+      // The role is unknown. A store that returns this list must ignore it in `leave`.
       orphans.push({ queue, sessionId: this.#sessionId, id, role: "exclusive" });
     }
     return { missing, orphans };

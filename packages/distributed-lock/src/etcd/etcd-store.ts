@@ -161,8 +161,8 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     call?: StoreCall,
   ): Promise<readonly Admission[] | "busy" | "undecided" | "refused"> {
     if (places.length > MAX_PLACES_PER_TRANSACTION) return "undecided";
-    // A queue's key range is read in pages by revision, so no other key in it may share the revision
-    // of a contender. The range includes the keys of nested names.
+    // The keys of one transaction share a create revision, and the range of queue `a` includes the
+    // keys of `a/b`. `#entries` pages by create revision, so it could skip one of two such keys.
     const contains = ({ queue }: ContenderKey): boolean =>
       places.some((other) => other.queue.startsWith(`${queue}/`));
     if (places.some(contains)) return "undecided";
@@ -175,6 +175,8 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
       notices: this.#rangeOf(noticeQueueOf(place.queue)),
     }));
     const guards = ranges.flatMap(({ left, queue }) => [left, queue]);
+    // If a guard fails, four reads per place show why: its own key, from an earlier copy of this
+    // request; its tombstone; a contender; or the notice of a try that may still leave.
     const reads = ranges.flatMap(({ own, left, queue, notices }) => [own, left, queue, notices]);
     const result = await this.#run(call, () =>
       this.#transact(

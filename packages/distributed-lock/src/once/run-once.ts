@@ -57,6 +57,8 @@ export async function runOnce<R>(
   const { atMostOnce = false, ...options } = validate.options("once", given, ONCE_RULES);
   requireRecords(env);
   let result: OnceResult<R> | undefined;
+  // `isFinished` is set if the body returned without a way of noticing that its lock was lost. Only
+  // then is its work known to be complete, so that the tick may be recorded late.
   const progress = { isFinished: false };
   const observed: OnceBody<R> = async (held) => {
     const returned = await runObserved(held, (it) => body(it, tick));

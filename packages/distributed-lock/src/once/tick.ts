@@ -62,6 +62,7 @@ export function resolveTick(tick: Tick, clock: Clock): number | string {
  * fresh timestamp, for example of an event.
  */
 function warnIfCurrentTime(tick: number, clock: Clock): void {
+  // A multiple of 10 ms is probably a scheduled time, for which the call is merely punctual.
   const isRawTimestamp = tick >= MIN_TIMESTAMP && tick % 10 !== 0;
   if (!isRawTimestamp || Math.abs(clock.wallTime() - tick) > JUST_NOW_MS) return;
   emitWarning(

@@ -69,7 +69,8 @@ export class Connection {
       const result = this.#inner.query(`${label} ${text}`);
       const fail = (error: unknown): void => {
         timer.cancel();
-        // Other errors may be specific to this server, such as a former primary that is read-only.
+        // A missing function, table or privilege is no reason to reconnect. Any other error may be
+        // specific to this server, such as a former primary that is read-only.
         if (!isMissingOrForbidden(error)) this.close();
         reject(error);
       };

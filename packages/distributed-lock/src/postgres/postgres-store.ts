@@ -119,6 +119,7 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
     const values = [...lists, sessionId, role, metadata, totalPermits];
     try {
       const rows = await this.#call("join_if_free", values, isStanding, call);
+      // The function returns a row for each admitted place, or one row with a verdict as its `ref`.
       const verdict = rows[0]?.ref;
       if (verdict === "busy" || verdict === "undecided") return verdict;
       if (rows.length < places.length) return "refused";
@@ -155,6 +156,7 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
   async whenGone(queue: string, ref: string, call?: StoreCall): Promise<void> {
     await this.#wait({ kind: "gone", key: ref }, call, async () => {
       const [leftMs] = await this.#call("time_left", [queue, ref], isNumberOrNull, call);
+      // An expiry is notified only when a call deletes the session, so check just after it is due.
       return typeof leftMs === "number" ? Math.max(0, leftMs) + 1 : "over";
     });
   }

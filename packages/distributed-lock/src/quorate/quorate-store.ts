@@ -93,6 +93,7 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
   readonly #client: QuorateClient;
   readonly #calls: BackendCalls;
   readonly #keys: QueueKeys;
+  /** The leases of the sessions that this store object opened. It can renew no others. */
   readonly #leases = new Map<string, KvLease>();
 
   constructor(
@@ -193,6 +194,8 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
       keys.leftKeyOf(place),
       blockers(place),
     ];
+    // If a guard fails, four reads per place show why: its own key, from an earlier copy of this
+    // request; its tombstone; a blocker; or the notice of a try that may still leave.
     const reads = places.flatMap((place) => [
       ...guards(place),
       keys.rangeOf(noticeQueueOf(place.queue), "any"),

@@ -24,7 +24,7 @@ export class QueueMutexes implements Mutexes {
 
   constructor(acquirer: Acquirer, names: readonly string[]) {
     validate.argument("the lock names", names, NAMES);
-    // All processes must agree on this order. It compares code units, so it has no locale.
+    // To avoid deadlock, all processes lock in one order: by code units, regardless of the locale.
     this.names = Object.freeze(Array.from(new Set(names), checkedName).toSorted());
     this.#acquirer = acquirer;
   }

@@ -13,9 +13,9 @@ interface Burst<Request, Result> {
 }
 
 /**
- * Combines consecutive requests with the same key. A request is held back only while another with
- * its key is in flight, and only until the end of this turn of the event loop. Requests are never
- * reordered, provided that `flush` is called before any other command is sent.
+ * Combines consecutive requests with the same key. A request is held back only if the previous one
+ * had its key and a call is in flight, and only until the end of this turn of the event loop.
+ * Requests are never reordered, provided that `flush` is called before any other command is sent.
  */
 export class Bursts<Request, Result> {
   readonly #sendAll: SendAll<Request, Result>;
