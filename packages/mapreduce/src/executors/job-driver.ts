@@ -135,7 +135,8 @@ export class JobDriver {
     } catch (thrown) {
       const error = taskError(thrown);
       const isRetryable = error.code === "task-failed" && !isPermanentFailure(error);
-      // A job that fails removes all its files anyway.
+      // The attempt's files are removed only before a retry. Without one, the job fails and removes
+      // all its files.
       const retry = isRetryable && !this.#isReadOnce(attempt) && this.#dropAttempt(attempt);
       if (retry) this.failedAttempts++;
       this.#apply({
@@ -213,6 +214,7 @@ export class JobDriver {
     return kind === "reduce" || this.plan.reduces === 0;
   }
 
+  /** Whether the task reads data that cannot be read again, such as standard input. */
   #isReadOnce({ kind, task }: AttemptId): boolean {
     return kind === "map" && this.plan.maps[task]!.split.once === true;
   }

@@ -37,11 +37,16 @@ export const registerHooks = Reflect.get(nodeModule, "registerHooks") as Registe
 
 /** Tracks the modules that a job imports in this thread. Create it before loading the job. */
 export class JobModules {
+  /** The URLs of the entry module and of the files that it imports by path, transitively. */
   readonly #ownUrls = new Set<string>();
   readonly #globals = describeGlobals();
   readonly #maxLeftoverBytes: number;
   #entry: string;
   #reloads = 0;
+  /**
+   * Set once the thread may hold state that a reload would not reset: an interval timer, or an
+   * import of the job that is neither its own file nor in `STATELESS`.
+   */
   #hasOtherState = false;
 
   constructor(entry: string, maxLeftoverBytes: number) {
@@ -115,7 +120,10 @@ function describeGlobals(): string {
   ]);
 }
 
-/** A limit for the memory that the job's modules hold. Node.js never frees a module. */
+/**
+ * Estimates what the job's modules retain, as the thread's heap outside the young generation plus
+ * its buffers. It grows with each reload, because Node.js never frees a module.
+ */
 function leftoverBytes(): number {
   return getHeapSpaceStatistics()
     .filter(({ space_name: name }) => name !== "new_space")

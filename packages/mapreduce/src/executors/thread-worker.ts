@@ -40,7 +40,10 @@ export class ThreadWorker implements Worker {
   #running: Running | undefined;
   /** Whether the thread is idle, and has reported in this step that it can load another. */
   #canReload = false;
-  /** Whether the thread is loading a later step. If that fails, it is replaced at no attempt's cost. */
+  /**
+   * Whether the thread is loading a later step. If it exits in that state, a new thread takes over
+   * its assignment, and the attempt does not count as failed.
+   */
   #isReloading = false;
 
   /** @throws {MapReduceError} `invalid-job` if a bundler left out the thread's program. */

@@ -16,7 +16,10 @@ export interface PlainSyntax {
   readonly hasQuoting: boolean;
 }
 
-/** By parser, because a custom input may replace the parser and keep the rest of the format. */
+/**
+ * Keyed by the parser function and not by the format, because a custom input may replace the parser
+ * and keep the rest of the format.
+ */
 const syntaxes = new WeakMap<object, PlainSyntax>();
 
 /** Marks a built-in parser as one whose rows `PlainRow` may split instead, and returns it. */

@@ -2,8 +2,9 @@ import { warnOnce } from "../warn-once.ts";
 import type { Job } from "./job.ts";
 
 /**
- * Warns about calls that lose data in one task. They are not errors, because a correct job can make
- * the same calls: `Array.from(values, write)` also passes two arguments.
+ * Warns if a task's `map` or `reduce` appears to lose data by misusing the API. These are warnings
+ * and not errors, because a correct job can look the same: `Array.from(values, write)` also passes
+ * two arguments.
  */
 export class MistakeWatch {
   readonly #job: Job;

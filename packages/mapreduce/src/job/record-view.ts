@@ -154,7 +154,11 @@ export class RecordView implements InputRecord {
     return this.#texts;
   }
 
-  /** Returns undefined if the record needs the parser, which also reports all errors. */
+  /**
+   * Returns the current record's field ranges, or undefined if it needs the CSV parser. That
+   * includes malformed rows and batches with invalid UTF-8, so the parser's path reports all
+   * errors.
+   */
   #splitRow(): PlainRow | undefined {
     const row = this.#plainRow;
     this.#isPlain ??=

@@ -211,7 +211,11 @@ export class OutputCommitter {
     );
   }
 
-  /** Moves the parts of all tasks to the top of the staging directory, which becomes the output. */
+  /**
+   * Moves the parts of all tasks to the top of the staging directory, which becomes the output.
+   * `_SUCCESS` is written only after the moves are durable, so a resumed commit that finds it skips
+   * them: the tasks' directories may already have been removed.
+   */
   #gather(tasks: number): void {
     if (!this.#disk.exists(join(this.#staging, SUCCESS_NAME))) {
       const directories = new Set([this.#staging]);

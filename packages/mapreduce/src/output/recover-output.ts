@@ -70,7 +70,11 @@ function moveAside(disk: Disk, output: string, replaced: string): void {
   }
 }
 
-/** Renames the directory first, so that no process can move data into it during the removal. */
+/**
+ * Removes the old output. A concurrent process may have moved the new output to the same path by
+ * mistake, so a directory that `job` wrote is left for that process to move back. The directory is
+ * renamed first, so that no process can move data into it during the removal.
+ */
 function removeReplaced(disk: Disk, names: OutputNames, job: string): void {
   const replaced = names.replaced(job);
   const trash = `${replaced}.removed`;

@@ -47,9 +47,14 @@ export const MIN_CHUNK_BYTES = 16;
 export const MAX_CHUNK_BYTES: number = 32 * 1_024;
 /** Maximum size of an encoded number. Must match `assembly/program/sort.ts`. */
 const MAX_NUMBER_BYTES = 16;
+/** Extracts the `ref` from an item's low word. Sorting overwrites the bits above it. */
 const REF_MASK = 2 ** 29 - 1;
 
-/** Sorts the entries of an arena by partition and key, and writes them as a run. */
+/**
+ * Sorts the entries of an arena (see `arena.ts`) by partition and key, and writes them as a run.
+ * The entries stay in place. The sort moves items of `ORDER_BYTES` instead, each of which holds an
+ * entry's `ref`: its address divided by 8.
+ */
 export class EntrySorter {
   readonly #bytes: Uint8Array;
   readonly #words: Uint32Array;
@@ -97,6 +102,7 @@ export class EntrySorter {
     }
   }
 
+  /** A counting sort that writes one item per entry at `order`, grouped by partition. */
   #groupByPartition(entries: Entries): void {
     const { counts, order } = entries;
     const words = this.#words;

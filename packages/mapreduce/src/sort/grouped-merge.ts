@@ -21,7 +21,12 @@ export class GroupedMerge {
   pairs = 0;
   readonly #groupEnd: GroupingOptions["groupEnd"];
   readonly #onLargeGroup: GroupingOptions["onLargeGroup"];
+  /** False once the merge is exhausted. */
   #hasPair: boolean;
+  /**
+   * The position of `merge`: at the group's first pair, which `next` has yet to return; at a pair
+   * that `next` has returned; or past the group, at the first pair of the next one if it exists.
+   */
   #state: "first-pair" | "inside" | "between" = "between";
   #batchesInGroup = 0;
 
@@ -63,6 +68,8 @@ export class GroupedMerge {
     const { merge } = this;
     if (!merge.advance()) return (this.#hasPair = false);
     if (merge.repeatsKey) return true;
+    // `repeatsKey` is always false at the start of a batch, and with `groupEnd`, different keys can
+    // share a group. In any other case, the key has changed and the group has ended.
     return (merge.startsBatch || this.#groupEnd !== undefined) && this.#isInGroup();
   }
 

@@ -33,6 +33,7 @@ export function mergeRuns(segments: readonly Segment[], options: MergeOptions): 
   for (let run = 0; ; run++) {
     const limit = fanIn(remaining, options.memoryBytes);
     if (remaining.length <= limit) return open(remaining, options);
+    // Merging `count` segments into one removes `count - 1`, so this merges no more than needed.
     const count = Math.min(limit, remaining.length - limit + 1);
     const from = smallestAdjacent(remaining, count);
     const chosen = remaining.slice(from, from + count);
@@ -49,7 +50,10 @@ function fanIn(segments: readonly Segment[], memoryBytes: number): number {
   return Math.max(2, Math.min(MAX_OPEN_RUNS, Math.floor(available / (largest - fixedBytes))));
 }
 
-/** Only adjacent segments are merged, because their order is the order of equal keys. */
+/**
+ * Returns the index of the first of the `count` adjacent segments with the smallest total size.
+ * Only adjacent segments are merged, because their order is the order of equal keys.
+ */
 function smallestAdjacent(segments: readonly Segment[], count: number): number {
   let bytes = 0;
   let smallest = Number.POSITIVE_INFINITY;

@@ -16,6 +16,7 @@ interface MergeProgram {
 
 /** Size of one run's cursor. Must match `assembly/program/merge.ts`. */
 const CURSOR_BYTES = 32;
+/** The program describes each merged pair as key start, key end, value end and `repeatsKey`. */
 const POSITION_WORDS = 4;
 /** The maximum number of pairs that one call of the program merges. */
 const BATCH_PAIRS = 512;
@@ -39,6 +40,7 @@ export class Merge {
   readonly #program: MergeProgram;
   readonly #runs: { readonly reader: RunReader; readonly address: number }[] = [];
   readonly #positions: Uint32Array;
+  /** The pairs of the current batch that `advance` has yet to visit, as a range of `#positions`. */
   #at = 0;
   #end = 0;
 

@@ -28,6 +28,7 @@ export class RunReader {
   /** Reads the next block and returns its size. After the last, closes the file and returns 0. */
   nextBlock(): number {
     const buffer = this.#buffer;
+    // The first header has no block before it, so it is read as if it followed an empty one.
     if (this.#position === this.#segment.position) this.#read(buffer, 0);
     if (this.#position >= this.#end) {
       this.close();
@@ -36,6 +37,7 @@ export class RunReader {
     const size = readU32(buffer, this.#size);
     const storedSize = readU32(buffer, this.#size + 4);
     if (size === 0 || size > this.#segment.blockBytes || storedSize > size) throw this.corrupt();
+    // A stored size of 0 marks a block that is not compressed.
     if (storedSize === 0) this.#read(buffer, size);
     else this.#inflate(size, storedSize);
     this.#size = size;

@@ -19,9 +19,11 @@ export class RunWriter {
   readonly #options: RunWriterOptions;
   readonly #out: DiskWriter;
   #block: Uint8Array;
+  /** The bytes used in `#block`, including the header that `#flush` fills in. */
   #length = BLOCK_HEADER_BYTES;
   #partition = 0;
   #position = 0;
+  /** The file position at which the current segment starts. */
   #start = 0;
   #records = 0;
   #largestBlock = 0;

@@ -10,7 +10,11 @@ import { EntrySorter, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES, ORDER_BYTES } from "./en
 import type { RunWriter } from "./run-writer.ts";
 import type { PagedMemory } from "./web-assembly.ts";
 
-/** Buffers pairs in a fixed amount of memory until they are sorted and spilled. */
+/**
+ * Buffers pairs in a fixed amount of memory until they are sorted and spilled. The memory starts
+ * with the entries, in the layout of `arena.ts` and each followed by its value. `add` leaves
+ * `ORDER_BYTES` per entry free after them, in which the sorter orders them.
+ */
 export class SortBuffer {
   readonly #bytes: Uint8Array;
   readonly #words: Uint32Array;

@@ -139,6 +139,8 @@ async function* restoreFile(
     total += chunk.length;
     contents?.add(chunk);
   }
+  // Hadoop may have removed a byte-order mark of three bytes and appended one LF. If the file's
+  // size is known, its difference from `total` shows which of these happened.
   const hadMark = size === undefined ? contents!.isNonAsciiUtf8 : total < size;
   if (hadMark && hasOtherEncoding(input)) {
     throw new MapReduceError(

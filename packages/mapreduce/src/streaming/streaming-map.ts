@@ -67,6 +67,7 @@ async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Pr
   const write = (record: unknown, second?: unknown, third?: unknown): void => {
     watch.checkWrite(second, third);
     hasOutput = true;
+    // If bad records may be skipped, output waits for `commit`, so that they write nothing.
     if (conf.maxBadRecords > 0) staged.push(record);
     else writer.write(record);
   };

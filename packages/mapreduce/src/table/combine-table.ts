@@ -42,7 +42,10 @@ export class CombineTable<V> {
     return this.#keys.wordsTaken;
   }
 
-  /** Adds a pair. Returns false if `settle` must be called before the key's bytes change. */
+  /**
+   * Adds a pair. If it returns false, the table may still refer to `key`: call `settle` until it
+   * succeeds, before changing those bytes or adding another pair.
+   */
   add(key: Uint8Array, start: number, end: number, value: V): boolean {
     return this.#pairs.add(key, start, end, value);
   }

@@ -20,6 +20,7 @@ export class EncodedPairs<V> implements TablePairs<V> {
   readonly #combine: Combine<V>;
   /** The key of the pending pair that did not fit. */
   #key: readonly [bytes: Uint8Array, start: number, end: number] | undefined;
+  /** The encoded value of the last `add`. It stays intact while that pair is pending. */
   readonly #value = new ByteSink();
   readonly #sink = new ByteSink();
 

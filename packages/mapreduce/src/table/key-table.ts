@@ -53,7 +53,12 @@ export interface KeyTableOptions {
  * A hash table with byte keys in a fixed amount of memory. The work per pair is done in
  * WebAssembly (`../../assembly/program`), which handles eight bytes of a key at a time.
  *
- * Entries have the layout of `../sort/arena.ts`. The caller manages their value words.
+ * Entries have the layout of `../sort/arena.ts`, and a `ref` is an entry's address divided by 8.
+ * A pair reaches its entry in one of two ways:
+ *
+ * - `find` returns the entry immediately, and the caller manages its value words.
+ * - Numeric pairs can be batched. `stage` copies a pair to a staging area, `takeStaged` moves the
+ *   staged pairs to the program's buffers, and `settle` combines the buffered pairs into entries.
  */
 export class KeyTable {
   readonly bytes: Uint8Array;
@@ -63,7 +68,10 @@ export class KeyTable {
   readonly floats: Float64Array;
   readonly #program: TableProgram;
   readonly #stagedStart: number;
-  /** Another pair can be staged as long as `#stagedEnd` has not passed this address. */
+  /**
+   * The middle of the staging area. Another pair can be staged as long as `#stagedEnd` has not
+   * passed it, because a pair of `maxStagedBytes` fits into the second half.
+   */
   readonly #stagedLimit: number;
   #stagedEnd: number;
   #visit: (ref: number) => void = () => {};

@@ -11,7 +11,9 @@ import type { Combine, TableMemory, TablePairs } from "./table-pairs.ts";
 import { ValueChains } from "./value-chains.ts";
 import { ValueLog } from "./value-log.ts";
 
-/** The objects may use this fraction of the table's size, which is an eighth of a task's memory. */
+/**
+ * The objects' heap limit, relative to the table. The table has 3/4 of a task's memory.
+ */
 const HEAP_SHARE = 1 / 6;
 /** Fits into the part of a thread's heap that is not promised to the job's own objects. */
 const MAX_HEAP_BYTES = 32 * 2 ** 20;
@@ -47,10 +49,17 @@ interface Accumulator<V> {
   isFlat: boolean;
   /** The estimated size of the value and its log. */
   bytes: number;
-  /** The size of the value when it was last copied, and of the values combined with it since. */
+  /** The size of the value when it was last copied. */
   copiedBytes: number;
+  /**
+   * The size of the values combined with it since. If it is above 0 between pairs, the value has
+   * changed in place, `log` is present, and `#check` must run before the value is encoded.
+   */
   addedBytes: number;
-  /** Present once `combine` gets the value itself: the value before, and all that were added. */
+  /**
+   * Present once `combine` works in place: the value before that, and each value added since.
+   * `#recompute` replays it if an in-place result cannot be used.
+   */
   log: ValueLog<V> | undefined;
 }
 
@@ -252,6 +261,8 @@ export class ObjectPairs<V> implements TablePairs<V> {
     try {
       into.value = this.#combine(into.value, right);
     } catch {
+      // `combine` may have left the value half modified. Rebuild it without `right`, and retry with
+      // a copy, so that an error affects only the current pair.
       const values = into.log.values();
       this.#recompute(into, values.slice(0, -1));
       return this.#combineWithCopy(into, values.at(-1)!, rightBytes);

@@ -16,6 +16,11 @@ export class ValueChains<V> {
   readonly #maxKeyBytes: number;
   #freeBytes: number;
 
+  /**
+   * @param maxBytes The limit for the size of all links.
+   * @param maxKeyBytes The limit for the encoded values of one key, which `fold` combines on the
+   * heap.
+   */
   constructor(keys: KeyTable, codec: Codec<V>, maxBytes: number, maxKeyBytes: number) {
     this.#keys = keys;
     this.#codec = codec;

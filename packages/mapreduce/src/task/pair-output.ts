@@ -80,7 +80,10 @@ export class SortingOutput<K, V> implements PairOutput<K, V> {
     return this.#options.partitioner(bytes, start, end);
   }
 
-  /** Appends the secondary sort key to the key that is in the sink, and adds the pair. */
+  /**
+   * Appends the secondary sort key to the key that is in the sink, and adds the pair. The key is
+   * first escaped and terminated, so that the combined bytes sort by key and then by sort key.
+   */
   #addInOrder(value: V, { codec, by }: ValueOrder<V>): void {
     const sink = this.#sink;
     const partition = this.#partition(sink.bytes, 0, sink.length);

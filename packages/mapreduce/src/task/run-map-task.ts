@@ -93,7 +93,8 @@ async function readRecords(
   const rowView = new RowView(file);
   const batches = input.read(work.split, {
     maxRecordBytes: options.maxRecordBytes,
-    // An input that wraps another, and `mapSeveral`, may read the bytes of a batch.
+    // A batch of `rows` holds columns instead of bytes. An input that wraps another, and
+    // `mapSeveral`, may read the bytes, so neither may get one.
     acceptsRows: input.read === FileInput.prototype.read && !map.mapSeveral,
     ...(signal && { signal }),
     ...(badRecords.areAllowed && {
@@ -134,6 +135,7 @@ function mapBatch(reading: Reading, record: RecordView | RowView, batch: RecordB
     }
     record.moveTo(index);
     try {
+      // Throws for bytes that the encoding rejects, even if the job never decodes the record.
       if (batch.hasInvalidText) record.text();
       map.map(record);
     } catch (error) {

@@ -42,8 +42,9 @@ export interface TaskOptions {
 }
 
 /**
- * The codec of the values in runs. With `combine` it is the job's own, because the size of values
- * decides when a task spills, and so how a sum is rounded.
+ * Returns the codec of the values in runs. A local job may use a faster encoding, whose format is
+ * not stable. A job with `combine` keeps its own codec, because the size of values decides when a
+ * task spills, and so how a sum is rounded.
  */
 export function shuffleCodec({ value, combine }: ReduceJob, options: TaskOptions): Codec<unknown> {
   return options.isLocal && !combine ? withBinaryFractions(value) : value;

@@ -99,6 +99,8 @@ export class MemoryDisk implements Disk {
    */
   crash(survival: Survival = "nothing"): void {
     for (const { directory, name } of this.#root.crash(survival)) {
+      // This entry was moved away without a sync. Remove it only if the node also survived at its
+      // destination, so that the rename is atomic.
       const node = directory.names.get(name);
       if (node && this.#root.occurrences(node) > 1) directory.removeDurably(name);
     }

@@ -31,13 +31,21 @@ export interface TaskState<R extends TaskReport = TaskReport> {
   /** The number of the next attempt. It never decreases. */
   nextAttempt: number;
   readonly running: RunningAttempt[];
+  /** Failed attempts. The job fails at `maxAttempts`. */
   failures: number;
+  /**
+   * Workers that died while running the task or could not serve its output. The job fails at
+   * `maxLostWorkers`.
+   */
   lostWorkers: number;
   /** The number of failed fetches of the output of `result`. */
   fetchFailures: number;
   /** The distinct workers on which the task has failed. */
   readonly failedOn: string[];
-  /** The accepted attempt, which is being committed or is completed. */
+  /**
+   * The accepted attempt, which is being committed or is completed. A map that must run again keeps
+   * it until another attempt replaces it.
+   */
   result?: TaskResult<R>;
 }
 
