@@ -31,6 +31,7 @@ export class JobIdWriter {
   readonly #name: string;
   readonly #partitions: readonly Progress[];
   #hasWarned = false;
+  /** False once the target has rejected `restoreJobIds` because a node's version is too old. */
   #isSupported = true;
 
   constructor(
@@ -65,6 +66,7 @@ export class JobIdWriter {
           this.#warn(`a topic holds at most ${MAX_JOB_IDS} IDs`);
       }
     } catch (error) {
+      // A leader that knows the command rejects it with this text until all nodes are upgraded.
       const isGated = String(error).includes("until every node knows it");
       if (!isUnknownCall(error) && !isGated) throw error;
       this.#isSupported = false;

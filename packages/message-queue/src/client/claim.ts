@@ -69,6 +69,7 @@ export class Claim {
   /** Aborts when the member must release the partition. */
   readonly signal: AbortSignal;
   readonly #dependencies: ClaimDependencies;
+  /** Numbers the commits of this lease, so that the queue ignores a duplicate or overtaken one. */
   #changes = 0;
 
   constructor(lease: Lease, position: Position, dependencies: ClaimDependencies) {

@@ -8,8 +8,9 @@ const CHECK_INTERVAL_MS = 1_000;
 const PROBE = new Uint8Array();
 
 /**
- * Stops waiting for a leader that has been replaced. With a hung disk or a link that has nearly
- * failed, it is never silent, so the transport would wait until the caller's deadline.
+ * Stops waiting for a leader that has been replaced. The transport times out early only if a node
+ * is silent. A leader with a hung disk or a nearly failed link still sends some traffic, so its
+ * requests would wait until the caller's deadline.
  */
 export class OverdueRequests {
   readonly #options: LinkOptions;
@@ -25,7 +26,9 @@ export class OverdueRequests {
     this.#closed = closed;
   }
 
-  /** Settles like `response`, but from `dueMs` on it rejects if `node` is not the leader. */
+  /**
+   * Settles like `response`, but once `dueMs` have passed, it rejects if `node` is not the leader.
+   */
   watch(node: string, response: Promise<Uint8Array>, dueMs: number): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const timer = this.#options.clock.setTimer(dueMs, () => {
