@@ -101,7 +101,7 @@ export async function* checkFirstSplit(
   remedy: string,
 ): AsyncIterable<RecordBatch> {
   const delimiter = input.csv?.delimiter;
-  // A batch has a parser but no delimiter, so compare how a sample line is split. The space also
+  // The detected parser must split this line as the configured delimiter does. The space also
   // detects a delimiter that includes one, such as a comma and a space.
   const probe = `a${delimiter} b`;
   for await (const batch of batches) {
