@@ -101,6 +101,8 @@ export async function* checkFirstSplit(
   remedy: string,
 ): AsyncIterable<RecordBatch> {
   const delimiter = input.csv?.delimiter;
+  // The detected parser must split this line as the configured delimiter does. The space also
+  // detects a delimiter that includes one, such as a comma and a space.
   const probe = `a${delimiter} b`;
   for await (const batch of batches) {
     if (batch.csv && !areEqual(batch.csv.fields(probe), csvFields(probe, delimiter!))) {
