@@ -17,6 +17,7 @@ const CHUNK_BYTES = 1_024 * 1_024;
 
 export function pack(value: unknown): Buffer {
   const parts: Uint8Array[] = [];
+  // The four spaces make room for the length.
   const text = Buffer.from(`    ${JSON.stringify(flatten(value, parts))}`);
   text.writeUInt32BE(text.length);
   return parts.length === 0 ? text : Buffer.concat([text, ...parts]);

@@ -211,7 +211,8 @@ export class Publisher {
         (first.duplicates ??= []).push(pending);
         continue;
       }
-      // In one partition, a replacement that has timed out cannot overtake the next one.
+      // A replacement without a key is routed by its job ID. Only within one partition does the
+      // producer's epoch keep one that has timed out from being stored after the next one.
       const route = record.key ?? (jobId && replaces(pending) ? Buffer.from(jobId) : undefined);
       const partition =
         pending.partition ??
@@ -221,7 +222,8 @@ export class Publisher {
         this.#waiting = [...messages.slice(index), ...this.#waiting];
         break;
       }
-      // A message that may be rejected as invalid must not take later ones with it.
+      // Duplicates share the outcome of the first message with their ID, so a message that may be
+      // rejected as invalid does not count as the first.
       const isValid = partition < partitions && HEADER_BYTES + pending.bytes <= maxMessageBytes;
       if (jobId !== undefined && isValid) {
         firstWithId.set(jobId, pending);

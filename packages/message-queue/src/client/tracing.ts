@@ -48,7 +48,7 @@ export function withTraceHeaders(given: NewRecord, trace: TraceHeaders): NewReco
   const added = Object.entries(trace).filter(
     ([name, value]) => typeof value === "string" && !own.has(name) && !name.startsWith("quorate-"),
   );
-  // They come first, because the position of a dead letter's headers has a meaning.
+  // They come first, because a dead letter's last headers are read as describing its failure.
   return { ...record, headers: [...encodeHeaders(Object.fromEntries(added)), ...record.headers] };
 }
 

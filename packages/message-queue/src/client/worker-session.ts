@@ -35,6 +35,7 @@ interface SessionContext {
 export class WorkerSession {
   readonly #context: SessionContext;
   #identity: WorkerIdentity;
+  /** The number of the last grant (batch of leased jobs) that this session has received. */
   #received = 0;
   /** When the worker gives up its jobs, unless the session is renewed. Infinity once it has. */
   #deadlineMs = Infinity;
@@ -63,7 +64,8 @@ export class WorkerSession {
   async run(): Promise<void> {
     const { link, topic, settings, stopping } = this.#context;
     const { id } = await findTopic(link, topic, settings, stopping);
-    // Every message of a topic that was created again is newer than this worker.
+    // `latest` skips messages only in the topic with this ID. If the topic is created again, all
+    // its messages are newer than this worker.
     const skips = settings.from === "latest" ? id : undefined;
     do {
       if (!stopping.aborted) await this.#join(skips);
@@ -130,6 +132,7 @@ export class WorkerSession {
       // The process was frozen, and the granted jobs may be running elsewhere by now.
       if (response && clock.now() - sentAtMs >= leaseMs) continue;
       if (response?.grant !== undefined) {
+        // Counts from the send, because the leader cannot have renewed the session before that.
         this.#setDeadline(sentAtMs + leaseMs);
         this.#received = response.grant;
         this.#accept(response);
@@ -157,7 +160,8 @@ export class WorkerSession {
     this.#deadlineTimer?.cancel();
     if (deadlineMs === Infinity) return;
     this.#deadlineTimer = clock.setTimer(Math.max(0, deadlineMs - clock.now()), () => {
-      // A blocked event loop may have held up the leader too. The next exchange shows that.
+      // If this timer is late or the leader is in this process, the leader may have been delayed
+      // too, and the session may still be valid. The next exchange shows whether it is.
       const wasBlocked = clock.now() > deadlineMs + this.#marginMs;
       if (!wasBlocked && !broker?.leads) this.#loseConnection();
     });
@@ -183,7 +187,11 @@ export class WorkerSession {
     }
   }
 
-  /** From an earlier session, reports only successes, except while an ordered job is running again. */
+  /**
+   * From an earlier session, only a success (`null`) is reported, because it needs no lease. It is
+   * dropped if an ordered job is running again: it would end the new lease, and the key's next job
+   * could then overlap with that run.
+   */
   #isReported([key, offset, result, member]: PendingResult): boolean {
     if (member === this.#identity.member) return true;
     const { settings, runner } = this.#context;

@@ -51,10 +51,12 @@ export function joinGroup(
   group.protocolType = protocolType;
 
   const isStable = group.phase === "Stable";
+  // A static member that has restarted under a new member ID keeps its assignment.
   const isBack = formerId !== id && isStable && own.protocols.has(group.protocol);
   const isSame =
     formerId === id && String([...(former?.protocols ?? [])]) === String([...own.protocols]);
-  // The leader rejoins when topics have changed. Any other member has only lost the response.
+  // An unchanged join repeats one whose response was lost, and needs no rebalance. The leader of a
+  // stable group is an exception: it rejoins to request one when topics have changed.
   const isRepeated =
     isSame &&
     (group.phase === "CompletingRebalance" ||

@@ -21,7 +21,8 @@ import {
 
 // Kafka's consumer group protocol (KIP-848), which Quorate's subscribers use too. The queue computes
 // a target assignment, and each heartbeat moves one member toward it. A member gets a partition only
-// after its previous owner has released it.
+// after its previous owner has released it. Workers are members too, but hold `leases` on single
+// jobs instead of partitions.
 
 export const ASSIGNORS: readonly string[] = ["uniform", "range"];
 /** Special epochs: join, leave, and leave temporarily as a static member. */

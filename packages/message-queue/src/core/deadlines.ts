@@ -11,6 +11,10 @@ export interface Overdue {
  * new leader starts at zero, so the time without a leader never expires a session.
  */
 export class Deadlines {
+  /**
+   * Elapsed time by timer name. Each tick rebuilds it from the timers that it checks, which
+   * discards all others. A timer that is missing starts at zero.
+   */
   #waitedMs = new Map<string, number>();
   /** The workers whose removal has been proposed. */
   readonly #expired = new WeakSet<Leases>();

@@ -28,7 +28,7 @@ const FULL_PRUNE_INTERVAL_MS = 1_000;
 
 /** Properties of a job that its publisher reports, because a command does not decode messages. */
 export const JOB_FLAGS = {
-  /** A group at its limit defers the job. */
+  /** The delay is over a minute, so a group at its limit of unfinished jobs defers the job. */
   longDelay: 1,
   /** The job takes the place of an unstarted one with the same ID. */
   replaces: 4,
@@ -74,7 +74,8 @@ export function jobIdsOf(
   // A new leader's clock may be behind the previous leader's.
   if (Math.abs(nowMs - table.prunedAtMs) < intervalMs) return table;
   prune(table, nowMs, retains);
-  // Short windows must allow a backlog of any length, so expired IDs yield to new ones.
+  // A full table also drops the expired IDs that `retains` kept, except those of jobs with
+  // `replaces`. Otherwise, `MAX_JOB_IDS` would limit the backlog, however short the windows are.
   if (retains && table.count + added > MAX_JOB_IDS)
     prune(table, nowMs, (owner) => (owner.flags & JOB_FLAGS.replaces) !== 0);
   return table;

@@ -39,7 +39,10 @@ export type JobResult = null | "returned" | readonly [attempts: number, delayMs:
 /** The results that a worker sends. Repeating a report has no effect. */
 export interface Report {
   readonly member: string;
-  /** The number of the last grant that the worker has received. */
+  /**
+   * The number of the last grant that the worker has received. A grant is the set of jobs that one
+   * dispatch leases to a worker, and each worker's grants are numbered from 1.
+   */
   readonly received: number;
   readonly results: readonly (readonly [...JobLocation, result: JobResult])[];
 }
@@ -140,8 +143,9 @@ function applyReport({ atMs, version }: Step, group: Group, report: Report): Job
     const lease = held?.get(id);
     // A delayed report must not end a later lease of the same job.
     const isHolder = lease !== undefined && grantOf(lease) <= report.received;
-    // Its next worker may not have received the job yet, and then need not run it. An ordered one
-    // may be running it, and the key's next job must wait for that.
+    // A worker that had lost the job has finished it, so any other worker's lease ends too: that
+    // worker may not have received the job yet, and then need not run it. An ordered worker keeps
+    // its lease, because it may be running the job, and the key's next job must wait for that.
     if (isFinished && (version >= 4 ? !isHolder : !lease))
       for (const { leases } of group.consumers.values())
         if (!leases?.isOrdered) leases?.held.delete(id);
@@ -185,7 +189,8 @@ export function interruptJobs(step: Step, { positions }: Group, { leases, life }
     const jobs = positions.get(key)?.jobs;
     const job = jobs?.get(offset);
     if (!jobs || !job) continue;
-    // Only a job that ran alone is known to be the cause. The next worker dead-letters it.
+    // Only a job that ran alone in its process is known to be the cause. Its attempts are set to
+    // the limit, so the next worker dead-letters it.
     if (isAlone && isLastRun(job, leases)) jobs.set(offset, interruptedJob(leases.attempts, 1));
     else jobs.set(offset, interruptedJob(attemptsOf(job), interruptionsOf(job) + 1));
   }

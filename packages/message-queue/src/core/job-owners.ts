@@ -34,7 +34,11 @@ export class JobOwners {
     this.#topicId = topicId;
   }
 
-  /** Also true for a finished job without flags behind a deferred one, as its delay is unknown. */
+  /**
+   * Whether a group may still have to finish the job. Between its position and `ahead.offset`, a
+   * group has read exactly the jobs without a long delay. An entry without flags may come from a
+   * version that did not record long delays, so in that range it counts as unread.
+   */
   mayBeUnfinished(owner: IdOwner): boolean {
     const [index, offset] = owner.location;
     const hasFlags = owner.flags !== 0;
@@ -50,7 +54,7 @@ export class JobOwners {
     });
   }
 
-  /** Whether no worker of any group can have received the job, and one still would. */
+  /** Whether the job has yet to run, and no worker of any group can have received it. */
   isUnstarted(owner: IdOwner): boolean {
     const [index, offset] = owner.location;
     const { key, partition, groups } = this.#placeOf(index);

@@ -40,6 +40,7 @@ export function delayMsOf(job: JobState): number {
   return job[2] ?? 0;
 }
 
+/** The number of workers that died or lost their session with the job since its last failure. */
 export function interruptionsOf(job: JobState): number {
   return job[3] ?? 0;
 }

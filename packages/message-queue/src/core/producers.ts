@@ -159,6 +159,7 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
       replacements.push(index);
       if (oldIndex === partition.index) lag--;
     } else if (owner && replaces && owners.mayBeUnfinished(owner)) {
+      // A worker may have held the old job, so it stays, and the new one counts as its duplicate.
       return owner.location;
     } else if (isLagging) {
       return locateJobId(state, topicId, digest, atMs) ?? "lagging";

@@ -3,6 +3,7 @@ import { QueueError } from "../queue-error.ts";
 
 /** Field positions in a record batch of Kafka's format 2, which is used on the wire and on disk. */
 const AT = {
+  /** This field counts the bytes from `leaderEpoch` to the end of the batch. */
   length: 8,
   leaderEpoch: 12,
   magic: 16,

@@ -1,6 +1,6 @@
-// The messages of a partition that later versions have replaced, and that every group of workers
-// skips. Adjacent ranges are merged, so their number depends on the messages between them, and not
-// on the number of replacements.
+// The messages of a partition that later jobs with the same ID have replaced, and that every group
+// of workers skips. Adjacent ranges are merged, so their number depends on the messages between
+// them, and not on the number of replacements.
 import { firstWhere, type Partition, type ReplacedRange } from "./state.ts";
 
 export function isReplaced(

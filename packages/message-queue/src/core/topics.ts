@@ -180,7 +180,8 @@ export function deleteTopic(step: Step, { id }: { readonly id: string }): void {
   }
   state.topics.delete(name);
   state.names.delete(id);
-  // Producers continue their sequence numbers if the topic is created again.
+  // Producers continue their sequence numbers if the topic is created again. Treating them all as
+  // evicted lets a new partition accept a first batch that does not start at 0.
   state.forgottenProducer = state.lastProducer;
   reassignGroups(state, name);
 }

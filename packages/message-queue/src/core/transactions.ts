@@ -34,6 +34,8 @@ export function holdTransactions(
   const { id, timeoutMs } = wanted;
   const known = state.transactions.get(id);
   if (known && wanted.producer >= 0) {
+    // `renewableEpoch` is the older epoch of a producer that has not been replaced: it lost the
+    // response to this call, or its transaction timed out.
     const isOwn =
       wanted.producer === known.producer &&
       [known.epoch, known.renewableEpoch].includes(wanted.epoch);

@@ -189,6 +189,7 @@ export class Dispatcher {
         for (const { results } of reports)
           for (const [key, offset] of results) planner.endTurn(key, offset);
       } else {
+        // The plan was outdated, so the command applied only the reports.
         this.#planner = undefined;
         grants.clear();
       }

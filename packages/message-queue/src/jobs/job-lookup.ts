@@ -124,7 +124,8 @@ export async function countJobs(broker: Broker, scope: Scope): Promise<JobCounts
   const { positions } = workersOf(broker.state, scope.group, scope.topic);
   const running = runningIn(broker, scope);
   const tally = new Tally(broker.env.clock.wallTime(), new JobReader(broker, scope.group));
-  // No job can change its state before the first read, so none is counted twice.
+  // All partitions are captured before the first read from a file, so a job that changes its state
+  // during those reads is not counted twice.
   const partitions = keys.map((key) => {
     const partition = partitionOf(broker.state, key);
     const position = positions.get(key);
@@ -199,6 +200,8 @@ class Tally {
       next = nextUnreplaced(unread, page.next);
     }
     this.counts.waiting += Math.max(0, end - next) - countReplaced(unread, next, end).all;
+    // Subtracts the cancelled messages that were counted without being read: the deferred ones,
+    // which `countJobs` has added to `delayed`, and those after the last page.
     for (const [offset, hasLongDelay] of cancelled) {
       if (offset < from && hasLongDelay) this.counts.delayed--;
       else if (offset >= next) this.counts.waiting--;

@@ -1,5 +1,9 @@
 // Decides which worker gets which job. It reads the replicated state and never changes it: its
-// decisions take effect through the command `dispatchJobs`.
+// decisions take effect through the command `dispatchJobs`. A round plans one such command.
+//
+// Two rules can hold back a job that is due. Its lanes, which are its message key and, if its
+// publisher named it, its partition, go to one worker at a time. With ordered workers, it also
+// needs its key's turn, which one job has at a time. A job's `key` field is its partition.
 import type { Broker } from "../broker.ts";
 import { newJobOf, partitionFor } from "../client/messages.ts";
 import {
@@ -66,7 +70,7 @@ export class JobPlanner {
   /** The state that this planner describes. For any other, a new planner is needed. */
   revision: Revision;
   readonly waiting: WaitingJobs;
-  /** The partitions that may have unread messages, in the order of their turns. */
+  /** The partitions that may have unread messages, in round-robin order. */
   readonly unread: Set<PartitionKey> = new Set();
   readonly group: Group;
   readonly workers: ReadonlyMap<string, Leases>;
@@ -78,6 +82,7 @@ export class JobPlanner {
   readonly #keys: OrderedKeys | undefined;
   /** A worker of an earlier version owns whole partitions, so nothing is leased beside it. */
   readonly #isOwned: boolean;
+  /** The messages read in this round. The group's positions include them only after its command. */
   #intakes = new Map<PartitionKey, Intake>();
   #steps = 0;
   /** The jobs that were replaced after they were read. The indexes may still list them. */
@@ -303,7 +308,12 @@ export class JobPlanner {
     }
   }
 
-  /** Reads on from the group's position, or at the limit from where it has read ahead. */
+  /**
+   * Turns one page of messages into jobs. At its limit of unfinished jobs (`isFull`), a group reads
+   * ahead of its position: it skips the messages with a long delay and counts them in `deferred`,
+   * and its position, `intake.next`, stays before them. Below the limit, it reads from its position
+   * again, and before `aheadOffset` takes only the messages that it had skipped.
+   */
   async #readPage(grant: Grant, key: PartitionKey): Promise<void> {
     const isFull = this.#unfinishedIn(key) >= this.#broker.maxUnfinishedJobs;
     const from = this.#offsetToRead(key);

@@ -1,5 +1,6 @@
 // A lane is a set of jobs that one worker has at a time, and that start in the order of their
-// offsets. A job is in the lane of its message key, and in that of its partition if it is pinned.
+// offsets. A job is in the lane of its message key, and in that of its partition if it is pinned,
+// which means that its publisher named the partition.
 import type { Clock } from "@quorate/runtime";
 import { MinHeap } from "@quorate/runtime/min-heap";
 import { leaseId } from "../core/job-leases.ts";
@@ -36,7 +37,10 @@ export class Lanes {
   readonly #clock: Clock;
   /** A job is listed in each of its lanes. No heap is empty. */
   readonly #blocked = new Map<Lane, MinHeap<LaneJob>>();
-  /** Counts each blocked job in its last lane only, so that a pinned backlog needs few turns. */
+  /**
+   * The number of blocked jobs by lane, in round-robin order. A job counts only in its last lane,
+   * so that a pinned backlog has one entry for its partition instead of one for each key.
+   */
   readonly #turns = new Map<Lane, number>();
   /** An expired claim stays until its lane is free, which prevents another one. */
   readonly #claims = new Map<Lane, Claim>();
@@ -100,7 +104,10 @@ export class Lanes {
       this.#claims.set(lane, { member, untilMs: this.#clock.now() + CLAIM_MS });
   }
 
-  /** Returns a partition with blocked jobs whose holder has at least two more than this worker. */
+  /**
+   * Returns a partition with blocked jobs whose holder has at least two partitions more than this
+   * worker. A claimed partition counts for its claimant, and a worker has one claim at a time.
+   */
   claimable(member: string): Lane | undefined {
     if (this.#turns.size === 0 || this.#loaded.size === 0) return undefined;
     const holders = this.#currentHolders();

@@ -21,7 +21,10 @@ export class OrderedKeys {
   readonly #turns = new Map<number, Turns>();
   /** By lease ID. */
   readonly #admitted = new Map<string, { readonly job: WaitingJob; readonly keyHash: number }>();
-  /** Ranked by due time. No heap is empty. */
+  /**
+   * Delayed jobs that are due but have not joined the queue of their message key, by partition.
+   * Ranked by due time. No heap is empty.
+   */
   readonly #overdue = new Map<PartitionKey, MinHeap<Ranked & { readonly keyHash: number }>>();
   readonly #exists: (job: WaitingJob) => boolean;
   #arrivals = 0;

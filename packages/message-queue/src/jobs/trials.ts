@@ -1,5 +1,6 @@
-// A suspect is a job whose workers keep dying. Trials find the job that kills them, while the
-// others soon have all slots again.
+// A suspect is a job whose workers keep dying, and a trial is one run of a suspect. A worker has
+// few trials at first, so that a crash points to the job that caused it, and more as it survives
+// them, so that harmless suspects soon use all its slots again.
 import { isLastRun, leaseId, leasesOfProcess, type Report } from "../core/job-leases.ts";
 import { interruptionsOf, SUSPECT_INTERRUPTIONS } from "../core/job-state.ts";
 import type { Consumer, Group, QueueState } from "../core/state.ts";
@@ -24,6 +25,7 @@ interface Series {
   readonly life: Consumer["life"];
   trials: Trial[];
   survived: number;
+  /** Trials that end before this time do not add to `survived`. */
   countsFromMs: number;
   /** A suspect with more interruptions than this starts the count again. */
   interruptions: number;

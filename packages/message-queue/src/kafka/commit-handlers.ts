@@ -250,7 +250,10 @@ function describeProducers({ producers, open }: Partition): object[] {
   });
 }
 
-/** Adds partitions to a transaction and returns the error code. */
+/**
+ * Adds partitions to a transaction and returns the error code. Records the connection in
+ * `transacting`, so that a late EndTxn on an older connection is detected.
+ */
 async function add(
   { broker, version, transacting, connection }: Caller,
   holder: Holder,

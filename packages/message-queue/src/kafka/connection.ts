@@ -185,6 +185,7 @@ export class Connection {
     if (!isKnown) throw new Error(`version ${version} of ${name} is not supported`);
     const bodyAt = 10 + Math.max(0, frame.readInt16BE(8));
     const reader = new WireReader(frame.subarray(bodyAt), api, version);
+    // In flexible versions, a header ends with tagged fields, as an empty structure does.
     reader.structure([]);
     const request = reader.structure(api.request);
     const response = await this.#handle(

@@ -151,6 +151,7 @@ interface Reading {
   readonly records: Buffer[];
   /** Aborted transactions by first offset. */
   readonly aborted: Map<number, object>;
+  /** The partition's offsets for the response, or its error if it has collected no batch. */
   fields: object;
 }
 
@@ -257,6 +258,7 @@ class Fetch {
           reading.aborted.set(transaction.firstOffset, transaction);
     }
     reading.end = end;
+    // Readable messages remain, so a size limit has ended the read, and the fetch need not wait.
     if (this.#length > 0 && reading.offset < (isUncommitted ? end : stable)) this.isDone = true;
     return { highWatermark: end, lastStableOffset: stable, logStartOffset: start };
   }

@@ -56,8 +56,8 @@ function isIn({ versions }: Field, version: number): boolean {
 }
 
 /**
- * Decodes a string that can be encoded again. An invalid byte decodes into three, and a stored
- * string that grew too long would break the responses to other clients.
+ * Decodes a string that can be encoded again. An invalid byte becomes U+FFFD, which takes three,
+ * and a stored string that grew too long would break the responses to other clients.
  */
 export function readString(bytes: Buffer, from: number, to: number): string {
   const text = bytes.toString("utf8", from, to);
@@ -226,6 +226,7 @@ export class WireWriter {
   #length(length: number, width: number): void {
     if (!this.#isFlexible) return this.integer(length, width);
     let left = length + 1;
+    // `integer` writes a signed byte, in which subtracting 128 sets the continuation bit.
     for (; left >= 128; left >>>= 7) this.integer((left & 127) - 128, 1);
     this.integer(left, 1);
   }

@@ -68,7 +68,8 @@ export async function startLog(
       `${directory} belongs to a node with an address. Start it with the same listen option`,
     );
   }
-  // Only a member has its hard state here. If it has lost its record, `startMember` reports that.
+  // `log` without `hard-state` is the directory of a named node. With both, it belongs to a member
+  // that has lost `member.json`, which `startMember` reports.
   if (!isMember && settings.member && names.includes("log") && !names.includes("hard-state")) {
     const error = namedDirectoryError(directory);
     if (hasOtherNodes(settings.member)) throw error;

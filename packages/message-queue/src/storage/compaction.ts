@@ -66,9 +66,11 @@ export async function compact(
       machine.logOf(key) === log ? pass.rewrite(log, from, machine.options.segmentBytes) : Infinity,
     );
   }
+  // One expiry is tracked at a time: newer tombstones start theirs after the older ones are gone.
   const waiting = tombstones && !areDue ? tombstones : { upTo: pass.upTo, sinceMs: nowMs };
   log.compacted = {
     upTo: pass.upTo,
+    // If the pass stopped early, 0 makes the partition count as doubled, so the next one is due.
     length: pass.upTo < end ? 0 : log.length,
     tombstones: pass.hasTombstones ? waiting : undefined,
   };
@@ -80,6 +82,7 @@ class Pass {
   upTo = 0;
   hasTombstones = false;
   readonly #aborted: readonly Aborted[];
+  /** Tombstones before this offset have expired, and are removed. */
   readonly #tombstonesBefore: number;
   /** The offset of each key's last message. */
   readonly #latest = new Map<string, number>();

@@ -30,7 +30,7 @@ interface WriteOptions {
 
 /** Batches that one read takes from memory. */
 const TAIL_BATCHES = 256;
-/** A segment grows to this size, or to half of its partition, before `segmentBytes` applies. */
+/** A segment grows to the larger of this and half of its partition, up to `segmentBytes`. */
 const SMALL_SEGMENT_BYTES = 1_024 * 1_024;
 
 export function withoutSegmentsBefore(log: StoredLog, start: number): StoredLog {

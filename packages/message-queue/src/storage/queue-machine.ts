@@ -94,8 +94,13 @@ export class QueueMachine implements StateMachine {
   readonly durable: DurableState;
   readonly #files: SegmentFiles;
   readonly #checkpointFile: CheckpointFile;
+  /** The values of `durable`, which the replicated log stores with each checkpoint. */
   #notes = new Map<string, Uint8Array>();
   #logs = new Map<PartitionKey, PartitionLog>();
+  /**
+   * Whether a checkpoint is needed. `apply` need not set it, because the replicated log records its
+   * last applied index through `durable.set`.
+   */
   #hasChanged = false;
   /** Whether a command has deleted messages since the last attempt to free their space. */
   #hasDeleted = false;
@@ -196,6 +201,7 @@ export class QueueMachine implements StateMachine {
   checkpoint(): Promise<boolean> {
     return this.#exclusively(async () => {
       const { reserve } = this.options;
+      // A flush that arrives later may need commands that this checkpoint does not include.
       const blocked = this.#blockedFlushes.length;
       try {
         if (reserve.isFull && !(await this.#recoverSpace())) return false;
@@ -299,6 +305,7 @@ export class QueueMachine implements StateMachine {
     const checkpoint = await this.#checkpointFile.read();
     const logs = new Map([...checkpoint.logs].map(([key, log]) => [key, prune(key, log)]));
     await this.#checkpointFile.write({ ...checkpoint, logs });
+    // A snapshot that started during the write may need the segments, so a later call removes them.
     if (this.#snapshots > 0) return void (this.#hasDeleted = true);
     for (const [key, log] of this.#logs) log.segments = prune(key, log).segments;
     await this.#removeUnusedSegments([...logs.values()].flatMap(({ segments }) => segments));

@@ -28,7 +28,10 @@ const SMALL_WRITE_BYTES = 32 * 1_024;
 export class Reserve {
   /** Set when a write finds no space. The owner clears it when a checkpoint succeeds again. */
   isFull = false;
-  /** Set with `isFull`. The owner clears it when the log has been trimmed afterwards. */
+  /**
+   * Makes the log retain fewer entries after a snapshot. Set with `isFull`, and cleared by the
+   * owner when the log has been trimmed afterwards.
+   */
   isLow = false;
   /** Size of the last checkpoint file. */
   checkpointBytes = 0;
@@ -80,7 +83,10 @@ export class Reserve {
     this.onNoSpace();
   }
 
-  /** Grows or shrinks the reserve to its target size. Resolves to false if the disk is too full. */
+  /**
+   * Grows the reserve to its target size, or shrinks it to twice that size. Resolves to false if
+   * the disk is too full.
+   */
   async resize(): Promise<boolean> {
     try {
       while (this.isShort) await this.#change(() => this.#addFile());

@@ -86,6 +86,7 @@ export class SegmentFiles {
   readonly #indexes = new Map<number, Block[]>();
   /** Recently read blocks. A fetch usually starts in the block where the last one ended. */
   readonly #recentBlocks = new Map<Block, Buffer>();
+  /** The highest file number so far. `keepOnly` finds it, and so must precede the first write. */
   #lastFile = 0;
 
   constructor(fileSystem: FileSystem, directory: string) {
