@@ -557,6 +557,16 @@ describe("lifecycle", () => {
     expect(check).not.toHaveBeenCalled();
   });
 
+  it("no health check runs after a listener has called stop() at a verdict", async () => {
+    const check = vi.fn(async () => false);
+    const healthCheck = { check, unhealthyThreshold: 1 };
+    const { balancer, clock } = setUp([endpoint("a")], { healthCheck });
+    balancer.onChange(() => void balancer.stop());
+    await balancer.start();
+    await clock.advance(60_000);
+    expect(check).toHaveBeenCalledOnce();
+  });
+
   it("a listener that throws causes a warning and leaks no concurrency", () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());

@@ -78,8 +78,10 @@ export class ActiveChecks {
   async #run(checked: Checked): Promise<void> {
     const { intervalMs, jitterPercent } = this.#options;
     const error = await this.#check(checked);
-    if (this.#checked.get(checked.endpoint.id) !== checked) return;
-    this.#count(checked, error);
+    const isWatched = (): boolean => this.#checked.get(checked.endpoint.id) === checked;
+    if (isWatched()) this.#count(checked, error);
+    // The verdict's listeners may have removed the endpoint, or stopped the balancer.
+    if (!isWatched()) return;
     this.#schedule(checked, intervalMs * (1 + (jitterPercent / 100) * this.#random.next()));
   }
 

@@ -174,11 +174,12 @@ class Run {
       this.#attempts[slot] = (this.#attempts[slot] as number) + 1;
     }
     const failsAfterMs = server.failsAfterMs(arrivalMs);
-    request.failed = failsAfterMs > 0;
+    request.failed = failsAfterMs !== undefined;
     request.inFlightAtArrival = server.inFlight++;
-    const endMs = request.failed
-      ? arrivalMs + failsAfterMs
-      : server.accept(arrivalMs, request.work);
+    const endMs =
+      failsAfterMs === undefined
+        ? server.accept(arrivalMs, request.work)
+        : arrivalMs + failsAfterMs;
     this.#schedule("request", at, endMs + this.#networkMs);
     if (client) this.#sendProbes(request.client, client, nowMs);
   }
@@ -238,7 +239,7 @@ class Run {
   #finishProbe(index: number, nowMs: number): void {
     const { client, server } = this.#probes[index] as Probe;
     this.#freeProbes.push(index);
-    if (this.#servers[server]?.failsAfterMs(nowMs)) return;
+    if (this.#servers[server]?.failsAfterMs(nowMs) !== undefined) return;
     const { inFlight } = this.#servers[server] as SimulatedServer;
     const latencyMs = (this.#latencies[server] as ServerLatencies).medianNear(inFlight);
     this.#clients[client]?.probed(server, nowMs, inFlight, latencyMs);
@@ -249,7 +250,7 @@ class Run {
     let best = 0;
     let bestEndMs = Infinity;
     for (const [at, server] of this.#servers.entries()) {
-      if (server.failsAfterMs(nowMs) > 0) continue;
+      if (server.failsAfterMs(nowMs) !== undefined) continue;
       const endMs = server.wouldEndAtMs(nowMs, work);
       if (endMs >= bestEndMs) continue;
       best = at;

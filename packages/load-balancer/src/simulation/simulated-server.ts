@@ -19,11 +19,11 @@ export class SimulatedServer {
     this.#failures = failures;
   }
 
-  /** Returns the time until a request arriving now fails, or 0. `nowMs` must not decrease. */
-  failsAfterMs(nowMs: number): number {
+  /** Returns the time until a request arriving now fails, if it does. `nowMs` must not decrease. */
+  failsAfterMs(nowMs: number): number | undefined {
     while ((this.#failures[this.#failureAt]?.untilMs ?? Infinity) <= nowMs) this.#failureAt++;
     const failure = this.#failures[this.#failureAt];
-    return failure !== undefined && failure.fromMs <= nowMs ? failure.afterMs : 0;
+    return failure !== undefined && failure.fromMs <= nowMs ? failure.afterMs : undefined;
   }
 
   /** Enqueues a request that takes `work` ms at speed 1, and returns its completion time. */
