@@ -3,7 +3,11 @@ import { decodeCommand } from "./codec/decode-operation.ts";
 import { CODEC_VERSION, KINDS } from "./codec/wire-numbers.ts";
 import { EXEMPT_KEY, isQuotaExempt } from "./store/quota.ts";
 
-/** A later version also needs a `VersionRecord` in the store, and must use `NEWER_ENTRY`. */
+/**
+ * The newest command version that this code knows, and the version that introduced each command
+ * after version 1. To add version 3, store the version that the replicas have agreed on (a
+ * `VersionRecord`), and start the log entries of its commands with `NEWER_ENTRY`.
+ */
 export const COMMAND_VERSIONS: CommandVersions = {
   known: 2,
   introduced: new Map([

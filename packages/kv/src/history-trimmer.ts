@@ -21,7 +21,10 @@ export class HistoryTrimmer {
   readonly #unsubscribe: () => void;
   /** The revision to compact at. */
   #target = 0;
-  /** The next target, once `#bytesSinceMark` is enough to retain. */
+  /**
+   * A later revision, which becomes the target once `RETAINED` of the quota has been written after
+   * it. A compaction therefore retains at least that much.
+   */
   #mark = 0;
   #bytesSinceMark = 0;
   /** Set until the compaction that it starts has an outcome. */
@@ -42,7 +45,9 @@ export class HistoryTrimmer {
     this.#timer?.cancel();
   }
 
-  /** The sizes of earlier writes are unknown, so the first compaction removes half of them. */
+  /**
+   * The sizes of earlier writes are unknown, so the first target is halfway through the history.
+   */
   #reset(): void {
     const { revision, compactRevision } = this.#log.machine;
     this.#target = Math.floor((compactRevision + revision) / 2);

@@ -186,7 +186,8 @@ function handleMessage(served: Served, message: Uint8Array): Promise<Uint8Array>
       const store = isConfirmed ? identityOf(served.log) : undefined;
       return encodeReplies(all, maxBytes, version, store);
     });
-    // Clients wait for a node that is alive, so it must reply even if its log does not.
+    // A client waits until its deadline for a node whose transport is alive. If the log is stuck,
+    // fail the message, so that the client can try another node.
     const timeoutMs = requests.reduce((ms, each) => Math.max(ms, each.timeoutMs), 0);
     const stuck = served.clock.setTimer(timeoutMs + STUCK_AFTER_MS, () =>
       replies.failed(0, new Error(`the log did not respond within ${timeoutMs} ms`)),

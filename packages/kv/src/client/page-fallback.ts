@@ -22,6 +22,8 @@ export function withPageFallback(
   send: (query: Uint8Array, caller: Caller<CommandResult>) => void,
 ): Caller<CommandResult> {
   const read = copyOf(original);
+  // Selects the form of the read. 0: as given. 1: without `maxBytes`. 2: also without `skipCount`,
+  // which `encodeCommand` omits.
   let rejections = hasRange(read, ({ maxBytes }) => Boolean(maxBytes)) ? 0 : 1;
   let entryBytes = ASSUMED_ENTRY_BYTES;
   const canShrink = ({ maxBytes = 0 }: Range): boolean => rejections > 0 && maxBytes > entryBytes;

@@ -17,7 +17,10 @@ import type { StoreTracker } from "./store-tracker.ts";
 /** How long the client uses version 1 with a node before it checks for an upgrade. */
 const OLD_VERSION_MS = 60_000;
 
-/** A batch ends at its earliest deadline, so their distances may differ only by this share. */
+/**
+ * A batch times out with its most urgent request. A request therefore joins one only if its `maxMs`
+ * differs from the first request's by at most this fraction.
+ */
 const DEADLINE_TOLERANCE = 0.05;
 
 /** Receives the outcome of one attempt. */
@@ -43,7 +46,7 @@ class Batch {
   readonly handlers: ReplyHandler[] = [];
   /** The trace of each request. Undefined while none has one. */
   traces: (TraceHeaders | undefined)[] | undefined;
-  /** That of the first request. */
+  /** The timeouts of the first request. */
   readonly patience: Patience;
   /** The least `maxMs` of all requests. */
   maxMs: number;

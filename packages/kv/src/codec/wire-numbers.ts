@@ -3,7 +3,7 @@ import type { Compare, Relation, SortTarget } from "../operation.ts";
 /** The first byte of every command, result, request and response. */
 export const CODEC_VERSION = 1;
 
-/** The kinds of command and result, indexed by their first byte. */
+/** The kinds of command and result, indexed by the byte that follows the codec version. */
 export const KINDS = [
   "refused",
   "put",

@@ -61,6 +61,8 @@ export async function consistentCut<T = undefined>(
     do {
       const captured = (await during?.(revisions)) as T;
       const again = await readRevisions(stores);
+      // Revisions never decrease, so each store had its revision from its first read to its second.
+      // All of those intervals include the time between the two rounds.
       if (areEqual(revisions, again)) return { revisions, captured };
       revisions = again;
     } while (clock.now() < untilMs);

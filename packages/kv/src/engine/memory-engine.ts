@@ -29,7 +29,10 @@ export class MemoryEngine implements StoreEngine {
    */
   #last: Lookup = { key: undefined, found: undefined };
   #secondLast: Lookup = { key: undefined, found: undefined };
-  /** Whether a version 1 has replaced a live version, as backup parts of two stores can cause. */
+  /**
+   * Whether an entry with `version` 1 was written to a key that already existed, as when a restore
+   * mixes backup parts of two stores. `sweep` can then no longer skip such entries.
+   */
   #hasCreatedLiveKey = false;
 
   get size(): number {
@@ -121,7 +124,8 @@ export class MemoryEngine implements StoreEngine {
       if (taken >= max && first.modRevision !== revision) break;
       revision = first.modRevision;
       this.#log.dropFirst();
-      // A creation replaces nothing: an earlier tombstone removes itself and all before it.
+      // A put that creates its key leaves nothing to drop: if the key existed earlier, sweeping its
+      // tombstone drops all of those versions.
       if (first.version !== 1 || this.#hasCreatedLiveKey) lastChanges.set(first.key, first);
     }
     const removed: Entry[] = [];
@@ -156,6 +160,8 @@ export class MemoryEngine implements StoreEngine {
       *base() {
         for (const tree of trees) {
           for (const { past, latest } of tree.values()) {
+            // The clones share their histories with the engine, which can append to them but does
+            // not change their first version. That version is swept if it precedes the change log.
             const first = past[0] ?? latest;
             if (first.modRevision < before) yield first;
           }

@@ -4,8 +4,8 @@ import type { Records } from "./records.ts";
 
 /**
  * Read access to an engine's versions. Ranges follow the conventions of `Range`. An engine that
- * copies values may also stop once those that it returns exceed `maxBytes`, but not after the
- * first entry of a range: the second shows that there are more.
+ * copies values may stop early once the returned values exceed `maxBytes`. It still returns a
+ * range's second entry, if there is one, because that is how the caller detects further keys.
  *
  * @internal
  */
@@ -61,9 +61,11 @@ export interface StoreEngine extends StoreReads {
   readonly maxKeyBytes: number;
   /** Undefined if the engine is not persistent. */
   readonly records: Records | undefined;
-  /** Same as `DurableState.stateDirectory`. */
+  /** The directory that holds the data, for error messages. */
   readonly stateDirectory?: string | undefined;
-  /** Same as `DurableState.backlog`. */
+  /**
+   * Set while too many batches wait to become durable. The log applies nothing until it settles.
+   */
   readonly backlog?: Promise<void> | undefined;
   /**
    * Runs `run`, whose changes become durable atomically. Calls may be nested. If `isLogged`, a log

@@ -5,7 +5,7 @@ import type { Entry } from "../history/entry.ts";
 
 const writer = new ByteWriter(2 ** 30, "request-too-large");
 
-/** The current state of a key: its entry, and the key of the change that wrote it. */
+/** The current entry of a key, and the key under which the `changes` table stores that entry. */
 export interface LiveEntry {
   readonly entry: Entry;
   readonly change: ByteString;

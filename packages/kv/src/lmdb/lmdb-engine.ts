@@ -23,7 +23,7 @@ import type { Row } from "./write-buffer.ts";
 const GENERATION = Buffer.from("generation");
 const HEAD = "head";
 
-/** A row of the `changes` table. */
+/** A row of the `changes` table. `change` encodes the revision and the position within it. */
 type Version = readonly [change: ByteString, entry: Entry];
 
 /** The data needed to roll back one write of the current transaction. */
@@ -56,10 +56,11 @@ export class LmdbEngine implements StoreEngine {
   readonly #records: LmdbTable;
   readonly #versions: PastVersions;
   readonly #uncommitted: Undo[] = [];
-  /** Changes before this revision were swept. */
+  /** Changes before this revision were swept: at most one of them remains for each key. */
   #head: number;
   /** The next position within the revision that is being written. */
   #sub = 0;
+  /** The revision of the last `write`. */
   #revision = 0;
 
   private constructor(

@@ -12,13 +12,18 @@ import {
 } from "./write-buffer.ts";
 
 /**
- * A table of an LMDB environment, with byte strings as keys. Reads see the buffered writes. The
- * file may or may not have those of the commit in progress, which gives the same result.
+ * A table of an LMDB environment, with byte strings as keys. A read applies `#committing` and then
+ * `#waiting` to the file's rows. Applying a write twice changes nothing, so it does not matter
+ * whether the commit in progress has reached the file.
  */
 export class LmdbTable implements BufferedTable {
   readonly #table: Database<Buffer, Buffer>;
   readonly #commits: Commits;
+  /**
+   * The writes of the commit in progress. Replaced but never modified, so `freeze` needs no copy.
+   */
   #committing: WriteBuffer = createWriteBuffer();
+  /** The writes for the next commit. */
   #waiting: WriteBuffer = createWriteBuffer();
 
   constructor(table: Database<Buffer, Buffer>, commits: Commits) {

@@ -13,7 +13,11 @@ const MAX_INDEX_ONLY_KEYS = 1_024;
 /** A key with past versions, and whether it may have been deleted after the revision of a read. */
 type Candidate = readonly [key: ByteString, mayBeDeleted: boolean];
 
-/** Reads keys at an earlier revision. The cost does not depend on their number of versions. */
+/**
+ * Reads keys at an earlier revision. The cost does not depend on their number of versions. `live`
+ * has the current entries, and `changes` has all versions under a change key that sorts in write
+ * order. `past` indexes the superseded versions and the tombstones, by key and then by change key.
+ */
 export class PastVersions {
   readonly #live: LmdbTable;
   readonly #changes: LmdbTable;
@@ -98,7 +102,10 @@ export class PastVersions {
     }
   }
 
-  /** Yields each key of the `past` table once. */
+  /**
+   * Yields each key of the `past` table once. After `VERSIONS_PER_SEEK` versions of a key, it seeks
+   * past the rest, and must then assume that one of them is a deletion after `revision`.
+   */
   *#indexedKeys(revision: number, { start, end }: Span): Generator<Candidate> {
     const upTo = end === undefined ? undefined : pastOf(end);
     for (let from = pastOf(start); ;) {

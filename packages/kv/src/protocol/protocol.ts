@@ -26,6 +26,7 @@ export type Request =
       readonly timeoutMs: number;
       readonly sessionId: number;
       readonly sequence: number;
+      /** The client will not retry any lower sequence number, so their results can be dropped. */
       readonly answeredBelow: number;
       readonly command: Uint8Array;
     }

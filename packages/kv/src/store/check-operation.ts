@@ -31,8 +31,8 @@ function checkShape(
   isQuery: boolean,
 ): void {
   if (operation.kind !== "transaction") {
-    // The bound that follows a page is its last key plus a zero byte. In the log, all versions must
-    // apply the same limit.
+    // A scan resumes at its last key plus a zero byte, so a bound may be one byte longer than a
+    // key. Only queries allow that: for a command in the log, old and new replicas must agree.
     const isPage = isQuery && operation.kind === "range" && operation.rangeEnd !== "";
     const maxBytes = isPage ? maxKeyBytes + 1 : maxKeyBytes;
     checkKey(operation.key, maxBytes);

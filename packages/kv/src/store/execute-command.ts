@@ -109,6 +109,7 @@ const MAX_CHANGES_DURING_LOAD = 10_000;
 
 function load(store: Store, { revision, leases, kvs }: Load<ByteString>): LoadResult {
   const isNew = store.revision === 1 && store.compactRevision === 0 && store.leases.size === 0;
+  // The first piece compacts the store at the backup's revision, which later pieces recognize.
   if (!isNew && store.compactRevision !== revision) throw notEmpty();
   const changes = isNew ? [] : store.reads.changes(revision + 1, MAX_CHANGES_DURING_LOAD);
   if (changes.length >= MAX_CHANGES_DURING_LOAD) throw notEmpty();

@@ -18,6 +18,7 @@ export function executeRange(store: Store, range: DecodedRange): RangeResult<Byt
     return { kind: "range", revision, kvs: [], more: false, count: countOf(store, range) };
   }
   const maxBytes = range.maxBytes || Infinity;
+  // Each key counts at least `MAX_ENTRY_BYTES` toward `maxBytes`, which bounds the number of keys.
   const limit = Math.min(range.limit || Infinity, Math.ceil(maxBytes / MAX_ENTRY_BYTES));
   // Read one key beyond the limit to find out whether there are more.
   const { found, count } = inOrder(store, range, limit + 1);

@@ -22,6 +22,7 @@ const SCRATCH_BYTES = 4_096;
 export class StateHash {
   readonly #scratch = Buffer.alloc(SCRATCH_BYTES);
   readonly #words = new Int32Array(this.#scratch.buffer, this.#scratch.byteOffset);
+  /** With `#low`, the hash of the one item that is being mixed. Only the sums outlast a call. */
   #high = 0;
   #low = 0;
   #sumHigh = 0;

@@ -46,7 +46,10 @@ interface KvTransaction<T> {
   readonly rows: readonly T[];
 }
 
-/** The key, under the prefix, that holds the ID of the last checkpoint written. */
+/**
+ * The *marker*: the key, under the prefix, that holds the ID of the last checkpoint written. Each
+ * subtask has its own, and subtask N above 0 appends `/N`.
+ */
 const CHECKPOINT = "checkpoint";
 const RESERVED_KEY = new RegExp(`^${CHECKPOINT}(/\\d+)?$`);
 /** Writes per transaction, below the store's limit on operations. */
@@ -160,6 +163,8 @@ async function commit<T>(
   const checkpoint = prefix + (subtask === 0 ? CHECKPOINT : `${CHECKPOINT}/${subtask}`);
   const write = async (writes: readonly (Put | Delete)[]): Promise<void> => {
     const outcome = await store.transaction({
+      // The writes are the failure branch, because a compare of a missing marker is false. If the
+      // marker has reached this checkpoint, it is only read, to check that it is not ahead.
       compares: [value(checkpoint, ">", idKey(checkpointId - 1))],
       success: [range(checkpoint)],
       failure: writes,

@@ -149,7 +149,9 @@ async function* watched(
     if (isFragment) continue; // A position within a revision would skip its other keys.
     const isMark = kvs.length === 0;
     if (isMark && followsClock) {
-      // A mark may have waited in a buffer, so its arrival says nothing about the present.
+      // A progress mark may have waited in a buffer, so its arrival does not prove that the reader
+      // is caught up now. Read the store's revision, and report the time of that read once a mark
+      // reaches it. An unreached head is not replaced, or a busy store would always be ahead.
       const earlier = head;
       if (!head || head.revision <= revision) head = await headOf(kv, prefix, signal);
       const reached = [head, earlier].find((one) => one && one.revision <= revision);

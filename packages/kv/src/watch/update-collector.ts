@@ -54,6 +54,7 @@ export class UpdateCollector {
     return true;
   }
 
+  /** Returns the next message, or `working` if the stream must yield after reading history. */
   #take(): WatchMessage | "working" | undefined {
     const lookahead = this.#lookahead;
     this.#lookahead = undefined;

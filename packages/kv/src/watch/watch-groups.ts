@@ -62,7 +62,8 @@ export class WatchGroups {
   }
 }
 
-// Waking on a revision's first change is safe, because messages are never taken synchronously.
+// Waking on a revision's first change cannot deliver a partial revision: a woken watch takes its
+// messages asynchronously, after all changes of the revision have been added.
 function add(group: WatchGroup, entry: Entry): void {
   if (!group.wantsKindOf(entry)) return;
   group.add(entry);

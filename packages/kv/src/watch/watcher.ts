@@ -20,6 +20,7 @@ export class Watcher {
   readonly waitingTurn: Turn<Watcher> = new Turn<Watcher>(this);
   readonly #stream: Stream;
   readonly #history: HistoryReader;
+  /** The first revision whose events are neither sent nor in `#rest`. */
   #next: number;
   /** The unsent remainder of a batch that was too large for one message. */
   #rest: Delivery | undefined;
@@ -72,7 +73,7 @@ export class Watcher {
     if (this.#wantsProgress) {
       this.#wantsProgress = false;
       this.group.wait(this, revision + 1);
-      // This also holds for a watch that starts in the future.
+      // A watch that starts in the future has no events up to `revision`, so it has caught up too.
       return { kind: "progress", watchId: this.id, revision };
     }
     this.group.wait(this, revision + 1);

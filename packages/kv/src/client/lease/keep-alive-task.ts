@@ -60,7 +60,8 @@ export function settle({ leases, renewals, sentAtMs }: KeepAliveResult): void {
     const renewal = renewals[at]!;
     if (typeof renewal === "number") lease.renewed(sentAtMs);
     else if (renewal === "not-found") lease.lose(leaseNotFound(lease.id));
-    // `expired` needs no action: the client's own timer has fired, or a new leader will decide.
+    // `expired` is not final: if the leader changes before the revocation is committed, the lease
+    // gets its full TTL again. The client's own expiry timer decides when it is lost.
   }
 }
 

@@ -54,6 +54,7 @@ export class ClientWatch implements ExtendedKvWatch {
   #bufferedBytes = 0;
   #readers: Reader[] = [];
   #isAttached = false;
+  /** Undefined while the watch runs. An error stays here until it has been thrown to a reader. */
   #end: { readonly error: unknown } | "ended" | undefined;
 
   /** @param starting Resolves with the start revision. */
