@@ -16,7 +16,7 @@ import type { RemoteNodes } from "./remote-nodes.ts";
 
 /** Each record holds one `{ key, value }`. The siblings of a key are consecutive records. */
 const RECORD_KIND = "leaderless";
-/** A restore continues without a node that is silent for this long, or needs it for each MiB. */
+/** A restore continues without a node that is silent this long, or takes this long per MiB. */
 const IMPORT_TIMEOUT_MS = 30_000;
 
 /**
@@ -120,7 +120,10 @@ class Scan {
     return this.#page.changes[this.#position]?.key;
   }
 
-  /** Returns the node's state of `key`. For a skipped key, the clock shows what was deleted. */
+  /**
+   * Returns the node's state of `key`. If the node does not have the key, its clock serves as the
+   * context, so that a merge drops the values that this node has seen and deleted.
+   */
   take(key: string): Versions {
     const change = this.#page?.changes[this.#position];
     if (change?.key !== key) return { siblings: [], context: this.#page?.clock ?? NO_CONTEXT };
@@ -129,7 +132,10 @@ class Scan {
   }
 }
 
-/** A part is either full or has no records. The result was read to its end, and so verified. */
+/**
+ * Returns the last part that has records, and so is full. Reading it to its end verifies it before
+ * anything is restored.
+ */
 async function lastFullPart(
   parts: readonly (() => AsyncIterable<Uint8Array>)[],
 ): Promise<() => AsyncIterable<Uint8Array>> {

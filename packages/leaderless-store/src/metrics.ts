@@ -27,7 +27,7 @@ export interface LeaderlessClientMetrics {
 type Probes = Pick<LeaderlessNodeMetrics, "isAlive" | "isCaughtUp" | "problems">;
 
 const PREFIX = "quorate_leaderless";
-/** These have the names of every other node's, so that the same alerts apply. */
+/** The nodes of other packages use the same metric names, so that the same alerts apply. */
 const PROBES: MetricTable<Probes> = {
   isAlive: ["gauge", "Whether the node is running."],
   isCaughtUp: ["gauge", "Whether the node has caught up."],

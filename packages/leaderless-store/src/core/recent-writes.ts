@@ -10,6 +10,7 @@ const CHUNK_WRITES = 1_024;
  * grouped in chunks of consecutive counters, so no operation visits the whole index.
  */
 export class RecentWrites {
+  /** The key of each write, by actor, then by the first counter of its chunk, then by counter. */
   readonly #actors = new Map<string, Map<number, Map<number, string>>>();
   #forgotten = NO_CONTEXT;
   #size = 0;
@@ -18,7 +19,10 @@ export class RecentWrites {
     return this.#size;
   }
 
-  /** Writes up to this context may be absent from the index. A peer without them needs a copy. */
+  /**
+   * Writes up to this context may be absent from the index. A peer that is missing one of them
+   * needs a full copy of all keys.
+   */
   get forgotten(): Context {
     return this.#forgotten;
   }

@@ -51,7 +51,12 @@ export class Recovery {
     this.#synced.set(peer, recovering);
   }
 
-  /** True once the synced peers include another member of every majority that this node was in. */
+  /**
+   * True once the synced peers include another member of every majority that this node was in, and
+   * so every write that it helped to acknowledge. A majority leaves out `nodes - majority` nodes,
+   * so one intact peer more than that suffices. A new store, or having synced all peers, leaves
+   * nothing more to fetch.
+   */
   isComplete(peers: readonly string[]): boolean {
     if (this.#isNewStore || peers.every((peer) => this.#synced.has(peer))) return true;
     const nodes = peers.length + 1;

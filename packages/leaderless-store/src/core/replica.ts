@@ -54,7 +54,9 @@ export class Replica {
   readonly #withClock = cacheLast(join);
   readonly #withIncoming = cacheLast(join);
   readonly #withoutClock = cacheLast(subtract);
+  /** Set while `finishCopy` runs, so that `apply` also drops the values that the source deleted. */
   #finishingCopy: FullCopy | undefined;
+  /** The clock at the start of the last `prune`. Until it changes, there is nothing to prune. */
   #prunedAt = NO_CONTEXT;
   #keyCount = 0;
   #valueCount = 0;
@@ -120,6 +122,8 @@ export class Replica {
 
   /** Merges changes, each for a different key, into the replica. */
   apply(changes: readonly Change[]): void {
+    // The merge needs the clock from before these dots. A clock that covered an incoming value
+    // would mean that this replica had seen and deleted it, and the merge would drop it.
     const clockBefore = this.clock;
     for (const change of changes) this.#recordDots(change);
     for (const { key, versions } of changes) {
@@ -207,6 +211,7 @@ export class Replica {
       for (const keys of this.#inSteps(this.#entries.usedBuckets())) {
         yield keys.filter((key) => this.#dropIfDeleted(key, copy));
       }
+      // A copy carries no dots, so its writes are not in the index and count as forgotten.
       this.restoreClock({ seen: { upTo: copy.upTo, beyond: {} }, forgotten: copy.upTo });
     } finally {
       this.#finishingCopy = undefined;
@@ -240,7 +245,10 @@ export class Replica {
     if (keys.length > 0) yield keys;
   }
 
-  /** Evidence: the source had seen the value, and its complete copy did not contain the key. */
+  /**
+   * Drops the values that the source of a copy had deleted: it had seen them before the copy
+   * started, but did not send their key. Returns whether any were dropped.
+   */
   #dropIfDeleted(key: string, copy: FullCopy): boolean {
     if (copy.contains(key)) return false;
     const { siblings, context } = this.#stored(key);
@@ -269,7 +277,8 @@ export class Replica {
     this.#bytes += countedBytes(key, siblings) - countedBytes(key, before);
     const context = this.#withoutClock(fullContext, this.clock);
     if (context !== NO_CONTEXT) this.#bucketsWithContexts.add(bucketOf(key));
-    // Evidence for dropping a deleted key: the clock covers everything that its context did.
+    // A deleted key needs no entry once the clock covers its context: the clock alone then shows
+    // that its old values were seen, so a merge does not bring them back.
     if (siblings.length === 0 && context === NO_CONTEXT) this.#evict(key);
     else this.#entries.set(key, toEntry(siblings, context, before));
   }

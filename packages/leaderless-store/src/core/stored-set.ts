@@ -44,6 +44,7 @@ export function updateSet<T>(
 
 function newestRemovals(removals: ReadonlyMap<string, number>): (readonly [string, number])[] {
   const newestFirst = [...removals].toSorted((a, b) => b[1] - a[1] || (a[0] < b[0] ? 1 : -1));
+  // The removals of one update share a time, so the number of times is the number of updates.
   const updates = new Set<number>();
   return newestFirst.filter(([, time], at) => {
     updates.add(time);
