@@ -26,6 +26,14 @@ describe("simulation", () => {
     expect(run(1)).not.toEqual(run(2));
   });
 
+  it.each([0, 1])("a server that fails after %i ms serves no request", (afterMs) => {
+    const servers = [{ speed: 1, failures: [{ fromMs: 0, untilMs: Infinity, afterMs }] }];
+    const scenario = { ...SCENARIOS[0]!(1), servers, requestsPerSecond: 10, durationMs: 12_000 };
+    const { succeeded, failed } = simulate(scenario, ADAPTIVE);
+    expect(succeeded).toBe(0);
+    expect(failed).toBeGreaterThan(0);
+  });
+
   describe("black holes, which accept requests and time out after 250 ms", () => {
     const named = (name: string): Scenario =>
       SCENARIOS.map((make) => make(1)).find((scenario) => scenario.name === name) as Scenario;
