@@ -172,9 +172,10 @@ function valueName(field: string, value: PartitionFields[string] | undefined): s
   return escaped(String(value));
 }
 
+/** Escapes only ASCII, as Hive does. Readers disagree on what a higher code means. */
 function escaped(text: string): string {
   return text.replace(ESCAPED, (character) => {
-    const code = character.charCodeAt(0).toString(16).toUpperCase();
-    return `%${code.padStart(2, "0")}`;
+    const code = character.charCodeAt(0);
+    return code > 0x7f ? character : `%${code.toString(16).toUpperCase().padStart(2, "0")}`;
   });
 }

@@ -219,7 +219,7 @@ describe("partitionedDirectories", () => {
       placesAsText(),
     );
     const writer = output.open({ disk, folder: "/", part: 3 });
-    for (const place of ["Ulm", "a/b=c", "..", null, "", "100%", "Köln am Rhein"]) {
+    for (const place of ["Ulm", "a/b=c", "..", null, "", "100%", "Köln am Rhein", "x\t\x7f\x85"]) {
       writer.write({ place, year: 2026 });
     }
     writer.close();
@@ -230,6 +230,7 @@ describe("partitionedDirectories", () => {
       "place=Ulm",
       "place=__HIVE_DEFAULT_PARTITION__",
       "place=a%2Fb%3Dc",
+      "place=x%09%7F\x85",
     ]);
     expect(bytesOf(disk, "/place=__HIVE_DEFAULT_PARTITION__/year=2026/part-00003").toString()).toBe(
       "null\n\n",
