@@ -1,3 +1,4 @@
+import { pick, seededRandom } from "@quorate/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type KvClient, type KvLease, utf8 } from "../src/index.ts";
 import { MAX_KEEP_ALIVES } from "../src/protocol/protocol.ts";
@@ -38,6 +39,17 @@ describe("leases through the client", () => {
     expect(lease.lost.reason).toMatchObject({ code: "stopped" });
     expect(await isThere("k")).toBe(false);
     expect(await cluster.settled(client.leases())).toEqual([]);
+  });
+
+  it("renews every lease, whichever others are granted and revoked in between", async () => {
+    const random = seededRandom(1);
+    const held = [await granted(60)];
+    for (let step = 0; step < 100; step++) {
+      held.push(await granted(pick(random, [3, 10, 60])));
+      await cluster.clock.advance(pick(random, [0, 500, 2_000, 5_000]));
+      expect(held.filter(({ lost }) => lost.aborted)).toEqual([]);
+      while (held.length > 1 && random.next() < 0.6) await cluster.settled(held.pop().revoke());
+    }
   });
 
   it("without keep-alive, a lease is lost one TTL after the grant was sent", async () => {

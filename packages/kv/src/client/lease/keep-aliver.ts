@@ -59,27 +59,30 @@ export class KeepAliver {
     const waitMs = Math.max(0, atMs - this.#clock.now());
     this.#timer = this.#clock.setTimer(waitMs, () => {
       this.#timerAtMs = Infinity;
-      this.#renewing = this.#renew();
+      // The lease for which the timer was set may have been deleted since.
+      if (this.#due().length === 0) this.#wakeForNext(0);
+      else this.#renewing = this.#renew();
     });
   }
 
   async #renew(): Promise<void> {
     const shortestMs = Math.min(...this.#due().map(({ ttlSeconds }) => ttlSeconds * 1_000));
-    let retryAtMs = 0;
-    if (shortestMs < Infinity) {
-      // A short attempt timeout leaves time to try other nodes before the lease expires.
-      const options = { maxAttemptMs: shortestMs / SLACK_DIVISOR, retriesExpired: false };
-      const task = new KeepAliveTask(() => this.#due(), this.#clock, options);
-      const atMs = this.#clock.now() + this.#timeoutMs;
-      const result = await this.#attempts.run(task, { atMs, signal: undefined });
-      if (result instanceof Abandoned) retryAtMs = this.#clock.now() + RETRY_MS;
-      else settle(result);
-    }
+    // A short attempt timeout leaves time to try other nodes before the lease expires.
+    const options = { maxAttemptMs: shortestMs / SLACK_DIVISOR, retriesExpired: false };
+    const task = new KeepAliveTask(() => this.#due(), this.#clock, options);
+    const atMs = this.#clock.now() + this.#timeoutMs;
+    const result = await this.#attempts.run(task, { atMs, signal: undefined });
+    const hasFailed = result instanceof Abandoned;
+    if (!hasFailed) settle(result);
     this.#renewing = undefined;
+    this.#wakeForNext(hasFailed ? this.#clock.now() + RETRY_MS : 0);
+  }
+
+  #wakeForNext(notBeforeMs: number): void {
     if (this.#isStopped) return;
     let nextMs = Infinity;
     for (const lease of this.#leases) nextMs = Math.min(nextMs, dueAtMs(lease));
-    if (nextMs < Infinity) this.#wakeAt(Math.max(nextMs, retryAtMs));
+    if (nextMs < Infinity) this.#wakeAt(Math.max(nextMs, notBeforeMs));
   }
 
   #due(): ClientLease[] {
