@@ -54,6 +54,8 @@ const CHECKPOINT = "checkpoint";
 const RESERVED_KEY = new RegExp(`^${CHECKPOINT}(/\\d+)?$`);
 /** Writes per transaction, below the store's limit on operations. */
 const MAX_WRITES = 100;
+/** The rejections after which a transaction is split in two. */
+const TOO_LARGE: ReadonlySet<string> = new Set(["request-too-large", "too-many-operations"]);
 /** Pads any safe integer, so that byte order equals numeric order. */
 const ID_DIGITS = 16;
 const RULES: OptionRules<KvSinkOptions<never>> = {
@@ -171,7 +173,13 @@ async function commit<T>(
     });
     if (outcome.kind === "committed")
       return requireNotAhead(prefix, outcome.result.results, newestId);
-    throw new Error(`checkpoint ${checkpointId} was not confirmed by the store: ${outcome.reason}`);
+    if (!TOO_LARGE.has(outcome.reason) || writes.length === 1)
+      throw new Error(
+        `checkpoint ${checkpointId} was not confirmed by the store: ${outcome.reason}`,
+      );
+    const half = writes.length >> 1;
+    await write(writes.slice(0, half));
+    await write(writes.slice(half));
   };
   const old = outdated(rows);
   const changes = rows.flatMap((row): Put | Delete | [] => {
@@ -182,7 +190,7 @@ async function commit<T>(
   });
   while (changes.length > MAX_WRITES) await write(changes.splice(0, MAX_WRITES));
   const gone = old.map(([from, to]) => remove({ key: prefix + from, rangeEnd: prefix + to }));
-  await write([...changes, put(checkpoint, idKey(checkpointId)), ...gone]);
+  await write([...changes, ...gone, put(checkpoint, idKey(checkpointId))]);
 }
 
 function idKey(checkpointId: number): string {

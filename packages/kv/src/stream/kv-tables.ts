@@ -82,7 +82,7 @@ export class KvTables<Table extends string = string> {
       keyOf,
       encode: ({ value }) => JSON.stringify(value),
       outdated: (rows) => {
-        const newestMs = Math.max(...rows.map(({ startMs }) => startMs ?? -Infinity));
+        const newestMs = rows.reduce((ms, { startMs = ms }) => Math.max(ms, startMs), -Infinity);
         if (newestMs <= retentionMs) return [];
         return windows.map((table) => [`${table}/`, `${table}/${timeKey(newestMs - retentionMs)}`]);
       },

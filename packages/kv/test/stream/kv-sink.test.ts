@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type KvClient, scan, utf8, withPrefix } from "../../src/index.ts";
 import { type LocalKv, startLocalKv } from "../../src/local/index.ts";
-import { kvSink } from "../../src/stream/index.ts";
+import { kvSink, KvTables } from "../../src/stream/index.ts";
 
 interface Count {
   readonly of: string;
@@ -59,6 +59,46 @@ describe("a store as a sink", () => {
     void own.write([...all(-1), { of: "7", count: 2 }]);
     await own.commit(own.prepare(2));
     expect(await found()).toEqual({ 7: "2" });
+  });
+
+  /** Commits one checkpoint of `rows` through the sink of `KvTables`. */
+  async function commitRows(rows, windows = []) {
+    const tables = new KvTables({ prefix: PREFIX, windows, retentionMs: 1 });
+    const own = tables.sink(kv, { latest: async () => latest }).open({ subtask: 0 });
+    own.write(rows);
+    await own.commit(own.prepare(1));
+    return tables.checkpoint(kv);
+  }
+
+  const rowsOf = (length, bytes) =>
+    Array.from({ length }, (_, at) => ({ table: "t", of: `${at}`, value: "x".repeat(bytes) }));
+
+  it.each([
+    [150, 16_384],
+    [12, 1_000_000],
+  ])("writes a checkpoint of %i records of %i bytes", async (count, bytes) => {
+    expect(await commitRows(rowsOf(count, bytes))).toBe(1);
+    expect(Object.keys(await found())).toHaveLength(count);
+  });
+
+  it("writes a checkpoint that deletes more ranges than a transaction can", async () => {
+    const windows = Array.from({ length: 200 }, (_, at) => `w${at}`);
+    expect(await commitRows([{ table: "w0", startMs: 5, value: 1 }], windows)).toBe(1);
+  });
+
+  it("writes a checkpoint with more rows than a call can have arguments", async () => {
+    const rows = Array.from({ length: 1_000_000 }).fill({ table: "w", startMs: 1, value: 1 });
+    rows.push({ table: "w", startMs: 9, value: 2 });
+    const tables = new KvTables({ prefix: PREFIX, windows: ["w"], retentionMs: 1 });
+    const transactions = [{ checkpointId: 1, rows }];
+    await tables.sink(kv, { latest: async () => latest }).recover("counts", transactions);
+    expect(await tables.rows(kv, "w")).toEqual([{ startMs: 9, of: "", value: 2 }]);
+  });
+
+  it("does not mark a checkpoint as written if the store rejects one of its records", async () => {
+    const rows = [...rowsOf(3, 1), { table: "large", value: "x".repeat(2_000_000) }];
+    await expect(commitRows(rows)).rejects.toThrow("request-too-large");
+    expect(await kv.get(`${PREFIX}checkpoint`)).toBeUndefined();
   });
 
   it("rejects a key that is a promise", () => {
