@@ -12,13 +12,13 @@ export interface Convention<Details> {
   /** For the span and the metric, so each has few distinct values. */
   readonly attributes: (details: Details) => Attributes;
   readonly spanAttributes?: (details: Details) => Attributes;
-  /** Replacements that apply with the option of this name. */
+  /** Overrides that apply if `instrument` is called with `lowCardinality`. */
   readonly lowCardinality?: Partial<Pick<Convention<Details>, "name" | "attributes">>;
   /** Recorded only with `recordKeys`. */
   readonly keys?: (details: Details) => Attributes;
   /** Gets a span even without a parent. */
   readonly startsTraces?: true;
-  /** Continues in another process. */
+  /** The operation continues in another process, so its headers carry the trace context. */
   readonly propagates?: true;
   /** Starts its own trace, with a link to its cause. */
   readonly linksToCause?: true;

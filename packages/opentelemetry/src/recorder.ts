@@ -41,7 +41,7 @@ export class Recorder<Details> {
   readonly #convention: Convention<Details>;
   readonly #settings: Required<InstrumentOptions>;
   readonly #barrier: FaultBarrier;
-  /** The operations in progress are stored on themselves, which is faster than a `WeakMap`. */
+  /** The property in which an operation holds its `Recording`. Faster than a `WeakMap`. */
   readonly #key = Symbol("recording");
   #meterProvider: MeterProvider | undefined;
   #histogram!: Histogram;
@@ -60,6 +60,7 @@ export class Recorder<Details> {
     const { receivedHeaders } = operation;
     const { mayBeInstrumented, propagates } = this.#convention;
     const active = context.active();
+    // Nested: another instrumentation has started the server span, and records the duration.
     const isNested = mayBeInstrumented === true && hasOpenLocalSpan(active);
     const cause =
       receivedHeaders && !isNested ? propagation.extract(ROOT_CONTEXT, receivedHeaders) : active;
@@ -96,7 +97,10 @@ export class Recorder<Details> {
     }
   }
 
-  /** Uses a getter, because a service reports its route later, and the outer span ends first. */
+  /**
+   * Provides the route to the outer span of `instrumentation-http`. It uses a getter, because a
+   * service reports its route after `start`, and the outer span ends before `end`.
+   */
   #shareRoute(active: Context, details: Details): void {
     const metadata = active.getValue(RPC_METADATA) as { route?: unknown } | undefined;
     if (!metadata) return;
