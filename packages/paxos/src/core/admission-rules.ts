@@ -8,8 +8,9 @@ import { NOBODY, withNode } from "./quorum/node-set.ts";
 import type { QuorumSystem } from "./quorum/quorum-system.ts";
 
 /**
- * A node's response to a storage ID. It `objects` if it has recorded another one. It `abstains` if
- * an earlier disk of the sender could have voted without its knowledge.
+ * A node's response to a storage ID. It `objects` if it has recorded another one for the sender. It
+ * `abstains` if an earlier disk of the sender could have voted without its knowledge. Otherwise it
+ * `vouches` that this ID is the sender's first.
  */
 export type Testimony = "objects" | "abstains" | "vouches";
 
@@ -44,7 +45,12 @@ export function testify(
   return areInitial && admission.stage !== "fixed" ? "vouches" : "abstains";
 }
 
-/** Returns the identity that follows from the responses, or the same object if nothing changes. */
+/**
+ * Returns the identity that follows from the responses, or the same object if nothing changes. One
+ * objection takes the vote away permanently, even after admission. A pending node is admitted once
+ * all other acceptors vouch for it. With `bootstrap: true`, which is what `votes` means while the
+ * node is pending, responses from a quorum are enough, including abstentions.
+ */
 export function decideVote(
   identity: Identity,
   responses: ReadonlyMap<string, Testimony>,

@@ -38,8 +38,13 @@ interface Parts {
 /** Exchanges storage IDs among acceptors, and carries out `core/admission-rules.ts`. */
 export class Admission {
   readonly #parts: Parts;
+  /** Each peer's testimony about this node's storage ID, since the acceptors last changed. */
   readonly #responses = new Map<string, Testimony>();
   #identity: Identity;
+  /**
+   * The latest write of the identity. A response waits for it, so that a crash cannot make this
+   * node forget a storage ID that it has vouched for.
+   */
   #saved: Promise<void> = Promise.resolve();
   #greeted: QuorumSystem | undefined;
   #timer: Timer | undefined;

@@ -40,7 +40,10 @@ export interface RecoveredLog {
  */
 export class LogAcceptor {
   readonly log: SlotLog;
-  /** The configurations of the current era; see `eraOf`. */
+  /**
+   * The configurations of the current era. Each recovery from a lost majority starts a new era,
+   * which is a higher range of rounds, and discards the earlier configurations.
+   */
   configurations: Configurations;
   /** The last position that the newest snapshot on disk covers. */
   snapshot: LogPosition;
@@ -58,6 +61,11 @@ export class LogAcceptor {
   /** The round of the promise on disk. */
   #durableRound: number;
   #match = 0;
+  /**
+   * The promised round, if this node had promised another ballot of that round before. It then
+   * follows the higher ballot but rejects its prepare, so that it never helps to elect two leaders
+   * in one round.
+   */
   #contestedRound: number | undefined;
   /** Slots of decided configurations that may not be on disk yet. */
   #unrecorded: number[] = [];
@@ -211,10 +219,12 @@ export class LogAcceptor {
     for (const { slot, ballot, entry } of decided) {
       if (slot <= this.#decided) continue;
       if (slot !== this.#decided + 1) break;
-      // The new voters may never have heard of the rounds that the earlier ones have used.
+      // New voters may never have heard of the rounds that the earlier ones have used. Promising
+      // the ballot keeps this node from reusing one of them.
       if (entry.kind === "configuration") this.#raise(ballot);
-      // The reported ballot may be lower than the deciding one, so it cannot vouch for this node's
-      // entry. The node's own ballot never decreases, because it may be part of the deciding quorum.
+      // The reported ballot may be lower than the deciding one, so even an entry accepted in it may
+      // be wrong, and is replaced. The slot's ballot never decreases, because this node's
+      // acceptance may be part of the deciding quorum.
       this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, [entry]);
       this.#decideUpTo(slot);
     }
@@ -231,6 +241,8 @@ export class LogAcceptor {
     }
     this.#decided = Math.max(this.#decided, upTo);
     this.#configurationsKnownUpTo = Math.max(this.#configurationsKnownUpTo, this.#decided);
+    // `decided` is usually stored only along with later entries. When the voters change, it needs a
+    // write of its own, which `reportedDecided` waits for.
     if (this.#recordedDecided >= this.#lastSlotOfPreviousVoters) return;
     this.#recordedDecided = this.#decided;
     this.#record();

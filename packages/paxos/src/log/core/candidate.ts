@@ -13,7 +13,10 @@ export class Candidate implements Role {
   readonly #phase1: Phase1;
   #remainingMs: number;
   #sincePrepareMs = 0;
-  /** The nodes whose promise may be arriving, with the time since their first and last report. */
+  /**
+   * The nodes whose promise may be in transit, with the time since the first and the last call of
+   * `arriving` for each.
+   */
   readonly #arrivals = new Map<string, { sinceFirstMs: number; sinceLastMs: number }>();
 
   constructor(member: Member, phase1: Phase1) {
@@ -41,7 +44,11 @@ export class Candidate implements Role {
     if (this.#sincePrepareMs >= this.#member.options.heartbeatMs) this.#prepare();
   }
 
-  /** Waits for a frame that may be a promise, but not for a series of frames that bring none. */
+  /**
+   * Extends the campaign while a frame that may be a promise has been arriving for `forMs`.
+   * `sinceFirstMs - forMs` is the time spent on earlier frames that brought no promise. Once that
+   * reaches an election timeout, the sender gets no further extension.
+   */
   arriving(from: string, forMs: number): void {
     const { configuration, options } = this.#member;
     if (!configuration.has(from) || this.#phase1.cursorOf(from) === undefined) return;
@@ -68,7 +75,7 @@ export class Candidate implements Role {
   /** Called after slots were learned as decided. Phase 1 no longer needs to cover them. */
   learned(): void {
     this.#phase1.decidedUpTo(this.#member.acceptor.decided);
-    // The frame held those slots, and the promise follows it.
+    // The frames so far held those slots and the promise follows them, so the wait starts again.
     for (const arrival of this.#arrivals.values()) arrival.sinceFirstMs = 0;
   }
 
@@ -83,6 +90,10 @@ export class Candidate implements Role {
     return sinceLastMs < this.#member.options.electionTimeoutMs / 2;
   }
 
+  /**
+   * Requests the missing promises, except those in transit. While one is in transit, nodes with
+   * nothing to send are prepared from `BEYOND_ANY_LOG`, so that they do not start a campaign.
+   */
   #prepare(): void {
     this.#sincePrepareMs = 0;
     const { outbox, id, configuration } = this.#member;

@@ -28,7 +28,11 @@ export class Follower implements Role {
     else if (!isVoter) this.#requestCatchUp();
   }
 
-  /** The leader's heartbeats wait behind its frame, so this node replies unasked, to no read round. */
+  /**
+   * Called while a frame from `from` has been arriving for `forMs`. A leader's heartbeats are
+   * queued behind its frame, so this node replies without one, to show that it is alive. Read round
+   * 0 confirms no read.
+   */
   arriving(from: string, forMs: number): void {
     if (from !== this.#member.leader || !this.#timer.arriving(forMs)) return;
     this.#member.sendHeartbeatReply(from, 0);

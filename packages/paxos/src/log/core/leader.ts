@@ -41,7 +41,9 @@ export class Leader implements Role {
   #proposedUpTo: number;
   /** Entries for the slots after both `#proposedUpTo` and `#recoveredUpTo`. */
   readonly #queue = new ProposalQueue();
+  /** The last slot up to which this node's own acceptances are on disk, and so count. */
   #ownMatch = 0;
+  /** Size of the entries from `append` that are not decided yet. Excludes recovered entries. */
   #undecidedBytes = 0;
   #sinceHeartbeatMs = 0;
   #sinceQuorumCheckMs = 0;
@@ -206,7 +208,8 @@ export class Leader implements Role {
   flush(): void {
     if (!this.#isEstablished) this.#establish();
     if (this.knowsDecided) this.changes.advance();
-    // Even if a later configuration has this node again, only a voter can lead until then.
+    // A removed leader steps down once a quorum of the new voters has learned the earlier slots. It
+    // does so even if a later configuration includes it again, because only a voter can lead.
     if (!this.#member.isVoter && this.changes.isInUse(this.#member.acceptor.decided + 1)) {
       this.handOver(undefined, true);
       return this.#stepDown();
@@ -261,6 +264,8 @@ export class Leader implements Role {
   #establish(): void {
     this.#recoveredUpTo = Math.max(this.#recoveredUpTo, this.#phase1.lastSlot);
     const isDecided = this.#member.acceptor.decided >= this.#recoveredUpTo;
+    // A recovered configuration entry may add voters, whose promises are needed too. They are known
+    // only once the recovered slots are decided.
     if (this.#needsPromises || (this.#phase1.findsConfiguration && !isDecided)) return;
     this.#isEstablished = true;
     this.#member.leader = this.#member.id;
@@ -342,8 +347,8 @@ export class Leader implements Role {
     if (isStuck) this.followerSet.inquire(from, peer.progress);
     peer.updateDecided(decided);
     peer.progress.readRound = Math.max(peer.progress.readRound, readRound);
-    // The report counts only toward a quorum. A later ballot may have chosen other entries, which
-    // this peer can learn without promising that ballot.
+    // The peer's `decided` counts as one acceptance, never as the decision. A later ballot may have
+    // chosen other entries, which this peer can learn without promising that ballot.
     if (decided > this.#member.acceptor.decided) this.#decide();
   }
 
@@ -352,7 +357,8 @@ export class Leader implements Role {
     const { acceptor, become } = this.#member;
     // Another leader decided these slots, so this one has been deposed.
     if (this.#isEstablished) return become.follow(undefined);
-    // Followers would take this ballot's proposals in those slots for the decided entries.
+    // This ballot may have proposed other entries in those slots. If it reported the slots as
+    // decided, its followers would decide those entries.
     if (first <= this.#proposedUpTo) return become.follow(undefined);
     this.#phase1.decidedUpTo(acceptor.decided);
     this.#proposedUpTo = Math.max(this.#proposedUpTo, acceptor.decided);

@@ -154,6 +154,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   receive(from: string, message: Message): void {
     const { round: own } = this.#member.acceptor.promised;
     const round = roundOf(message) ?? own;
+    // Each recovery from a lost majority starts a new era, which is a higher range of rounds.
     if (isOfLaterEra(own, round)) return this.#member.rejectEarlierEra(from, message);
     if (isOfLaterEra(round, own)) {
       this.#member.enterEra(from, round);
@@ -265,8 +266,10 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   /**
    * A snapshot holds only decided state, so any sender will do. The voters after it must be known,
-   * and this node must have entered the sender's era, which it can do only while it is empty. To
-   * skip a configuration, it must have stored the sender's round, so that it never reuses one.
+   * and this node must have entered the sender's era, which it can do only while it is empty. If
+   * the snapshot skips a configuration entry, this node must also have stored a promise of the
+   * sender's round, `term`. Otherwise it could campaign among the new voters in a round that the
+   * earlier ones have used.
    */
   wantsSnapshot(term: number, last: LogPosition): boolean {
     const { acceptor, isUnused } = this.#member;
@@ -375,7 +378,9 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
       decided <= acceptor.decided && !configurations.hasMemberSince(acceptor.decided + 1, from);
     const granted = round > promised.round && !this.#hasLiveLeader && !isBehind && !isRemoved;
     outbox.send(from, { type: "canvass-reply", round, granted, promised, life });
-    // A campaign of this node would compete, whether it has started or its turn is near.
+    // This node's own campaign would compete with the one that it has granted. Of two
+    // pre-candidates, the one with the higher ID yields. A follower of a silent leader yields too,
+    // because it is about to campaign.
     const { id, leader } = this.#member;
     const yields = this.#role instanceof PreCandidate ? from < id : leader !== undefined;
     if (granted && yields) {
@@ -386,7 +391,12 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     if (decided < acceptor.decided && !knowsItIsRemoved) this.#sendDecided(from, decided);
   }
 
-  /** A snapshot follows. Unless its sender leads, its pre-vote reply has shown the round to store. */
+  /**
+   * Handles the configurations that precede a snapshot. If the snapshot may skip one,
+   * `wantsSnapshot` requires a promise of the sender's round. A follower of the sender has made it.
+   * Any other node promises the highest ballot that it has seen, which covers the sender's pre-vote
+   * reply.
+   */
   #learnConfigurations(from: string, { upTo, configurations }: KnownConfigurations): void {
     const { acceptor, leader, highestBallot } = this.#member;
     acceptor.learnConfigurations(upTo, configurations);
@@ -428,7 +438,8 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
       return this.#sendDecided(from, first - 1);
     }
     if (!acceptor.prepare(ballot)) {
-      // In a contested round this node follows the sender, which must move on to the next round.
+      // A prepare of the promised ballot fails only if this node had promised a rival in the same
+      // round. A nack that names the next round makes the sender give up this one.
       const isContested = isSameBallot(ballot, acceptor.promised);
       const promised = isContested ? { ...ballot, round: ballot.round + 1 } : acceptor.promised;
       outbox.send(from, { type: "nack", ballot, promised });
@@ -476,7 +487,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   #preVote(): void {
     if (!this.#member.isVoter) return this.#follow(undefined);
-    // Followers that heard the leader a little later deny the first attempt.
+    // Followers that heard the leader a little later deny the first attempt, so schedule retries.
     if (this.#member.leader !== undefined) this.#earlyElection.start();
     this.#member.leader = undefined;
     const role = new PreCandidate(this.#member);

@@ -48,6 +48,7 @@ export class Member {
   readonly persistence: Persistence<LogRecord, Withheld> = new Persistence();
   readonly diskReads: DiskReads = new DiskReads();
   readonly succession: Succession = new Succession(this, () => this.configuration.nodes);
+  /** Identifies this node's data. Responses carry it, so that a wiped node's votes do not count. */
   life: StorageIdentity;
   leader: string | undefined;
   /** True while the state machine restores a snapshot. */
@@ -71,6 +72,7 @@ export class Member {
     this.ballots = new BallotSource(identity);
     this.largeReplies = new LargeReplies(options.electionTimeoutMs);
     this.observe(recovered.promised);
+    // A crash may have lost the promise that an unused node makes after it receives a snapshot.
     if (this.isUnused) this.skipToRound(recovered.snapshot.term);
   }
 
@@ -180,7 +182,9 @@ export class Member {
   }
 
   sendHeartbeatReply(to: string, round: number): void {
-    // The round qualifies a node as a new voter, which must still know a leader after a crash.
+    // A reply to the heartbeat round lets the leader make this node a voter, so a non-voter replies
+    // with 0 until its promise is on disk. Otherwise a crash could leave it without a node to
+    // request the log from.
     const readRound = this.acceptor.hasStoredRound(this.term) || this.isVoter ? round : 0;
     const { promised: ballot, reportedDecided: decided } = this.acceptor;
     this.outbox.send(to, { type: "heartbeat-reply", ballot, life: this.life, decided, readRound });

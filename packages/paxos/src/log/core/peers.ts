@@ -20,8 +20,10 @@ export class Peers {
         probesWithEntries: true,
         commitIndex: () => acceptor.decided,
         sendEntries: (to, previous, entries) => this.#sendAccept(to, previous + 1, entries),
+        // An empty accept beyond the log makes the follower reply `missing`, with its match.
         sendInquiry: (to, id) => this.#sendAccept(to, id + 1, []),
-        // Inquiries are common on a slow link, and the log grows while they wait.
+        // Keeps an inquiry's ID beyond the log, which grows while the inquiry waits on a slow link.
+        // Otherwise its reply could pass for the rejection of a real accept.
         inquiryOffset: 2 ** 24,
         beforeSnapshot: (to) => outbox.send(to, acceptor.knownConfigurations),
       },

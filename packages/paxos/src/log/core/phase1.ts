@@ -20,6 +20,7 @@ export class Phase1 {
   readonly ballot: Ballot;
   readonly #promises = new Map<string, PromiseProgress>();
   readonly #highest = new Map<number, Proposal<Entry>>();
+  /** The first slot that this phase covers. All earlier ones are decided. */
   #from: number;
   #lastSlot: number;
 
@@ -63,6 +64,7 @@ export class Phase1 {
     // Chunks from before and after a wipe do not add up to one promise.
     const isFirst = known === undefined || known.life.birth !== life.birth;
     const { next: expected } = isFirst ? { next: 1 } : known;
+    // A chunk must start where the previous one ended, or skip only decided slots.
     if (expected === 0 || from < expected || from > Math.max(expected, this.#from)) return false;
     this.#promises.set(node, { life, next });
     for (const { slot, ballot: of, entry } of accepted)

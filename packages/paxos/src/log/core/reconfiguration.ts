@@ -103,6 +103,7 @@ export class Reconfiguration {
     );
   }
 
+  /** Whether every appended configuration is decided, and the latest one is in effect. */
   get #isSettled(): boolean {
     const { decided, configurations } = this.#member.acceptor;
     return decided >= this.#lastIndex && decided >= configurations.latestFrom - 1;
@@ -132,6 +133,8 @@ export class Reconfiguration {
     const { round, remainingMs } = pending.probe;
     const hasQuorum = pending.force || this.#hasQuorumResponded(membership, round);
     const haveResponded = newPeers.every((peer) => peer?.hasResponded(round));
+    // If the probe expires with a quorum, only a new voter is late, so the change returns to step
+    // 1.
     if (hasQuorum && haveResponded && areCaughtUp) pending.index = this.#append(membership);
     else if (remainingMs > 0) return;
     else if (hasQuorum) pending.probe = undefined;

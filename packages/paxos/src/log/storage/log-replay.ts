@@ -23,7 +23,9 @@ export interface Replayed {
   readonly state: StoredState | undefined;
   readonly promised: Ballot;
   readonly decided: number;
-  /** Same as in `StateRecord`. */
+  /**
+   * Only a snapshot has decided the slots up to this one, so the log's entries cannot replace it.
+   */
   readonly restoredUpTo: number | undefined;
   readonly log: SlotLog;
   readonly runs: readonly Run[];

@@ -51,6 +51,7 @@ export interface LogWalStorageOptions {
  */
 export class LogWalStorage implements PaxosLogStorage {
   readonly snapshots: SnapshotStore;
+  /** The storage ID of each known node, and the cluster ID under `CLUSTER_ID_KEY`. */
   readonly #births = new Map<string, number>();
   /** @internal */
   readonly births: Births = {
@@ -63,6 +64,10 @@ export class LogWalStorage implements PaxosLogStorage {
   readonly #random: Random;
   #wal!: Wal;
   #state!: StoredState;
+  /**
+   * The location of each run, a batch of consecutive slots accepted in one ballot, in the order
+   * written. A later run replaces the slots that it shares with earlier ones.
+   */
   #runs: Run[] = [];
 
   /**
@@ -103,7 +108,8 @@ export class LogWalStorage implements PaxosLogStorage {
     this.#wal = wal;
     const { state, log, decided, promised, restoredUpTo } = found;
     if (!state && wal.recovery.segments > 0) {
-      // A Raft log is empty before its first entry, and after a received snapshot.
+      // Existing files without a state record may be Raft's, whose log is empty before its first
+      // entry and after a received snapshot.
       const mismatch = await algorithmMismatch("paxos", wal, directory, this.#fileSystem);
       if (mismatch) throw mismatch;
     }

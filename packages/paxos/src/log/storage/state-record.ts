@@ -43,7 +43,7 @@ const STATE_RULES: OptionRules<StoredState> = {
   births: BIRTHS_RULE,
 };
 
-/** Encodes the state as JSON. It is written only once per election, and operators can read it. */
+/** Encodes the state as JSON. It is written rarely, and operators can read it. */
 export function encodeState(state: StoredState): Uint8Array {
   const json = new TextEncoder().encode(JSON.stringify({ version: 1, ...state }));
   const bytes = new Uint8Array(1 + json.length);

@@ -32,7 +32,7 @@ export class KeptProposers {
     return this.#young.all.get(key) ?? this.#old.all.get(key);
   }
 
-  /** Marks a proposer as busy. */
+  /** Marks an idle proposer as busy. It is either new, or cached and therefore `isReady`. */
   busy(proposer: KeyProposer): void {
     const { key, isReady, keptBytes } = proposer;
     const generation = this.#old.all.delete(key) ? this.#old : this.#young;
@@ -43,7 +43,7 @@ export class KeptProposers {
     if (generation === this.#old || !isReady) this.#young.all.set(key, proposer);
   }
 
-  /** Marks a proposer as idle. */
+  /** Marks a proposer as idle. It stays cached only if it `isReady`, that is, holds a promise. */
   idle(proposer: KeyProposer): void {
     const { key, isReady, keptBytes } = proposer;
     if (!isReady || keptBytes > this.#maxBytes) return this.#delete(key);

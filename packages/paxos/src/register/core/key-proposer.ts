@@ -84,6 +84,7 @@ const MAX_DOUBLINGS = 4;
 export class KeyProposer {
   readonly key: string;
   readonly #parts: KeyProposerParts;
+  /** The request ID of the current batch, which routes replies to this proposer. */
   #id = 0;
   /** Operations that wait for the next ballot. */
   #queue: Operation[] = [];
@@ -92,10 +93,14 @@ export class KeyProposer {
   /** The promised next ballot and the last accepted proposal. Valid only if `isReady`. */
   #kept: KeptState | undefined;
   #isReady = false;
+  /**
+   * The batch's proposals that changed the cell. While undefined, its writes have had no effect.
+   */
   #attempts: Attempts<readonly Settlement[]> | undefined;
   #backoff: Backoff | undefined;
   /** Present once a batch with a `copy` has backed off in the current epoch. */
   #rewrites: RewriteTally | undefined;
+  /** The number of rejected ballots of the current batch, in the current epoch. */
   #rejections = 0;
   #sinceSentMs = 0;
   #resent = 0;
@@ -155,6 +160,8 @@ export class KeyProposer {
     this.#sinceSentMs += elapsedMs;
     // Back off exponentially, because retransmissions make a slow acceptor slower.
     if (this.#sinceSentMs < backoffBoundMs(this.#parts.options.retransmitMs, this.#resent)) return;
+    // The missing acceptors may be down. If the others have rejected the ballot or disagree about
+    // the query, only a new ballot can succeed without them.
     const isRefused = (phase.name === "prepare" || phase.name === "accept") && phase.refused !== 0;
     if (isRefused) this.#retry();
     else if (phase.name === "query" && phase.tally.isQuorum) this.#prepare();
@@ -201,6 +208,7 @@ export class KeyProposer {
     if (this.#batch[0]?.kind === "collect") return this.#collect();
     if (!kept) return this.#prepare();
     const promises = { ballot: kept.promised, highest: kept.accepted };
+    // A cached promise always comes with a cell, so `forgotten` is not used.
     this.#propose(promises, 0, this.#parts.quorums());
   }
 
@@ -318,6 +326,11 @@ export class KeyProposer {
     }
   }
 
+  /**
+   * Handles a reply to the query that `#retry` sends for a `copy`. A copy may never win a ballot
+   * against a busy writer. It commits without one once the accepted ballot has risen on a quorum,
+   * because the other writer has then rewritten the key in this epoch.
+   */
   #countRewrite(from: string, accepted: Proposal<Cell> | undefined): void {
     if (accepted) this.#rewrites?.add(from, accepted.ballot);
     if (!this.#rewrites?.isQuorum) return;
@@ -356,6 +369,7 @@ export class KeyProposer {
     this.#parts.broadcast({ type: "query", id: this.#id, key: this.key });
   }
 
+  /** Ends a batch whose earlier proposals may or may not be chosen. Reads are safe to retry. */
   #lostTrack(): void {
     const readers = this.#batch.filter(({ kind }) => kind === "read");
     for (const operation of this.#batch) {

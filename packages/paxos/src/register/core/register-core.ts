@@ -190,6 +190,10 @@ export class RegisterCore {
     this.#proposer.stop();
   }
 
+  /**
+   * Handles a frame. Items of another epoch are dropped. A sender that is behind gets this node's
+   * configuration, and one that is ahead gets an `epoch` frame, which requests the newer one.
+   */
   receive(from: string, frame: Frame): void {
     if (frame.kind === "config") return this.adopt(frame.config);
     const { epoch } = this.#config;
@@ -211,6 +215,7 @@ export class RegisterCore {
     this.#unanimous = unanimousQuorumsOf(config);
     this.#votes = now !== undefined;
     this.#held.length = 0;
+    // This node has just become an acceptor, so any keys from an earlier membership are stale.
     if (now && now.joined !== before?.joined) this.#acceptor.reset();
     const { forgotten } = config;
     if (this.#forgotten.raise(forgotten)) {

@@ -6,6 +6,9 @@ const FIRST_SLOTS = 64;
  */
 export class Routes<T> {
   #slots: (T | undefined)[] = Array.from({ length: FIRST_SLOTS });
+  /**
+   * The ID of each slot's item. An ID determines its slot, so `add` skips IDs whose slot is taken.
+   */
   #numbers = new Float64Array(FIRST_SLOTS);
   #last: number;
   #size = 0;

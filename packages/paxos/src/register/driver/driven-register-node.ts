@@ -101,6 +101,7 @@ export class DrivenRegisterNode implements RegisterNode {
         clock,
         retransmitMs: this.#options.retransmitMs,
         quorums: () => engine.core.quorums,
+        // Only initial members have 0 instead of a storage ID.
         isInitial: (node) =>
           engine.core.config.members.some((each) => each.node === node && each.birth === 0),
         changed: (next) => engine.input((core) => core.setIdentity(next)),

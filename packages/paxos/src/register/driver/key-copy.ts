@@ -91,6 +91,8 @@ export class KeyCopy {
       const next = cursorAfter(source.cursor, page);
       if (next === undefined) return page.forgotten;
       if (next === source.cursor) return undefined;
+      // A lower cursor comes from an older version, which scans its log. The rewrites lengthen that
+      // log, so such a page is no proof of progress.
       if (next >= FIRST_SNAPSHOT_CURSOR) parts.progressed();
       else logPages++;
       source.cursor = next;

@@ -230,7 +230,10 @@ export class MemberChange {
     this.#parts.adopt(to, [...nodesOf(from), ...nodesOf(to)]);
   }
 
-  /** Same as `KeyCopy.resume`. */
+  /**
+   * Copies the keys to the new members. Resolves to the highest garbage-collection fence in a
+   * quorum of the old members, which the new ones must adopt, or to undefined if keys remain.
+   */
   #copyAll(config: RegisterConfig): Promise<Ballot | undefined> {
     const { maxOperations, deadline, rewrite, cancellation, copyOf } = this.#parts;
     return copyOf(config).resume({
@@ -267,6 +270,10 @@ export class MemberChange {
   }
 }
 
+/**
+ * Whether a node still has the data that it became a member with. An initial member has 0 instead
+ * of a storage ID, so the node's own report decides.
+ */
 function hasSameData({ birth }: Member, hello: Hello): boolean {
   return birth === 0 ? hello.isFirst : birth === hello.birth;
 }

@@ -21,8 +21,12 @@ export type MemberRequest =
   | { readonly kind: "keys"; readonly epoch: number; readonly cursor: number };
 
 export interface Hello {
+  /** The node's storage ID. */
   readonly birth: number;
-  /** Whether the node was started with `bootstrap: true` on its current data. */
+  /**
+   * Whether this is the node's first data: it was admitted as an initial acceptor, or claims so
+   * with `bootstrap: true`.
+   */
   readonly isFirst: boolean;
 }
 

@@ -95,6 +95,7 @@ export class LogRegisterStorage implements RegisterStorage {
   #cleaner!: LogCleaner;
   #scans!: KeyScans;
   #meta!: RegisterMeta;
+  /** The position in the log of the latest durable metadata record. */
   #metaPlace = -1;
   #metaBytes = 0;
   #writtenBytes = 0;
@@ -219,6 +220,7 @@ export class LogRegisterStorage implements RegisterStorage {
       const message = `${directory} contains the data of node ${last.identity.node}, not of ${nodeId}`;
       throw new PaxosError("wrong-directory", message);
     }
+    // A `birth` of 0 marks an initial member, whose storage ID is not known in advance.
     const first = members.map((node) => ({ node, birth: 0, joined: 0 }));
     const identity = identityAtStart(last?.identity, this.#options, this.#random);
     this.#meta = last
@@ -345,7 +347,11 @@ export class LogRegisterStorage implements RegisterStorage {
     return before;
   }
 
-  /** Whether no record in the log or in flight supersedes this one. */
+  /**
+   * Whether the cleaner must copy this record to the end of the log. A record that a write in
+   * flight supersedes is not live, because its copy would follow that write and undo it at the next
+   * replay.
+   */
   #isLive(place: number, record: Uint8Array): boolean {
     const found = headOfRecord(record);
     if (found.kind === "meta") return place === this.#metaPlace && this.#metaWrites === 0;
