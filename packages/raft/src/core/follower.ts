@@ -50,7 +50,11 @@ export class Follower implements Role {
     }
   }
 
-  /** The leader's heartbeats wait behind its frame, so this node replies unasked, to no read round. */
+  /**
+   * Called while a frame from `from` has been arriving for `forMs`. A leader's heartbeats are
+   * queued behind its frame, so this node replies without one, to show that it is alive. Read round
+   * 0 confirms no read.
+   */
   arriving(from: string, forMs: number): void {
     const { leader, outbox, term } = this.#server;
     if (from !== leader || !this.#timer.arriving(forMs)) return;
@@ -127,6 +131,7 @@ export class Follower implements Role {
 
   #heartbeat(from: string, { commitIndex, readRound, term }: Heartbeat): void {
     this.#commitAcknowledged(from, commitIndex);
+    // A reply to a read round also grants a lease, unless the round is 0.
     if (this.#server.wouldForgetLease) readRound = 0;
     this.#server.outbox.send(from, { type: "heartbeat-reply", term, readRound });
   }

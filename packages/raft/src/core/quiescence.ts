@@ -44,7 +44,8 @@ export class Quiescence {
   }
 
   /**
-   * Sends `quiesce` to all responsive followers, so that earlier ones stay active for check-quorum.
+   * Sends `quiesce` to all responsive followers, including those that have already agreed. These
+   * get no heartbeats, so only their replies to it keep them active for check-quorum.
    */
   begin(): void {
     const { log, outbox, term } = this.#server;
@@ -59,6 +60,7 @@ export class Quiescence {
     return this.#supporting.has(follower);
   }
 
+  /** Records a follower's agreement, unless new work has made it outdated. */
   quiesced(from: string, index: number): void {
     if (this.#idleMs === 0 || index < this.#server.log.lastIndex) return;
     this.#quiesced.add(from);
