@@ -111,7 +111,10 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     return this.#leading?.quiescentWith ?? [leader!];
   }
 
-  /** Ends quiescence, notifies the leader, and counts `silentMs` as elapsed time. */
+  /**
+   * Ends quiescence, and counts `silentMs` as elapsed time. A follower wakes its leader with a
+   * heartbeat reply for read round 0, which confirms no read.
+   */
   wake(silentMs: number = 0): void {
     const { isQuiescent, leader, outbox, term } = this.#server;
     if (!isQuiescent) return;
@@ -150,7 +153,10 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     if (this.#role instanceof Follower) this.#role.arriving(from, forMs);
   }
 
-  /** Schedules a campaign in this node's turn, after `notBeforeMs` and after its lease. */
+  /**
+   * Schedules a campaign after `notBeforeMs` and after this node's lease. Voters campaign in turns,
+   * up to `stepMs` apart, so that they do not split the vote.
+   */
   campaignInTurn(notBeforeMs: number, stepMs: number): void {
     const { succession, leasedMs } = this.#server;
     const turnMs = succession.turnMs(stepMs);
@@ -163,11 +169,13 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
    */
   receive(from: string, message: Received): void {
     const { term, id } = this.#server;
+    // A later era means that the cluster was recovered from a lost majority without this node.
     if (term > 0 && isOfLaterEra(message.term, term)) throw outlived(id, from);
     if (message.type !== "quiesce" && message.type !== "quiesced") this.wake();
     if (message.type === "pre-vote-request") return this.#preVote(from, message);
     if (message.type === "vote-request" && this.#hasLiveLeader && !message.byTransfer) return;
     if (message.term > this.#server.term) {
+      // A granted pre-vote repeats the term that this node proposed, which may never start.
       const isPreVote = message.type === "pre-vote-reply" && message.granted;
       if (!isPreVote) this.#follow(message.term, undefined);
     } else if (message.term < this.#server.term) {
@@ -248,7 +256,8 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   /**
    * Reports that a durable state machine had applied up to the entry at `index` before this start.
    *
-   * @throws {ReplicationError} `wrong-directory` if the log was recovered without that entry.
+   * @throws {ReplicationError} `wrong-directory` if the log was recovered from a lost majority
+   * without that entry.
    */
   appliedBefore(index: number, term: number = Number.POSITIVE_INFINITY): void {
     const { id, log } = this.#server;
@@ -329,6 +338,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     this.#leading?.flush();
     const leader = this.#leading; // The flush may have made it step down.
     const write = server.persistence.takeWrite(server);
+    // The leader acknowledges its own entries like a follower: once the write is durable.
     if (write && leader) server.promise(server.id, ownAcceptance(server));
     this.#release();
     return this.#delivery.take(write, this.#mayApplyUpTo(), leader);
@@ -337,7 +347,8 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   #mayApplyUpTo(): number {
     const { commitIndex, log, persistence } = this.#server;
     if (!this.#hasDurableMachine) return commitIndex;
-    // A snapshot of the machine takes its members from the log.
+    // A snapshot of the machine takes its members from the log, so a crash must not leave the
+    // machine past a configuration that the log has lost.
     persistence.guard(log.configured?.index ?? 0);
     return Math.min(commitIndex, persistence.applicableIndex);
   }
@@ -368,13 +379,15 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
 
   #preVote(from: string, { term, last }: PreVoteRequest): void {
     const { outbox } = this.#server;
-    // A node in a later term would depose this leader by replying to it.
+    // The sender may have missed its removal, so a leader sends it the log. It does not if the
+    // sender's own term, `term - 1`, is later, because the reply would depose the leader.
     if (term <= this.#server.term + 1) this.#leading?.notifyIfRemoved(from);
     const granted = term > this.#server.term && !this.#hasLiveLeader && this.#mayVoteFor(last);
     const replyTerm = granted ? term : this.#server.term;
     outbox.send(from, { type: "pre-vote-reply", term: replyTerm, granted });
     if (!granted || !this.#server.voters.has(from)) return;
-    // A campaign of this node would split the vote, whether it has started or its turn is near.
+    // This node gives way, because its own campaign would split the vote. Of two pre-candidates,
+    // the lower ID continues. A follower whose leader has gone silent is about to campaign too.
     const { id, leader } = this.#server;
     const yields = this.#role instanceof PreCandidate ? from < id : leader !== undefined;
     if (!yields) return;
@@ -428,7 +441,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   #preCampaign(): void {
-    // Followers that heard the leader a little later deny the first attempt.
+    // Followers that heard the leader a little later deny the first attempt, so schedule retries.
     if (this.#server.leader !== undefined) this.#earlyElection.start();
     this.#server.leader = undefined;
     const role = new PreCandidate(this.#server);

@@ -92,9 +92,9 @@ export class Server {
   }
 
   /**
-   * §6: "a server always uses the latest configuration in its log". An era starts with a
-   * configuration. A node that has not received it yet has no voters, because its older
-   * configuration is void.
+   * §6: "a server always uses the latest configuration in its log". A recovery from a lost majority
+   * starts a new era (a range of terms) with a configuration entry. A node that knows a term of
+   * that era but not the entry has no voters, because its older configuration is void.
    */
   get voters(): Configuration {
     if (isOfLaterEra(this.term, this.log.termAt(this.log.lastIndex)!)) return NO_VOTERS;
@@ -105,7 +105,10 @@ export class Server {
     return this.voters.has(this.id);
   }
 
-  /** Whether the log still ends before the point at which this node joined the cluster. */
+  /**
+   * Whether the log still ends before the point at which this node joined the cluster. If so, it
+   * must not vote or campaign: earlier configurations may list a removed node with the same name.
+   */
   get isBeforeJoin(): boolean {
     const position = this.options.joinedAt?.();
     return position !== undefined && !isAtLeastAsUpToDate(this.log.last, position);
@@ -136,7 +139,10 @@ export class Server {
     return isNeeded && !this.diskHangs && !this.isRestoring;
   }
 
-  /** Until its first term is on disk, a node would restart without a lease, so it grants none. */
+  /**
+   * A restarted node resumes its lease only if it finds a term on disk. Until the first term is
+   * durable, a crash would end the lease early, so the node must not grant one.
+   */
   get wouldForgetLease(): boolean {
     const isBlank = this.#startedWithoutTerm && this.persistence.proof.sequence === 0;
     return isBlank && this.options.readLeases === true;

@@ -1,6 +1,9 @@
 import type { SharedRecord } from "./shared-log-record.ts";
 
-/** The places in the shared log of a group's live records: its last hard state and its entries. */
+/**
+ * The places (addresses for `Wal.readAt`) in the shared log of a group's live records: its last
+ * hard state, and the entries that it has neither truncated nor compacted.
+ */
 export class GroupPlaces {
   hardStatePlace: number | undefined;
   /** Set while the group is being deleted. The group then has no other live record. */

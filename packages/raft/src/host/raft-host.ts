@@ -117,7 +117,10 @@ export class RaftHost implements AsyncDisposable {
   readonly #nodes = new Map<string, RaftNode<StateMachine>>();
   /** By group: resolves when its replaced nodes have stopped and its deletion has finished. */
   readonly #pending = new Map<string, Promise<void>>();
-  /** The first group with each name, by that name in lower case. */
+  /**
+   * The first spelling of each group's name, keyed by its lower case. Detects groups that would
+   * share a snapshot directory on a file system that ignores case.
+   */
   readonly #spellings: Map<string, string>;
   #stopping: Promise<void> | undefined;
 

@@ -85,6 +85,7 @@ class GroupReplay {
     }
   }
 
+  /** Returns the consecutive entries that end the log. Any before a gap had been compacted. */
   finish(): ReplayedGroup {
     let firstIndex = this.#lastIndex + 1;
     while (this.#entries.has(firstIndex - 1)) firstIndex--;

@@ -20,7 +20,7 @@ export interface HardStateRecord extends HardState {
   readonly nodeId: string;
   /** The initial voters. */
   readonly voters: readonly string[];
-  /** The storage IDs and the cluster ID. See `Births`. */
+  /** The storage IDs, which identify each node's data, and the cluster ID. See `Births`. */
   readonly births?: Readonly<Record<string, number>>;
   /** The ID of the write-ahead log that holds the entries, if it is a separate one. */
   readonly logId?: number | undefined;
@@ -88,8 +88,9 @@ export async function lastHardState(log: Wal): Promise<HardStateRecord | undefin
 
 /**
  * Brings the record up to date after `recoverRaft`, which writes only to the log so that it is
- * atomic. Nothing else appends an entry before its term is in the hard state. The other voters'
- * storage IDs are dropped, because those nodes must rejoin with new data.
+ * atomic. Nothing else appends an entry before its term is in the hard state, so a last entry with
+ * a later term reveals a recovery. The other voters' storage IDs are then dropped, because those
+ * nodes must rejoin with new data.
  */
 export function sinceRecovery(record: HardStateRecord, { last, base }: RaftLog): HardStateRecord {
   if (last.term <= record.term || last.index === base.index) return record;

@@ -65,14 +65,16 @@ export async function recover(
   await file?.close();
   const members = file?.file.members && decodeMembers(file.file.members);
   const [first] = entries;
-  // Compaction retains the base entry, because its term is needed.
+  // The log starts either right after the snapshot, or with its base: the last compacted entry,
+  // which stays on disk only for its term.
   const found =
     firstIndex === snapshot.index + 1
       ? new RaftLog(snapshot, entries, members)
       : first && new RaftLog({ index: firstIndex, term: first.term }, entries.slice(1), members);
   const hasOldLog = !found?.has(snapshot);
   const log = found && !hasOldLog ? found : new RaftLog(snapshot, [], members);
-  // An initial voter that never took part may join instead, and is then not among its own voters.
+  // A node that was started as an initial voter but never had a term or an entry may be restarted
+  // as a joining node, whose `voters` omit itself. The stored voters then no longer apply.
   const isUnused = hardState?.term === 0 && log.lastIndex === 0;
   if (hardState && isUnused && !voters.includes(nodeId)) hardState = { ...hardState, voters };
   // After a membership change, the log defines the voters and the option no longer matters.
