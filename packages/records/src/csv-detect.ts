@@ -2,6 +2,8 @@
  * Detects the delimiter and the header of a CSV file, and rejects a file that has two plausible
  * readings. The rules request rows one at a time and stop as soon as they can decide, so a live
  * input gives the same result as a file and is not held up longer than necessary.
+ *
+ * A title is a row above the header with only one filled cell, such as the name of a report.
  */
 import { isUtf8 } from "node:buffer";
 import { csvSplitter } from "./csv.ts";
@@ -58,6 +60,7 @@ export function detectDelimiter(rowsBy: (delimiter: string) => HeadRows, hints: 
 
   const isDecimal = (index: number): boolean =>
     index > 0 && DECIMAL_COMMA.test(byComma.at(index)?.bytes.toString() ?? "");
+  // Find the first row with a delimiter. Rows above it are titles or values of a single column.
   let first = 0;
   while (splitting(first).length === 0 || (hints.hasDecimalComma && isDecimal(first))) {
     if (hints.hasNoTitles && hints.hasHeader && hints.headerRows === 1) return ofOneColumn;
@@ -211,6 +214,7 @@ function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
   if (first.cells[0] !== "" && areNames && (index === 1 || !mayBeOneColumn)) {
     const next = rows.at(index + 1);
     const isEven = !next || next.cells.length === header.cells.length;
+    // In these cases, the number of cells alone does not show that the first row is a title.
     const needsEvidence = mayBeOneColumn || width === 2 || !next || hints.isLenient;
     if (isEven && (!needsEvidence || startsTable(rows, index, hints))) return index;
   }
@@ -243,6 +247,8 @@ function rejectLaterHeader(rows: HeadRows, index: number): void {
   const isSetApart = followsBlankRow(rows, later);
   const suppliesNames = inGaps !== undefined;
   const isComment = header.cells[0]!.startsWith("# ");
+  // A row that supplies missing names after a blank row is always ambiguous. Any other row is
+  // ambiguous only if it is no record, and either data follows it or `header` is a comment.
   let end = later + 1;
   if (!(suppliesNames && isSetApart)) {
     if (isRecord || !(suppliesNames || isSetApart || isComment)) return;
@@ -390,6 +396,7 @@ function isTitleLike(row: HeadRow): boolean {
   return filledCount(row) === 1 && !(row.cells.length === 2 && row.cells[0] === "");
 }
 
+/** Whether a row has all the columns that the caller expects. False if it expects none. */
 function hasNames(row: HeadRow | undefined, { names }: Hints): boolean {
   if (!row || names.length === 0) return false;
   const cells = new Set(row.cells.map((cell) => cell.toLowerCase()));

@@ -50,7 +50,7 @@ export class HeadRows {
   readonly #split: (record: string) => string[];
   readonly #records: Iterator<{ readonly start: number; readonly end: number }>;
   readonly #rows: HeadRow[] = [];
-  /** The rest of the `sep=` line is cut as a record, and does not count. */
+  /** Rows cut so far. Starts at -1 after a `sep=` line, whose line end is cut as an empty row. */
   #count: number;
   /** Offset of the line end of the last row that `skipRows` skips. Set by the first `at`. */
   skippedEnd: number;

@@ -137,7 +137,10 @@ export class DecodingSource implements ByteSource {
     return 0;
   }
 
-  /** Decodes the first `count` held bytes. */
+  /**
+   * Decodes the first `count` held bytes. The decoder reports an error as U+FFFD, so the bytes are
+   * split after each U+FFFD that the input itself contains, to keep it from becoming a marker.
+   */
   #take(count: number): Buffer {
     const bytes = this.#held.subarray(0, count);
     this.#held = this.#held.subarray(count);

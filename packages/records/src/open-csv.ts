@@ -118,6 +118,7 @@ export class CsvOpening {
     const lookahead = this.#lookahead;
     let isCertain = false;
     // A read that timed out may complete at any moment, so the buffer can hold unchecked bytes.
+    // Only its first `checked` bytes may be passed on, and the last `unread` of them have not been.
     let unread = lookahead.head.length - provisional.offset;
     let checked = lookahead.head.length;
     const verify = async (): Promise<void> => {

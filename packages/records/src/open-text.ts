@@ -65,7 +65,10 @@ export interface OpenedText {
   readonly compression: Compression;
   /** The canonical name of the input's encoding. */
   readonly encoding: string;
-  /** CR if `head` has a CR and no LF. For CSV, use the `lineEnd` that `openCsv` returns. */
+  /**
+   * CR if `head` has a CR and no LF, or if its first line end is a CR between two JSON objects. For
+   * CSV, use the `lineEnd` that `openCsv` returns.
+   */
   readonly lineEnd: "\n" | "\r";
   /**
    * Offset of the text in its file, after the byte-order mark. Undefined if the text was

@@ -44,7 +44,10 @@ export class JsonRecord {
     return this.#sources.get(name)!;
   }
 
-  /** Returns a string field as it is, and any other field as JSON in which integers are exact. */
+  /**
+   * Returns a string field as it is, and any other field as JSON in which integers are exact. A
+   * number field that may have lost digits in parsing is returned as it is written.
+   */
   text(name: string): string {
     const value = this.value(name);
     if (typeof value === "string") return value;

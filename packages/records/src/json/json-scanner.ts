@@ -95,6 +95,8 @@ export class JsonScanner {
     const { buffer } = this.#memory;
     const count = this.#names.length;
     this.bytes = new Uint8Array(buffer);
+    // A field's entry has the address and length of its name at byte 0, the kind of its value at
+    // byte 8 and its number at byte 32. The views start at those offsets in the first entry.
     this.found = new Uint32Array(buffer, FIELDS_AT + 8, count * JsonScanner.STEP - 2);
     this.values = new Float64Array(buffer, FIELDS_AT + 32, (count * JsonScanner.STEP) / 2 - 4);
   }

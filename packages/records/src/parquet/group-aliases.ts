@@ -1,6 +1,7 @@
 /**
- * Programs may read a list or map of an older layout as a struct, as in `items.array`. Such a value
- * therefore has its repeated group as a property that is not enumerable.
+ * Parquet stores the items of a list or map in a repeated group. For some older layouts, programs
+ * may access them through that group's name, as if the value were a struct: `items.array`. Such a
+ * value therefore gets an alias: a non-enumerable property with the group's name and contents.
  */
 import type { SchemaTree } from "hyparquet";
 import { isListLike, isMapLike } from "hyparquet/src/schema.js";

@@ -1,7 +1,10 @@
 import type { DecodedArray } from "hyparquet";
 import { type ColumnPages, countNulls, type Page, VALUE_HEAP_BYTES } from "./column-pages.ts";
 
-/** Consecutive entries of one page. */
+/**
+ * Consecutive entries of one page. Each value, null and empty list is an entry, with a definition
+ * level and a repetition level. Repetition level 0 starts a row.
+ */
 export interface Entries {
   /** The values, without nulls. */
   readonly values: DecodedArray;

@@ -9,6 +9,11 @@ interface Leaf extends Entries {
   value: number;
 }
 
+/**
+ * The number of optional or repeated nodes (`definition`) and of repeated nodes (`repetition`) on
+ * the path to a node, itself included. An entry with a lower definition level means that the node
+ * is absent. One with a repeated node's own repetition level continues that node's list.
+ */
 interface Levels {
   readonly definition: number;
   readonly repetition: number;
@@ -44,6 +49,7 @@ function fieldReader(
   const first = leaves[0]!;
   const skipIfAbsent = (): boolean => {
     if (first.definitions[first.entry]! >= definition) return false;
+    // An absent node has one entry, and no value, in each of its leaves.
     for (const leaf of leaves) leaf.entry++;
     return true;
   };
