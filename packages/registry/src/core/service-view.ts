@@ -51,6 +51,7 @@ export class ServiceView {
   readonly #protection: Required<ProtectionOptions> | undefined;
   readonly #holdMs: number;
   readonly #live = new Map<string, DiscoveredInstance>();
+  /** Includes instances that are past `holdMs` and not listed, but still count for protection. */
   readonly #expired = new Map<string, Expired>();
   #protectedSinceMs: number | undefined;
 

@@ -167,7 +167,10 @@ export class ServiceWatch implements RegistryWatch<ServiceSnapshot> {
     }
   }
 
-  /** Replaces the view with the pending read, if the view at `revision` should be equal to it. */
+  /**
+   * Replaces the view with the pending read, once the watch has caught up with that read. The view
+   * must include every change up to `revision`.
+   */
   #applyResync(revision: number): void {
     const stored = this.#pendingResync;
     if (!stored || stored.revision > revision) return;

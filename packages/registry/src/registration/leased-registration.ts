@@ -44,6 +44,7 @@ export class LeasedRegistration implements Registration {
   #running: Promise<void> | undefined;
   /** Called at each change of state, while `start` is waiting. */
   #onStarted: (() => void) | undefined;
+  /** Makes the loop reconcile again without waiting for the TTL. It does not shorten a backoff. */
   #wake: () => void = () => {};
   #deregistered: Promise<"deregistered" | "expiring"> | undefined;
 
