@@ -92,7 +92,11 @@ export abstract class Durability<P> {
     return durableIndex < this.#guardedIndex ? durableIndex : Number.POSITIVE_INFINITY;
   }
 
-  /** Marks an entry without which the log on disk would contradict a machine that has applied it. */
+  /**
+   * Marks an entry that a durable state machine may apply only once it is on disk: a configuration,
+   * or an entry that replaces another. If a crash lost it, the log would contradict the machine.
+   * Losing any other entry only leaves the log behind the machine.
+   */
   guard(index: number): void {
     this.#guardedIndex = Math.max(this.#guardedIndex, index);
   }

@@ -24,7 +24,10 @@ interface Protocol {
   sendEntries(to: string, previousIndex: number, entries: readonly Entry[]): void;
   /** Asks where the follower's log ends. The reply repeats `id`, an index beyond the leader's log. */
   sendInquiry(to: string, id: number): void;
-  /** Added to each inquiry's ID, so that a late reply cannot pass for the rejection of an append. */
+  /**
+   * Added to each inquiry's ID, so that the log does not grow to that index before a late reply
+   * arrives, which would then pass for the rejection of an append.
+   */
   readonly inquiryOffset?: number;
   beforeSnapshot?(to: string): void;
 }
@@ -78,7 +81,11 @@ export class FollowerSet<F extends Tracked = Tracked> {
     if (progress) progress.silentHeartbeats = Number.POSITIVE_INFINITY;
   }
 
-  /** Counts a frame for the quorum check, if it started within an election timeout of a response. */
+  /**
+   * Counts a follower as active while a transport frame from it is arriving, because its replies
+   * may be queued behind that frame. The frame may belong to any protocol, so it counts only if it
+   * started within an election timeout of the follower's last response.
+   */
   arriving(from: string, forMs: number): void {
     const { heartbeatMs, electionTimeoutMs } = this.#server.options;
     const progress = this.progressOf(from);
@@ -96,7 +103,10 @@ export class FollowerSet<F extends Tracked = Tracked> {
     return active;
   }
 
-  /** Drops each node outside `replicas` that was sent the commit of `removedAt`, or is silent. */
+  /**
+   * Drops each node outside `replicas` that is silent, or that has the configuration entry at
+   * `removedAt` and was sent its commit. Until then it stays, so that it learns of its removal.
+   */
   dropRemoved(replicas: readonly string[], removedAt: number): void {
     for (const [node, { progress }] of this.all) {
       const isNotified = Math.min(progress.commitTold, progress.matchIndex) >= removedAt;

@@ -81,7 +81,8 @@ export interface ConsensusCore<Message, Write, Proof> {
    * `index`, possibly beyond the snapshot or the log. The core then holds back any committed entry
    * that a crash could leave in conflict with the log on disk.
    *
-   * @throws {ReplicationError} `wrong-directory` if the log was recovered without that entry.
+   * @throws {ReplicationError} `wrong-directory` if the log was recovered from a lost majority
+   * without that entry.
    */
   appliedBefore?(index: number, term?: number): void;
   /** Reports whether a snapshot is being restored. The node does not campaign during a restore. */
@@ -126,6 +127,7 @@ export type ReadsAndSnapshots = Omit<
 /** Passes inputs to a core. `input` returns undefined once the core has stopped. */
 export interface CoreInput {
   readonly core: ReadsAndSnapshots;
+  /** With `mayWait`, the core's output may be delayed until a write in flight completes. */
   input<T>(give: (core: ReadsAndSnapshots) => T, mayWait?: boolean): T | undefined;
 }
 

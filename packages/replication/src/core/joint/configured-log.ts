@@ -38,7 +38,10 @@ export class ConfiguredLog extends BoundedLog {
     return this.#configured.findLast((each) => each.index <= index)?.configuration.members;
   }
 
-  /** Whether a configuration after `commitIndex` removes the voter `id`. */
+  /**
+   * Whether the latest configuration is uncommitted and follows a joint one with `id` among its old
+   * voters. If `id` is no longer a voter, its removal is therefore still in progress.
+   */
   isRemoving(id: string, commitIndex: number): boolean {
     const index = this.configured?.index ?? 0;
     return index > commitIndex && (this.membersAt(index - 1)?.outgoing?.includes(id) ?? false);
