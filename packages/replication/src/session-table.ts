@@ -35,6 +35,7 @@ export class SessionTable {
   readonly #sessions = new LruMap<number, Session>();
   readonly #idsByNonce = new Map<number, number>();
   #timeMs = 0;
+  /** Numbers each use, so that `load` can restore the LRU order. Log times can be equal. */
   #uses = 0;
   /** Sessions used, opened or expired since the last call of `changes`, if changes are tracked. */
   readonly #changed: Set<number> | undefined;

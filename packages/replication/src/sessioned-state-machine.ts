@@ -28,6 +28,7 @@ const OWNER = "log/owner";
 
 /** A command that is waiting for its result from the state machine. */
 interface Fresh {
+  /** The position of its entry in the batch. */
   readonly at: number;
   readonly session: SessionCommand | undefined;
 }
@@ -350,7 +351,10 @@ export function applyCommands(
 const POOL_BYTES = 8 * 1_024;
 let pool: Buffer | undefined;
 
-/** In Node.js's own pool, a retained command would keep the application's other buffers alive. */
+/**
+ * Allocates from a private pool. In Node.js's shared one, a command that the machine retains would
+ * keep the application's other buffers alive.
+ */
 function allocate(bytes: number): Buffer {
   if (bytes > POOL_BYTES / 2) return Buffer.allocUnsafeSlow(bytes);
   if (!pool || bytes >= pool.length) pool = Buffer.alloc(POOL_BYTES);
@@ -359,7 +363,10 @@ function allocate(bytes: number): Buffer {
   return allocated;
 }
 
-/** Decoders such as `v8.deserialize` return views, through which a machine would change the log. */
+/**
+ * Copies the commands out of the log's buffers. Decoders such as `v8.deserialize` return views of
+ * their input, so a machine that modified a decoded value would otherwise modify the log.
+ */
 function copyCommands(commands: readonly Committed[]): Committed[] {
   const all = allocate(commands.reduce((sum, { command }) => sum + command.length, 0));
   const { buffer, byteOffset } = all;

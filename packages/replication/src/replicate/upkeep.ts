@@ -29,7 +29,8 @@ const CLOCK_WARNING_INTERVAL_MS = 3_600_000;
 
 /**
  * A node's background loop: catches up, synchronizes the state, fires timers, writes
- * checkpoints and takes snapshots.
+ * checkpoints and takes snapshots. A checkpoint is a log entry with hashes against which the
+ * replicas verify that their calls had the same effects.
  *
  * A restart replays the calls since the last snapshot with the code that is deployed by then.
  * Snapshots at idle moments and at a stop usually leave nothing to replay, so actions can be
@@ -38,6 +39,7 @@ const CLOCK_WARNING_INTERVAL_MS = 3_600_000;
 export class Upkeep {
   readonly #parts: Parts;
   readonly #replica: Replica;
+  /** The last applied index and when the loop first saw it, from which idle time is measured. */
   #lastEntry = { index: 0, atMs: 0 };
   readonly #budget: SnapshotBudget;
   #isSnapshotting = false;
