@@ -6,8 +6,9 @@ interface Link<K, V> {
 }
 
 /**
- * A map in the order of each key's last `set`. Its owner evicts. Finding the first key of a `Map` is
- * slow under churn, because V8 scans its deleted entries.
+ * A map in the order of each key's last `set`. It has no size limit: the caller deletes `oldest`.
+ * The order is in a linked list, because finding the first key of a `Map` is slow under churn, when
+ * V8 must scan past the deleted entries.
  */
 export class LruMap<K, V> implements Iterable<[K, V]> {
   readonly #links = new Map<K, Link<K, V>>();

@@ -58,7 +58,8 @@ export async function replaceFile(
  * Creates a file and its directory atomically and durably, and never replaces a file.
  *
  * A rename replaces its target. Each attempt therefore removes the temporary files of all others,
- * crashed or concurrent, before it checks that the target does not exist.
+ * crashed or concurrent, before it checks that the target does not exist. A competitor has then
+ * either renamed its file already, which the check detects, or has no file left to rename.
  *
  * @throws {FileSystemError} `already-exists`, or any failure of the disk.
  * @internal

@@ -58,6 +58,7 @@ export async function lockDirectory(directory: string, scope = ""): Promise<Dire
 }
 
 async function tryLock(directory: string, scope: string): Promise<Attempt> {
+  // Earlier releases, and the fallback below, hold only a socket that is named after the path.
   const holder = await addressHolder(directory, scope);
   if (holder) return { holder };
   const suffix = /^[a-z]{0,32}$/.test(scope)
