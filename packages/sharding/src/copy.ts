@@ -140,6 +140,8 @@ export class Copy {
       start = more ? successor(keyOf(kvs.at(-1)!.key)) : end;
       await writing;
       this.#queueChanges({ start, end });
+      // A queued change replaces the page's entry, because one write must not have a key twice.
+      // If the change is the older of the two, the watch will still report the newer value.
       const page = kvs.filter(({ key }) => !this.#queued.has(keyOf(key))).map(copyOf);
       writing = this.#write([...page, ...this.#dequeue(MAX_CHANGES_PER_KEY * kvs.length)]);
       writing.catch(() => {}); // It is awaited after the next page has been read.
@@ -148,7 +150,10 @@ export class Copy {
     await writing;
   }
 
-  /** Rewrites a metadata key of the source with its current value, and returns the revision. */
+  /**
+   * Rewrites a metadata key of the source with its current value, and returns the revision. The
+   * watch reports this write even in an idle store, and has then reported all earlier changes.
+   */
   async #writeMarker(): Promise<number> {
     const { groups, source, clock } = this.#options;
     const success = [put(ADMISSION_KEY, "", { ignoreValue: true })];

@@ -67,7 +67,7 @@ export class WriteBatcher {
       const transaction = { compares: [range.guard], success, failure: [] };
       const options = this.#timeoutUntil(deadlineMs);
       const kv = groupOf(this.#groups, range.group);
-      // This is the async context of the first write, which must not include the others.
+      // This runs in the trace of the first write, to which a shared transaction does not belong.
       if (success.length === 1) return kv.transaction(transaction, options);
       return outsideTraces(() => kv.transaction(transaction, options));
     });
@@ -95,7 +95,10 @@ function fits(batch: Batch, key: Key, addedLength: number, deadlineMs: number): 
   return keys.size < MAX_OPERATIONS && length + addedLength <= MAX_BATCH_LENGTH && !keys.has(key);
 }
 
-/** Whether a batch's failure is final. Any other rejection may be caused by a single write. */
+/**
+ * Whether a batch's failure is the outcome of each of its writes. Any other rejection may be caused
+ * by a single write, so each is then retried alone.
+ */
 export function appliesToWholeBatch(
   outcome: Exclude<WriteOutcome<unknown>, { kind: "committed" }>,
 ): boolean {

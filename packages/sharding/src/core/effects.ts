@@ -11,9 +11,12 @@ import type { Extent, Key, Ownership } from "./ownership.ts";
 /** The metadata of one group, read atomically. */
 export interface GroupState {
   readonly records: readonly Ownership[];
-  /** The ID of the last admission. Undefined if the group has never had a range. */
+  /**
+   * The ID of the last record that `admit` added, which is the only way for a range to enter a
+   * group. Undefined if the group has never had a range.
+   */
   readonly lastAdmission: string | undefined;
-  /** The initial group that this group has voted for. */
+  /** This group's vote for the initial group, to which `initialize` assigns all keys. */
   readonly vote: string | undefined;
   /** Whether this group has been nominated as the initial group. */
   readonly isCandidate: boolean;

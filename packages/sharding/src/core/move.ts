@@ -160,7 +160,8 @@ function keysCopied(move: Move, result: CopyResult): number | undefined {
 
 /** Serves the range at its source again, and deletes the copy. */
 function* rollBack(move: Move): Procedure<void> {
-  // The claim comes first, so that a delayed freeze cannot succeed after both attempts.
+  // The source has either record, and a freeze may still be in flight. In the opposite order, it
+  // could be applied between the two attempts, so that both fail and the range stays frozen.
   const restored = (yield* abortMove(move.claim)) ?? (yield* abortMove(move.frozen));
   // Evidence: this mover never sent the decision, or the source owns the range under another ID.
   const evidence = move.mayBeDecided

@@ -23,8 +23,9 @@ export function* abortMove(source: Ownership): Procedure<Ownership | undefined> 
 }
 
 /**
- * Whether `witness` proves that the keys under `leftover` are obsolete. The witness must have been
- * read or written after the leftover was.
+ * Whether `witness` proves that the keys under `leftover` are obsolete. A leftover is a record of
+ * keys that its group stores but does not own. The witness is another group's record, and must have
+ * been read or written after the leftover was.
  *
  * - A `moved` range has no owner until its target is activated, which happens for the whole range
  *   at once. An owner of any part of it therefore proves that the target took over.

@@ -4,8 +4,9 @@ import { readRecords } from "./ranges.ts";
 import { abortMove, activate, discard, supersedes } from "./recovery.ts";
 
 /**
- * Completes the decided moves and deletes the leftovers that are proven obsolete. A group that fails
- * is skipped, and its error is thrown at the end.
+ * Completes the decided moves and deletes the leftovers that are proven obsolete. A leftover is a
+ * `moved`, `importing` or `dropped` record with its keys, and a witness is a record that may prove
+ * it obsolete. A group that fails is skipped, and its error is thrown at the end.
  *
  * @param abortMoves Whether to abort undecided moves.
  * @returns The leftovers that were kept.
