@@ -1,6 +1,9 @@
 import type { Scalar } from "../models/model.ts";
 
-/** Layout of an entry: hash, length in words, state number, index of the first word, the words. */
+/**
+ * Layout of an entry: its hash, the number of words after the header, the state number and the
+ * `from` of `add`, followed by the words of the two bit sets.
+ */
 const HASH = 0;
 const LENGTH = 1;
 const STATE = 2;
@@ -20,7 +23,9 @@ const BYTES_PER_STATE = 100;
  */
 export class ConfigurationMemo {
   readonly #maxBytes: number;
+  /** A hash table with linear probing, at most half full. A slot holds an offset in `#arena`. */
   #table = new Int32Array(INITIAL_TABLE_SLOTS);
+  /** The entries, back to back. `add` builds one at `#usedWords`, and keeps it if it is new. */
   #arena = new Int32Array(INITIAL_ARENA_WORDS);
   #usedWords = 1; // 0 marks a free slot in the table, so no entry starts there
   #size = 0;

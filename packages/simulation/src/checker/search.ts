@@ -34,7 +34,8 @@ const WORD_BITS = 32;
 /**
  * Searches for an order of one partition's operations that respects real time and that the model
  * accepts. This is Wing and Gong's depth-first search with Lowe's memoization, without recursion.
- * To "place" an operation is to append it to the order being built.
+ * To "place" an operation is to append it to the order being built. An "open" operation never
+ * returned. The "rank" of a call or return is its position among all of them, in time order.
  *
  * Three further rules prune the search without losing a valid order:
  *
@@ -74,6 +75,7 @@ export class Search<State, Input extends Invocation, Output> {
   readonly #rankLimits: Int32Array;
   #depth = 0;
 
+  /** The id of the operation with the latest return at which an order has failed, or -1. */
   #stuckAt = -1;
   #longest: Int32Array = new Int32Array(0);
 
@@ -114,6 +116,8 @@ export class Search<State, Input extends Invocation, Output> {
     while (this.#unplaced > 0) {
       if (this.#memo.full) return { kind: "bounded", bound: "maxMemoryBytes" };
       if (this.#limits.stepsLeft <= 0) return { kind: "bounded", bound: "maxSteps" };
+      // The list has only unplaced operations, and its nodes below `#count` are calls. Any call
+      // before the first return may be placed next.
       if (node < this.#count) {
         node = this.#placeWrite(node) ? (next[head] as number) : (next[node] as number);
         continue;

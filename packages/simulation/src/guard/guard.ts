@@ -9,7 +9,9 @@ const EXEMPT_CALLERS = /[/\\]node_modules[/\\](?:\.pnpm[/\\])?@?vitest/;
 /** Labels of the functions that have caused a warning in this process. */
 const warned = new Set<string>();
 
+/** Calls of `enter` without their `leave`. Simulated code is running while this is above 0. */
 let depth = 0;
+/** Calls of `begin` without their `end`. The wrappers stay installed while this is above 0. */
 let users = 0;
 let restorers: readonly (() => void)[] | undefined;
 let removal: NodeJS.Immediate | undefined;

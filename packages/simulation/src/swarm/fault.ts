@@ -4,6 +4,8 @@ import type { PartitionShape, DirectedLink } from "../network/partition.ts";
 
 /**
  * One fault and, as `forMs`, its duration. All of its parameters are fixed before the run starts.
+ * A `crash` is a power loss, whereas a `kill` ends only the process. A `clog` holds back the frames
+ * of a link, and delivers them afterward.
  */
 export type Fault =
   | { readonly kind: "crash" | "kill" | "pause"; readonly node: string; readonly forMs: number }
