@@ -83,9 +83,13 @@ export class DrivenLog<
   #running: Running<Message, Write, Proof, Core> | undefined;
   /** Whether the state machine has been restored from the snapshot found at startup. */
   #isRestored = false;
+  /**
+   * Whether to keep running on meeting a rival: a separately recovered survivor of this cluster.
+   */
   #toleratesRivals = false;
   #failure: ReplicationError | undefined;
   #starting: Promise<void> | undefined;
+  /** Set as soon as the node starts to stop or fails. Settles when it has shut down. */
   #ended: Promise<void> | undefined;
   #ticking: Ticking | undefined;
   #firstElection: FirstElection | undefined;
@@ -143,6 +147,7 @@ export class DrivenLog<
   }
 
   stop(): Promise<void> {
+    // A leader hands over first. The flush sends its messages before `#end` stops the engine.
     if (!this.#ended && this.input((core) => core.handOver?.(undefined, true))) {
       this.#proposals.settleAll("stopped");
       this.#running!.engine.flush();
@@ -371,7 +376,10 @@ export class DrivenLog<
     });
   }
 
-  /** The groups of a host take longer turns, so that a process that starts late also leads some. */
+  /**
+   * Voters campaign in turn, `stepMs` apart. The many groups of one host, which share a failure
+   * detector, use longer turns, so that a process that starts late also leads some of them.
+   */
   #scheduleFirstElection({ engine, admission }: Running<Message, Write, Proof, Core>): void {
     const { heartbeatMs, electionTimeoutMs } = this.#options;
     const stepMs = this.#dependencies.failureDetector ? electionTimeoutMs : heartbeatMs;

@@ -39,7 +39,7 @@ export interface EngineParts<
   readonly failed: (code: "storage-failed" | "invariant-broken", cause: unknown) => void;
 }
 
-/** Inputs of this size in all are worth a write and messages of their own. */
+/** Once the inputs for the next write reach this size, `input` ignores `mayWait`. */
 const MAX_WAITING_BYTES = 64 * 1_024;
 
 /**

@@ -3,7 +3,7 @@ import { ReplicationError } from "../replication-error.ts";
 import { withoutDirectoryAdvice } from "./directory-advice.ts";
 import { namesIn } from "./names-in.ts";
 
-/** Zab runs only as a member, whose record names the algorithm. */
+/** Zab needs no detection here: it runs only with `startMember`, whose `member.json` names it. */
 type AlgorithmName = "raft" | "paxos";
 
 /** The open write-ahead log `log/` of a node's data directory. */

@@ -34,7 +34,7 @@ export function originOfState(
   { identity, term, isAlone }: LogFacts,
 ): StateOrigin {
   const { position, owner, clusterId } = machine;
-  // A recovery was undone in the log, but not in the state.
+  // The state has seen a recovery that the log has not, so the two cannot be used together.
   if (position && term > 0 && isOfLaterEra(position.term, term)) {
     requireSameHistory(machine, identity.clusterId, term);
   }
@@ -43,7 +43,8 @@ export function originOfState(
     if (isAlone || clusterId === undefined) throw stateWithoutLog(machine.machine);
     return "unconfirmed";
   }
-  // A state without an owner was written by an earlier release. Only the cluster IDs can differ.
+  // `owner` is the storage ID of the log that last advanced the state. Earlier releases record
+  // none, so their state is accepted unless the cluster IDs differ.
   const isUndisputed = clusterId === undefined || (identity.clusterId ?? clusterId) === clusterId;
   if (owner === undefined && isUndisputed) return "own";
   requireSameHistory(machine, identity.clusterId, term);

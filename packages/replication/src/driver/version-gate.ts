@@ -60,6 +60,7 @@ export class VersionGate {
   /** Calls of `refresh` that follow a leader change and have not finished. */
   #pendingChecks = 0;
   #hasAsked = false;
+  /** The last result of `record.isNew()`. If true, silent members count as running this version. */
   #isNewCluster = false;
   #isStopped = false;
   #retry: Timer | undefined;
@@ -93,6 +94,7 @@ export class VersionGate {
   obstacleTo(command: string): string | undefined {
     const needed = this.#parts.versions.introduced.get(command);
     if (needed === undefined || needed <= (this.#parts.record?.agreed() ?? 0)) return undefined;
+    // After a leader change, a member is not assumed silent until it has had time to respond.
     const isUnsure = this.#pendingChecks > 0 && this.#peers().some((it) => !this.#found.has(it));
     if (needed <= this.usable && !isUnsure) return undefined;
     const remedy = this.#remedy(needed) ?? "the nodes are still comparing their versions";

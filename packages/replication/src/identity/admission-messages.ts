@@ -9,6 +9,7 @@ export interface Announcement extends Claim {
   /** 0 if the sender has none. */
   readonly clusterId: number;
   readonly isJoining: boolean;
+  /** The sender's term now, whereas `term` is the one that it started with. */
   readonly currentTerm: number;
   /** Whether the sender has dropped its record of the receiver's storage ID. */
   readonly needsStorageId: boolean;

@@ -76,6 +76,7 @@ interface OwnData {
   readonly term: number;
   /** Whether the node is known to have its data, or never to have had any. */
   readonly isTrusted: boolean;
+  /** Whether the node sends its storage ID to the voters: the result of `FirstStart.isTold`. */
   readonly isAnnounced: boolean;
   /** Whether the node is blank, has `bootstrap: true`, and is not among its own voters. */
   readonly isJoining: boolean;
@@ -97,8 +98,10 @@ export class Admission {
   readonly #unsubscribe: Unsubscribe;
   #isOpen = false;
   #verdict: Verdict = "undecided";
+  /** The value of `#isVoter` at the last check, to detect that the node has become a voter. */
   #wasVoter: boolean;
   #isStopped = false;
+  /** Set once a voter knows another storage ID, if the node then continues without its vote. */
   #isDisowned = false;
 
   constructor(parts: Parts, own: OwnData) {
@@ -142,8 +145,9 @@ export class Admission {
   }
 
   /**
-   * Whether `peer`, which is not among this node's members, has accepted its storage ID. If not, the
-   * ID is sent. A node that knows another ID for an initial voter belongs to an earlier cluster.
+   * Whether `peer`, which is not among this node's members, has accepted this node's storage ID. If
+   * not, the ID is sent. A peer that knows another ID for an initial voter belongs to an earlier
+   * cluster.
    */
   mayFollow(peer: string): boolean {
     const hasJoined = this.#parts.record.joinPosition.index > 0;
@@ -267,7 +271,8 @@ export class Admission {
     this.#outsiders.set(peer, "pending");
     let isAccepted: boolean;
     try {
-      // The voters of a new cluster must not overrule a survivor.
+      // `isConfirmed` would make the peer replace the ID that it knows. The confirmation may come
+      // from a new cluster, which must not overrule a survivor of the earlier one.
       const reply = await this.#send(peer, { isConfirmed: false, needsStorageId: false });
       isAccepted = decodeResponse(reply).response !== "knows-other";
     } catch (error) {

@@ -219,6 +219,8 @@ export class ClusterGate {
     if (this.#id === undefined) {
       if (!this.#parts.isAdmitted(from)) return;
       const { leader, lastIndex, voters } = this.#parts.view();
+      // The ID is adopted directly from the current leader or, while the log is empty, from a
+      // voter. Any other sender must first describe itself in a greeting.
       if (leader !== from && (lastIndex > 0 || !voters.includes(from))) {
         if (lastIndex === 0) this.#held.push({ from, id, message: new Uint8Array(message) });
         if (this.#held.length > MAX_HELD_MESSAGES) this.#held.shift();

@@ -41,7 +41,10 @@ export class Contacts {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #lastNeededMs = new Map<string, number>();
-  /** The seeds that lead to nodes whose advertised address does not, such as published ports. */
+  /**
+   * Maps an advertised address that does not reach its node to the seed that does, such as a
+   * published port of a container.
+   */
   readonly #routes = new Map<string, string>();
 
   /** @param timeoutMs Timeout for one query. */

@@ -73,6 +73,7 @@ function decide(
   for (const [peer, view] of views) {
     const mismatch = describeMismatch(own, peer, view);
     if (mismatch === undefined) continue;
+    // The only difference is that `peers` omits this node, which is then not an initial voter.
     if (!describeMismatch({ ...own, initialVoters: peers.toSorted() }, peer, view)) {
       return { wait: "it joins its peers once they have created their cluster" };
     }
@@ -126,6 +127,8 @@ export async function createOrJoin(
     contacts.dial(others);
     for (let isFirstPoll = true; ; isFirstPoll = false) {
       newPeer = new AbortController();
+      // A poll that starts before `createAtMs` may miss a member outside `peers`, so it cannot
+      // create a cluster.
       const earlyMs = createAtMs - clock.now();
       const survey = await contacts.survey(others);
       for (const [peer, view] of survey.views) views.set(peer, view);

@@ -207,6 +207,7 @@ export class Lifecycle<S extends StateMachine> {
     this.watch.dialMembers();
   }
 
+  /** Whether the log has stopped with `data-lost`. */
   get #hasStopped(): boolean {
     return this.#data === "lost" || this.#data === "outdated";
   }

@@ -133,6 +133,7 @@ async function start<S extends StateMachine>(
   cleanup.add(() => transport.stop());
   const machine =
     typeof parts.machine === "function" ? await parts.machine(transport) : parts.machine;
+  // A durable state without its log may join a cluster, but must not create one.
   const mustJoin = !stored && hasAppliedEntries(machine);
   const intervalMs = Math.max(POLL_MS, settings.log.electionTimeoutMs ?? 0);
   const link = { transport, clock, contacts: new Contacts(transport, clock, intervalMs) };

@@ -31,7 +31,10 @@ export class UnlistedMembers {
     });
   }
 
-  /** Includes members that have become unreachable, because a recovery stops them. */
+  /**
+   * Includes members that have become unreachable. One may have been stopped only to be recovered,
+   * so this node must still wait for it.
+   */
   get addresses(): string[] {
     return [...this.#found.keys()];
   }

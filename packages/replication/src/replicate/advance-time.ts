@@ -48,6 +48,8 @@ async function runTimersUntil(
 ): Promise<void> {
   /** The replica that is known to have every resolved call. */
   let current: Replica | undefined;
+  // The last step that moved the time or found fewer timers. An endless chain of due timers does
+  // neither, and so runs into the timeout.
   let progress = { timeMs: -Infinity, timers: Infinity, atMs: clock.now() };
   let problem = "";
   while (clock.now() - progress.atMs <= timeoutMs) {

@@ -58,6 +58,7 @@ export class CallQueue {
   readonly #parts: Parts;
   #waiting: PendingCall[] = [];
   #inFlight: readonly PendingCall[] = [];
+  /** The sequence number of the latest batch, which is that of `#inFlight` unless that is empty. */
   #sequence = 0;
   /** The sequence number of a batch whose results are waiting for a checkpoint. */
   #held: number | undefined;
@@ -96,6 +97,8 @@ export class CallQueue {
       this.#calls++;
       const { missingActions } = this.#parts.replica.timers;
       const { bytes } = copyCall(action, [name, missingActions]);
+      // The replica has the timer's arguments. Their place holds the actions that this node lacks,
+      // whose earlier timers may be overtaken.
       this.#add([action, missingActions, name], bytes, {
         resolve,
         threw,
@@ -155,7 +158,8 @@ export class CallQueue {
 
   /** Settles the calls of a batch that the local replica has applied. */
   applied(sequence: number, results: readonly CallResult[]): void {
-    // A later version may discard the calls that follow the node's `StopRecord`.
+    // The node's `StopRecord` promises that it returned no result after its index. A later version
+    // relies on that to discard those calls.
     if (this.#parts.readiness.isStopped) return;
     if (sequence !== this.#sequence) return;
     endPhase(this.#inFlight, "applyMs");

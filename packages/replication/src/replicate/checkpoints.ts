@@ -23,7 +23,13 @@ export const CHECKPOINT_WAIT_MS: number = 2 * FOLLOWER_CHECKPOINT_MS;
 /** Members may run different code for this long after a `CODE_NOTICE`. */
 const DEPLOYMENT_STEP_MS = 600_000;
 
-/** Writes this node's checkpoints, and decides whether its results wait for one. */
+/**
+ * Writes this node's checkpoints, and decides whether its results wait for one (confirming).
+ *
+ * A checkpoint is a log entry with the hashes of calls. The first one to cover a call verifies it,
+ * and puts every replica with other hashes out of sync. A notice (`CODE_NOTICE`) is an entry that a
+ * restarted node commits, because its code may have changed. It makes all nodes confirm results.
+ */
 export class Checkpoints {
   readonly #parts: Parts;
   readonly #replica: Replica;
@@ -69,15 +75,18 @@ export class Checkpoints {
     if (this.#parts.readiness.isCaughtUp) this.verify(() => {});
   }
 
-  /** A divergence at any time after a restart suggests that the deployment is not over. */
+  /**
+   * Schedules another notice if this node has ever seen one, because a divergence suggests that the
+   * deployment is not over.
+   */
   diverged(): void {
     this.#owesNotice = this.#noticeAtMs > -Infinity;
   }
 
   /**
    * Announces a restart, and resolves to whether the node may now serve and write checkpoints.
-   * Results of the calls before the notice may have left unconfirmed, so the members that ran those
-   * calls get the first turn to write their checkpoint.
+   * Results of the calls before the notice may have been returned without confirmation, so the
+   * members that ran those calls get the first turn to write their checkpoint.
    */
   async announce(): Promise<boolean> {
     const { peers, readiness, clock, maxDelayMs } = this.#parts;
@@ -85,7 +94,7 @@ export class Checkpoints {
     if (peers.isAlone || !(this.#hasRestarted || replica.isUsed)) return true;
     if (!(await this.#commit(CODE_NOTICE))) return false;
     const { index } = replica;
-    // The hashes in a snapshot are those of the code that ran the calls.
+    // Calls in the restored snapshot need not wait: it holds the hashes of the code that ran them.
     while (replica.isTrusted && replica.unverifiedIndex <= replica.restoredIndex) {
       if (!(await this.#commit(replica.checkpoint(replica.restoredIndex)))) return false;
     }
@@ -146,7 +155,10 @@ export class Checkpoints {
     return this.#parts.readiness.until(() => !this.#isWriting, deadlineMs);
   }
 
-  /** A follower leaves the checkpoint to the leader if it can, because it may be the one that differs. */
+  /**
+   * Whether to write a checkpoint without delay. A follower leaves it to the leader if it can,
+   * because the first checkpoint wins and the follower may be the node with edited code.
+   */
   get #isUrgent(): boolean {
     const { log, peers, readiness } = this.#parts;
     const isAwaited = this.#waits > 0 || (readiness.isCaughtUp && !!this.#replica.transfer);

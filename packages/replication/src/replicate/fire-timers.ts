@@ -27,6 +27,7 @@ const WARNING_INTERVAL_MS = 60_000;
 export class TimerFiring {
   readonly #parts: Parts;
   readonly #warnedAtMs = new Map<string, number>();
+  /** The earliest due timer, and when `step` first saw it. */
   #earliest: { readonly timer: ScheduledCall | undefined; readonly sinceMs: number } | undefined;
   #isFiring = false;
 
@@ -39,6 +40,7 @@ export class TimerFiring {
     const { log, readiness, peers, clock } = this.#parts;
     const { timers } = log.machine;
     if (this.#isFiring || timers.size === 0 || !readiness.isReady) return;
+    // An orphan is a timer whose action this node's code does not have.
     const { orphan } = timers;
     if (orphan && orphan.atMs <= peers.timeMs && this.#mayWarnOf(orphan)) {
       emitWarning("QUORATE_TIMER_FAILED", describeOrphan(orphan), { action: orphan.action });

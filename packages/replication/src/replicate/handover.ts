@@ -23,7 +23,10 @@ interface Parts {
 const PROTOCOL = "quorate.replicate/handover";
 const STATE = { outOfSync: 0, trusted: 1, unknown: 2 };
 
-/** Makes a stopping node leave the running members with a trusted state and no open transfer. */
+/**
+ * Makes a stopping node leave the running members with a trusted state and no open transfer. While
+ * their code differs, this node may be the only one in sync, and must then send its state first.
+ */
 export class Handover {
   readonly stop: Unsubscribe;
   readonly #parts: Parts;

@@ -20,8 +20,8 @@ const MAGIC: Record<ImageKind, string> = {
 };
 
 /**
- * Encodes the header before it returns. Timers have another text at the start, so that a release
- * without them rejects the image instead of losing them.
+ * Encodes the header immediately, and the rest as the result is read. An image with timers has
+ * another format number, so that a release without timers rejects it instead of losing them.
  */
 export function encodeImage(
   kind: ImageKind,

@@ -40,6 +40,7 @@ interface Receiving {
   readonly from: string;
   readonly term: number;
   readonly stream: TransportStream;
+  /** Settles when the snapshot has been stored, or the attempt has failed. */
   readonly kept: Promise<void>;
 }
 

@@ -110,7 +110,7 @@ export class Forwarding {
     const deadlineMs = clock.now() + timeoutMs;
     let outcome = await this.#submit(command, deadlineMs, signal, proposeLocally);
     while (isRepeatable(command) && LEADER_IS_GONE.includes(outcome)) {
-      // Otherwise this node may not know the successor yet.
+      // Only `ABANDONED` implies that this node already knows the next leader.
       if (outcome !== ABANDONED) await this.#pause(signal, deadlineMs);
       if (signal?.aborted || clock.now() >= deadlineMs) break;
       const next = await this.#submit(command, deadlineMs, signal, proposeLocally);

@@ -17,9 +17,10 @@ interface Recipient {
 /**
  * Ends the wait for responses from a leader that has been replaced and is silent.
  *
- * A former leader that is running responds to every request, but its responses may arrive after
- * the news of its successor. It therefore has one more heartbeat interval, and is awaited until it
- * has been silent for an election timeout. A frozen leader has been by the time it is replaced.
+ * A former leader that is running responds to every request, but its responses may arrive after the
+ * news of its successor. It is therefore awaited for at least one more heartbeat interval, and
+ * until it has been silent for an election timeout. A frozen leader has already been silent for
+ * that long when it is replaced, so it costs only the heartbeat interval.
  */
 export class LeaderRequests {
   readonly #timing: Timing;

@@ -29,6 +29,7 @@ export class Proposals {
   readonly #traced = new Map<number, { readonly timing: WriteTiming; isSent: boolean }>();
   #appliedIndex = 0;
   #commitIndex = 0;
+  /** The highest index that was proposed since the last leader change, or 0. */
   #lastIndex = 0;
 
   get size(): number {

@@ -131,6 +131,7 @@ export class Proposer {
     signal?.throwIfAborted();
     const deadlineMs = clock.now() + timeoutMs;
     const upgrading = running()?.upgrade.pending;
+    // The signal `upgrading` aborts when the wait for the cluster ID has ended, not on an error.
     if (upgrading) {
       await pause(clock, timeoutMs, [signal, upgrading]);
       if (signal?.aborted) return { kind: "unknown", reason: "aborted" };
@@ -189,6 +190,7 @@ export class Proposer {
         isBehind && core.server.leader === core.server.id
           ? "overloaded"
           : core.propose(payload, timeoutMs, mayDrop),
+      // `mayWait`: the entry may wait to be batched only while an earlier one awaits its quorum.
       // The followers' replies then end the wait, however slow this node's own disk is.
       proposals.awaitsQuorum,
     );

@@ -85,8 +85,10 @@ export function decideAdmission(
   const given = [...responses.values()];
   const withData = given.filter((response) => response === "has-data").length;
   const witnesses = given.filter((response) => response === "knows-other").length;
-  // Every majority that the node could have voted in includes one of these voters.
+  // Every majority that the node could have voted in includes one of these voters, which would have
+  // recorded its earlier storage ID.
   if (previous === "confirmed" || withData > size - majority) return "confirmed";
+  // With `majority - 1` witnesses, too few voters remain for the confirmation above.
   if (witnesses > 0) return witnesses < majority - 1 ? "disputed" : "data-lost";
   const isNewCluster = withData === 0 && responses.size >= majority - 1;
   // If an election was interrupted at the first start, only its candidate may have data.

@@ -12,6 +12,9 @@ const PAUSE_SHARE = 0.1;
 export class QueryTurns {
   readonly #clock: Clock;
   readonly #waiting = new Map<string, Set<() => void>>();
+  /**
+   * Time spent in queries. Each idle millisecond deducts `1 / PAUSE_SHARE` milliseconds from it.
+   */
   #busyMs = 0;
   #lastEndMs = -Infinity;
   #isPaused = false;
@@ -57,6 +60,7 @@ export class QueryTurns {
       const [turn] = turns;
       if (!turn) continue;
       turns.delete(turn);
+      // This moves the client to the end of the map, where the loop reaches it again.
       this.#waiting.set(client, turns);
       this.#measure(turn);
     }

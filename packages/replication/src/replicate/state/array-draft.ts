@@ -34,6 +34,7 @@ export class ArrayDraft extends GuardedHandler<unknown[]> implements Draft {
   readonly #origins: ArrayOrigins;
   /** The original elements that were removed or overwritten. */
   readonly #lost: [origin: number, value: unknown][] = [];
+  /** Maps each written object to the validated copy from `prepare`, which `commit` stores. */
   readonly #copies = new Map<unknown, unknown>();
 
   constructor(base: unknown[], route: Route, scope: DraftScope) {

@@ -11,7 +11,7 @@ import type { Draft } from "./draft.ts";
 import { hasFewKeys, possiblyShared } from "./object-facts.ts";
 import { isObject, kindOf } from "./value-kind.ts";
 
-/** The range of each half. Together they fit in a safe integer. */
+/** An effect is `byLabel * HALF + byPlace`, which fits in a safe integer. */
 const HALF = 2 ** 26;
 const UNKNOWN = 0;
 /** Only this many characters of a string help to identify the object that has it. */
@@ -34,7 +34,9 @@ export function withTimerHash(effect: number, hash: number): number {
 
 /** An object that the action changed, created, or referred to in a changed entry. */
 interface Involved {
+  /** Hash of the keys that lead to it from the root. Undefined if there may be several ways. */
   readonly place: number | undefined;
+  /** Hash of its kind and, for a small plain object, of its scalar fields. */
   readonly label: number;
   /** The references that it gained, not counting the first one to a new object. */
   references: number;

@@ -77,6 +77,7 @@ export class QueryScope implements DraftScope {
   }
 
   unwrap(value: unknown): unknown {
+    // An object that the query wrote is not part of the state, so `expose` returns it as it is.
     if (isObject(value)) this.#index.set(value, value);
     return value;
   }
