@@ -79,8 +79,11 @@ export class Job {
   readonly outputs: readonly ExchangeOutput[];
   readonly gates: readonly ExchangeGate[];
   readonly #parts: JobParts;
+  /** Operators that paused while firing timers. Each blocks its input until it has finished. */
   readonly #stopped: Stopped[] = [];
+  /** The source whose records are being processed, so that an error can locate its record. */
   #pushing: SourceInput<unknown> | undefined;
+  /** The encoded changes for the current barrier, by operator, until `takeLayer` returns them. */
   #layer = new Map<string, OperatorLayer>();
   /** The parts of `#layer` that are not fully encoded yet, by operator. */
   readonly #encoding = new Map<string, LayerPieces>();
@@ -144,7 +147,10 @@ export class Job {
     return true;
   }
 
-  /** Whether a batch can continue. It goes first, so that time does not change the order. */
+  /**
+   * Whether a source has an interrupted batch that can continue. No other batch is read until then,
+   * so that the order of records does not depend on where the time limit fell.
+   */
   get isInBatch(): boolean {
     for (const source of this.sources.values()) if (source.canResume) return true;
     return false;
@@ -184,6 +190,7 @@ export class Job {
 
   /** Advances processing time, never backwards. Due timers and idle timeouts fire immediately. */
   tick(nowMs: number): void {
+    // No source is read during a batch, so that time must not count toward idle timeouts.
     const waitedMs = this.isInBatch ? nowMs - this.nowMs : 0;
     if (waitedMs > 0) for (const source of this.sources.values()) source.notRead(waitedMs);
     this.#parts.slice.start();
@@ -231,6 +238,7 @@ export class Job {
       if (!resume()) continue;
       this.#stopped.splice(at, 1);
       backpressure.set(false);
+      // Start over, because this may have unblocked an operator earlier in the list.
       at = -1;
     }
     for (const source of this.sources.values()) {

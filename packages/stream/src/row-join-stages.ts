@@ -27,7 +27,11 @@ interface Side<T> {
 const joinKeyOf = ({ key }: RowUpdate<unknown>): Key => key;
 const leftIdOf = ({ leftId }: PairUpdate<unknown>): Key => leftId;
 
-/** Adds the four nodes of a `tableJoin` with row IDs. */
+/**
+ * Adds the four nodes of a `tableJoin` with row IDs. One for each side, keyed by row ID, routes
+ * each row to its join key. The third, keyed by join key, pairs the rows. The last, keyed by left
+ * ID, orders the results of a row that has moved between join keys.
+ */
 export function addRowJoin<Left, Right, Out>(
   pipeline: Pipeline,
   left: Side<Left>,

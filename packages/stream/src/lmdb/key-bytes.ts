@@ -14,7 +14,7 @@ const HASH = 5;
 const PART = 6;
 const DIGEST_BYTES = 16;
 
-/** A key, or a part of its row. */
+/** Names a row, or one part of a large row that is stored as a head and parts. */
 export type RowName<K> = K | { readonly key: K; readonly part: string };
 
 /** The keys from `start` to just before `end`. */

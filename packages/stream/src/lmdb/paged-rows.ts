@@ -35,7 +35,11 @@ export interface PagedRowsOptions<K extends Key> {
   readonly maxRows: number;
 }
 
-/** A restored head that has another schema. Converting it needs its parts, which may follow it. */
+/**
+ * The head of a split row, restored with the older schema `form`. A large row is stored as a head
+ * and parts, which hold the entries of its collections. Conversion needs the parts, and they may be
+ * restored after the head, so it waits until the row is loaded.
+ */
 interface UnconvertedHead extends EncodedRow {
   readonly form?: RowForm;
 }
@@ -68,6 +72,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
   /** The keys for which the restore has written an `UnconvertedHead`. */
   readonly #unconverted = new Set<K>();
   #layer: PagedRowsLayer<K> | undefined;
+  /** Number of rows, including those that are only in the file. */
   #size = 0;
   /** Number of rows that are merged within the file between two batches. */
   #pieceRows = PIECES.rows;
@@ -106,6 +111,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     const row = this.#young.get(key) ?? this.#old.get(key);
     if (!this.#young.delete(key)) this.#old.delete(key);
     this.#size--;
+    // A row that was never stored in the file or a layer leaves nothing to delete.
     if (!row?.isKept) return;
     if (row.parts) this.#file.write("since", this.#entriesOf(takeParts(row)));
     // The deletion reaches the next layer through the file, not through `KeyedRows`.
@@ -141,6 +147,8 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
   restore(layers: readonly StoredOperatorLayer[], timers: KeyTimers<K>): Filling | undefined {
     const { subtask, subtasks, keyGroups } = this.#options;
     const owns = (layers.at(-1)?.own ?? []).map((own) => this.#codec.decode(own) as OwnState);
+    // Each subtask stored the stamp of its file in the layer. With another parallelism, none
+    // applies.
     const stamp = owns.length === subtasks ? owns[subtask]?.stamp : undefined;
     const versions = versionsOf(this.#rows.migrations);
     const { names } = this.#rows;
@@ -159,6 +167,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     const needsReading = ({ groups }: StoredOperatorLayer): boolean =>
       [...groups.values()].some((bytes) => !(bytes instanceof Uint8Array));
     if (!isCurrent && layers.some(needsReading)) return filling;
+    // With nothing to read, the generator never yields, so one step completes the restore.
     filling.next();
     return undefined;
   }

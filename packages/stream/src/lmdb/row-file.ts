@@ -49,14 +49,21 @@ export class RowFile<K extends Key> {
   readonly #timers: Table;
   /** Two tables that swap the roles of `since` and `frozen` at each barrier. */
   readonly #changes: readonly Table[];
+  /** Index of `since` in `#changes`. */
   #sinceAt = 0;
+  /**
+   * Written to the file on opening. A different value there means that another run has opened it.
+   */
   readonly #owner: Buffer = Buffer.from(randomUUID());
+  /** False only if `#timers` is empty, so that writes can skip removing entries from it. */
   #hasTimers = false;
   #isSinceEmpty = true;
   #isFrozenEmpty = true;
   /** The stamp of the layer in `frozen`. */
   #stamp = "";
+  /** True from `seal` until `frozen` is merged into `main`. */
   #isSealed = false;
+  /** Set during a merge. `last` is the last key that has been merged. */
   #merging: { last: Buffer | undefined } | undefined;
   #isClosed = false;
   /** Once set, every access fails, because memory and file may be inconsistent. */

@@ -81,6 +81,7 @@ export class Checkpointing {
   #base: number | undefined;
   /** The newest layer that this attempt has stored. */
   #lastLayer: StoredLayer | undefined;
+  /** Layers that the store does not have yet, oldest first. The next save includes them all. */
   #unstored: StoredLayer[];
   #unstoredTransactions: ReadonlyMap<string, readonly unknown[]> = new Map();
   #failedInARow = 0;

@@ -79,6 +79,7 @@ export interface PipelineMetrics {
 export interface SubtaskMetrics {
   readonly operators: ReadonlyMap<string, OperatorCounts>;
   readonly retainedBytes?: ReadonlyMap<string, number | undefined>;
+  /** Time spent under backpressure, including waits for sinks. */
   readonly heldMs: number;
   readonly idleMs: number;
   readonly totalMs: number;

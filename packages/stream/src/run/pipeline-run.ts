@@ -57,6 +57,7 @@ export class PipelineRun implements AsyncDisposable {
   #finalMetrics: readonly SubtaskMetrics[] = [];
   #stopTimer: Timer | undefined;
   #metricsTimer: Timer | undefined;
+  /** Set when the attempts and final savepoints are over, before the store is released. */
   #hasEnded = false;
   #restarts = 0;
   /** Failures since the last completed checkpoint. */
@@ -66,6 +67,7 @@ export class PipelineRun implements AsyncDisposable {
   readonly #drops: DropReporter;
   /** An error from `onDropped`. It fails the run once the checkpoint in progress has completed. */
   #dropFailure: { readonly error: unknown } | undefined;
+  /** Set after the last wait for `onDropped`. A later error from it is only a warning. */
   #isSettled = false;
 
   /** @internal */
@@ -240,6 +242,8 @@ export class PipelineRun implements AsyncDisposable {
   /** Loads the newest checkpoint, or the savepoint if there is no checkpoint. */
   async #loadStart(): Promise<StartingPoint | "cancelled"> {
     const { checkpoints, from, state } = this.#options;
+    // Opening such a store takes over from a run that may still be active. So first check that this
+    // program can resume from its checkpoint.
     if (checkpoints.openBeforeTakeover) {
       const peek = async () => checkpoints.openBeforeTakeover?.();
       try {

@@ -39,9 +39,11 @@ export class SubtaskLoop implements SubtaskHandle {
   #isEnded = false;
   #isDeferring = false;
   #wake: (() => void) | undefined;
+  /** Whether `wake` was called during this step. The loop must then not sleep after it. */
   #isAwake = false;
   #running: Promise<void> = Promise.resolve();
   readonly #startedAtMs: number;
+  /** Time spent under backpressure, including waits for sinks. */
   #heldMs = 0;
   #idleMs = 0;
   #yieldedAtMs = 0;

@@ -69,6 +69,7 @@ export class Subtask {
   #lastBarrier = -Infinity;
   /** ID of the checkpoint whose part was taken last. */
   #takenId = -Infinity;
+  /** The sources' positions at the last barrier sent. `commit` reports them to the readers. */
   #positions = new Map<Reading, ReadonlyMap<string, unknown>>();
   /** ID of the checkpoint that `#positions` belongs to. */
   #positionsId = -Infinity;
@@ -319,7 +320,10 @@ export class Subtask {
     await wait(Promise.all(this.#writings.map((writing) => writing.close())));
   }
 
-  /** A source may yield any value, while the codec was chosen for the state. */
+  /**
+   * Whether a checkpoint can store these unprocessed records without changing them. The codec was
+   * chosen for the state, and a source may yield values that it does not support.
+   */
   readonly #survivesCodec = (records: readonly unknown[]): boolean => {
     const { codec } = this.#options;
     try {

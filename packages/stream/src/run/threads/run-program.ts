@@ -69,7 +69,8 @@ export async function runProgram(
   const given = validate.options("runProgram", options, RULES);
   const { parallelism = 1, argument, batchRecords = 512, credits = 8, ...rest } = given;
   const program = specifierOf(String(url));
-  // Check this first. If the module awaits this run at its top level, loading it never ends.
+  // Throws if a bundler left out the workers' entry point. Check before loading the module: if that
+  // awaits this run at its top level, loading never ends and the error would not be seen.
   threadProgram();
   const { pipeline, codec } = await loadProgram(program, argument);
   const checked = checkRunOptions({ ...rest, codec });

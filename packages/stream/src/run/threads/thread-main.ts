@@ -33,6 +33,9 @@ const BUILD_WARNING = /^QUORATE_(STREAM_|UNKNOWN_OPTION)/;
 class ThreadSubtask {
   readonly #parent: MessagePort;
   readonly #data: ThreadData;
+  /**
+   * Ports by subtask. This subtask's own entry is null, and its messages are delivered directly.
+   */
   readonly #peers: readonly (MessagePort | null)[];
   #loop: SubtaskLoop | undefined;
   /** Messages that arrived before the subtask was open. */
