@@ -48,6 +48,7 @@ export class Attempt {
   #lateUse: Error | undefined;
   #hasTimedOut = false;
   #actions = 0;
+  /** Set once the callback and its calls have finished, or at rollback. No call starts after it. */
   #isClosed = false;
   #isCallbackRunning = true;
 
@@ -170,9 +171,10 @@ export class Attempt {
   }
 
   /**
-   * Detects a deadlock across participants. No database sees a deadlock that spans several. Any
-   * such cycle has a transaction that waits at one participant while it holds locks in a later one,
-   * so only that kind is aborted.
+   * Detects a deadlock across participants, which no single database can see. Any such cycle has a
+   * transaction that waits at one participant while it holds locks in a later one, in the order of
+   * `participants`, so only that kind is aborted. An action that waits at a participant in which
+   * its own transaction holds locks is aborted too.
    */
   #watchForDeadlock(waiting: Enlisted): Timer | undefined {
     const { clock, deadlockTimeoutMs, participants } = this.#options;

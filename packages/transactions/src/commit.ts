@@ -8,7 +8,10 @@ import type { Deadline } from "./deadline.ts";
 import type { Decisions } from "./decisions.ts";
 import type { Branch, Participant } from "./participant.ts";
 
-/** How a transaction ended, as far as this process knows. */
+/**
+ * How a transaction ended, as far as this process knows. `repeated` means that another attempt with
+ * the same ID has committed, so this one was aborted.
+ */
 export type Ending =
   | { readonly kind: "committed" }
   | { readonly kind: "repeated" }
@@ -134,6 +137,7 @@ export class Commit {
       return "abort";
     }
     if (as === "commit" && clock.now() < expiresMs) {
+      // A caller's ID is a second key, so that at most one attempt with that ID can commit.
       const keys = attempt === id ? [id] : [attempt, id];
       const decide = (last && decisions.commitWith(last)) ?? decisions.decide.bind(decisions);
       try {

@@ -50,7 +50,10 @@ const KEYS = is.arrayOf(is.string);
 
 /** One record of the log, stored as JSON. */
 interface LogRecord {
-  /** Orders the records. Their position does not, because compaction moves old ones to the end. */
+  /**
+   * The log index at which the record was first written. It orders the records, which their current
+   * position does not, because compaction moves old ones to the end.
+   */
   readonly number: number;
   /** Present in a tombstone: the deleted key. `keys` then lists the decision's remaining keys. */
   readonly removed?: string;
@@ -157,7 +160,10 @@ class DecisionLog {
   readonly #sorted = new BTree<string, undefined>();
   /** A record counts as live once for each of its keys. */
   readonly #bytes = { written: 0, live: 0, slack: SEGMENT_BYTES };
-  /** The last place of each record, by number, that a crash during compaction has duplicated. */
+  /**
+   * A crash during compaction can leave several copies of a record. This maps its number to the log
+   * index of the last copy, so that compaction discards the others.
+   */
   readonly #lastCopies = new Map<number, number>();
 
   private constructor(log: Wal, clock: Clock) {

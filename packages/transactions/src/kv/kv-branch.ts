@@ -27,6 +27,9 @@ import { getEntry, LOCKS, PREPARED, resultOf, type TransactionKv } from "./kv-ac
 export type Value = string | Uint8Array | null;
 export type Write = readonly [key: string, value: Value];
 
+/**
+ * A key's shared locks sort after `key + SHARED_LOCKS_START` and before `key + SHARED_LOCKS_END`.
+ */
 const SHARED_LOCKS_START = "\0\0\0";
 const SHARED_LOCKS_END = "\0\0\u0001";
 /** Maximum number of keys that a conflict's error message lists. */

@@ -183,6 +183,12 @@ function dropTrigger({ name }: Pick<Trigger, "name">): string {
   return `drop trigger if exists ${quoted(name)}`;
 }
 
+/**
+ * The session variable `@quorate_branch` selects what a trigger does. In a branch it is the
+ * branch's name, and the trigger locks the row and records its images. For any other writer it is
+ * null, and the trigger only checks the locks. During an undo it is `undo`, and the trigger does
+ * nothing.
+ */
 function triggersFor(table: Table): readonly Record<"name" | "event" | "body", string>[] {
   const columns = writableColumns(table).map(({ name }) => quoted(name));
   const images = quoted(imageTableOf(table.name));

@@ -207,7 +207,11 @@ export class MysqlBranch implements Branch {
       if (!isInTransaction(status)) throw this.#inner.reject(ENDED_BY_STATEMENT);
       if (!isAutocommitting(status)) throw this.#inner.reject("autocommit was turned off");
       const [header] = await this.#send(last);
+      // MariaDB leaves a prepared XA branch attached to its session. Releasing the connection must
+      // then close it, so that another session can finish the branch.
       const isAttached = isInTransaction(header);
+      // Keep the connection for `finish` only if a signal will release it in the end, and a frozen
+      // process cannot hold the branch forever.
       const mayKeep = last === prepare && finish && this.#signal && (!isAttached || isTimeLimited);
       if (!mayKeep) return this.#release(isAttached);
       this.#isSessionChanged = isAttached;

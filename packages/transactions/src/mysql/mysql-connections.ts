@@ -98,6 +98,7 @@ export class MysqlConnections {
         this.#isLoginStale = true;
         return;
       }
+      // An uptime shorter than the time since `killerOf` was called reveals a restart.
       const [uptime] = await rowsOf(connection, "show global status like 'Uptime'");
       if ((Number(uptime?.["Value"]) + 1) * 1_000 < systemClock.now() - sinceMs) return;
       // The session may have ended already.

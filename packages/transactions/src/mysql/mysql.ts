@@ -125,6 +125,8 @@ class XaBranches {
 
   async finish(name: string, as: Verdict): Promise<void> {
     if (await this.#running.get(name)?.finish(as)) return;
+    // A connection that was just closed may be the one that prepared this branch. The first pass
+    // then only checks whether the branch still exists; see `DETACH_MS`.
     const isDetaching = systemClock.now() - connectionsOf(this.#pool).closedAtMs < DETACH_MS;
     for (let delayMs = DETACH_MS; ; delayMs *= 2) {
       const isFinished = await withConnection(this.#pool, "control", async (connection) => {

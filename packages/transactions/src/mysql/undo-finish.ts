@@ -69,7 +69,8 @@ async function tryWithoutForeignKeys(db: Db, catalog: Catalog, branch: string): 
   const partial = { triggers: catalog.triggers.bind(catalog), foreignKeys: async () => [] };
   await db.query("savepoint quorate_attempt");
   try {
-    // Metadata locks do not reveal a cascade into a table that the undo has written anyway.
+    // `undoWrites` detects a cascade by its metadata lock, which reveals nothing for a table that
+    // the undo has written anyway. So search the definitions of those tables for cascading keys.
     let definitions = "";
     for (const { name } of await undoWrites(db, partial, branch)) {
       definitions += await definitionOf(db, name);

@@ -22,8 +22,9 @@ const LOCKS_TABLE = `create table if not exists quorate_locks (
 ) engine = InnoDB`;
 
 /**
- * Under repeatable read, a plain read would miss a new lock. So every writer inserts the lock, and
- * one that is not a branch deletes it again.
+ * Called by the triggers. It fails with a lock wait timeout (1205) if another branch holds the lock
+ * `wanted`. Under repeatable read, a plain read would miss a lock that is newer than its snapshot.
+ * So every writer inserts the lock, and one that is not a branch deletes it again.
  */
 const LOCK_PROCEDURE = `create procedure if not exists quorate_lock(
     relation varchar(64) character set utf8mb4, wanted binary(32)
