@@ -222,6 +222,16 @@ describe("a partition", () => {
     expect(new Set(ring.map((seen) => seen.join())).size).toBe(5);
   });
 
+  it.each([5, 6, 7, 8, 9, 10, 11])("lets each of %i nodes in a ring reach a majority", (count) => {
+    const names = Array.from({ length: count }, (_, at) => `n${at}`);
+    const links = generatePartition(seededRandom(1), names, "majorities-ring", "both");
+    for (const name of names) {
+      const blocked = links.filter(([from]) => from === name).length;
+      expect(blocked).toBeGreaterThan(0);
+      expect(blocked).toBeLessThan(count / 2);
+    }
+  });
+
   it("one-way: blocks exactly one direction of each separated pair", () => {
     for (const shape of PARTITION_SHAPES) {
       const both = generate(shape, 1);

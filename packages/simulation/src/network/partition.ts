@@ -77,7 +77,8 @@ function separation(
     }
     case "majorities-ring": {
       if (count < 5) return split(1);
-      const reach = Math.floor(count / 4); // neighbors on each side
+      // The fewest neighbors on each side with which `2 * reach + 1` nodes are a majority.
+      const reach = Math.floor((count + 2) / 4);
       return (a, b) => Math.min((a - b + count) % count, (b - a + count) % count) > reach;
     }
   }
