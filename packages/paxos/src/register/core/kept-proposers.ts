@@ -49,7 +49,8 @@ export class KeptProposers {
     if (!isReady || keptBytes > this.#maxBytes) return this.#delete(key);
     const { keys, bytes } = this.#young;
     if (keys + 1 > this.#maxKeys || bytes + keptBytes > this.#maxBytes) this.#age();
-    if (this.#old.all.delete(key)) this.#young.all.set(key, proposer);
+    this.#old.all.delete(key);
+    this.#young.all.set(key, proposer);
     this.#young.keys++;
     this.#young.bytes += keptBytes;
   }
