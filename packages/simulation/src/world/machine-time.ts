@@ -6,6 +6,7 @@ import { checkTimer, roundUpToTick, type Scheduler } from "./scheduler.ts";
 export class MachineTime {
   readonly #scheduler: Scheduler;
   #rate = 1;
+  /** The simulated time at which this clock read `#baseMs`. It has run at `#rate` since then. */
   #sinceMs = 0;
   #baseMs = 0;
   #wallOffsetMs = 0;
@@ -39,6 +40,7 @@ export class MachineTime {
   worldTimeAfter(delayMs: number): number {
     const target = this.now() + Math.max(0, delayMs);
     let atMs = roundUpToTick(this.#scheduler.now() + Math.max(0, delayMs) / this.#rate);
+    // Floating-point rounding can leave the clock just short of `target`.
     while (this.#baseMs + (atMs - this.#sinceMs) * this.#rate < target) {
       // Far in the future, a fixed step is too small to change the number.
       atMs = roundUpToTick(atMs + Math.max(2e-4, Math.max(atMs, target) * Number.EPSILON));

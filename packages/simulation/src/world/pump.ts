@@ -44,6 +44,7 @@ export class Pump {
   #inside = false;
   #events = 0;
   #eventsThisInstant = 0;
+  /** Calls of `process.nextTick` up to the last check. Without a new one, no tick is pending. */
   #ticksSeen = 0;
   #tickRounds = 0;
   /** The pump's next action, which runs once no microtask or tick is pending. */

@@ -62,7 +62,10 @@ export class Scheduler implements Clock {
     return undefined;
   }
 
-  /** Advances to the next event, which must exist, and runs it. */
+  /**
+   * Advances to the next event and runs it. Call `nextAtMs` first, which discards cancelled events
+   * and shows that one is left.
+   */
   step(): void {
     const event = this.#heap.pop()!;
     this.#nowMs = event.atMs;
