@@ -8,8 +8,8 @@ export const UNFINISHED = ".unfinished";
  * Writes a file atomically: under a temporary name, then synced, then renamed. The new name is
  * durable once the caller has synced the directory.
  *
- * `replaceFile` removes temporary files at other points, which would change the runs of the
- * simulator's regression seeds.
+ * The runtime's `replaceFile` is not used, because it removes temporary files at other points,
+ * which would change the runs of the simulator's regression seeds.
  */
 export async function writeWhole(
   fileSystem: FileSystem,

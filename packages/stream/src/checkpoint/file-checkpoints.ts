@@ -143,7 +143,8 @@ class FileCheckpoints implements CheckpointStore {
       const found = await this.#read(id, take);
       if ("manifest" in found) {
         if (id < committed) throw damaged(committed, `${nameOf(MANIFEST, committed)} is missing`);
-        // Its name may not be durable yet. Sync it before deleting the checkpoints it replaces.
+        // The previous run may have crashed before it synced the manifest's name. Sync it before
+        // deleting the checkpoints that it replaces.
         await this.#options.fileSystem.syncDirectory(this.#options.directory);
         this.#manifests.clear();
         this.#manifests.set(id, found.manifest);
@@ -312,6 +313,10 @@ class FileCheckpoints implements CheckpointStore {
 
 const MANIFEST = "checkpoint-";
 const LAYER = "layer-";
+/**
+ * Marks a checkpoint whose transactions sinks may have committed. Restoring an older one would
+ * repeat that output.
+ */
 const COMMITTING = "committing-";
 const ID_DIGITS = 12;
 /** Names of the store's files. Other files in the directory are never read or deleted. */

@@ -63,7 +63,10 @@ function mergeOperator(
 
 interface Source {
   readonly groups: ReadonlyMap<number, Uint8Array | StoredBytes>;
-  /** Reorders a row's slots to match the last layer. */
+  /**
+   * Reorders a row's slots to match the last layer, or `undefined` if they already do. A row has
+   * one slot per state, in the order of its own layer's state names.
+   */
   readonly slots: ((slots: readonly unknown[]) => readonly unknown[]) | undefined;
 }
 
@@ -78,6 +81,7 @@ async function mergedRows(
     const stored = groups.get(group) as Uint8Array | StoredBytes;
     const bytes = stored instanceof Uint8Array ? stored : await stored.read();
     for (const row of rowsOfGroup(bytes, codec)) {
+      // The slots of a part of a split row are entries of one collection, not states.
       const isReordered = slots && row.slots && row.part === undefined;
       rows.add(isReordered ? { ...row, slots: slots(row.slots) } : row);
     }

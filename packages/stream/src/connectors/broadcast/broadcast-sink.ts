@@ -65,8 +65,12 @@ export interface BroadcastSink<T> extends Sink<T>, AsyncDisposable {
 /** Maximum time that `stop` waits for slow clients. */
 const DRAIN_TIMEOUT_MS = 5_000;
 
-/** The frames to send when a checkpoint is committed. Stored even if there are none. */
+/**
+ * The frames to send when a checkpoint is committed. Stored even if there are none, so that a
+ * restart continues their numbering.
+ */
 interface PreparedFrames {
+  /** Random ID of the sequence in which the frames are numbered. It is part of each event's ID. */
   readonly run: string;
   /** Sequence number of the first frame. */
   readonly first: number;
@@ -108,6 +112,8 @@ export function broadcastSink<T>(
       timer ??= clock.setTimer(heartbeatMs, heartbeat);
       const prepared = transactions as readonly PreparedFrames[];
       const last = prepared.at(-1);
+      // If frames after the checkpoint were already sent, the replay would reuse their IDs,
+      // possibly for other records. A new sequence prevents that.
       const isGoingBack =
         last?.run === broadcaster.run && last.first + last.frames.length < broadcaster.next;
       if (!last || isGoingBack) {

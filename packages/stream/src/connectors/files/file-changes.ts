@@ -33,7 +33,11 @@ export interface Comparison<F> {
 /** Maximum number of attempts of a scan while files are being renamed. */
 const MAX_SCAN_ATTEMPTS = 3;
 
-/** Detects growth and rotation by comparing known files with the directory. Opens one at a time. */
+/**
+ * Detects growth and rotation by comparing known files with the directory. Opens one at a time. A
+ * "log" is a name without a rotation suffix: `app.log` is the log of `app.log.1`. A position with
+ * an empty `head` would match any file, so it cannot identify one.
+ */
 export class FileChanges {
   readonly #disk: InputDisk;
   readonly #listing: FileListing;
@@ -214,6 +218,7 @@ export class FileChanges {
     const { name, position } = found;
     const log = known.get(logOf(name));
     if (!log || log.name === name || log.position.head === "" || position.head === "") return found;
+    // The log's name is unknown if its content no longer matches, as after the truncation.
     if (unknown.has(log.name)) {
       if (!unclaimed.has(log)) return found;
       // The log may have been read further between the copying and the truncation.
@@ -229,6 +234,7 @@ export class FileChanges {
         ? undefined
         : { ...position, at: copy.size, tail: await copy.tail(file, copy.size) },
     );
+    // The log still starts with the whole file, so this is a copy from before the truncation.
     if (end && (await this.#ifMatches(log.name, end))) {
       this.#warnOfCopy(name, log.name);
       return undefined;
@@ -241,7 +247,11 @@ export class FileChanges {
     return isTruncated ? undefined : found;
   }
 
-  /** A rotation can create a file too, but names it after the log. */
+  /**
+   * Warns if a file that counts as renamed was created after its origin, so it may be a new one
+   * with the same start. A name that starts with that of the log is exempt, because rotation by
+   * copying or compressing creates such files.
+   */
   #warnIfNewer(name: string, { createdAtMs = -Infinity }: Entry, origin: KnownFile): void {
     const { at, createdAtMs: originMs = Infinity } = origin.position;
     if (at === 0 || createdAtMs <= originMs || name.startsWith(logOf(origin.name))) return;
@@ -309,6 +319,7 @@ function afterChange(position: FilePosition, { size, isCompressed }: Fingerprint
   return hasGrown ? { ...position, isEnd: false } : position;
 }
 
+/** Moves each renamed file ahead of the file that took its old name. */
 function inRenameOrder(files: readonly FoundFile[]): readonly FoundFile[] {
   const byOldName = new Map(files.map((file) => [file.renamedFrom, file]));
   const ordered = new Set<FoundFile>();

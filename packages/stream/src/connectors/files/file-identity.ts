@@ -16,7 +16,10 @@ import type { InputFile } from "./input-disk.ts";
 export interface FilePosition {
   /** Byte offset. For a compressed or non-UTF-8 file, it is the offset in the decoded text. */
   readonly at: number;
-  /** The first 64 bytes in hexadecimal. Once reading has started, only bytes before `at`. */
+  /**
+   * The first 64 bytes in hexadecimal. Once reading has started, only bytes before `at`. Empty if
+   * no bytes are known or the file is gone, and then it matches any file.
+   */
   readonly head: string;
   /** Whether the file had been read to its end. */
   readonly isEnd: boolean;

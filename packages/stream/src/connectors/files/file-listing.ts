@@ -32,6 +32,7 @@ export class FileListing {
   readonly #directoryIds = new Map<string, string>();
   /** The directories in which the last listing selected a name. */
   #populated = new Set<string>();
+  /** The names that the last listing selected. */
   #wanted = new Set<string>();
 
   constructor(disk: InputDisk, options: ListingOptions, context: SourceContext) {
@@ -64,9 +65,10 @@ export class FileListing {
   }
 
   /**
-   * Whether a file that the last listing lacks was deleted. Only the directory in which it was seen
-   * shows that, because another may be a mount point without its volume. If that is unknown, any
-   * directory with files does. A selected name without a file is a link whose target is missing.
+   * Whether a file that is missing from the last listing was deleted. Its directory must still be
+   * the one in which it was seen (`directoryId`), because a different one may be a mount point
+   * without its volume. If that ID is unknown, the directory must contain other selected files. A
+   * name that is still selected was not deleted: it is a link whose target is missing.
    */
   showsDeleted(name: string, directoryId: string | undefined): boolean {
     if (this.#wanted.has(name)) return false;
@@ -204,7 +206,8 @@ async function isSelected({ matches }: ListingOptions, name: string): Promise<bo
   const fileName = name.slice(start);
   if (!matches) return !isHiddenFileName(fileName);
   if (isUncommitted(fileName) || !(await matches(name))) return false;
-  // A test for ".jsonl" must not select `_bad-records.jsonl`, but a test for that name does.
+  // A job file is selected only if `matches` accepts it and rejects it without the underscore. So a
+  // test for ".jsonl" does not select `_bad-records.jsonl`, but a test for that name does.
   return !JOB_FILES.has(fileName) || !(await matches(name.slice(0, start) + fileName.slice(1)));
 }
 

@@ -5,9 +5,15 @@ import type { FileReading } from "./file-reading.ts";
 export const CHECK_READ_BYTES: number = 2 ** 16;
 /** The order of at least this much text is checked, or of one `readBytes` if that is more. */
 const MIN_CHECKED_BYTES = 2 ** 18;
-/** The check continues to the file's end while more than this share of the records breaks the bound. */
+/**
+ * The check continues to the file's end while more than this share of the records is late, that is,
+ * behind the watermark of the file's earlier records.
+ */
 const UNSORTED_SHARE = 1 / 4;
-/** The only file of a directory is awaited only above this share, as if it is newest first. */
+/**
+ * The only file of a directory counts as unsorted only above this share of late records, as when it
+ * is sorted newest first.
+ */
 const LONE_UNSORTED_SHARE = 1 / 2;
 /** A longer file is read as if it were sorted, because all its records would stay in memory. */
 const MAX_UNSORTED_BYTES = 2 ** 26;

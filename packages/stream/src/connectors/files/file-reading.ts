@@ -217,6 +217,7 @@ export class FileReading<T> {
   /** @param end The file offset that corresponds to the text offset `at`. */
   async #tail(at: number, end: number): Promise<FilePosition["tail"]> {
     const { tail } = this.#position;
+    // The checksum of the first bytes already covers all that was read.
     if (Math.max(at, end) <= SUM_BYTES) return undefined;
     if (tail?.end === end) return tail;
     return (await this.#fingerprint.tail(this.#file, end)) ?? tail;

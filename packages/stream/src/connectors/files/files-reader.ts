@@ -44,6 +44,9 @@ type Batches<T> = AsyncGenerator<Batch<T>, void>;
  * after another by name. With it, the file with the lowest watermark is read next. A followed
  * file stays open at its end until its slot is needed, so that its last records can be read even if
  * it is then removed.
+ *
+ * Each file is a split. Batches without `split` belong to the unnamed split, which has no records.
+ * The reader opens it to hold the watermark back, and uses it for reports that concern no file.
  */
 export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #settings: FilesSourceSettings<T>;
@@ -69,6 +72,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   #scannedAtMs: readonly (number | undefined)[] = [];
   #isIdle = false;
   #hasScanned = false;
+  /** Whether the reader has been idle, and has found a file since then. */
   #hasSettled = false;
   /** Whether the unnamed split is open, which holds the watermark for the joined sources. */
   #isHolding = false;
@@ -296,6 +300,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     }
   }
 
+  /** Ends the split of a file that is gone. Retains a position if the file or log may return. */
   #disappearance(split: string, last: FilePosition): Batch<T> {
     const isDeleted = last.head === "" || this.#listing.showsDeleted(split, last.directoryId);
     // A log may be created again and rotated between two scans, which only its archives reveal.

@@ -8,7 +8,8 @@ const MAX_MISSING_MS = 7 * 24 * 3_600_000;
 
 /**
  * The positions of finished files that vanished together with their directory, as when a volume is
- * not mounted. They apply only to the same name or log, and not if that was created since.
+ * not mounted. A position applies again when its name, or another file of the same log, reappears.
+ * If all such files were created after it vanished, they are new, and it is reset.
  */
 export class MissingFiles {
   readonly #positions = new Map<string, FilePosition>();

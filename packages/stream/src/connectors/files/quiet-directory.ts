@@ -12,7 +12,11 @@ const RESUME_WAIT_HOURS = 12;
 const RESUME_WAIT_MS = RESUME_WAIT_HOURS * HOUR_MS;
 const WARN_AFTER_MS = 60_000;
 
-/** Decides how long joins and windows wait for a followed directory whose files have settled. */
+/**
+ * Decides how long joins and windows wait for a followed directory whose files have stopped
+ * growing. A pause is the time between two changes of the directory. It is "skipped" if it outlasts
+ * the wait, so that the source goes idle and the joined sources advance without it.
+ */
 export class QuietDirectory {
   readonly #directory: string;
   readonly #context: SourceContext;
@@ -20,8 +24,12 @@ export class QuietDirectory {
   readonly #pauses: PauseHistory;
   /** The watermark of the joined sources at the checkpoint, before they read their backlogs. */
   readonly #restoredOthersMs: number;
-  /** Set while the files that ended a skipped pause are read. */
+  /**
+   * Set while the files that ended a skipped pause are read. `passedMs` is the watermark that the
+   * joined sources had reached, and `records` counts the records at or behind it.
+   */
   #overdue: { readonly pauseMs: number; readonly passedMs: number; records: number } | undefined;
+  /** Monotonic time of the last change. `#pauses` uses wall time, because it is checkpointed. */
   #changedAtMs = -Infinity;
   #hasWarned = false;
   #waitsUntilMs = -Infinity;
@@ -184,7 +192,10 @@ function hoursOf(ms: number): number {
   return Math.round(ms / HOUR_MS);
 }
 
-/** A source with `idleAfterMs` is never awaited for longer than that. */
+/**
+ * Whether to wait for a joined source to resume. One with `idleAfterMs` has already been awaited
+ * for as long as the program allows.
+ */
 function isAwaited({ isIdle, hasDefaultIdleness }: JoinedSources["others"][number]): boolean {
   return isIdle && hasDefaultIdleness;
 }

@@ -184,6 +184,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
       const decoding = this.#decode(split, some, offsetAfter);
       if (this.#isAsync) {
         decoding.catch(() => {}); // It is awaited below, unless the reader is closed first.
+        // Decoding may be slow. The partitions that wait for it must not become idle.
         yield* backlogs(unread);
         unread.clear();
       }
@@ -197,7 +198,10 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     } while (!next.done);
   }
 
-  /** Ends a batch after invalid records, so that resuming inside one does not miss their count. */
+  /**
+   * Decodes records into batches that end wherever records were invalid. The run counts `dropped`
+   * at the end of a batch, so a checkpoint inside one would pass invalid records uncounted.
+   */
   async #decode(
     split: string,
     raws: Iterable<KafkaRecord>,

@@ -225,7 +225,8 @@ export class PartitionReader {
     byTopic: ReadonlyMap<string, readonly PartitionCursor[]>,
     { responses }: FetchResponse,
   ): readonly Fetched[] {
-    // Only the records of other partitions can crowd a partition out of a response.
+    // A response without any records shows that nothing readable follows the cursors. In any other,
+    // the size limit may have left a partition out, so its end offset decides.
     const hasRecords = responses.some(({ partitions }) =>
       partitions.some(({ batches }) => batches.length > 0),
     );
@@ -253,7 +254,10 @@ function offsetAfter({ firstOffset, lastOffsetDelta }: RecordBatch): bigint {
   return firstOffset + BigInt(lastOffsetDelta) + 1n;
 }
 
-/** Compares with the high watermark, because the records of open transactions are a backlog. */
+/**
+ * Returns the partitions that the response has read to their end. That is the high watermark, not
+ * the last stable offset, because the records of open transactions are a backlog.
+ */
 function exhausted(
   byTopic: ReadonlyMap<string, readonly PartitionCursor[]>,
   { responses }: FetchResponse,

@@ -14,9 +14,10 @@ interface Manifest {
 /** Part of the stored format. */
 const NOTICE = Buffer.from("a chunked changelog entry; upgrade @quorate/stream");
 /**
- * The start of each chunk and manifest: the notice as a string in V8's format. A release without
- * chunks expects a row there, and fails with an error that quotes the string. It does not check
- * unkeyed state, whose manifest therefore starts with the bare notice, which it cannot decode.
+ * The start of each chunk and manifest: the notice as a string in V8's format. It stops a release
+ * that predates chunks, which expects a row and fails with an error that quotes the string. Such a
+ * release does not check what unkeyed state decodes to, so the manifest of unkeyed state starts
+ * with the bare notice instead, which cannot be decoded at all.
  */
 const MARK = Buffer.concat([Buffer.of(0xff, 15, 0x22, NOTICE.length), NOTICE]);
 const CHUNK_KEY = /^([^/]*)\/chunk\/(\d+)(\/.*)$/s;
@@ -58,7 +59,9 @@ export function cutEntries(
 /** Converts the messages of one partition, in their order, back to entries. */
 export class EntryAssembler {
   readonly #counts: ChunkCounts;
+  /** The chunks that wait for their manifest, by the key of their entry. */
   readonly #pending = new Map<string, Uint8Array[]>();
+  /** The keys of the entries whose latest version was left out. */
   readonly #incomplete = new Set<string>();
 
   /** Updates `counts` with the chunks that it reads. */
@@ -120,7 +123,10 @@ function manifestOf(value: Uint8Array): Manifest | undefined {
   return JSON.parse(Buffer.from(value.subarray(mark.length)).toString()) as Manifest;
 }
 
-/** Inserts `chunk/NUMBER` after the operator, where a row has the type of its key. */
+/**
+ * Turns `OPERATOR/TYPE/KEY` into `OPERATOR/chunk/NUMBER/TYPE/KEY`. No key has the type `chunk`, so
+ * the result cannot collide with a row.
+ */
 function chunkKey(key: string, number: number): string {
   return key.replace("/", `/chunk/${number}/`);
 }

@@ -36,8 +36,8 @@ const SEAL = gateId(RECEIVED_ID, 0);
 const WARN_AFTER_MS = 60_000;
 
 /**
- * Moves the state of an application that ran without repartitioning, and therefore has each key
- * where its producers put it, to the tasks that `taskOf` names.
+ * Moves the state of an application that ran without repartitioning. Each key's state is then in
+ * the task whose input partition had its records, and must move to the task that `taskOf` names.
  *
  * Each task seals its changelog and sends the rows of other tasks through the repartition topic,
  * with the keys `row/WRITER/CHANGE_KEY`. Its last message, `end/WRITER`, has the watermarks of its
@@ -55,7 +55,10 @@ export class Handover {
     this.#writer = new ChangelogWriter(options.changelog, options.partition);
   }
 
-  /** A task without state also runs the handover if another does, because that one waits for it. */
+  /**
+   * Whether the last commit was made without repartitioning, and so has no `RECEIVED_ID`. A task
+   * without a commit goes by the next task that has one, because that task waits for its `end`.
+   */
   async isNeeded(): Promise<boolean> {
     const { client, changelog, partition, plan } = this.#options;
     if (plan.edges.size === 0) return false;
@@ -156,7 +159,10 @@ export class Handover {
     return undefined;
   }
 
-  /** Returns false for the deletion of a row that `writer` does not have. */
+  /**
+   * Records in `#holders` that `writer` has written or deleted a row. Returns false for the
+   * deletion of a row that `writer` does not have. Throws if two tasks have the same row.
+   */
   #track({ key, value }: Change, writer: number): boolean {
     const holder = this.#holders.get(key) ?? writer;
     if (value === null) return holder === writer && this.#holders.delete(key);

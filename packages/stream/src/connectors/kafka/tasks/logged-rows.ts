@@ -8,8 +8,9 @@ import { type ChunkCounts, EntryAssembler } from "./entry-chunks.ts";
 /** Offsets at the end of a changelog to search for the last commit. Each retry quadruples it. */
 const TAIL_OFFSETS = 64;
 /**
- * Maximum age of a position from which a file can catch up. An older file could miss deletions,
- * because brokers remove tombstones after 24 hours by their own clock (`delete.retention.ms`).
+ * Maximum age of a position from which a state file can catch up. An older file could miss
+ * deletions, because brokers remove tombstones after 24 hours by their own clock
+ * (`delete.retention.ms`).
  */
 const MAX_AGE_MS = 12 * 3_600_000;
 const NOTHING = new Uint8Array(0);
@@ -77,6 +78,7 @@ async function lastCommitIn(
 export class LoggedRows {
   readonly #options: LoggedRowsOptions;
   readonly #chunkCounts: ChunkCounts;
+  /** The lowest offset that an operator needs. Each one's `follows` lowers it before any read. */
   #fromOffset: number;
   #batches: AsyncGenerator<Batch, undefined> | undefined;
   /** Number of batches requested so far. */

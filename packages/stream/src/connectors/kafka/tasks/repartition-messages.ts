@@ -4,7 +4,10 @@ import { v8Codec } from "../../../v8-codec.ts";
 import type { KafkaRecord } from "../kafka-record.ts";
 import type { MovedRecord, Progress, Received, Sent } from "./repartition.ts";
 
-/** The value of a Kafka record without a key, in V8's format. Those with a key are a handover's. */
+/**
+ * The value of a Kafka record without a key, in V8's format. Records with a key belong to
+ * `Handover` or `TaskAlignment`.
+ */
 type Message = { readonly edge: string } & (
   | { readonly values: readonly unknown[]; readonly timestampsMs: readonly number[] }
   | Progress
@@ -61,7 +64,10 @@ export function eventsOf(
   start: MessagePosition | undefined,
 ): Batch<Received> {
   const records: Received[] = [];
-  /** Each message's offset, and the index that its first event has in `records`. */
+  /**
+   * Each message's offset, and the index that its first event has in `records`. The index is
+   * negative if `start` lies inside the message.
+   */
   const firsts: { readonly offset: number; readonly at: number }[] = [];
   const doneIn = (offset: number): number => (offset === start?.offset ? start.index : 0);
   for (const { key, value, offset } of batch.records) {

@@ -112,7 +112,10 @@ export class RepartitionTopic implements TaskLink {
     }
   }
 
-  /** The topic has no retention limit, because a task may be down for any length of time. */
+  /**
+   * Deletes the records that a commit has passed. The brokers never do: the topic has no retention
+   * limit, because a task may be down for any length of time.
+   */
   async #deleteBefore(position: MessagePosition | undefined): Promise<void> {
     const { client, topic, task, clock } = this.#options;
     if (!position || clock.now() < this.#deleteAtMs) return;

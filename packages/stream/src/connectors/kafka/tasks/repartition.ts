@@ -72,7 +72,8 @@ export function taskOf(key: Key, tasks: number): number {
  * own watermark to that of the others. Only it knows whether it is still idle: if the others left
  * it out, they would pass the records that it has not committed yet, or that wait while it is down.
  *
- * A task that has never had a record on a last edge reports the others' watermark without applying
+ * A last edge leads to an operator that has one input and feeds no other keyed or broadcast input.
+ * A task that has never had a record on such an edge reports the others' watermark without applying
  * it. Its first records are then not late for its own keys, however old they are.
  */
 export class Repartition {
@@ -91,7 +92,9 @@ export class Repartition {
   #reported: Progress | undefined;
   #watermarkMs = -Infinity;
   #isIdle = false;
-  /** Whether this is a last edge without any record so far. Stored by leaving out `#own`. */
+  /**
+   * Whether this is a last edge without any record so far. Stored as an own watermark of `null`.
+   */
   #isUnused: boolean;
   /** Processing time since which the watermark has not followed this task's input. */
   #heldSinceMs: number | undefined;
@@ -158,7 +161,8 @@ export class Repartition {
       return this.#advance();
     }
     const { writer, watermarkMs, isIdle, isFirst, startedAtMs, readerStartedAtMs } = event;
-    // A task that has not seen this one restart may still get its backlog through an earlier edge.
+    // Believe that the writer is idle only once it has seen this task's restart. Until then, this
+    // task's backlog may still reach it through an earlier edge.
     const isCurrent = readerStartedAtMs === undefined || readerStartedAtMs === this.#startedAtMs;
     this.#writers[writer] = { watermarkMs, isIdle: isIdle && isCurrent };
     if (isFirst || startedAtMs !== this.#startsMs.get(writer)) this.#reported = undefined;
@@ -171,7 +175,8 @@ export class Repartition {
     if (this.#isUnused) this.#own.watermarkMs = -Infinity;
     if (ms > -Infinity) this.#isUnused = false;
     if (this.#own.isIdle) {
-      // Report this before the commit's watermarks, or a join could advance by its other input.
+      // Report the end of idleness now, before the edges report their watermarks at the commit.
+      // Otherwise another task's join could take this input for idle, and advance by its other one.
       this.#own.isIdle = false;
       this.#report();
     }

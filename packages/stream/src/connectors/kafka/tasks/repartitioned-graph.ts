@@ -111,7 +111,10 @@ function repartitionNode(
   };
 }
 
-/** A job recognizes a generated ID by the node's index, which the inserted nodes change. */
+/**
+ * Sets `isNamed` from the node's original index. A job takes an ID of the form `KIND-INDEX` for a
+ * generated one, and the inserted nodes change that index.
+ */
 function withContext(node: GraphNode, originalIndex: number): GraphNode {
   if (node.role !== "operator") return node;
   const isNamed = node.id !== `${node.kind}-${originalIndex}`;

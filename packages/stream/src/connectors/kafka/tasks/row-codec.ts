@@ -102,6 +102,7 @@ function writeNumber(value: number): void {
   }
 }
 
+/** Writes one of V8's one-character serialization tags, such as `o` for the start of an object. */
 function writeTag(tag: string): void {
   bytes[at++] = tag.charCodeAt(0);
 }

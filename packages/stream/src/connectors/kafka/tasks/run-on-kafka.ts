@@ -185,7 +185,8 @@ async function prepareApplication(
 
 /**
  * Compares the plan with the stored state, and returns the operators that must stay per partition:
- * those that have seen one partition of a broadcast, whose producers may write to all partitions.
+ * those whose state was stored while each task received only its own partition of a broadcast. The
+ * producers may write each record to all partitions, and repartitioning would then repeat it.
  *
  * @throws {StreamError} `incompatible-state` if `perPartition` has changed for stored state
  */

@@ -21,7 +21,11 @@ export class TaskAlignment implements Alignment {
   /** The watermarks of this task's backlogs, now and at the last report. */
   readonly #ownMs: number[] = [];
   #reportedMs: readonly number[] | undefined;
+  /** Whether another task has started and needs this one's report, even if it is unchanged. */
   #isAsked = false;
+  /**
+   * Each other task's latest report. Until all have reported, one may be arbitrarily far behind.
+   */
   readonly #limitsMs = new Map<number, readonly number[]>();
   readonly #tasks: number;
 

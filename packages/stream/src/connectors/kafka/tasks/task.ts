@@ -156,7 +156,8 @@ export class Task {
     if (!(await handover.isNeeded())) return;
     await handover.run(signal);
     if (signal.aborted) return;
-    // A commit returns before it is visible. Starting a producer waits for that.
+    // The handover's last commit returns before readers can see it. Starting a producer waits until
+    // they can, so the restore includes that commit.
     this.#producer = this.#newProducer();
     await this.#producer.start();
   }
@@ -348,7 +349,10 @@ export class Task {
     return checkPartitionCounts(this.#client, this.#options.plan.watchedTopics, metadata);
   }
 
-  /** Returns the end of the committed changelog, which state files store. */
+  /**
+   * Returns the end of the committed changelog, which state files store. That is where the open
+   * transaction starts, so a restore applies its changes again, which is harmless.
+   */
   async #changelogPosition(): Promise<string | undefined> {
     const { changelog, partition, clock, state } = this.#options;
     if (!state) return undefined;
