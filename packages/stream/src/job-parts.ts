@@ -213,7 +213,10 @@ export class JobParts {
     return observed;
   }
 
-  /** Called for a stateless node. Older layers may have state that an earlier run discarded. */
+  /**
+   * Warns if the checkpoint has state for a node that is now stateless. Only the last layer counts,
+   * because older ones may have state that an earlier run already discarded.
+   */
   #warnIfStored(id: string): void {
     const { restored, subtask = 0, allowDropped } = this.#options;
     if (subtask === 0 && restored?.at(-1)?.operators.has(id) && !allowDropped?.includes(id))
@@ -303,7 +306,8 @@ export class JobParts {
     const { exchange = this.#loopback() } = this.#options;
     const { id } = this.#graph[at] as GraphNode;
     const context = { ...this.#checkpointContextOf(gateId(id, input)) };
-    // A single subtask needs no gates, so its checkpoint can have those of an earlier parallel run.
+    // A single subtask normally has no gates, so older layers can still hold the gate state of an
+    // earlier parallel run. Ignore it if its number of subtasks differs from the operator's.
     const subtasks = this.#checkpointContextOf(id).restored.at(-1)?.own.length;
     if (context.restored.at(-1)?.own.length !== subtasks) context.restored = [];
     this.gates[number] = new ExchangeGate(context, edge, channel, (writer) =>

@@ -14,6 +14,7 @@ export class Flow {
   blocked = 0;
   readonly #slice: TimeSlice;
   #checkedAtMs = 0;
+  /** Events between two readings of the clock, adapted so that they take `CHECK_INTERVAL_MS`. */
   #stride = 1;
   /** Events until the clock is read again. */
   #left = 0;

@@ -25,6 +25,7 @@ export abstract class KeyedCore<K extends Key, Out> {
   #tickMs = -Infinity;
   /** True while the firing of timers is paused. No records arrive in that time, but barriers do. */
   #isStopped = false;
+  /** Whether forwarding `watermarkMs` waits for its due timers, or for `continueWork`. */
   #isWatermarkHeld = false;
   /** Whether idleness must follow the held watermark. */
   #isIdleHeld = false;
@@ -119,6 +120,7 @@ export abstract class KeyedCore<K extends Key, Out> {
   #checkFits(own: OwnState | undefined): void {
     const { definition, migrations } = this.rows;
     if (!own || !definition || this.rows.size === 0) return;
+    // `keeps` is the kind of the stored values. A migration may change it, so it is then ignored.
     const { keeps, ...rest } = definition;
     const isMigrated =
       JSON.stringify(own.versions ?? {}) !== JSON.stringify(versionsOf(migrations));

@@ -18,7 +18,10 @@ import type { Horizon } from "./time/horizon.ts";
 import { Idleness } from "./time/idleness.ts";
 import { isIdlenessUnset, type WatermarkStrategy } from "./time/watermarks.ts";
 
-/** A joined source may lead the other by this many records, and by at most twice as many. */
+/**
+ * Of two joined sources, one is paused when it leads the other's watermark by between this many
+ * records and twice as many. `earlierWatermarkMs` measures that lead.
+ */
 const LEAD_RECORDS = 4_096;
 
 /** With `followClock`, a split causes a warning after this long without a record or a report. */
@@ -93,6 +96,7 @@ export class SourceInput<T> {
     const idleAfterMs = table?.loadedAfterMs ?? strategy.idleAfterMs;
     this.#idleness = new Idleness(this.#splits, idleAfterMs, processingTime.nowMs);
     this.#horizon = horizon;
+    // Called for its side effect: a restored watermark shows that the source follows the clock.
     horizon.isNear(this.#splits.watermarkMs);
     const rest = states[subtask]?.rest;
     // After rescaling, this subtask may have other splits, whose watermarks are unknown.
@@ -216,11 +220,12 @@ export class SourceInput<T> {
     }
   }
 
-  /** Excludes time in which the reader was blocked from the idle timeout, unless it is quiet. */
+  /** Excludes time in which the reader was blocked from the idle timeout; see `#mayBeQuiet`. */
   notRead(forMs: number): void {
     this.#idleness.notRead(forMs, this.#mayBeQuiet);
   }
 
+  /** Whether a read is waiting for the source, so that a part of blocked time counts as silence. */
   get #mayBeQuiet(): boolean {
     return this.isReadPending && !this.isBusy;
   }
@@ -254,6 +259,10 @@ export class SourceInput<T> {
     if (this.#batch.records.length === 0 || this.#pushBatch(split)) this.#finish(split);
   }
 
+  /**
+   * Returns whether it reached the end of the batch. An unsorted batch raises only the deferred
+   * watermark, and the current one of its split limits what is emitted.
+   */
   #pushBatch(split: Split): boolean {
     const { records } = this.#batch;
     const othersMs = this.#splits.othersMs(split);
@@ -314,7 +323,10 @@ export class SourceInput<T> {
     return true;
   }
 
-  /** The hot loop. Returns false if backpressure interrupted it. */
+  /**
+   * The hot loop. `othersMs` is the lowest watermark of the other active splits, which the source's
+   * watermark must not pass. Returns false if backpressure interrupted it.
+   */
   #pushUntil(
     end: number,
     records: readonly T[],
@@ -411,7 +423,12 @@ export class SourceInput<T> {
     this.#goIdle();
   }
 
-  /** @param countedMs The time since the last tick that still counts toward the idle timeout. */
+  /**
+   * Accounts for a pause of the process. Records may have arrived unseen, so the pause counts as
+   * blocked time, and idle splits hold the watermark back again.
+   *
+   * @param countedMs The time since the last tick that still counts toward the idle timeout.
+   */
   #endPause(countedMs: number): void {
     // Waking emits a watermark, which must wait for the end of backpressure.
     if (this.#isIdle && !this.isReady) return;

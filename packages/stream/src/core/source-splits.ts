@@ -84,6 +84,7 @@ export class SourceSplits {
     const hadEnded = checkpointedMs === Infinity;
     const removed = new Set(states.flatMap((state) => state.removed ?? []));
     for (const split of states.flatMap(({ splits }) => splits)) {
+      // Subtask 0's copy of a split is outdated if another subtask has read or removed the split.
       if (!split.isOwn && (this.#restored.has(split.name) || removed.has(split.name))) continue;
       const watermarkMs = hadEnded ? -Infinity : resumedWatermarkMs(split.watermarkMs, horizonMs);
       this.#restored.set(split.name, { ...split, watermarkMs });

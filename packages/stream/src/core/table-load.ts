@@ -9,12 +9,16 @@ export interface TableLoadOptions {
   readonly onUnreported: () => void;
 }
 
-/** Tracks whether a table's source can be believed when it reports no unread records. */
+/**
+ * Tracks whether a table, the source without event time of a `tableJoin`, can be believed when it
+ * reports no unread records. Until then, it holds the watermark back.
+ */
 export class TableLoad {
   readonly #options: TableLoadOptions;
   readonly #open = new Set<string>();
   /** The open splits whose last batch left `hasMore` out. */
   readonly #unreported = new Set<string>();
+  /** Whether the last batch was the first of a named split, so that more splits may follow. */
   #isAnnouncing = false;
   #hasTimedOut = false;
   #waitedMs = 0;
@@ -23,7 +27,11 @@ export class TableLoad {
     this.#options = options;
   }
 
-  /** Splits that have ended prove nothing, because a bounded source may open another one. */
+  /**
+   * Whether the absence of `hasMore: true` means that the table is loaded. That takes the timeout,
+   * or an open split and an explicit `hasMore` from each. Splits that have ended prove nothing,
+   * because a bounded source may open another one.
+   */
   get isKnown(): boolean {
     if (this.#hasTimedOut) return true;
     return !this.#isAnnouncing && this.#open.size > 0 && this.#unreported.size === 0;

@@ -77,6 +77,8 @@ export class TransactionalWriter<T> implements SinkWriter<T> {
     const producer = this.#current;
     if (!producer) return undefined;
     const transaction = { ...producer.name, checkpointId, topic: this.#options.topic };
+    // The transaction includes an offset that names it. That offset becomes visible only with the
+    // commit, so it is the evidence from which a later run learns the outcome.
     const group = transaction.transactionalId;
     await producer.sendOffsets(group, evidenceOf(transaction), evidenceText(transaction));
     this.#prepared.set(transaction.transactionalId, producer);

@@ -42,7 +42,11 @@ export class CheckpointTables {
   readonly #epoch = randomUUID();
   readonly #fenced = new AbortController();
   #hasClaimed = false;
+  /** The `sequence` of the last update that was sent, whatever its outcome. */
   #sent = 0;
+  /**
+   * The `sequence` of the last confirmed update. If the row has a lower one, an update was lost.
+   */
   #acknowledged = 0;
   #files = 0;
 

@@ -167,6 +167,7 @@ class PostgresCheckpoints implements CheckpointStore {
     for (const [at, files] of checkpoints.entries()) {
       const found = await this.#read(tables, files, take);
       if (typeof found !== "string") return found;
+      // Sinks may have committed checkpoint `committing`, and an older one would repeat output.
       const older = checkpoints[at + 1];
       if (!older || older.id < committing) throw this.#damaged(files.id, found);
     }

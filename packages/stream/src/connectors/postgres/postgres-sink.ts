@@ -80,7 +80,10 @@ export function postgresSink<T>(
   const progress = new Progress(progressTable);
   const apply = (rows: PreparedRows<T>): Promise<void> =>
     inTransaction(pool, (client) => progress.applyOnce(client, rows, write));
-  /** Maps each run that has ended in this process to the ID of its sink. */
+  /**
+   * Maps each run (a writer's random ID) that this process has closed or recovered to the ID of its
+   * sink, until `recover` has deleted the parts that the run left staged.
+   */
   const ended = new Map<string, string>();
   return {
     recover: async ({ id }, transactions) => {
@@ -126,6 +129,7 @@ class RowsWriter<T> implements SinkWriter<T> {
   #records: T[] = [];
   /** Stages the parts of the next checkpoint in an open transaction, so a crash leaves none. */
   #client: PoolClient | undefined;
+  /** The parts staged since the last `prepare` are numbered from this up to `#nextPart` - 1. */
   #firstPart = 0;
   #nextPart = 0;
   #isClosed = false;

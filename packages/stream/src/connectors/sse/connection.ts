@@ -129,6 +129,7 @@ export async function* eventsOf(
   let id: string | undefined;
   for await (const chunks of available<Buffer>(response, { clock, maxSilenceMs })) {
     let lastId: string | undefined;
+    // The number of `events` up to and including the one with `lastId`.
     let marked = 0;
     let hasSkipped = false;
     const text = chunks.map((chunk) => lines.add(decoder.decode(chunk, { stream: true }))).join("");

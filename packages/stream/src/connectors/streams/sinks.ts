@@ -38,6 +38,7 @@ export function chunksSink<T>(
     new Promise((resolve, reject) => {
       if (failure) return reject(writeError(failure));
       const done = (error?: Error | null): void => (error ? reject(writeError(error)) : resolve());
+      // Wait for the callback only under backpressure, and for a batch's last chunk.
       if (writable.write(chunk, done) && !isLast) resolve();
     });
   return atLeastOnce(async (records) => {

@@ -93,7 +93,9 @@ export class ExchangeGate {
     let isAny = this.#flow.blocked === 0;
     if (isAny && overtaken.isEmpty) isAny = this.#forwardBatch(this.#mustPause) !== undefined;
     else if (isAny) overtaken.flush(this.#flow);
-    // All subtasks must have received the same broadcasts and truncations at a barrier.
+    // Read ahead to an overdue barrier, queueing the events before it. It cannot overtake a record
+    // that goes to all subtasks (a broadcast or truncation), because all of them must have
+    // processed the same such records at a barrier.
     const mustWait = (): boolean =>
       this.#current?.cursor.isAtRecord === true &&
       goesToAll(this.#exchange, this.#current.cursor.record);
@@ -137,7 +139,11 @@ export class ExchangeGate {
     next.barrier(checkpointId);
   }
 
-  /** Rescaling routes records by key again. It discards watermarks, which have no common order. */
+  /**
+   * Returns the overtaken events that this subtask must replay. After rescaling, records are routed
+   * by key again, and watermarks are discarded, because those of several subtasks have no common
+   * order.
+   */
   #ownEvents(states: readonly GateState[]): readonly StoredEvent[] {
     const { subtask, subtasks, keyGroups, horizonMs } = this.#context;
     const exchange = this.#exchange;

@@ -126,7 +126,10 @@ export class ExchangeOutput implements Channel<never> {
   }
 }
 
-/** Whether every subtask receives the record. If the test throws, its one reader reports that. */
+/**
+ * Whether every subtask receives the record. If `isForAllKeys` throws, the record goes to a single
+ * subtask, whose operator hits the same error and applies its error policy.
+ */
 export function goesToAll(exchange: Exchange, value: never): boolean {
   try {
     return exchange.by === "broadcast" || Boolean(exchange.isForAllKeys?.(value));

@@ -29,7 +29,10 @@ const RULES: OptionRules<IntervalJoinOptions> = {
 };
 
 interface Retained extends Timed<unknown> {
-  /** Absent on an inner side, so that making it outer never reports a matched record. */
+  /**
+   * True while a record of an outer side has had no partner. An inner side never sets it, so if a
+   * later program version makes that side outer, its restored records count as matched.
+   */
   isUnmatched?: boolean;
 }
 
@@ -63,7 +66,9 @@ export function intervalJoin<K extends Key, Left, Right, Out>(
   return (context) => {
     const sideOf = (name: "left" | "right") => {
       const isOuter = outer === name || outer === "full";
-      // Prune in groups, because each removal moves the list. A result, however, must not be late.
+      // Prune in groups, because each removal moves the list. An outer side gets no slack, because
+      // it emits unmatched records when they are pruned, and the watermark must not pass them
+      // first.
       const slackMs = isOuter ? 0 : Math.ceil((toMs - fromMs) / 8);
       const records = (context.state as OperatorStates).buffer<Retained>(name);
       return { records, isOuter, slackMs };
@@ -124,7 +129,8 @@ class IntervalJoin<Out> implements CoProcessFunction<unknown, unknown> {
       isUnmatched = false;
       pairs.emit(side.join, value, partner.value, Math.max(atMs, partner.timestampMs));
     }
-    // A record that fails with every partner is dropped, unless later ones would seem unmatched.
+    // If `join` threw for every partner, throw before the record is retained. If the other side is
+    // outer, retain it anyway, or its later partners would be emitted as unmatched.
     if (!pairs.hasEmitted && !other.isOuter) pairs.throwIfFailed();
     const record: Retained = isUnmatched
       ? { value, timestampMs: atMs, isUnmatched }

@@ -91,8 +91,11 @@ export function rowJoinOptions<Left, Right>(
 }
 
 /**
- * The second stage, keyed by join key. A pair for which `join` throws has no result, so that its
- * earlier one does not remain. The error is thrown after the other pairs are emitted.
+ * The second of the three stages of a `tableJoin` with row IDs, between `RowRouting` and
+ * `orderResults`. It is keyed by join key, and pairs each update with the rows of the other side.
+ *
+ * A pair for which `join` throws has no result, so that its earlier one does not remain. The error
+ * is thrown after the other pairs are emitted.
  */
 export function pairRows<Left, Right, Out>(
   join: (left: Left, right: Right) => Out,
@@ -123,7 +126,8 @@ export function pairRows<Left, Right, Out>(
           const [leftId, rightId] = side === "left" ? [id, otherId] : [otherId, id];
           context.emit({ key, leftId, rightId, result }, Math.max(timestampMs, other.timestampMs));
         });
-        // The row is stored last, because `join` may modify it after the scan has evicted it.
+        // Store the row last. `join` may modify it, and the scan of `others` may evict stored state
+        // to disk, where such a modification would be missing.
         if (row === undefined) own.delete(id);
         else own.set(id, { row, timestampMs });
         if (failure) throw failure.error;

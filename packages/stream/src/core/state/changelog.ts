@@ -63,7 +63,7 @@ export function loggedRows<K extends Key>(
     const value = row.slots ? encodeRows([row], codec, rows, encode) : null;
     return { key: changeKey(place, row), value };
   };
-  // No row can be used before this function returns.
+  // All rows are encoded before this function returns, so none can be modified while frozen.
   const frozen = rows.freeze({ use() {} });
   const changes = frozen.dropped.map(changeOf);
   for (const row of frozen) {
@@ -74,7 +74,10 @@ export function loggedRows<K extends Key>(
   return changes;
 }
 
-/** A head or part is not in the field `row`, so a release that does not know them fails. */
+/**
+ * The head or a part of a split row is stored in the field `split` instead of `row`. A release that
+ * does not know split rows then fails, instead of taking it for a whole row.
+ */
 function encodeChange(
   row: EncodedRow,
   { names, versions }: RowForm,

@@ -149,6 +149,7 @@ export interface Form extends RowForm {
   /** The new index of each stored slot, or -1 if its state was removed. */
   readonly places: readonly number[];
   readonly migrations: readonly (((value: unknown) => unknown) | undefined)[];
+  /** Whether any state needs a migration. */
   readonly isOld: boolean;
   /** Receives the name of each removed state that had a value. */
   readonly discarded: Set<string>;

@@ -46,9 +46,11 @@ export class KeyedRows<K> {
   readonly discardedStates: Set<string> = new Set();
   /** The names of the states that are a `TableState`. */
   readonly tables: Set<string> = new Set();
+  /** The rows that changed since the last `freeze`. Each has its index here in `changedAt`. */
   #changed: Row<K>[] = [];
   /** The hash that each watched row had while it was unchanged. */
   readonly #watched = new Map<Row<K>, number>();
+  /** The keys deleted since the last `freeze` that an earlier layer contains (`Row.isKept`). */
   #dropped = new Set<K>();
   #droppedParts: (readonly EncodedRow[])[] = [];
   #frozen: FrozenRows<K> | undefined;
@@ -181,8 +183,9 @@ export class KeyedRows<K> {
   }
 
   /**
-   * Deletes a restored row that has become empty. A new row would otherwise meet its parts, and a
-   * merge of layers would take it for a row of the current version.
+   * Records the deletion of a restored row that has become empty. Its stored form would otherwise
+   * remain: a new row of that key would be stored among the old parts, and a merge of layers would
+   * take the unmigrated row for one of the current version.
    */
   discard(row: Row<K>): void {
     row.isKept = true;

@@ -10,8 +10,9 @@ import { SmallCopies } from "./small-copy.ts";
 import { splitRow } from "./split-rows.ts";
 
 /**
- * A row as a layer stores it, or the head or a part of a split row. It replaces the one with the
- * same `key` and `part`. Without `slots`, it marks a deletion.
+ * A row as a layer stores it. A large row is split into parts, which hold consecutive entries of
+ * its collections, and a head, which holds the rest. Each replaces the stored one with the same
+ * `key` and `part`. Without `slots`, it marks a deletion.
  */
 export interface EncodedRow {
   readonly key: Key;

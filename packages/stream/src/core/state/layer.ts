@@ -65,7 +65,11 @@ export interface SplitLimits {
 
 export const SPLIT_LIMITS: SplitLimits = { wholeBytes: 16_384, partBytes: 192 };
 
-/** By default 384 KiB. Beyond it, rewriting a key's overlapping windows at each commit is costly. */
+/**
+ * Raises `wholeBytes`, by default to 384 KiB, so that a row is split only as it nears the size
+ * limit of a changelog message. It is meant for overlapping windows, whose parts would store a
+ * record once for each window.
+ */
 export function nearMessageSize(limits: SplitLimits): SplitLimits {
   return { ...limits, wholeBytes: 24 * limits.wholeBytes };
 }

@@ -74,8 +74,9 @@ export function revise(
 }
 
 /**
- * A gap without enough free ranks takes in the following parts. The more parts it replaces, the
- * more room it leaves between them, so that insertions at one place rarely rewrite many.
+ * Returns how many free ranks a gap of `entries` new entries and `replaced` old parts needs. With
+ * fewer, `revise` rewrites the following part too. The need grows with `replaced`, which spreads
+ * the new parts out, so that insertions at one place rarely rewrite many.
  */
 function ranksNeeded(entries: number, replaced: number): number {
   return entries === 0 ? 0 : entries + replaced * Math.min(replaced, RANK_STEP / 2);
@@ -107,7 +108,8 @@ function finderOf(
   };
   return (at, next) => {
     if (startsAt(next, at)) return next;
-    // The index has only one of the parts that start with the same primitive.
+    // `byFirstEntry` has only one of the parts that start with the same primitive, so try the
+    // likeliest candidate directly.
     if (startsAt(next + 1, at)) return next + 1;
     if (!byFirstEntry) {
       byFirstEntry = new Map();

@@ -22,6 +22,7 @@ const TIMER_BYTES = 64;
 
 type Collection = readonly unknown[] | ReadonlyMap<unknown, unknown>;
 
+/** A window's pane, whose accumulator may be a list of its records. */
 interface Holder {
   accumulator: unknown;
 }
@@ -38,8 +39,11 @@ interface Found {
 
 /**
  * Returns the entries to write for a changed row whose collections are large: the parts that were
- * deleted, added or changed, and then its head. Returns `undefined` if the row is stored in one
- * piece, as before. The caller must store the result, because the next call builds on it.
+ * deleted, added or changed, and then its head, which is the row with those collections empty.
+ *
+ * If the row is small or cannot be split, it returns `undefined`, unless the row was split before:
+ * then it returns the deletions of the parts, and the whole row. The caller must store the result,
+ * because the next call builds on it.
  */
 export function splitRow<K extends Key>(
   row: Row<K>,

@@ -109,7 +109,8 @@ export class TableState<V> {
       throw new StreamError("record-failed", message);
     }
     const table = slots[this.#slot] as Map<Key, V> | Links | undefined;
-    // A checkpoint may hold a map of any size.
+    // A checkpoint may hold a `Map` of any size. If its row is stored in parts, it is too large to
+    // stay there.
     return parts && table && !isLinked(table) && table.size > 1 ? this.#spread(table) : table;
   }
 

@@ -12,7 +12,10 @@ interface FutureRun {
 
 /** Up to this lead, a run may be the upload of a device in the wrong time zone. */
 const TIME_ZONE_ERROR_MS = 86_400_000;
-/** Sorting puts the records of several wrong clocks in a row, but much further apart than others. */
+/**
+ * A run's mean step may be at most this many times the source's usual one. Sorted input puts the
+ * records of several wrong clocks in a row, which looks gradual, but with much larger steps.
+ */
 const MAX_PACE_RATIO = 4;
 
 /**
@@ -49,7 +52,12 @@ export class Horizon {
     this.#time = time;
   }
 
-  /** @param reachedMs The split's watermark. Time that runs fast, without a jump, is believed. */
+  /**
+   * Returns whether a watermark above `limitMs` may take effect.
+   *
+   * @param reachedMs The split's watermark. If it is already ahead of the clock, and `ms` follows
+   * it within `maxAheadMs`, the source's time runs fast without a jump, and the limit is lifted.
+   */
   admits(ms: number, reachedMs: number): boolean {
     const { nowMs } = this.#time;
     if (this.isNear(ms)) return this.#accept(this.#believedLeadMs > 0 ? ms - nowMs : 0);

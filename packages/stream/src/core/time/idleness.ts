@@ -25,19 +25,25 @@ export class Idleness {
     return passedMs;
   }
 
-  /** Excludes time since the last tick. */
+  /** Same as `exclude`, for time since the last tick. The next `tick` does not return that time. */
   notRead(forMs: number, mayBeQuiet: boolean): void {
     this.#tickedAtMs += forMs;
     this.exclude(forMs, mayBeQuiet);
   }
 
-  /** Excludes time that `tick` has returned. */
+  /**
+   * Excludes blocked time from the timeout. `mayBeQuiet` means that a read was pending, so the
+   * source may really have been silent, and the time counts up to `MAX_BLOCKED_SHARE`.
+   */
   exclude(forMs: number, mayBeQuiet: boolean): void {
     const quietMs = mayBeQuiet ? Math.min(forMs, MAX_BLOCKED_SHARE * this.afterMs) : 0;
     this.#splits.notRead(forMs - quietMs);
   }
 
-  /** Idle splits may have a backlog after a pause, so they are awaited for as long as it took. */
+  /**
+   * Idle splits may have a backlog after a pause of the process, so they become active again for
+   * the length of the pause, at most `afterMs`.
+   */
   wakeAfter(pausedMs: number, isSourceIdle: boolean): void {
     this.#splits.wake(this.#tickedAtMs - Math.max(0, this.afterMs - pausedMs), isSourceIdle);
   }

@@ -70,7 +70,9 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     super(context, next, keyOf);
     this.#spec = spec;
     this.#mayFireAgain = spec.trigger !== eventTimeTrigger || spec.allowedLatenessMs > 0;
-    // Parts store a record once for each of its windows, so split only what must fit into a message.
+    // A row that is split into parts stores a record once for each of its windows, and a whole row
+    // only once. So overlapping windows are split only for a changelog, whose messages have a
+    // limit.
     const isOverlapping = spec.elements !== undefined && spec.assigner.assign(0).length > 1;
     const maySplit = isOverlapping ? context.isLogged === true : spec.elements !== undefined;
     if (isOverlapping && maySplit) this.rows.limits = nearMessageSize(this.rows.limits);

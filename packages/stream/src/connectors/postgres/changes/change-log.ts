@@ -25,13 +25,16 @@ export class ChangeLog {
   /** The commit LSN of `#start.last`, or -1. */
   readonly #lastLsn: bigint;
   readonly #relations: Relations;
+  /** Whether the slot has yet to resend `#start.last`, the last transaction delivered before. */
   #isLastExpected: boolean;
+  /** The start of the current transaction, or between transactions, of the latest one. */
   #begin: Extract<Message, { kind: "begin" }> | undefined;
   #timeMs = 0;
+  /** The number of that transaction's change messages so far, including skipped ones. */
   #messages = 0;
   /** The number of the current transaction's messages that precede the start position. */
   #skipped = 0;
-  /** The last definition since the last change. */
+  /** The latest `relation` message, until the next change. */
   #defined: Relation | undefined;
   #changes: PostgresChange[] = [];
   #committed: ChangesBatch["committed"];

@@ -27,7 +27,11 @@ export class SlotStream {
   readonly #clock: Clock;
   /** The newest known end of the WAL, until it has been delivered. */
   #end: WalEnd | undefined;
+  /**
+   * Set at the start and when `expect` finds the previous end unreached, until `#end` is reached.
+   */
   #isBehind = true;
+  /** The position that batches carry. Without changes, it lags; see `MAX_UNREPORTED_BYTES`. */
   #reported: ChangesPosition | undefined;
   #unreportedPolls = 0;
 
@@ -60,7 +64,10 @@ export class SlotStream {
     throw new StreamError("unavailable", "PostgreSQL ended the replication stream");
   }
 
-  /** The stream is caught up if it reaches `end` before the next call, and otherwise behind. */
+  /**
+   * Called at each poll with the current end of the WAL. The stream is caught up if it reaches
+   * `end` before the next call, and otherwise behind.
+   */
   expect(end: WalEnd): void {
     if (this.#end) this.#isBehind = true;
     this.#end = end;
@@ -77,7 +84,8 @@ export class SlotStream {
 
   /** Lets the server discard the transactions before `lsn`. */
   acknowledge(lsn: bigint): void {
-    // Advancing the slot now would remove the evidence of a restore.
+    // The log detects a restore by receiving its last transaction again, so the slot must not
+    // advance past that yet.
     if (this.#log.isReplaying) return;
     this.#sendStatus(lsn, false);
     // A reader with a flush position can be chosen as a synchronous standby, and delay commits.

@@ -37,7 +37,8 @@ export function lockKeyOf(slot: string): string {
  */
 export async function lockSlot(session: Session, slot: string, timeoutMs: number): Promise<void> {
   try {
-    // An exiting process releases its locks before its slot, and other programs take no lock.
+    // The lock does not prove that the slot is free: an exiting process releases its locks before
+    // its slot, and other programs take no lock. So also wait until the slot is inactive.
     await session.command(`SET LOCAL statement_timeout = ${timeoutMs}; SET LOCAL lock_timeout = 0;
       DO $$ BEGIN
         PERFORM pg_advisory_lock(${lockKeyOf(slot)});

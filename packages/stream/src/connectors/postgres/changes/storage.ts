@@ -87,6 +87,11 @@ async function warnOfMissingIdentity(
   }
 }
 
+/**
+ * Describes the traces that show in two readings of the catalog. A new `file` means that a leaf was
+ * rewritten or truncated, and only a truncation leaves it without a row estimate (`isCounted`). A
+ * column's version is the transaction that last altered it.
+ */
 function* differences(before: TableStorage, after: TableStorage): Generator<string> {
   for (const [name, number] of Object.entries(before.numbers ?? {}))
     if (after.numbers?.[name] !== number)
@@ -109,7 +114,11 @@ function* differences(before: TableStorage, after: TableStorage): Generator<stri
   }
 }
 
-/** Unlike `PARTITION OF`, `ATTACH` writes the columns and the link to the parent in one command. */
+/**
+ * Describes the new partitions that were attached and are not empty. Unlike `PARTITION OF`,
+ * `ATTACH` writes the columns and the link to the parent in one command, so their catalog rows have
+ * the same `xmin` and `cmin`.
+ */
 async function attachments(sql: Session, leaves: readonly string[]): Promise<readonly string[]> {
   const isAttached = `CASE WHEN EXISTS (
     SELECT FROM pg_partition_ancestors(c.oid) JOIN pg_inherits i ON inhrelid = relid

@@ -50,6 +50,7 @@ export class ViewsProgress {
     return this.#waiting.size > 0;
   }
 
+  /** Implements `caughtUp`. Calls are numbered from 1, and resolve when `reached` covers them. */
   request(): Promise<void> {
     if (this.#failure) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) =>
@@ -57,7 +58,10 @@ export class ViewsProgress {
     );
   }
 
-  /** The outputs include all commits before a local time, and before the first `requests` calls. */
+  /**
+   * Records that the outputs include every commit before `atMs`, on the local clock, and before the
+   * first `requests` calls of `request`. Resolves those calls.
+   */
   reached(atMs: number, requests: number): void {
     this.liveSinceMs ??= this.#clock.now();
     this.#currentAtMs = atMs;

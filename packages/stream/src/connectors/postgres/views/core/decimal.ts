@@ -56,8 +56,10 @@ export class Decimal {
     const other = Decimal.from(operand);
     const top = firstGroup(this);
     const bottom = firstGroup(other);
+    // Estimate the quotient's weight and choose its scale, as PostgreSQL's `select_div_scale` does.
     const weight = top.weight - bottom.weight - Number(top.value <= bottom.value);
     const scale = Math.max(QUOTIENT_DIGITS - GROUP_DIGITS * weight, this.scale, other.scale);
+    // Twice the quotient, truncated. Adding its sign and halving rounds half away from zero.
     const twice = shift(2n * this.units, scale - this.scale + other.scale) / other.units;
     return new Decimal((twice + (twice < 0n ? -1n : 1n)) / 2n, scale);
   }
