@@ -70,8 +70,9 @@ async function pruneOnce(
   signal: AbortSignal,
 ): Promise<void> {
   if ((await decisions.find([marker])) !== undefined || signal.aborted) return;
-  // Every participant must respond: one that is unreachable may still need any decision. A
-  // decision is younger than its branches, and half of `keepMs` is the margin for a slow pass.
+  // Every participant must respond: one that is unreachable may still need any decision. A decision
+  // is younger than its branches. So for a branch younger than half of `keepMs`, it cannot expire
+  // during this pass, provided that the pass takes less than the other half.
   const old = (await recovery.branches()).filter(({ ageMs }) => ageMs >= keepMs / 2);
   const retained = [...old.map(({ id }) => id), ...(await sagas.retainedPrefixes(keepMs))];
   if (signal.aborted) return;

@@ -34,7 +34,10 @@ export interface RecoveryOptions {
   readonly clock: Clock;
 }
 
-/** A prepared branch. Its `participant` differs from `listedBy` if that name was removed. */
+/**
+ * A prepared branch. `participant` comes from its name, and `listedBy` is the participant whose
+ * server reported it. They differ only if `participant` is no longer configured.
+ */
 export interface Listed extends PreparedBranch, BranchName {
   readonly listedBy: string;
 }
@@ -130,6 +133,7 @@ export class Recovery {
       throw new TransactionsError("unsuitable", this.#explain(branch, verdict));
     }
     if (verdict === undefined && ageMs < overdueMs) return true;
+    // The first stored decision wins, so `decide` returns a commit if the coordinator was faster.
     const settled = verdict ?? verdictOf(attempt, await decisions.decide([attempt], "abort"));
     await this.#finish(branch, settled);
     return false;

@@ -43,6 +43,7 @@ export function bindTypeorm<DataSource extends BindableDataSource>(
     const message = 'bindTypeorm() needs an initialized DataSource of the type "postgres"';
     throw new TransactionsError("invalid-option", message);
   }
+  // Undefined until the first query through this view.
   let branch: PostgresBranch | undefined;
   const master = postgresHandle(pool, (work) =>
     use((begun) => work((branch = begun as PostgresBranch))),
@@ -78,6 +79,8 @@ export function bindTypeorm<DataSource extends BindableDataSource>(
     createEntityManager: (runner?: any) => {
       const created = dataSource.createEntityManager.call(bound, runner);
       const save = created.save.bind(created);
+      // Returns the manager for an entity's Active Record methods, or undefined for the
+      // application's own once the transaction's callback has ended.
       const route = (): object | undefined => {
         // After a timeout the callback is still running, and its writes must fail.
         if (!(use.isCallbackRunning?.() ?? branch?.isOpen ?? true)) return undefined;

@@ -86,6 +86,8 @@ class LentClient {
   #loan: Loan | undefined;
 
   constructor(pool: PostgresPool, create: (pool: unknown) => unknown) {
+    // The first query is the probe of `#verify`. It gets an empty result without reaching the
+    // database. All later queries run in the branch of the current loan.
     let isProbed = false;
     const use: WithBranch = async (work) => {
       if (isProbed) return this.#loan!.use(work);
@@ -111,7 +113,10 @@ class LentClient {
     return this.#loan?.branch === branch;
   }
 
-  /** An operation that is still in flight would continue in the next branch. */
+  /**
+   * Whether the client can be lent again. An operation that is still in flight prevents that,
+   * because it would continue in the next branch.
+   */
   isFree(): boolean {
     return !this.#loan || (!this.#loan.branch.isOpen && this.#loan.inFlight === 0);
   }

@@ -106,7 +106,7 @@ export function triedIn(pool: PostgresPool): TriedStore<PostgresHandle<unknown>>
 
 /**
  * Locks and returns the record of a prepared branch, if there is one. Otherwise, an abort leaves a
- * tombstone.
+ * tombstone, so that a late attempt to insert the branch's record fails on the primary key.
  */
 export async function lockAction(
   { pool, client }: PostgresBranch,

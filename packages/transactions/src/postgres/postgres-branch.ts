@@ -71,7 +71,10 @@ export class PostgresBranch implements Branch {
    */
   #clientFailure: { readonly error: unknown } | undefined;
   #mayBeReadOnly = false;
-  /** Counts statements in flight, and those that may have ended the transaction or changed user. */
+  /**
+   * Counts statements in flight, and those that may have ended the transaction or changed the user.
+   * While it is 0, `#takeOver` need not check for either.
+   */
   #otherStatements = 0;
   readonly #onAbort = (): void => this.#release(this.#state !== "prepared");
 
@@ -260,6 +263,8 @@ export class PostgresBranch implements Branch {
       const sync = `; set local synchronous_commit = ${quoted(session.durableCommit)}`;
       return `${fireTriggers}; ${restoreRole}${ending === "commit" ? sync : ""}`;
     }
+    // `open` set `quorate.transaction` for this transaction only. If it has changed, the cast to
+    // `int` fails with an error that quotes `ENDED_EARLY`, which `#explain` recognizes.
     const restoreUser = `set session authorization ${quoted(session.sessionUser)}`;
     return `${fireTriggers}; ${restoreUser}; ${restoreRole}; select ${durableCommit(session)},
       case pg_catalog.current_setting('quorate.transaction', true)

@@ -86,6 +86,11 @@ async function readCommitted(
   return [results].flat().at(-1)?.rows ?? [];
 }
 
+/**
+ * Returns a condition for a range that contains all keys with `prefix`, or those of them after
+ * `after`. It ends at the least of the `successors` that sorts after the matches, or else at the
+ * greatest key in the table.
+ */
 function inRange({ table, column }: KeyColumn, prefix: string, after?: string): string {
   // A final letter can combine with the next one and then sort elsewhere, as "ch" does in Czech.
   // So can final digits, under a collation that sorts numbers by value.

@@ -160,6 +160,7 @@ function undo(pool: PostgresPool, name: string): Promise<void> {
   return inTransaction(pool, "completion", async (branch) => {
     // The undo must see the rows of other writers that commit while it waits for a lock.
     await branch.client.query("set transaction isolation level read committed");
+    // A prepared branch has a row in `quorate_actions`. Without one, there is nothing to undo.
     if (!(await lockAction(branch, name, "abort"))) return;
     try {
       await branch.client.query(

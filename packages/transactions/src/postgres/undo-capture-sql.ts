@@ -1,6 +1,11 @@
 /**
  * The triggers of a guarded table. They lock each row that a branch writes and add it to the undo
  * log, and they reject other writers of a locked row.
+ *
+ * A lock is a row of `quorate_locks`, so it outlasts the branch's local commit. The setting
+ * `quorate.branch` names the writer's branch, and is empty for an outside writer. While the
+ * sequence `quorate_unlocked` has a value, no branch is open and no row is locked, so the row
+ * trigger is skipped.
  */
 
 /** Fixes the text form of values, so that row images and lock keys do not depend on the session. */

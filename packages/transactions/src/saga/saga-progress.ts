@@ -5,7 +5,10 @@ import type { NamedStep } from "./saga-steps.ts";
 /** A step's result in its stored form, or the reason why it could not be stored. */
 export type StoredResult = { readonly text: string } | { readonly unstored: string };
 
-/** The names of a saga's steps in order, and the name of its first pivot. */
+/**
+ * The names of a saga's steps in order, and the name of its first pivot: the step after whose
+ * success the saga is never compensated.
+ */
 export interface StepList {
   readonly steps: readonly string[];
   readonly pivot?: string | undefined;
@@ -42,6 +45,7 @@ export function initialProgress({ steps, pivot }: StepList): SagaProgress {
 export function remainingSteps(progress: SagaProgress): readonly string[] {
   const { steps, results, failure, compensated } = progress;
   if (!failure) return steps.slice(results.size);
+  // Includes the step that failed, because it may have had an effect.
   const started = steps.slice(0, results.size + 1);
   return started.filter((name) => !compensated.has(name)).toReversed();
 }

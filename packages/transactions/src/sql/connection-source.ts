@@ -233,6 +233,8 @@ export class ConnectionSource<Connection> {
   #onBorrowFailed(error: unknown): void {
     this.#borrows--;
     if (this.#surplusBorrows() >= 0) return;
+    // Requests to the pool belong to no particular waiter. There are now too few for all waiters,
+    // so the failure goes to the lane with the lowest priority.
     const waiter = this.#next(LANES.toReversed())!;
     const canOpen = this.#driver.open && this.#clock.now() >= this.#rejectedUntilMs;
     if (waiter.lane === "first" || !canOpen) return waiter.fail(error);

@@ -170,7 +170,8 @@ export class InnerTransactions {
     const cursor = this.#cursors.get(eligible) ?? eligible.values();
     this.#cursors.set(eligible, cursor);
     const waiter = cursor.next().value!;
-    // The other set's iterator does not advance, so it would retain every table that set replaces.
+    // The waiter is also in a second set, whose iterator is not advancing. Drop that iterator,
+    // because it would keep alive every hash table that the set discards when it is rehashed.
     this.#cursors.delete(exclusive ? this.#waiting : this.#waitingIn.get(waiter.session)!);
     this.#waiting.delete(waiter);
     this.#waitingIn.get(waiter.session)?.delete(waiter);
@@ -213,6 +214,7 @@ export class InnerTransactions {
         if (!own || own.savepoint) break;
         await this.#applyModes(own, statement.modes);
         return query.acknowledge("SET");
+      // Rolling back to the application's own savepoint must not discard another session's work.
       case "savepoint": {
         const innermost = this.#stack.at(-1);
         const isRelease = /^\s*release\s[^;]*;?\s*$/i.test(query.sql);
