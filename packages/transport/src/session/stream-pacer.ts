@@ -1,13 +1,17 @@
 import type { Clock } from "@quorate/runtime";
 import { FRAME, type Link, NO_BYTES } from "./frame.ts";
 
-/** The data that the peer receives in one round trip and this time may be in transit. */
+/**
+ * Target for the queueing delay. The limit on the data in transit is what the peer receives in one
+ * round trip plus this time.
+ */
 const QUEUE_MS = 200;
 const MIN_TRANSIT_BYTES = 32 * 1_024;
 /** TLS delivers a whole record at once, so a measurement can include that much earlier data. */
 const RECORD_BYTES = 16 * 1_024;
+/** The limit is divided into this many parts. A part is also the maximum size of a frame. */
 const PARTS = 8;
-/** All other pings have other IDs. */
+/** The ID of all of the pacer's pings, and of no others. Pongs are matched to them by order. */
 const PING_ID = 1;
 
 /**
@@ -19,13 +23,18 @@ export class StreamPacer {
   readonly #link: Link;
   readonly #clock: Clock;
   readonly #maxBytes: number;
-  /** The unanswered pings, oldest first. */
+  /** The unanswered pings, oldest first, each with the bytes sent since the ping before it. */
   readonly #pings: { readonly atMs: number; readonly bytes: number }[] = [];
   #minRoundTripMs = Infinity;
   #bytesInTransit = 0;
   #bytesSincePing = 0;
+  /**
+   * Throughput is measured as acknowledged bytes per period. A period lasts `(#minRoundTripMs +
+   * QUEUE_MS) / 2`, so the limit is about twice its bytes.
+   */
   #periodStartMs = -Infinity;
   #bytesInPeriod = 0;
+  /** The bytes of the previous period, or of an earlier one with more if no queue has formed. */
   #bytesInLastPeriod = 0;
 
   constructor(link: Link, clock: Clock, maxBytes: number) {

@@ -12,6 +12,10 @@ export class AcceptPriority {
   readonly #clock: Clock;
   readonly #platform: Platform;
   readonly #waiting: (() => void)[] = [];
+  /**
+   * When the priority ends at the latest. Infinity until the first iteration has ended, and
+   * undefined while new connections have no priority.
+   */
   #untilMs: number | undefined;
   #hasAccepted = false;
 
@@ -20,6 +24,10 @@ export class AcceptPriority {
     this.#platform = platform;
   }
 
+  /**
+   * Call it for each new connection. The priority lasts until an iteration accepts none, or for
+   * `MAX_PRIORITY_MS`.
+   */
   accepted(): void {
     this.#hasAccepted = true;
     if (this.isActive) return;

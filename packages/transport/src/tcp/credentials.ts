@@ -39,7 +39,10 @@ export class Credentials {
   readonly serverOptions: SecureContextOptions;
   /** The certificates whose expiry stops new connections: `certificate`, its issuers and a CA. */
   readonly required: readonly X509Certificate[];
-  /** Why nodes that all have such credentials cannot connect. Other peers may still accept them. */
+  /**
+   * Why a peer with the same `ca` would reject this certificate, if it would. This is not an error,
+   * because a peer with other settings may still accept it.
+   */
   readonly flaw: string | undefined;
   readonly #chain: readonly X509Certificate[];
 
@@ -68,6 +71,7 @@ export class Credentials {
     for (const link of path) {
       path.add([...trusted, ...chain].find((issuer) => isSignedBy(link, issuer)) ?? link);
     }
+    // Without a path to a trusted root, the CA that expires last stands in for the root.
     const isSigned = trusted.some((root) => path.has(root) && isSignedBy(root, root));
     this.required = [...(isSigned ? path : path.add(trusted[0]))];
     const name = `the certificate for ${subjectOf(chain[0])}`;

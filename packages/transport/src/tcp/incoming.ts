@@ -39,7 +39,10 @@ export class Incoming {
     this.#respondAndClose(this.#identity.greeting(this.remote.from));
   }
 
-  /** Sends a refusal and closes. `reason` should name both nodes, since both sides report it. */
+  /**
+   * Sends a refusal and closes. `reason` should name both nodes, since both sides report it.
+   * `redundant` means that nothing is wrong, and another connection between them is preferred.
+   */
   refuse(reason: string, redundant: boolean): void {
     this.#respondAndClose({ version: PROTOCOL_VERSION, refused: reason, redundant });
   }
