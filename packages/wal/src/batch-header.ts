@@ -18,6 +18,9 @@ import { readUint53, writeUint53 } from "./uint53.ts";
  *
  * Truncations, drops and resets are therefore batches too, and just as atomic. Such a batch is
  * empty or carries the records that were appended next.
+ *
+ * Each segment has its own random seed, so a batch of another segment that is stored inside a
+ * record cannot be mistaken for a batch of this one.
  */
 export interface BatchHeader {
   readonly crc: number;

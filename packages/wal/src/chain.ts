@@ -31,7 +31,10 @@ export class Chain {
     return this.#previousCrc;
   }
 
-  /** Whether the log ends with something that changes no records, so losing it would be harmless. */
+  /**
+   * Whether the log ends with a segment header, or with an empty batch that changes nothing. Either
+   * proves that all earlier batches were durable, and losing it would lose no change.
+   */
   get isSealed(): boolean {
     return this.#isSealed;
   }

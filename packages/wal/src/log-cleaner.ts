@@ -46,6 +46,7 @@ export class LogCleaner {
   readonly #parts: LogCleanerParts;
   #running: Promise<void> | undefined;
   #stopped = false;
+  /** Bytes of records dropped and not copied. `written` minus this is the size of the log. */
   #reclaimedBytes = 0;
   #stepBytes = STEP_BYTES;
   /** Wrapped, because a callback may throw `undefined`. */
@@ -102,7 +103,8 @@ export class LogCleaner {
       bytes += record.record.length;
       if (read.length > FEW_RECORDS && bytes >= STEP_BYTES) break;
     }
-    // No `await` between this check and the append: a newer version must land after the copy.
+    // No `await` between this check and the append. Otherwise the owner could append a newer
+    // version of a record in between, and the stale copy would supersede it.
     const lastSettled = this.#parts.lastSettled();
     const settled = read.filter(({ index }) => index <= lastSettled);
     const last = settled.at(-1);

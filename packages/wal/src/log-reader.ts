@@ -60,6 +60,7 @@ async function* readBatches(
     }
     const batchPlace = placeOf(run.segment, offset) + BATCH_HEADER_BYTES;
     const records: IndexedRecord[] = [];
+    // `bounds` has two numbers per record: the start and the end of its payload in `body`.
     for (let at = 0; at < batch.bounds.length; at += 2, index++) {
       if (index < from || index > run.lastIndex) continue;
       const start = batch.bounds[at]!;

@@ -37,7 +37,10 @@ export class LogWriter {
   #position: number;
   /** The current segment is known to have disk blocks up to this offset. */
   #allocatedTo = 0;
-  /** Finished segments that have no end marker yet. */
+  /**
+   * Finished segments that have no end marker yet. `finish` writes these markers, each of which
+   * proves to recovery that a later segment existed.
+   */
   #unmarked: SegmentEnd[] = [];
 
   private constructor(settings: Settings, chain: Chain, firstSegment: number, head: WriteHead) {

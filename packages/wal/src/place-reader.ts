@@ -17,7 +17,7 @@ interface CachedFile {
   readonly reads: Set<Promise<unknown>>;
 }
 
-/** Reads single records by place, and caches the segments' file handles. */
+/** Reads single records by place (segment number and offset), and caches the file handles. */
 export class PlaceReader {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;

@@ -54,7 +54,9 @@ export async function recover(
   const names = await fileSystem.list(directory);
   const present = names.map(segmentNumber).filter((number) => number !== undefined);
   const temporary = names.map(temporaryNumber).filter((number) => number !== undefined);
-  // Segments are deleted oldest first, but a power cut can undo any of the deletions.
+  // Segments are deleted oldest first, but a power cut can undo any of the deletions and so leave
+  // gaps. The segments before the last gap are obsolete if the later ones hold every live record,
+  // which `scanAll` verifies.
   const segments = numbersAfterLastGap(present);
   const obsolete = present.slice(0, present.length - segments.length);
   const removedFiles = [...temporary.map(temporaryName), ...obsolete.map(segmentName)];
@@ -125,6 +127,7 @@ function requireNoLaterSegment(temporary: readonly number[], lastSegment: number
   throw damaged(at, `the segment is missing, but ${temporaryName(orphan)} shows that it existed`);
 }
 
+/** A clean close leaves a marker file with a batch number. The log must reach that batch. */
 function requireClosedBatches({ chain, end }: SegmentScan, markers: readonly CloseMarker[]): void {
   const marker = markers.find(
     ({ logId, batchNumber }) => logId === chain.logId && batchNumber > chain.batchNumber,
@@ -154,6 +157,7 @@ async function requireSameLog(
 ): Promise<void> {
   for (const number of obsolete) {
     const header = await readSegmentHeader(fileSystem, directory, number);
+    // An ID of 0 means that the ID is unknown.
     const isSameId = first.logId === 0 || header.logId === first.logId;
     if (isSameId && header.batchNumber < first.batchNumber) continue;
     throw damaged(

@@ -17,7 +17,9 @@ export class SegmentScan {
   #seed = 0;
   #position = 0;
   #lastBatchAt = 0;
+  /** Offset of the first header or record in `#segment` that is not part of the chain. */
   #invalidAt = 0;
+  /** Whether `#segment` ends with the marker which proves that a later segment was created. */
   #hasEndMarker = false;
   #checkedBytes = 0;
   readonly #unmarked: SegmentEnd[] = [];
