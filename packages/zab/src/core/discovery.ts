@@ -2,8 +2,9 @@ import { type AckEpoch, isAtLeastAsRecent } from "./message.ts";
 import type { Peer } from "./peer.ts";
 
 /**
- * Phase 1: a prospective leader collects promises for a new epoch. Only those of nodes whose
- * histories are not more recent count, so its own history is the one that the paper would select.
+ * Phase 1: a prospective leader collects promises for a new epoch. In the paper, it then adopts the
+ * most recent history of its quorum. Here a promise counts only if the sender's history is not more
+ * recent than the leader's, so the leader already has that history.
  */
 export class Discovery {
   /** The latest ACK-E of each other node. */
@@ -37,7 +38,8 @@ export class Discovery {
     if (from !== id) this.reports.set(from, report);
     const isCovered = isAtLeastAsRecent(history, report);
     if (isCovered && report.isPromise) this.#promised.add(from);
-    // No election has compared the histories, and one would choose a better node at once.
+    // A leadership transfer skips the election, which compares histories. Fail now, so that an
+    // election can choose a node with a more recent one.
     if (!isCovered && this.#byTransfer) this.#remainingMs = 0;
   }
 
@@ -45,7 +47,8 @@ export class Discovery {
     this.#remainingMs -= elapsedMs;
     if (this.hasFailed) return true;
     if ((this.#sinceProposalMs += elapsedMs) < this.#peer.options.heartbeatMs) return false;
-    // A slow disk would otherwise release all repetitions together.
+    // NEWEPOCH is withheld until pending writes are durable. Repetitions during a slow write would
+    // pile up and then be sent together.
     if (this.#peer.history.isIdle) this.#propose();
     return true;
   }

@@ -14,6 +14,10 @@ export interface Leadership {
 /**
  * The leader's side of phase 2 for one follower, and the ordered stream of proposals that follows.
  * In the state `probe`, the link waits for the follower to report its history.
+ *
+ * An inquiry is a ping that requests such a report, with an ID that the report repeats. The ID
+ * shows that the report is not a late one. There are two kinds: `progress.inquiry` checks whether
+ * the follower has lost acknowledged data, and `#inquiry` whether proposals were lost in transit.
  */
 export class FollowerLink {
   readonly progress: Progress;
@@ -26,7 +30,10 @@ export class FollowerLink {
   #isSynchronized = false;
   /** The index after which the stream of proposals last started. */
   #resumedAfter = 0;
-  /** The question that heartbeats repeat until the follower makes progress or the stream restarts. */
+  /**
+   * The inquiry that heartbeats repeat until the follower makes progress or the stream restarts,
+   * with the last indices that were acknowledged and sent when it was created.
+   */
   #inquiry:
     | { readonly id: number; readonly matchIndex: number; readonly sentIndex: number }
     | undefined;
@@ -38,7 +45,11 @@ export class FollowerLink {
     this.progress = new Progress(log.lastIndex + 1, options);
   }
 
-  /** Chooses between DIFF, TRUNC and SNAP. Only the reply to an inquiry can undo an ack. */
+  /**
+   * Handles a report of the follower's history. The link sends the missing transactions (DIFF), has
+   * a divergent tail removed (TRUNC), or sends a snapshot (SNAP). A report of less than was
+   * acknowledged may be late, so only the reply to `progress.inquiry` can undo an ack.
+   */
   reported(report: AckEpoch): void {
     const { epoch, currentEpoch, last } = report;
     const { peer, followerSet } = this.#leadership;
@@ -117,7 +128,10 @@ export class FollowerLink {
     peer.outbox.send(this.#to, { type: "ping", epoch: peer.term, committed, round, inquiry });
   }
 
-  /** A slow link delivers many reports of one loss, and only the first may cause a retransmission. */
+  /**
+   * Whether a report shows that proposals were lost since the stream last started. A slow link
+   * delivers many reports of one loss, and only the first may cause a retransmission.
+   */
   #revealsLoss({ last, inquiry }: AckEpoch): boolean {
     if (inquiry === 0) return last.index > this.#resumedAfter;
     return inquiry === this.#inquiry?.id && last.index < this.#inquiry.sentIndex;

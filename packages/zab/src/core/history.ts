@@ -40,7 +40,10 @@ export class Write extends DurableWrite {
   }
 }
 
-/** The paper's persistent variables f.p, f.a and h_f, and their changes since the last write. */
+/**
+ * The persistent variables `acceptedEpoch`, `currentEpoch` and `log` (f.p, f.a and h_f in the
+ * paper), and their changes since the last write.
+ */
 export class History extends Durability<PromisingMessage> implements Recency {
   /** Append to it directly. Use `truncateAfter` and `replaceWith` for other changes. */
   readonly log: ConfiguredLog;
@@ -48,6 +51,7 @@ export class History extends Durability<PromisingMessage> implements Recency {
   #currentEpoch: number;
   /** The transactions after this one have not been written. */
   #written: Zxid;
+  /** Whether anything other than an append has happened since the last write was taken. */
   #isAltered = false;
   #isReplaced = false;
 

@@ -97,7 +97,8 @@ export class Leader implements Leadership {
   /** Returns false if another change is in progress. */
   reconfigure(id: number, target: Members, force: boolean): boolean {
     if (!this.changes.start(id, target, force)) return false;
-    // No acknowledgement from before a new voter was wiped can cover a new transaction.
+    // A new voter may have been wiped since it acknowledged the existing transactions. Requiring it
+    // to acknowledge a new one ensures that no such outdated ack counts as catching up.
     const addsVoter = target.voters.some((node) => !this.peer.voters.has(node));
     if (addsVoter) this.#catchUpIndex = this.#append("noop");
     this.#linkReplicas();

@@ -36,10 +36,14 @@ export class Peer {
   readonly outbox: Outbox<FreeMessage, PromisingMessage> = new Outbox();
   /** The node that has completed phase 1 of the accepted epoch. */
   leader: string | undefined;
-  /** The node whose NEWEPOCH raised the accepted epoch. A restart forgets it, which is safe. */
+  /**
+   * The node whose NEWEPOCH raised the accepted epoch. It is not stored, which is safe: after a
+   * restart, no report in this epoch counts as a promise.
+   */
   promisedTo: string | undefined;
   commitIndex: number;
   snapshot: Zxid;
+  /** Whether the state machine is being restored from a snapshot. */
   isRestoring = false;
   readonly #initialVoters: Configuration;
 
@@ -59,7 +63,10 @@ export class Peer {
     return this.history.acceptedEpoch;
   }
 
-  /** The latest configuration, committed or not. One from before a recovery is void. */
+  /**
+   * The latest configuration, committed or not. `recoverZab` starts a new era, which is a range of
+   * epochs. A log that ends in an earlier era than the accepted epoch has no voters.
+   */
   get voters(): Configuration {
     if (isOfLaterEra(this.term, this.log.termAt(this.log.lastIndex)!)) return NOBODY;
     return this.log.configured?.configuration ?? this.#initialVoters;

@@ -46,6 +46,7 @@ export function recoverZab(
         const voters = log.configured?.configuration.ids ?? storage.voters;
         const isAlone = voters.every((voter) => voter === nodeId);
         if (isAlone || dryRun) return { last, voters, isChanged: false };
+        // An era is a range of epochs. A new one lets the survivor reject nodes that have old data.
         const epoch = nextEra(acceptedEpoch, random);
         const entries = [createEntry(epoch, "configuration", encodeMembers({ voters: [nodeId] }))];
         // One record cannot be torn. The next start takes the epochs from this entry.

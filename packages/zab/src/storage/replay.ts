@@ -3,7 +3,10 @@ import { ConfiguredLog, type Entry, storedEntry } from "@quorate/replication/dri
 import { openWal, type Wal, type WalDependencies, WalError, type WalOptions } from "@quorate/wal";
 import { decodeMarker, type Marker } from "./marker.ts";
 
-/** Record `at` of the write-ahead log stands for the entry `index`, and the next entries follow it. */
+/**
+ * Maps entries to records of the write-ahead log: entry `index + n` is record `at + n`. Record `at`
+ * itself is the marker that starts the run, or the base entry of a compacted log.
+ */
 export interface Run {
   readonly at: number;
   readonly index: number;
@@ -51,7 +54,8 @@ async function replay(wal: Wal): Promise<Replayed> {
       else unnumbered.push(storedEntry(at, record));
       continue;
     }
-    // Compaction retains the base entry, for its epoch.
+    // After a compaction, entries can precede the first marker, whose `previousIndex` numbers them.
+    // The first of them is the log's base, which was retained only for its epoch.
     const [base] = marker ? [] : unnumbered;
     if (base) {
       const index = next.previousIndex - unnumbered.length + 1;

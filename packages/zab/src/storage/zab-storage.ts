@@ -35,10 +35,14 @@ export interface ZabStorageOptions {
 /**
  * Stores a node's data in `snapshots/` and in one write-ahead log, `log/`. Epochs and entries share
  * that log, so a crash leaves a prefix of their changes, and neither can be lost without the other.
+ *
+ * A record is an entry or a marker. A marker holds all other state, such as the epochs, and the
+ * zxid after which the history continues. The history is thus truncated by appending a marker.
  */
 export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
   readonly snapshots: SnapshotStore;
   readonly dataLocation: string;
+  /** The storage IDs and the cluster ID. The driver reads and records them through `births`. */
   readonly #ids = new Map<string, number>();
   readonly births: Births = {
     known: this.#ids,
@@ -51,6 +55,7 @@ export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
   readonly #dependencies: { readonly fileSystem: FileSystem; readonly random: Random };
   #wal!: Wal;
   #marker!: Marker;
+  /** The end of the history, including the records that are not durable yet. */
   #last: Zxid = LOG_START;
   #runs: Run[] = [];
 
@@ -118,7 +123,8 @@ export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
     this.#last = { index: after.index + entries.length, term: entries.at(-1)?.term ?? after.term };
     if (currentEpoch !== this.#marker.currentEpoch) this.#addMarker(records, { currentEpoch });
     await this.#wal.append(records);
-    // Waiting would reorder the proofs. If this fails, so does the next write.
+    // Not awaited, because a later write could then complete before this one. If the compaction
+    // fails, so does the next write.
     if (write.isReplaced) this.compact(after).catch(() => {});
     return write.persisted();
   }
@@ -128,6 +134,7 @@ export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
   }
 
   async read(first: number, last: number): Promise<readonly Entry[]> {
+    // Each entry's index in the write-ahead log. Markers and truncated entries may lie in between.
     const places = Array.from({ length: last - first + 1 }, (_, at) => {
       const run = this.#runs.findLast(({ index }) => index < first + at);
       return run ? run.at + first + at - run.index : 0;
@@ -145,7 +152,10 @@ export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
     return entries;
   }
 
-  /** Keeps the entry at `base`, or the marker that names it. A new marker numbers what follows. */
+  /**
+   * Drops the records before the entry at `base`, or before the marker that names it. Entries do
+   * not store their indices, so a new marker is appended first, from which replay numbers them.
+   */
   async compact(base: Zxid): Promise<void> {
     const kept = this.#runs.findLastIndex(({ index }) => index <= base.index);
     const run = this.#runs[kept];
