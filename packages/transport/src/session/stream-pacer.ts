@@ -29,8 +29,8 @@ export class StreamPacer {
   #bytesInTransit = 0;
   #bytesSincePing = 0;
   /**
-   * Throughput is measured as acknowledged bytes per period. A period lasts `(#minRoundTripMs +
-   * QUEUE_MS) / 2`, so the limit is about twice its bytes.
+   * Throughput is measured as acknowledged bytes per period. A period lasts
+   * `(#minRoundTripMs + QUEUE_MS) / 2`, so the limit is about twice its bytes.
    */
   #periodStartMs = -Infinity;
   #bytesInPeriod = 0;
