@@ -17,8 +17,8 @@ export interface WindowAssigner {
 
 export interface WindowOptions {
   /**
-   * Shifts the windows, which otherwise start at multiples of their size or slide. For example, `-8
-   * * 3_600_000` aligns daily windows with midnight in UTC+8.
+   * Shifts the windows, which otherwise start at multiples of their size or slide. For example,
+   * `-8 * 3_600_000` aligns daily windows with midnight in UTC+8.
    *
    * @default 0
    */
