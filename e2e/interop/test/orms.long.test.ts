@@ -300,6 +300,19 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
     expect([await ids(), await ids(pool, "other.orders")]).toEqual([[], [1]]);
   });
 
+  it("Knex instances that take turns in one branch each use their own searchPath", async () => {
+    await pool.query("create schema second; create table second.orders (id int)");
+    await tx.run(async (t) => {
+      const [one, two] = ["public", "second"].map((searchPath) =>
+        bindKnex(knex({ client: "pg", searchPath }), t.orders),
+      );
+      await one("orders").insert({ id: 1, item: "soup" });
+      await two("orders").insert({ id: 2 });
+      await one("orders").where({ id: 1 }).update({ id: 3 });
+    });
+    expect([await ids(), await ids(pool, "second.orders")]).toEqual([[3], [2]]);
+  });
+
   it("TypeORM loads lazy relations inside the transaction", async () => {
     const outcome = await tx.run(async (t) => {
       const db = bindTypeorm(app.dataSource, t.orders);

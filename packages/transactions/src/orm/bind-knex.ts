@@ -22,6 +22,12 @@ interface Connection {
   query(sql: string, ...rest: unknown[]): unknown;
 }
 
+/** By handle, the copy that last set its `searchPath`. All copies share the branch's connection. */
+const searchPaths = new WeakMap<
+  object,
+  { readonly copy: object; readonly set: Promise<unknown> }
+>();
+
 /**
  * Returns a copy of `knex` whose queries and transactions run in a participant's branch. The copy
  * has the settings and listeners of `knex`, and never uses its pool.
@@ -41,7 +47,6 @@ export function bindKnex<Knex extends BindableKnex>(
   }
   const branchPool = postgresHandle(pool as PostgresPool & BranchPool, use);
   const bound = knex.withUserParams({ ...knex.userParams }) as Knex;
-  let searchPathSet: Promise<unknown> | undefined;
   // Knex sets `searchPath` on each connection that it opens. Here it must end with the branch.
   const setSearchPath = (connection: Connection): Promise<unknown> =>
     knex.client.setSchemaSearchPath({
@@ -52,7 +57,9 @@ export function bindKnex<Knex extends BindableKnex>(
     pool: undefined,
     acquireConnection: async () => {
       const connection = await branchPool.connect();
-      await (searchPathSet ??= setSearchPath(connection));
+      if (searchPaths.get(handle)?.copy !== bound)
+        searchPaths.set(handle, { copy: bound, set: setSearchPath(connection) });
+      await searchPaths.get(handle)!.set;
       return connection;
     },
     releaseConnection: async () => {},
