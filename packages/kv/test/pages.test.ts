@@ -180,6 +180,19 @@ it("a cache misses no write that is made between its pages", async () => {
   expect(cached).toEqual(stored);
 });
 
+it("a scan rejects an order that its next page could not continue", async () => {
+  for (const at of [0, 1, 2]) await kv.put(`sorted/${at}`, `${9 - at}`);
+  const keys = (sort, pageKeys) =>
+    Readable.from(scan(kv, withPrefix("sorted/"), { sort, pageKeys }))
+      .map(({ key }) => utf8(key).at(-1))
+      .toArray();
+  for (const sort of [{ order: "descending" }, { target: "value" }]) {
+    expect(await keys(sort, 3)).toEqual(["2", "1", "0"]);
+    await expect(keys(sort, 2)).rejects.toMatchObject({ code: "invalid-option" });
+  }
+  expect(await keys({ target: "key", order: "ascending" }, 2)).toEqual(["0", "1", "2"]);
+});
+
 it("a restore writes its leases and keys in several pieces, while a lease is revoked", async () => {
   const source = new KvStateMachine();
   const leases = 10_001;

@@ -59,6 +59,10 @@ export async function* scan(
     const { kvs, more } = await page(rest);
     const last = kvs.at(-1);
     if (!more || !last) return yield* kvs;
+    if (options.sort?.order === "descending" || (options.sort?.target ?? "key") !== "key") {
+      const message = "scan reads its pages in ascending key order; remove sort, or use range";
+      throw new KvError("invalid-option", message);
+    }
     // Appending a zero byte gives the smallest key after the last one.
     rest = { ...rest, key: Buffer.concat([last.key, Buffer.of(0)]) };
     yield* kvs;
