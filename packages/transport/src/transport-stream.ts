@@ -8,7 +8,8 @@
 export interface TransportStream extends AsyncIterable<Uint8Array> {
   /**
    * Writes a chunk. Resolves when all of it has been sent within the other side's window, which
-   * does not mean that it has been read. For backpressure, await each write before the next.
+   * does not mean that it has been read. For backpressure, await each write before the next. The
+   * buffer can be reused immediately, but one of over 16 MiB only after the write has resolved.
    *
    * @throws {TransportError} `stream-reset` if either side reset the stream, this side ended it, or
    * the connection was lost. `overloaded` if 1,024 writes are already waiting, and `invalid-option`

@@ -84,7 +84,10 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   readonly #connect: (name: string) => ExtendedKvClient;
   /** The shards that the nodes run. `stores` also has those that are about to be added. */
   readonly #shards: Map<string, ExtendedKvClient>;
-  /** Has a key for each log that membership changes and repairs cover. */
+  /**
+   * Has a key for each log that membership changes and repairs cover. `#include` updates this map
+   * and `#shards` in place, because `members` and `backup` hold references to them.
+   */
   readonly #logs: Map<string, unknown>;
   /** What backups and membership changes cover: the declared, added and reported parts. */
   #parts: PartList = { shards: [] };
@@ -135,8 +138,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
       refresh,
     };
     this.backup = new ConnectedCluster(data, options.backup);
-    const stores = new Map<string, unknown>(this.clients());
-    this.#logs = stores;
+    this.#logs = new Map<string, unknown>(this.clients());
     this.#include(options);
     for (const name of addedParts(laterShards).shards) this.#connect(name);
     this.connectAddedStores();
@@ -146,7 +148,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     this.members = new MemberChanges({
       nodes: processes,
       transport,
-      stores,
+      stores: this.#logs,
       files: this.files ?? {
         drain: async (...args) => (this.#parts.files ? connectFiles().drain(...args) : undefined),
       },

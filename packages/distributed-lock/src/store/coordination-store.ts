@@ -59,9 +59,11 @@ export interface CoordinationStore {
    * and may return `refused`.
    *
    * `undecided` also has no effect, and makes the locks join one queue at a time, as they do without
-   * this method. Such a try may leave again, and has a contender in the queue `<name>/!tries` until
-   * it is decided. A store that ever returns `undecided` must therefore return it instead of `busy`
-   * while that queue is not empty. The name is cut so that the whole fits into 255 bytes.
+   * this method. A try (a call that does not wait) that joins in this way may leave again without
+   * ever holding the lock, so its contender does not prove that the lock is busy. Until it holds or
+   * leaves, it also has a contender in the queue `<name>/!tries`. A store that ever returns
+   * `undecided` must return it instead of `busy` while that queue is not empty. The name is cut so
+   * that the whole fits into 255 bytes.
    */
   joinIfFree?(
     request: AdmissionRequest,
@@ -105,7 +107,8 @@ export interface CoordinationStore {
    *
    * @param known Passed by a semaphore's waiters, and may be ignored: contenders of an earlier result
    * that are probably still queued, one after the other. A store that verifies this need not
-   * transfer them again. It may also exceed `limit`, and cut metadata after the number of permits.
+   * transfer them again. It may also exceed `limit`, and cut metadata after the number of permits
+   * (see `AdmissionRequest.totalPermits`).
    */
   contenders(
     queue: string,

@@ -163,7 +163,8 @@ export function dropTriggersSql(table: Table): readonly string[] {
 
 /**
  * Returns the statement that locks the rows in `images` by the table's present primary key, or
- * `undefined` if they lack one of its columns.
+ * `undefined` if they lack one of its columns. Here `new` and `old` are only aliases, which the
+ * functions that also write the triggers expect.
  */
 export function relockSql(table: Table, images: Table): string | undefined {
   const parts = table.uniqueKeys.get("PRIMARY") ?? [];

@@ -212,7 +212,7 @@ export class WindowedStream implements TransportStream {
     return new Promise((resolve, reject) => {
       const write: Write = { rest, resolve, reject };
       if (this.#writes.push(write) === 1) this.#continueWrites();
-      // The caller may reuse its buffer at once.
+      // Copying lets the caller reuse its buffer immediately.
       if (write.rest?.length && write.rest.length <= Math.max(this.#credit, MAX_COPIED_BYTES))
         write.rest = new Uint8Array(write.rest);
     });

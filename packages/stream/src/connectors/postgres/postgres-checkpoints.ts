@@ -100,7 +100,11 @@ class PostgresCheckpoints implements CheckpointStore {
     this.#tables = new CheckpointTables(pool, options.table, options.name);
   }
 
-  /** The first load takes over, so the run's restart strategy covers a server that is down. */
+  /**
+   * Does not take over from an earlier run yet. The first `tables.settle()` does, when a checkpoint
+   * is loaded, so that the run's restart strategy covers a server that is down. It stores this
+   * run's epoch, after which the earlier run's updates fail.
+   */
   async acquire(purpose?: "read"): Promise<AsyncDisposable & { readonly fenced?: AbortSignal }> {
     const { table, name } = this.#options;
     if (this.#isAcquired) {

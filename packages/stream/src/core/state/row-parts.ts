@@ -1,12 +1,16 @@
 import type { Part } from "./parts.ts";
 
-/** The stored form of one collection of a split row. */
+/**
+ * A large row is split: each of its collections (lists and maps) is stored in parts, so that a
+ * checkpoint rewrites only those that have changed. This is the stored form of one collection.
+ */
 export interface StoredCollection {
   /** Unique within the row. */
   readonly id: string;
   readonly parts: readonly Part[];
-  /** For a window, its pane and its list, either of which identifies it at the next write. */
+  /** The window's pane, if the collection is its accumulator. */
   readonly pane?: object | undefined;
+  /** The collection. The next write recognizes a window's collection by this or by `pane`. */
   readonly value?: unknown;
 }
 
