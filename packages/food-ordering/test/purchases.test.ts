@@ -85,9 +85,8 @@ describe("purchases", () => {
   it("never replace an order that is placed just after the check for one", async () => {
     await supply();
     const before = await services[0].supplies();
-    vi.spyOn(shards.orders, "repeated").mockImplementationOnce(async () => {
-      await shards.orders.put("soup", soupFor("ben"));
-    });
+    await shards.orders.put("soup", soupFor("ben"));
+    vi.spyOn(shards.orders, "repeated").mockResolvedValueOnce(undefined);
     expect(await services[0].buy("soup", soupFor("ada"))).toEqual({ kind: "id-taken" });
     expect(await shards.orders.find("soup")).toMatchObject({ customerId: "ben" });
     expect(await services[0].supplies()).toEqual(before);

@@ -558,7 +558,7 @@ describe("lifecycle", () => {
   });
 
   it("no health check runs after a listener has called stop() at a verdict", async () => {
-    const check = vi.fn(async () => false);
+    const check = vi.fn<() => Promise<boolean>>(async () => false);
     const healthCheck = { check, unhealthyThreshold: 1 };
     const { balancer, clock } = setUp([endpoint("a")], { healthCheck });
     balancer.onChange(() => void balancer.stop());

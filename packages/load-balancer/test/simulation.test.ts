@@ -28,7 +28,7 @@ describe("simulation", () => {
 
   it.each([0, 1])("a server that fails after %i ms serves no request", (afterMs) => {
     const servers = [{ speed: 1, failures: [{ fromMs: 0, untilMs: Infinity, afterMs }] }];
-    const scenario = { ...SCENARIOS[0]!(1), servers, requestsPerSecond: 10, durationMs: 12_000 };
+    const scenario = { ...SCENARIOS[0](1), servers, requestsPerSecond: 10, durationMs: 12_000 };
     const { succeeded, failed } = simulate(scenario, ADAPTIVE);
     expect(succeeded).toBe(0);
     expect(failed).toBeGreaterThan(0);

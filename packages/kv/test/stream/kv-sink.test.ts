@@ -87,7 +87,7 @@ describe("a store as a sink", () => {
   });
 
   it("writes a checkpoint with more rows than a call can have arguments", async () => {
-    const rows = Array.from({ length: 1_000_000 }).fill({ table: "w", startMs: 1, value: 1 });
+    const rows = Array.from({ length: 1_000_000 }, () => ({ table: "w", startMs: 1, value: 1 }));
     rows.push({ table: "w", startMs: 9, value: 2 });
     const tables = new KvTables({ prefix: PREFIX, windows: ["w"], retentionMs: 1 });
     const transactions = [{ checkpointId: 1, rows }];
