@@ -29,6 +29,14 @@ async function write(key: string, value: string): Promise<void> {
 const taken = (watch: KvWatch, count: number) => takeEvents(cluster, watch, count);
 
 describe("watches through the client", () => {
+  it("serves a watch after an earlier one has timed out as it started", async () => {
+    const first = client.watch("a", { timeoutMs: Number.MIN_VALUE });
+    await expect(cluster.settled(first.next())).rejects.toMatchObject({ code: "unavailable" });
+    const second = client.watch("a", { startRevision: 1 });
+    await write("a", "x");
+    expect(await taken(second, 1)).toHaveLength(1);
+  });
+
   it("delivers puts and deletes, starting after the current revision", async () => {
     await write("a/1", "before");
     const watch = client.watch(withPrefix("a/"), { prevKv: true });

@@ -110,7 +110,8 @@ export class WatchLink implements WatchSource {
     this.#watches.set(watch.watchId, watch);
     if (this.#connection?.stream) this.#sendWatch(this.#connection, watch);
     if (!this.#connection?.isServing) this.#failOverdue();
-    this.#running ??= this.#run();
+    // Without a watch, `#run` would clear `#running` before this assignment.
+    if (this.#watches.size > 0) this.#running ??= this.#run();
   }
 
   detach(watch: ClientWatch): void {
