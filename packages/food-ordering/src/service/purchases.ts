@@ -173,14 +173,18 @@ export class Purchases {
         throw new NotEnough(`${name} has ${left} left, but the order needs ${amount}`);
       await shard.put(SUPPLIES + name, String(left - amount));
     };
+    const takeAll = async (): Promise<void> => {
+      for (const { dish, quantity } of items)
+        await take(`portions/${merchantId}/${dish}`, quantity);
+      await take(`couriers/${district}`, 1);
+      await take(`money/${customerId}`, totalCents);
+      await take(`money/${merchantId}`, -totalCents);
+    };
     const own = this.#shardOf(order.id, shards);
     // The commit validates this read, so it cannot replace an order that was placed after the check
     // in `buy`. The next iteration there reports that order.
-    if ((await own.get(ORDERS + order.id)) !== undefined) throw new Error("the ID has an order");
-    for (const { dish, quantity } of items) await take(`portions/${merchantId}/${dish}`, quantity);
-    await take(`couriers/${district}`, 1);
-    await take(`money/${customerId}`, totalCents);
-    await take(`money/${merchantId}`, -totalCents);
+    const [existing] = await Promise.all([own.get(ORDERS + order.id), takeAll()]);
+    if (existing !== undefined) throw new Error("the ID has an order");
     for (const [key, value] of entriesOf(order)) await own.put(key, value);
     await own.put(PAID + order.id, "true");
   }
