@@ -78,12 +78,19 @@ export async function startStandbyOf(
       psql(server.port, [
         "ALTER SYSTEM SET primary_conninfo = ''",
         "SELECT pg_reload_conf()",
-        `DO $$ BEGIN
-          WHILE EXISTS (TABLE pg_stat_wal_receiver) LOOP PERFORM pg_sleep(0.01); END LOOP;
-        END $$`,
+        waitWhile("EXISTS (TABLE pg_stat_wal_receiver)"),
       ]),
-    promote: () => psql(server.port, ["DO $$ BEGIN ASSERT pg_promote(); END $$"]),
+    promote: () =>
+      psql(server.port, ["SELECT pg_promote(wait => false)", waitWhile("pg_is_in_recovery()")]),
   };
+}
+
+/**
+ * Returns SQL that polls a standby. It commits in each iteration, because a snapshot that stays
+ * open can block the replay, and with it the awaited change.
+ */
+function waitWhile(condition: string): string {
+  return `DO $$ BEGIN WHILE ${condition} LOOP PERFORM pg_sleep(0.01); COMMIT; END LOOP; END $$`;
 }
 
 async function psql(port: number, commands: readonly string[]): Promise<void> {
