@@ -54,11 +54,16 @@ const nginx: Front = (ports) =>
 
 async function restartAll(start: Front, options: BenchOptions): Promise<Counts> {
   const { users, pauseMs, downMs, upMs } = options.quick ? QUICK : FULL;
-  const servers = Array.from({ length: SERVERS }, (_, at) =>
-    createServer({ keepAliveTimeout: 0 }, (request, response) => {
-      request.resume().on("end", () => response.end(`s${at}`));
-    }),
-  );
+  const servers = Array.from({ length: SERVERS }, (_, at) => {
+    const server: Server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
+      request.resume().on("end", () => {
+        // `close` ends only idle connections, and would wait for a busy one as long as it is reused.
+        if (!server.listening) response.setHeader("connection", "close");
+        response.end(`s${at}`);
+      });
+    });
+    return server;
+  });
   const ports = await Promise.all(servers.map((server) => listen(server)));
   const front = await start(ports);
   const pool = new Pool(`http://127.0.0.1:${front.port}`);
