@@ -61,6 +61,12 @@ const mutants: MutantsOfTarget = {
         "const { acceptor, become } = this.#member;\n    if (this.#isEstablished) return;\n    //",
     },
     {
+      bug: "new voters confirm a read whose index is among the slots of the earlier voters",
+      file: `${LOG}/leader.ts`,
+      original: "read.index < earlier",
+      planted: "false",
+    },
+    {
       bug: "a node learns a configuration without promising its ballot",
       file: `${LOG}/acceptor.ts`,
       original: 'if (entry.kind === "configuration") this.#raise(ballot);',

@@ -453,6 +453,24 @@ describe("no stale read", () => {
     expect(cluster.reads.get("n1")).toEqual([]);
     expect(cluster.abandonedReads.get("n1")).toEqual([1]);
   });
+
+  it("a read that new voters confirm includes every slot of the earlier voters", () => {
+    const cluster = led(3, { window: 1 });
+    const slot = cluster.acceptor("n1").decided + 1;
+    cluster.delivers = ({ to }) => to !== "n1";
+    cluster.reconfigure("n1", { voters: ["n1"] }, true);
+    cluster.settle();
+    const lateAcceptance = cluster.sentOf("accepted").findLast(({ from }) => from === "n2");
+    cluster.connect(isolated("n1"));
+    for (let at = 0; at < 200; at++) {
+      for (const id of ["n2", "n3"]) cluster.tick(id, 10);
+      cluster.settle();
+    }
+    expect(Math.max(...["n2", "n3"].map((id) => cluster.acceptor(id).decided))).toBe(slot);
+    cluster.act("n1", (core) => core.read(1));
+    cluster.act("n1", (core) => core.receive("n2", lateAcceptance.message));
+    expect(cluster.reads.get("n1")).toEqual([{ id: 1, index: slot }]);
+  });
 });
 
 describe("lost messages are retransmitted", () => {

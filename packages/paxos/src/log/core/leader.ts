@@ -408,7 +408,13 @@ export class Leader implements Role {
         this.#peers.reached(this.reads.number, ({ progress }) => progress.readRound),
       ),
     );
-    this.#delivery.confirmReads(confirmed);
+    if (confirmed.length === 0) return;
+    // These voters vouch only for their own slots. If they took effect during a round, a later
+    // leader may have decided the earlier slots before its reads began, so the reads include those.
+    const earlier = acceptor.configurations.firstSlotOf(acceptor.decided + 1) - 1;
+    this.#delivery.confirmReads(
+      confirmed.map((read) => (read.index < earlier ? { ...read, index: earlier } : read)),
+    );
   }
 
   #heartbeat(): void {
