@@ -31,8 +31,14 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the allowance does not back off when all links are slow",
       file: "packages/replication/src/core/patience.ts",
-      original: "this.#hasRunOut ||= !isAdmitted;",
+      original: "this.#backsOff ||= nowMs - sinceMs > allowanceMs;",
       planted: "",
+    },
+    {
+      bug: "only the nodes whose own allowance ran out back off",
+      file: "packages/replication/src/core/patience.ts",
+      original: "nowMs - sinceMs > allowanceMs;",
+      planted: "debtMs > allowanceMs;",
     },
   ],
 };

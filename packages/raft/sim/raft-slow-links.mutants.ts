@@ -67,7 +67,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a frame counts as contact for any length of time",
       file: "packages/replication/src/core/patience.ts",
-      original: "return isAdmitted;",
+      original: "return debtMs <= allowanceMs;",
       planted: "return true;",
     },
     {
@@ -79,7 +79,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the allowance does not back off when all links are slow",
       file: "packages/replication/src/core/patience.ts",
-      original: "this.#hasRunOut ||= !isAdmitted;",
+      original: "this.#backsOff ||= nowMs - sinceMs > allowanceMs;",
       planted: "",
     },
     {

@@ -58,11 +58,24 @@ describe("patience with arriving frames", () => {
     expect(totals).toEqual([30, 480, 7_680, 7_680]);
   });
 
-  it("starts afresh, but does not grow, after a term in which it did not run out", () => {
+  it("starts afresh, but does not grow, after a term in which no node's can have run out", () => {
     const node = new Receiver();
     node.receive("a", 20);
     node.term++;
     expect(node.receive("a")).toBe(30);
+  });
+
+  it.each([
+    [8, 480],
+    [30, 30],
+  ])("after a term of long frames %d timeouts apart, is %d", (pause, next) => {
+    const node = new Receiver();
+    for (let frame = 0; frame < 5; frame++) {
+      expect(node.receive("a", 2)).toBe(2);
+      node.now += pause;
+    }
+    node.term++;
+    expect(node.receive("a")).toBe(next);
   });
 
   it.each([

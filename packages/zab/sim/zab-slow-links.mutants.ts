@@ -25,7 +25,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the allowance does not back off when all links are slow",
       file: "packages/replication/src/core/patience.ts",
-      original: "this.#hasRunOut ||= !isAdmitted;",
+      original: "this.#backsOff ||= nowMs - sinceMs > allowanceMs;",
       planted: "",
     },
     {

@@ -11,23 +11,31 @@ const BACK_OFF_TIMEOUTS = 1_000;
  */
 const DRAIN_RATE = 0.1;
 
+interface Debt {
+  readonly ms: number;
+  /** When it was last 0. */
+  readonly sinceMs: number;
+  readonly atMs: number;
+}
+
 /**
  * Limits the total time for which a frame that is still arriving counts as contact with its sender,
  * so that a majority with better links replaces a slow leader. A frame is long if it takes at least
  * an election timeout. A peer's debt is the time that its long frames have taken, and drains slowly
  * in between. While it exceeds the allowance, the peer's arriving frames do not count.
  *
- * If all links are slow, a new leader is no better. Each term in which a debt exceeded the
- * allowance therefore multiplies the allowance of the next.
+ * If all links are slow, a new leader is no better. A term in which a debt kept growing for longer
+ * than the allowance therefore multiplies the allowance of the next. The debt need not exceed it,
+ * because another node's may have done so first, and each node would then cause its own failover.
  */
 export class Patience {
   readonly #timeoutMs: number;
   /** Each peer's debt in this term, as of the last report of a long frame. */
-  readonly #debts = new Map<string, { readonly ms: number; readonly atMs: number }>();
+  readonly #debts = new Map<string, Debt>();
   #term = 0;
   #allowanceTimeouts = MIN_ALLOWANCE_TIMEOUTS;
-  /** Whether any debt has exceeded the allowance in this term. */
-  #hasRunOut = false;
+  /** Whether the next term gets a larger allowance. */
+  #backsOff = false;
   #longFrameAtMs = 0;
 
   constructor(electionTimeoutMs: number) {
@@ -39,26 +47,27 @@ export class Patience {
     if (nowMs - this.#longFrameAtMs > BACK_OFF_TIMEOUTS * this.#timeoutMs) {
       this.#start(term, MIN_ALLOWANCE_TIMEOUTS);
     } else if (term !== this.#term) {
-      this.#start(term, this.#allowanceTimeouts * (this.#hasRunOut ? BACK_OFF_FACTOR : 1));
+      this.#start(term, this.#allowanceTimeouts * (this.#backsOff ? BACK_OFF_FACTOR : 1));
     }
-    const last = this.#debts.get(from) ?? { ms: 0, atMs: nowMs - forMs };
+    const last = this.#debts.get(from) ?? { ms: 0, sinceMs: 0, atMs: nowMs - forMs };
     // A frame is reported repeatedly, so only its time since the last report is new.
     const busyMs = Math.min(forMs, nowMs - last.atMs);
     let debtMs = Math.max(0, last.ms - DRAIN_RATE * (nowMs - last.atMs - busyMs));
+    const allowanceMs = this.#allowanceTimeouts * this.#timeoutMs;
     if (forMs >= this.#timeoutMs) {
+      const sinceMs = debtMs > 0 ? last.sinceMs : nowMs - busyMs;
       debtMs += busyMs;
-      this.#debts.set(from, { ms: debtMs, atMs: nowMs });
+      this.#debts.set(from, { ms: debtMs, sinceMs, atMs: nowMs });
       this.#longFrameAtMs = nowMs;
+      this.#backsOff ||= nowMs - sinceMs > allowanceMs;
     }
-    const isAdmitted = debtMs <= this.#allowanceTimeouts * this.#timeoutMs;
-    this.#hasRunOut ||= !isAdmitted;
-    return isAdmitted;
+    return debtMs <= allowanceMs;
   }
 
   #start(term: number, allowanceTimeouts: number): void {
     this.#term = term;
     this.#allowanceTimeouts = Math.min(allowanceTimeouts, MAX_ALLOWANCE_TIMEOUTS);
-    this.#hasRunOut = false;
+    this.#backsOff = false;
     this.#debts.clear();
   }
 }
