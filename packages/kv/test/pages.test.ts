@@ -180,17 +180,24 @@ it("a cache misses no write that is made between its pages", async () => {
   expect(cached).toEqual(stored);
 });
 
-it("a scan rejects an order that its next page could not continue", async () => {
-  for (const at of [0, 1, 2]) await kv.put(`sorted/${at}`, `${9 - at}`);
-  const keys = (sort, pageKeys) =>
-    Readable.from(scan(kv, withPrefix("sorted/"), { sort, pageKeys }))
-      .map(({ key }) => utf8(key).at(-1))
-      .toArray();
-  for (const sort of [{ order: "descending" }, { target: "value" }]) {
-    expect(await keys(sort, 3)).toEqual(["2", "1", "0"]);
-    await expect(keys(sort, 2)).rejects.toMatchObject({ code: "invalid-option" });
+it.each([
+  ["in key order", { target: "key", order: "ascending" }, "01234", undefined],
+  ["in an order that agrees with the keys", { target: "createRevision" }, "01234", undefined],
+  ["in descending order", { order: "descending" }, "43", "invalid-option"],
+  ["whose next page would repeat a key", { target: "modRevision" }, "10", "invalid-option"],
+  ["whose next page would skip a key", { target: "value" }, "02", "invalid-option"],
+])("a scan %s yields its pages for as long as they are right", async (_, sort, keys, code) => {
+  await kv.delete(withPrefix("sorted/"));
+  for (const at of [0, 1, 2, 3, 4]) await kv.put(`sorted/${at}`, "");
+  for (const at of [1, 0, 2, 3, 4]) await kv.put(`sorted/${at}`, "acbde"[at]);
+  const scanned = { keys: "", code: undefined };
+  try {
+    for await (const { key } of scan(kv, withPrefix("sorted/"), { sort, pageKeys: 2 }))
+      scanned.keys += utf8(key).at(-1);
+  } catch (error) {
+    scanned.code = error.code;
   }
-  expect(await keys({ target: "key", order: "ascending" }, 2)).toEqual(["0", "1", "2"]);
+  expect(scanned).toEqual({ keys, code });
 });
 
 it("a restore writes its leases and keys in several pieces, while a lease is revoked", async () => {

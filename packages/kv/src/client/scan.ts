@@ -18,6 +18,8 @@ export interface ScanOptions extends ReadCallOptions {
   readonly maxBytes?: number;
 }
 
+type PageRange = KeyRange & { readonly rangeEnd: Uint8Array };
+
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1_048_576;
 /** Options of `range`, such as `keysOnly`, are passed on to it. */
@@ -55,16 +57,27 @@ export async function* scan(
       }
     }
   };
+  const { target = "key", order = "ascending" } = options.sort ?? {};
+  const isInKeyOrder = target === "key" && order === "ascending";
+  /** Whether a page holds exactly the keys of `range`, so that the next page can start at its end. */
+  const covers = async ({ kvs, revision }: RangeResult, range: PageRange): Promise<boolean> => {
+    if (kvs.some(({ key }) => Buffer.compare(key, range.rangeEnd) >= 0)) return false;
+    const asPage = { revision: options.revision || revision, limit: kvs.length };
+    const { more } = await kv.range(range, { ...options, ...asPage, keysOnly: true });
+    return !more;
+  };
   for (let rest = keys; ;) {
-    const { kvs, more } = await page(rest);
-    const last = kvs.at(-1);
-    if (!more || !last) return yield* kvs;
-    if (options.sort?.order === "descending" || (options.sort?.target ?? "key") !== "key") {
-      const message = "scan reads its pages in ascending key order; remove sort, or use range";
+    const result = await page(rest);
+    const last = result.kvs.at(-1);
+    if (!result.more || !last) return yield* result.kvs;
+    // Appending a zero byte gives the smallest key after the last one.
+    const next = Buffer.concat([last.key, Buffer.of(0)]);
+    const continues = isInKeyOrder || (await covers(result, { key: rest.key, rangeEnd: next }));
+    yield* result.kvs;
+    if (!continues) {
+      const message = "scan continues its pages in ascending key order; remove sort, or use range";
       throw new KvError("invalid-option", message);
     }
-    // Appending a zero byte gives the smallest key after the last one.
-    rest = { ...rest, key: Buffer.concat([last.key, Buffer.of(0)]) };
-    yield* kvs;
+    rest = { ...rest, key: next };
   }
 }
