@@ -300,17 +300,68 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
     expect([await ids(), await ids(pool, "other.orders")]).toEqual([[], [1]]);
   });
 
-  it("Knex instances that take turns in one branch each use their own searchPath", async () => {
-    await pool.query("create schema second; create table second.orders (id int)");
-    await tx.run(async (t) => {
-      const [one, two] = ["public", "second"].map((searchPath) =>
-        bindKnex(knex({ client: "pg", searchPath }), t.orders),
-      );
-      await one("orders").insert({ id: 1, item: "soup" });
-      await two("orders").insert({ id: 2 });
-      await one("orders").where({ id: 1 }).update({ id: 3 });
+  describe("Knex instances in one branch", () => {
+    const bound = (t, ...paths) =>
+      paths.map((searchPath) => bindKnex(knex({ client: "pg", searchPath }), t.orders));
+    const insert = (db, id) => db("orders").insert({ id, item: "soup" });
+    const declined = (db, work) =>
+      expect(
+        db.transaction(async (trx) => {
+          await work(trx);
+          throw new Error("declined");
+        }),
+      ).rejects.toThrow("declined");
+    beforeEach(() =>
+      pool.query(`drop schema if exists second cascade; create schema second;
+        create table second.orders (id int, item text)`),
+    );
+
+    it.each([
+      ["in turn", async (one, two) => [await insert(two, 4), await insert(one, 3)]],
+      ["concurrently", (one, two) => Promise.all([insert(one, 3), insert(two, 4)])],
+      [
+        "in each other's inner transactions",
+        (one, two) => two.transaction(async (trx) => [await insert(one, 3), await insert(trx, 4)]),
+      ],
+      [
+        "after a rollback",
+        async (one, two) => {
+          await declined(one, (trx) => insert(trx, 5));
+          return [await insert(one, 3), await insert(two, 4)];
+        },
+      ],
+      [
+        "after a nested transaction has failed",
+        async (one, two) => {
+          await one.transaction(async (trx) => {
+            const nested = trx.transaction((inner) => inner.raw("select 1 / 0"));
+            await expect(nested).rejects.toThrow("division by zero");
+            await insert(trx, 3);
+          });
+          await insert(two, 4);
+        },
+      ],
+    ])("each use their own searchPath %s", async (_, work) => {
+      const outcome = await tx.run(async (t) => {
+        const [one, two] = bound(t, "public", "second");
+        await insert(one, 1);
+        await insert(two, 2);
+        await work(one, two);
+      });
+      expect(outcome).toMatchObject({ kind: "committed" });
+      expect(await ids()).toEqual([1, 3]);
+      expect(await ids(pool, "second.orders")).toEqual([2, 4]);
     });
-    expect([await ids(), await ids(pool, "second.orders")]).toEqual([[3], [2]]);
+
+    it("with the same searchPath keep one that the application has set since", async () => {
+      await tx.run(async (t) => {
+        const [one, two] = bound(t, "public", "public");
+        await insert(one, 1);
+        await two.raw("set local search_path to second");
+        await insert(one, 2);
+      });
+      expect([await ids(), await ids(pool, "second.orders")]).toEqual([[1], [2]]);
+    });
   });
 
   it("TypeORM loads lazy relations inside the transaction", async () => {

@@ -1,5 +1,6 @@
 import type { PostgresHandle, PostgresPool } from "../postgres/postgres-client.ts";
-import { bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
+import { type BeforeSend, bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
+import { ROLLBACK_TO } from "../sql/failed-query.ts";
 import { TransactionsError } from "../transactions-error.ts";
 
 /**
@@ -19,14 +20,11 @@ interface BranchPool {
 }
 
 interface Connection {
-  query(sql: string, ...rest: unknown[]): unknown;
+  query(sql: string): Promise<unknown>;
 }
 
-/** By handle, the copy that last set its `searchPath`. All copies share the branch's connection. */
-const searchPaths = new WeakMap<
-  object,
-  { readonly copy: object; readonly set: Promise<unknown> }
->();
+/** By handle, the search paths of the copies that have used the branch's one connection. */
+const searchPaths = new WeakMap<object, Set<string>>();
 
 /**
  * Returns a copy of `knex` whose queries and transactions run in a participant's branch. The copy
@@ -45,21 +43,27 @@ export function bindKnex<Knex extends BindableKnex>(
     const message = 'bindKnex() needs a Knex instance with the client "pg", not a transaction';
     throw new TransactionsError("invalid-option", message);
   }
-  const branchPool = postgresHandle(pool as PostgresPool & BranchPool, use);
-  const bound = knex.withUserParams({ ...knex.userParams }) as Knex;
+  const paths = searchPaths.get(handle) ?? new Set();
+  searchPaths.set(handle, paths);
   // Knex sets `searchPath` on each connection that it opens. Here it must end with the branch.
   const setSearchPath = (connection: Connection): Promise<unknown> =>
     knex.client.setSchemaSearchPath({
-      query: (sql: string, ...rest: unknown[]) =>
-        connection.query(sql.replace(/^set /i, "set local "), ...rest),
+      query: (sql: string, done: (error?: unknown) => void) =>
+        connection.query(sql.replace(/^set /i, "set local ")).then(() => done(), done),
     });
+  // Among several paths, another copy or a rollback may have replaced this one since the last
+  // statement. A failed transaction accepts nothing but its rollback.
+  const restoreSearchPath: BeforeSend = (branch, sql) =>
+    paths.size > 1 && !ROLLBACK_TO.test(sql) ? setSearchPath(branch) : undefined;
+  const branchPool = postgresHandle(pool as PostgresPool & BranchPool, use, restoreSearchPath);
+  const bound = knex.withUserParams({ ...knex.userParams }) as Knex;
+  let searchPathSet: Promise<unknown> | undefined;
   Object.assign(bound.client, {
     pool: undefined,
     acquireConnection: async () => {
       const connection = await branchPool.connect();
-      if (searchPaths.get(handle)?.copy !== bound)
-        searchPaths.set(handle, { copy: bound, set: setSearchPath(connection) });
-      await searchPaths.get(handle)!.set;
+      if (knex.client.searchPath) paths.add(String(knex.client.searchPath));
+      await (searchPathSet ??= setSearchPath(connection));
       return connection;
     },
     releaseConnection: async () => {},

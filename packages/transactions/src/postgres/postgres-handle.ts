@@ -16,6 +16,9 @@ export interface Binding {
   readonly use: WithBranch;
 }
 
+/** Runs when it is a statement's turn. No other session's statement comes between the two. */
+export type BeforeSend = (branch: PostgresBranch, sql: string) => Promise<unknown> | undefined;
+
 type Callback = (error: unknown, ...results: unknown[]) => void;
 
 /** The first argument of `pg`'s `query`, unless that is a string. */
@@ -36,12 +39,14 @@ const prototypes = new WeakMap<object, object>();
 export function postgresHandle<Query, Pool = unknown>(
   pool: PostgresPool<Query> & Pool,
   use: WithBranch,
+  beforeSend?: BeforeSend,
 ): PostgresHandle<Query> & Pool {
   return Object.assign(Object.create(prototypeFor(pool)), {
     [BINDING]: { pool, use },
-    query: createSession(use),
+    query: createSession(use, beforeSend),
     connect: (callback?: Callback) => {
-      const client = Object.assign(new EventEmitter(), { query: createSession(use), release });
+      const query = createSession(use, beforeSend);
+      const client = Object.assign(new EventEmitter(), { query, release });
       if (!callback) return Promise.resolve(client);
       return queueMicrotask(() => callback(undefined, client, release));
     },
@@ -96,7 +101,7 @@ function prototypeFor(pool: PostgresPool): object {
 }
 
 /** Creates a `query` function with all call forms of `pg`. */
-function createSession(use: WithBranch): (...args: unknown[]) => unknown {
+function createSession(use: WithBranch, beforeSend?: BeforeSend): (...args: unknown[]) => unknown {
   const session = {};
   const run = (sql: unknown, args: readonly unknown[], isSubmittable = false) =>
     use(async (begun) => {
@@ -107,7 +112,8 @@ function createSession(use: WithBranch): (...args: unknown[]) => unknown {
       return branch.inner.run<unknown>({
         session,
         sql,
-        send: () => branch.query(...args),
+        send: () =>
+          beforeSend?.(branch, sql)?.then(() => branch.query(...args)) ?? branch.query(...args),
         acknowledge: (command) => {
           if (isSubmittable)
             throw branch.inner.reject(`${command} cannot be sent as a submittable`);
