@@ -1,6 +1,7 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { createMemoryNetwork } from "../src/index.ts";
+import { tcpNode } from "./tcp-node.ts";
 
 /** Sends concurrent requests, of whose responses nine fit in the queue. */
 async function burst(count, wrap = (response) => response, options = {}, requestBytes = 1) {
@@ -44,4 +45,18 @@ describe("responses that together exceed the queue", () => {
     expect(outcomes.filter(({ code }) => code !== "overloaded")).toEqual(handled);
     expect(outcomes.some(({ message }) => message?.includes("from bob"))).toBe(true);
   });
+});
+
+it("a TCP peer that reads stays connected when a burst of failures exceeds the queue", async () => {
+  const bob = tcpNode("bob", { maxMessageBytes: 2_000, maxQueuedBytesPerPeer: 2_000 });
+  bob.onRequest("r", () => {
+    throw new Error("declined ".repeat(100));
+  });
+  await bob.start();
+  const alice = tcpNode("alice", { peers: { bob: bob.address } });
+  await alice.start();
+  const codes = Array.from({ length: 30 }, () =>
+    alice.request("bob", "r", new Uint8Array(1)).catch((error) => error.code),
+  );
+  expect(new Set(await Promise.all(codes))).toEqual(new Set(["remote-error"]));
 });

@@ -328,8 +328,11 @@ export class Connection {
 
   /** Bounds the replies that cannot be dropped, such as failures, which a peer's frames trigger. */
   #closeIfQueueOverflows(): void {
+    const maxBytes = 2 * this.#context.limits.maxQueuedBytesPerPeer;
+    // Bytes that the kernel has not been offered yet say nothing about the peer.
+    if (this.#outbox.queuedBytes > maxBytes) this.#outbox.flush();
     const { queuedBytes } = this.#outbox;
-    if (queuedBytes <= 2 * this.#context.limits.maxQueuedBytesPerPeer) return;
+    if (queuedBytes <= maxBytes) return;
     this.close(this.#lost(`the peer sends but does not read, and ${queuedBytes} bytes are queued`));
   }
 
