@@ -79,6 +79,19 @@ describe("patience with arriving frames", () => {
   });
 
   it.each([
+    [20, 480],
+    [40, 30],
+  ])("after a term that outlasts its few long frames by %d timeouts, is %d", (quiet, next) => {
+    const node = new Receiver();
+    node.receive("a", 4);
+    node.now += 26;
+    node.receive("a", 4);
+    node.now += quiet;
+    node.term++;
+    expect(node.receive("a")).toBe(next);
+  });
+
+  it.each([
     [990, 480],
     [1_010, 30],
   ])("is, %d timeouts after it ran out, %d", (pause, expected) => {

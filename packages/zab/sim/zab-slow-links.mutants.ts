@@ -25,8 +25,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the allowance does not back off when all links are slow",
       file: "packages/replication/src/core/patience.ts",
-      original: "this.#backsOff ||= nowMs - sinceMs > allowanceMs;",
-      planted: "",
+      original: "this.#hasRunOut || wasLoaded ? BACK_OFF_FACTOR : 1;",
+      planted: "1;",
     },
     {
       bug: "a leader that was deposed for its slow links runs again at once",

@@ -24,9 +24,11 @@ interface Debt {
  * an election timeout. A peer's debt is the time that its long frames have taken, and drains slowly
  * in between. While it exceeds the allowance, the peer's arriving frames do not count.
  *
- * If all links are slow, a new leader is no better. A term in which a debt kept growing for longer
- * than the allowance therefore multiplies the allowance of the next. The debt need not exceed it,
- * because another node's may have done so first, and each node would then cause its own failover.
+ * If all links are slow, a new leader is no better. A term that long frames may have ended
+ * therefore multiplies the allowance of the next. That is so if a debt exceeded the allowance. It is
+ * also so if a debt lasted longer than the allowance and long frames continued until shortly before
+ * the next term, because another node's debt may have exceeded it. Each node would otherwise cause
+ * its own failover.
  */
 export class Patience {
   readonly #timeoutMs: number;
@@ -34,8 +36,10 @@ export class Patience {
   readonly #debts = new Map<string, Debt>();
   #term = 0;
   #allowanceTimeouts = MIN_ALLOWANCE_TIMEOUTS;
-  /** Whether the next term gets a larger allowance. */
-  #backsOff = false;
+  /** Whether any debt has exceeded the allowance in this term. */
+  #hasRunOut = false;
+  /** Whether any debt has stayed above 0 for longer than the allowance in this term. */
+  #hasLasted = false;
   #longFrameAtMs = 0;
 
   constructor(electionTimeoutMs: number) {
@@ -44,10 +48,13 @@ export class Patience {
 
   /** Records that a frame has been arriving for `forMs`. Returns whether it may count as contact. */
   admit(from: string, forMs: number, term: number, nowMs: number): boolean {
-    if (nowMs - this.#longFrameAtMs > BACK_OFF_TIMEOUTS * this.#timeoutMs) {
+    const quietTimeouts = (nowMs - this.#longFrameAtMs) / this.#timeoutMs;
+    if (quietTimeouts > BACK_OFF_TIMEOUTS) {
       this.#start(term, MIN_ALLOWANCE_TIMEOUTS);
     } else if (term !== this.#term) {
-      this.#start(term, this.#allowanceTimeouts * (this.#backsOff ? BACK_OFF_FACTOR : 1));
+      const wasLoaded = this.#hasLasted && quietTimeouts <= MIN_ALLOWANCE_TIMEOUTS;
+      const factor = this.#hasRunOut || wasLoaded ? BACK_OFF_FACTOR : 1;
+      this.#start(term, this.#allowanceTimeouts * factor);
     }
     const last = this.#debts.get(from) ?? { ms: 0, sinceMs: 0, atMs: nowMs - forMs };
     // A frame is reported repeatedly, so only its time since the last report is new.
@@ -59,15 +66,17 @@ export class Patience {
       debtMs += busyMs;
       this.#debts.set(from, { ms: debtMs, sinceMs, atMs: nowMs });
       this.#longFrameAtMs = nowMs;
-      this.#backsOff ||= nowMs - sinceMs > allowanceMs;
+      this.#hasLasted ||= nowMs - sinceMs > allowanceMs;
     }
+    this.#hasRunOut ||= debtMs > allowanceMs;
     return debtMs <= allowanceMs;
   }
 
   #start(term: number, allowanceTimeouts: number): void {
     this.#term = term;
     this.#allowanceTimeouts = Math.min(allowanceTimeouts, MAX_ALLOWANCE_TIMEOUTS);
-    this.#backsOff = false;
+    this.#hasRunOut = false;
+    this.#hasLasted = false;
     this.#debts.clear();
   }
 }
