@@ -11,16 +11,20 @@ import {
 import { serveChanges } from "../src/member/serve-changes.ts";
 
 it.each([
-  ["removes the former member within the term", 1, "done"],
-  ["removes no member after it has waited through an election", 2, "retry"],
-])("a request to join %s", async (_, termAfterRead, kind) => {
+  ["removes the former member within the term", "done", { removals: 1 }],
+  ["removes no member after it has waited through an election", "retry", { termAfterRead: 2 }],
+  ["waits for an earlier removal to commit", "retry", { voters: ["a:1"], isCommitted: false }],
+  ["continues after an earlier removal", "done", { voters: ["a:1"] }],
+])("a request to join %s", async (_, kind, scenario) => {
+  const { termAfterRead = 1, voters = ["a:1", "b:1"], isCommitted = true, removals = 0 } = scenario;
   const clock = new VirtualClock();
   const network = createMemoryNetwork({}, { clock });
   const [leader, joiner] = [network.transport("a:1"), network.transport("b:1")];
   await Promise.all([leader.start(), joiner.start()]);
-  const status = { nodeId: "a:1", role: "leader", term: 1, voters: ["a:1", "b:1"], learners: [] };
+  const status = { nodeId: "a:1", role: "leader", term: 1, voters, learners: [] };
   const log = {
     status: () => status,
+    hasUncommittedConfiguration: () => !isCommitted,
     read: async () => ({ index: 1, value: (status.term = termAfterRead) }),
     reconfigure: vi.fn<() => Promise<object>>(async () => ({ kind: "committed", index: 2 })),
   };
@@ -34,7 +38,7 @@ it.each([
   });
   const response = await clock.until(joiner.request("a:1", CHANGE_PROTOCOL, request));
   expect(decodeChangeResponse(response).kind).toBe(kind);
-  expect(log.reconfigure).toHaveBeenCalledTimes(kind === "done" ? 1 : 0);
+  expect(log.reconfigure).toHaveBeenCalledTimes(removals);
   await Promise.all([leader.stop(), joiner.stop()]);
 });
 

@@ -23,6 +23,12 @@ const mutants: MutantsOfTarget = {
       original: "progress.forgetMatch();",
       planted: "",
     },
+    {
+      bug: "an empty node starts its log before its removal is committed",
+      file: "packages/replication/src/driver/driven-log.ts",
+      original: "position.index > this.status().commitIndex;",
+      planted: "false;",
+    },
   ],
 };
 

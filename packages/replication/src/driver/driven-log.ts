@@ -142,6 +142,12 @@ export class DrivenLog<
   }
 
   /** @internal */
+  hasUncommittedConfiguration(): boolean {
+    const position = this.#running && this.#algorithm.configuredAt?.(this.#running.core);
+    return position !== undefined && position.index > this.status().commitIndex;
+  }
+
+  /** @internal */
   tolerateRivals(): void {
     this.#toleratesRivals = true;
   }

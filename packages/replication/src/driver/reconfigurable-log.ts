@@ -80,6 +80,8 @@ export interface ReconfigurableNode<
   transferLeadership(to?: string): Promise<string>;
   /** The storage ID that this node has recorded for `node`, which may be itself. @internal */
   storageIdOf?(node: string): number | undefined;
+  /** Whether `status` lists the members of a configuration that is not committed yet. @internal */
+  hasUncommittedConfiguration?(): boolean;
   /**
    * Keeps a recovered node from stopping when it reaches another recovery of its cluster at
    * startup. Call it before `start`, and report that conflict instead.

@@ -136,6 +136,10 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
     return this.#node.storageIdOf?.(node);
   }
 
+  hasUncommittedConfiguration(): boolean {
+    return this.#node.hasUncommittedConfiguration?.() ?? false;
+  }
+
   metrics(): NodeMetrics {
     return this.#node.metrics();
   }

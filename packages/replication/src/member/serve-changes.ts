@@ -13,6 +13,11 @@ import {
 } from "./member-protocol.ts";
 import type { MemberTransport } from "./member-transport.ts";
 
+const CHANGE_IN_PROGRESS: ChangeResponse = {
+  kind: "retry",
+  reason: "another membership change is in progress",
+};
+
 /** Handles requests for membership changes. Only the leader makes them; others reply `retry`. */
 export function serveChanges(
   transport: MemberTransport,
@@ -57,7 +62,10 @@ async function handle(
       const { index } = await log.read(() => undefined, { timeoutMs, signal });
       // A read outlasts an election. The sender may have been replaced by a node with its data.
       if (log.status().term !== term) return { kind: "retry", reason: "the leader has changed" };
-      return isMember() ? apply({ remove: address }) : { kind: "done", index, wasMember: false };
+      if (isMember()) return apply({ remove: address });
+      // Until a removal commits, too many voters may lack it, and would stop the empty node.
+      if (log.hasUncommittedConfiguration?.()) return CHANGE_IN_PROGRESS;
+      return { kind: "done", index, wasMember: false };
     }
     case "add-voter":
     case "add-learner":
@@ -118,9 +126,7 @@ async function reconfigure(
     const reason = `the node has the data of another cluster; start it with an empty directory. ${KEEP_DIRECTORY}`;
     return { kind: "invalid", reason };
   }
-  if (outcome.reason === "overloaded") {
-    return { kind: "retry", reason: "another membership change is in progress" };
-  }
+  if (outcome.reason === "overloaded") return CHANGE_IN_PROGRESS;
   const kind = outcome.kind === "unknown" ? "unknown" : "retry";
   return { kind, reason: `the leader did not commit the change (${outcome.reason})` };
 }
