@@ -184,7 +184,7 @@ it.each([
   ["in key order", { target: "key", order: "ascending" }, "01234", undefined],
   ["in an order that agrees with the keys", { target: "createRevision" }, "01234", undefined],
   ["in descending order", { order: "descending" }, "43", "invalid-option"],
-  ["whose next page would repeat a key", { target: "modRevision" }, "10", "invalid-option"],
+  ["that differs from key order within a page", { target: "modRevision" }, "10234", undefined],
   ["whose next page would skip a key", { target: "value" }, "02", "invalid-option"],
 ])("a scan %s yields its pages for as long as they are right", async (_, sort, keys, code) => {
   await kv.delete(withPrefix("sorted/"));

@@ -18,8 +18,6 @@ export interface ScanOptions extends ReadCallOptions {
   readonly maxBytes?: number;
 }
 
-type PageRange = KeyRange & { readonly rangeEnd: Uint8Array };
-
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1_048_576;
 /** Options of `range`, such as `keysOnly`, are passed on to it. */
@@ -59,25 +57,38 @@ export async function* scan(
   };
   const { target = "key", order = "ascending" } = options.sort ?? {};
   const isInKeyOrder = target === "key" && order === "ascending";
-  /** Whether a page holds exactly the keys of `range`, so that the next page can start at its end. */
-  const covers = async ({ kvs, revision }: RangeResult, range: PageRange): Promise<boolean> => {
-    if (kvs.some(({ key }) => Buffer.compare(key, range.rangeEnd) >= 0)) return false;
-    const asPage = { revision: options.revision || revision, limit: kvs.length };
-    const { more } = await kv.range(range, { ...options, ...asPage, keysOnly: true });
-    return !more;
-  };
   for (let rest = keys; ;) {
     const result = await page(rest);
-    const last = result.kvs.at(-1);
-    if (!result.more || !last) return yield* result.kvs;
-    // Appending a zero byte gives the smallest key after the last one.
-    const next = Buffer.concat([last.key, Buffer.of(0)]);
-    const continues = isInKeyOrder || (await covers(result, { key: rest.key, rangeEnd: next }));
-    yield* result.kvs;
+    const { kvs, more } = result;
+    if (!more || kvs.length === 0) return yield* kvs;
+    const ascending = isInKeyOrder ? kvs : kvs.toSorted((a, b) => Buffer.compare(a.key, b.key));
+    // Appending a zero byte gives the smallest key after the page's largest.
+    const next = Buffer.concat([ascending.at(-1)!.key, Buffer.of(0)]);
+    const passed = { key: rest.key, rangeEnd: next };
+    const continues = isInKeyOrder || (await hasEveryKey(kv, result, passed, options));
+    yield* kvs;
     if (!continues) {
       const message = "scan continues its pages in ascending key order; remove sort, or use range";
       throw new KvError("invalid-option", message);
     }
     rest = { ...rest, key: next };
   }
+}
+
+/** Whether a sorted page has every key in `range`, apart from those that were created after it. */
+async function hasEveryKey(
+  kv: Pick<KvClient, "range">,
+  page: RangeResult,
+  range: KeyRange,
+  options: RangeOptions,
+): Promise<boolean> {
+  const { kvs, more } = await kv.range(range, {
+    ...options,
+    maxCreateRevision: Math.min(options.maxCreateRevision || Infinity, page.revision),
+    keysOnly: true,
+    limit: page.kvs.length,
+  });
+  const hexOf = ({ key }: KeyValue): string => Buffer.from(key).toString("hex");
+  const inPage = new Set(page.kvs.map(hexOf));
+  return !more && kvs.every((each) => inPage.has(hexOf(each)));
 }
