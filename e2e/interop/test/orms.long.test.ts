@@ -331,6 +331,15 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
         },
       ],
       [
+        "after the application's own rollback",
+        async (one, two) => {
+          await two.raw("savepoint own");
+          await expect(one.raw("select 1 / 0")).rejects.toThrow("division by zero");
+          await one.raw("rollback to savepoint own; release savepoint own");
+          return [await insert(one, 3), await insert(two, 4)];
+        },
+      ],
+      [
         "after a nested transaction has failed",
         async (one, two) => {
           await one.transaction(async (trx) => {
@@ -353,12 +362,12 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
       expect(await ids(pool, "second.orders")).toEqual([2, 4]);
     });
 
-    it("with the same searchPath keep one that the application has set since", async () => {
+    it.each(["public", "third"])("keep a path that the application sets after %s", async (path) => {
       await tx.run(async (t) => {
-        const [one, two] = bound(t, "public", "public");
+        const [one, two] = bound(t, "public", path);
         await insert(one, 1);
         await two.raw("set local search_path to second");
-        await insert(one, 2);
+        await insert(path === "public" ? one : two, 2);
       });
       expect([await ids(), await ids(pool, "second.orders")]).toEqual([[1], [2]]);
     });

@@ -23,8 +23,14 @@ interface Connection {
   query(sql: string): Promise<unknown>;
 }
 
-/** By handle, the search paths of the copies that have used the branch's one connection. */
-const searchPaths = new WeakMap<object, Set<string>>();
+/** The search paths of the copies that have used a branch's one connection. */
+interface SearchPaths {
+  readonly all: Set<string>;
+  /** The path of the last statement, and the branch's `rollbacks` before it. */
+  last?: { readonly path: string; readonly rollbacks: number };
+}
+
+const searchPaths = new WeakMap<object, SearchPaths>();
 
 /**
  * Returns a copy of `knex` whose queries and transactions run in a participant's branch. The copy
@@ -43,7 +49,8 @@ export function bindKnex<Knex extends BindableKnex>(
     const message = 'bindKnex() needs a Knex instance with the client "pg", not a transaction';
     throw new TransactionsError("invalid-option", message);
   }
-  const paths = searchPaths.get(handle) ?? new Set();
+  const path = String(knex.client.searchPath ?? "");
+  const paths: SearchPaths = searchPaths.get(handle) ?? { all: new Set() };
   searchPaths.set(handle, paths);
   // Knex sets `searchPath` on each connection that it opens. Here it must end with the branch.
   const setSearchPath = (connection: Connection): Promise<unknown> =>
@@ -51,10 +58,16 @@ export function bindKnex<Knex extends BindableKnex>(
       query: (sql: string, done: (error?: unknown) => void) =>
         connection.query(sql.replace(/^set /i, "set local ")).then(() => done(), done),
     });
-  // Among several paths, another copy or a rollback may have replaced this one since the last
-  // statement. A failed transaction accepts nothing but its rollback.
-  const restoreSearchPath: BeforeSend = (branch, sql) =>
-    paths.size > 1 && !ROLLBACK_TO.test(sql) ? setSearchPath(branch) : undefined;
+  // Among several paths, another copy or a rollback may have replaced this one.
+  const restoreSearchPath: BeforeSend = (branch, sql) => {
+    // A failed transaction accepts nothing but its rollback.
+    if (!path || ROLLBACK_TO.test(sql)) return undefined;
+    const { all, last } = paths;
+    const { rollbacks } = branch;
+    paths.last = { path, rollbacks };
+    const isSet = all.size === 1 || (last?.path === path && last.rollbacks === rollbacks);
+    return isSet ? undefined : setSearchPath(branch);
+  };
   const branchPool = postgresHandle(pool as PostgresPool & BranchPool, use, restoreSearchPath);
   const bound = knex.withUserParams({ ...knex.userParams }) as Knex;
   let searchPathSet: Promise<unknown> | undefined;
@@ -62,7 +75,7 @@ export function bindKnex<Knex extends BindableKnex>(
     pool: undefined,
     acquireConnection: async () => {
       const connection = await branchPool.connect();
-      if (knex.client.searchPath) paths.add(String(knex.client.searchPath));
+      if (path) paths.all.add(path);
       await (searchPathSet ??= setSearchPath(connection));
       return connection;
     },

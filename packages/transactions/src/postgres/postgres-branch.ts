@@ -58,6 +58,8 @@ export class PostgresBranch implements Branch {
     },
     systemClock,
   );
+  /** The number of rollbacks to a savepoint so far. Each may have undone a `set local`. */
+  rollbacks = 0;
   readonly #lease: Lease<PostgresClient>;
   readonly #signal: AbortSignal | undefined;
   /** In `prepared`, the branch holds an idle connection for `finishRetained`. */
@@ -148,6 +150,7 @@ export class PostgresBranch implements Branch {
       const result = await this.client.query(...(args as [string]));
       const isUsual = DATA_COMMANDS.has(result?.command) && !mentions(/session_authorization/i);
       if (isUsual) this.#otherStatements--;
+      else if ([result].flat().some((each) => each?.command === "ROLLBACK")) this.rollbacks++;
       this.#failure = undefined;
       this.#clientFailure = undefined;
       return result;
