@@ -1,4 +1,5 @@
 import { VirtualClock } from "@quorate/runtime/testing";
+import { createAuthority } from "@quorate/servers/certificates";
 import { describe, expect, it } from "vitest";
 import { createMemoryNetwork } from "../src/index.ts";
 import { tcpNode } from "./tcp-node.ts";
@@ -47,16 +48,22 @@ describe("responses that together exceed the queue", () => {
   });
 });
 
-it("a TCP peer that reads stays connected when a burst of failures exceeds the queue", async () => {
-  const bob = tcpNode("bob", { maxMessageBytes: 2_000, maxQueuedBytesPerPeer: 2_000 });
-  bob.onRequest("r", () => {
-    throw new Error("declined ".repeat(100));
-  });
-  await bob.start();
-  const alice = tcpNode("alice", { peers: { bob: bob.address } });
-  await alice.start();
-  const codes = Array.from({ length: 30 }, () =>
-    alice.request("bob", "r", new Uint8Array(1)).catch((error) => error.code),
-  );
-  expect(new Set(await Promise.all(codes))).toEqual(new Set(["remote-error"]));
-});
+it.each(["TCP", "TLS"])(
+  "a peer that reads stays connected when a burst of failures exceeds the queue, over %s",
+  async (kind) => {
+    const authority = kind === "TLS" ? await createAuthority() : undefined;
+    const limits = { maxMessageBytes: 2_000, maxQueuedBytesPerPeer: 2_000 };
+    const bob = tcpNode("bob", { ...limits, tls: await authority?.issue("bob") });
+    bob.onRequest("r", () => {
+      throw new Error("declined ".repeat(100));
+    });
+    await bob.start();
+    const peers = { bob: bob.address };
+    const alice = tcpNode("alice", { peers, tls: await authority?.issue("alice") });
+    await alice.start();
+    const codes = Array.from({ length: 30 }, () =>
+      alice.request("bob", "r", new Uint8Array(1)).catch((error) => error.code),
+    );
+    expect(new Set(await Promise.all(codes))).toEqual(new Set(["remote-error"]));
+  },
+);

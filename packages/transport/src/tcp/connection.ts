@@ -67,6 +67,8 @@ export class Connection {
   #lastWorkKind = 0;
   /** The number of such frames so far, by which a batch is limited. */
   #workFrames = 0;
+  /** Whether the last call of `#receive` left a part of its chunk. */
+  #isWithinChunk = false;
   /** Whether the last keep-alive check found no new input, and sent a ping. */
   #pinged = false;
   /** When the peer's last ping (`LAST_PING`) was handled. */
@@ -287,6 +289,8 @@ export class Connection {
 
   /** The inbox's `ChunkListener`. Returns the bytes that remain to be handled. */
   #receive(chunk: Uint8Array, batch: Batch): Uint8Array | undefined {
+    // The peer sent the rest of a chunk before it could read the replies to its first part.
+    if (!this.#isWithinChunk) this.#closeIfQueueOverflows();
     if (this.#isClosed) return undefined;
     const { incompleteKind } = this.#decoder;
     if (this.#progress.isDue(this.#outbox.writes, incompleteKind)) {
@@ -311,7 +315,7 @@ export class Connection {
       if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
       else if (!rest && !this.#inbox.hasBacklog) this.#receipts.sendIfRequested();
       this.#progress.handled();
-      this.#closeIfQueueOverflows();
+      this.#isWithinChunk = rest !== undefined;
       return rest;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
