@@ -27,8 +27,8 @@ interface Debt {
  * If all links are slow, a new leader is no better. A term that long frames may have ended
  * therefore multiplies the allowance of the next. That is so if a debt exceeded the allowance. It is
  * also so if a debt lasted longer than the allowance and long frames continued until shortly before
- * the next term, because another node's debt may have exceeded it. Each node would otherwise cause
- * its own failover.
+ * the first report of the next term, because another node's debt may have exceeded it. Each node
+ * would otherwise cause its own failover.
  */
 export class Patience {
   readonly #timeoutMs: number;
