@@ -15,8 +15,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a node with a replaced volume joins while its former self is still a voter",
       file: `${MEMBER}/serve-changes.ts`,
-      original: "return isMember() ? apply({ remove: address })",
-      planted: "return index < 0 ? apply({ remove: address })",
+      original: "if (isMember()) return apply({ remove: address });",
+      planted: "if (index < 0) return apply({ remove: address });",
     },
     {
       bug: "empty nodes create a cluster although a member outside their peers has data",
