@@ -15,6 +15,7 @@ export const SOON = { timeout: 120_000, interval: 200 };
 
 interface Child {
   readonly output: () => string;
+  readonly onOutput: (listener: (text: string) => void) => void;
   readonly closed: Promise<unknown[]>;
   readonly kill: (signal: NodeJS.Signals) => void;
 }
@@ -26,6 +27,8 @@ export class Inn {
   program = "inn-program.ts";
   /** How `parts-program.ts` declares its other parts from now on. */
   form = "";
+  /** By process, the longest time from an exit for `restart` until its successor had started. */
+  readonly longestStartMs = new Map<string, number>();
   readonly directory: string;
   readonly #ports: readonly number[];
   readonly #running = new Map<string, Child>();
@@ -148,7 +151,14 @@ export class Inn {
     const child = this.#spawn(command, "--id", id, ...this.#config);
     this.#running.set(id, child);
     void child.closed.then(([code]) => {
-      if (code === EXIT_RESTART && this.#running.get(id) === child) this.#supervise(id);
+      if (code !== EXIT_RESTART || this.#running.get(id) !== child) return;
+      const exitedMs = performance.now();
+      this.#supervise(id);
+      this.#running.get(id)!.onOutput((text) => {
+        if (!text.includes('"started"')) return;
+        const longestMs = Math.max(this.longestStartMs.get(id) ?? 0, performance.now() - exitedMs);
+        this.longestStartMs.set(id, longestMs);
+      });
     });
   }
 
@@ -166,11 +176,15 @@ export class Inn {
         env: { ...process.env, STORES: this.stores, FORM: this.form },
       },
     );
+    const onOutput: Child["onOutput"] = (listener) => {
+      for (const stream of [child.stdout, child.stderr])
+        stream.on("data", (text) => listener(String(text)));
+    };
     let output = "";
-    for (const stream of [child.stdout, child.stderr])
-      stream.on("data", (text) => (output += text));
+    onOutput((text) => (output += text));
     return {
       output: () => output,
+      onOutput,
       closed: once(child, "close"),
       kill: (signal) => child.kill(signal),
     };
