@@ -200,6 +200,15 @@ it.each([
   expect(scanned).toEqual({ keys, code });
 });
 
+it("a descending scan reads nothing but its page", async () => {
+  for (const at of [0, 1, 2, 3, 4]) await kv.put(`newest/${at}`, "");
+  const counted = { range: vi.fn((keys, options) => kv.range(keys, options)) };
+  const options = { sort: { order: "descending" }, pageKeys: 2 };
+  const { value } = await scan(counted, withPrefix("newest/"), options).next();
+  expect(utf8(value.key)).toBe("newest/4");
+  expect(counted.range).toHaveBeenCalledOnce();
+});
+
 it("a restore writes its leases and keys in several pieces, while a lease is revoked", async () => {
   const source = new KvStateMachine();
   const leases = 10_001;

@@ -65,7 +65,9 @@ export async function* scan(
     // Appending a zero byte gives the smallest key after the page's largest.
     const next = Buffer.concat([ascending.at(-1)!.key, Buffer.of(0)]);
     const passed = { key: rest.key, rangeEnd: next };
-    const continues = isInKeyOrder || (await hasEveryKey(kv, result, passed, options));
+    // A page in descending key order has skipped all the remaining keys.
+    const continues =
+      target === "key" ? isInKeyOrder : await hasEveryKey(kv, result, passed, options);
     yield* kvs;
     if (!continues) {
       const message = "scan continues its pages in ascending key order; remove sort, or use range";
