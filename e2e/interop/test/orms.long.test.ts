@@ -340,6 +340,15 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
         },
       ],
       [
+        "after a rollback of the other instance's failure",
+        async (one, two) => {
+          await two.raw("savepoint own");
+          await expect(one.raw("select 1 / 0")).rejects.toThrow("division by zero");
+          await two.raw("rollback to savepoint own; release savepoint own");
+          return [await insert(one, 3), await insert(two, 4)];
+        },
+      ],
+      [
         "after a nested transaction has failed",
         async (one, two) => {
           await one.transaction(async (trx) => {

@@ -1,6 +1,5 @@
 import type { PostgresHandle, PostgresPool } from "../postgres/postgres-client.ts";
 import { type BeforeSend, bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
-import { ROLLBACK_TO } from "../sql/failed-query.ts";
 import { TransactionsError } from "../transactions-error.ts";
 
 /**
@@ -60,8 +59,8 @@ export function bindKnex<Knex extends BindableKnex>(
     });
   // Among several paths, another copy or a rollback may have replaced this one.
   const restoreSearchPath: BeforeSend = (branch, sql) => {
-    // A failed transaction accepts nothing but its rollback.
-    if (!path || ROLLBACK_TO.test(sql)) return undefined;
+    // A rollback would undo the setting, and a failed transaction accepts nothing before it.
+    if (!path || /^\s*rollback\b/i.test(sql)) return undefined;
     const { all, last } = paths;
     const { rollbacks } = branch;
     paths.last = { path, rollbacks };
