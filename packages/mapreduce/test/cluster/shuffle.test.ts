@@ -1,6 +1,7 @@
 import { buffer } from "node:stream/consumers";
 import { crc32 } from "node:zlib";
 import { systemClock } from "@quorate/runtime";
+import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { describe, expect, test, vi } from "vitest";
 import {
@@ -204,10 +205,8 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
   test("the source resets a stream whose reducer has stopped reading", () =>
     withWorkers(async (workers) => {
       const maps = [workers.add(0, [new Uint8Array(3 * 2 ** 20)])];
-      const outputs = new MapOutputs(workers.disks.from, systemClock, {
-        maxServed: 1,
-        timeoutMs: 20,
-      });
+      const clock = new VirtualClock();
+      const outputs = new MapOutputs(workers.disks.from, clock, { maxServed: 1, timeoutMs: 20 });
       outputs.add(maps[0]!, workers.outputs.segments(maps[0]!, PARTITION)!);
       const served = new Promise((resolve) => {
         workers.from.onStream(SEGMENTS, (_from, stream) =>
@@ -218,8 +217,13 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
       await stream.write(
         encodeWithLength({ job: "job", step: 0, worker: "from#1", partition: PARTITION, maps }),
       );
+      // The first chunk shows that the source has the request, whose wait has the same limit.
+      const chunks = stream[Symbol.asyncIterator]();
+      await chunks.next();
+      await clock.advance(20);
       await served;
-      await expect(buffer(stream)).rejects.toThrow("read nothing for 20 ms");
+      const rest = { [Symbol.asyncIterator]: () => chunks };
+      await expect(buffer(rest)).rejects.toThrow("read nothing for 20 ms");
     }));
 
   test("an aborted fetch rejects with the signal's reason", () =>
