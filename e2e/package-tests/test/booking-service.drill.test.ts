@@ -1,4 +1,3 @@
-import type { ChildProcess } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -63,16 +62,16 @@ async function createMachines() {
     const child = hosts[at].run(PROGRAM, [...args, ...config], env, (more) => (output += more));
     return { child, output: () => output };
   };
-  const running = new Map<string, ChildProcess>();
+  const running = new Map<string, ReturnType<typeof run>>();
   const start = async (command: string, at: number, release: number) => {
     const { child, output } = run(at, [command], release);
-    running.set(command + at, child);
+    running.set(command + at, { child, output });
     await expect.poll(output, SOON).toContain('"started"');
   };
   const stop = async (command: string, at: number) => {
-    const child = running.get(command + at);
+    const { child, output } = running.get(command + at);
     child.kill("SIGTERM");
-    expect((await once(child, "close"))[0]).toBe(0);
+    expect((await once(child, "close"))[0], output()).toBe(0);
   };
   const command = async (...args: string[]) => {
     const { child, output } = run(0, args, 2);

@@ -59,6 +59,11 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
   #onDown: (() => unknown) | undefined;
   /** Stops everything that has started so far. Each stage of the startup replaces it. */
   #stop: () => Promise<unknown> = async () => {};
+  #isStopping = false;
+  /** Handles the error of a background step. A stop interrupts those, such as a store's start. */
+  readonly #failUnlessStopping = (error: Error): void => {
+    if (!this.#isStopping) this.#options.fail(error);
+  };
 
   constructor(own: OwnProcess, options: MachineNodeOptions<S, C>) {
     this.#own = own;
@@ -79,14 +84,15 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     const environment = environmentOf(transport);
     const served: ServedProcess = {
       report: () => this.#state,
-      startAgain: () => void this.#startAgain(environment).catch(this.#options.fail),
+      startAgain: () => void this.#startAgain(environment).catch(this.#failUnlessStopping),
       leave: this.#options.leave,
     };
     this.#announceStop = serveProcess(served, this.#directory, transport, environment.clock);
-    this.#enter(nodes).catch(this.#options.fail);
+    this.#enter(nodes).catch(this.#failUnlessStopping);
   }
 
   async stop(): Promise<void> {
+    this.#isStopping = true;
     this.#announceStop?.();
     await this.#stop();
   }
@@ -225,7 +231,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
       await entry.keepStores({ ...running });
     };
     for (const [name, { isNew }] of Object.entries(initial)) {
-      if (isNew) recordData(name).catch(this.#options.fail);
+      if (isNew) recordData(name).catch(this.#failUnlessStopping);
     }
     for (;;) {
       await members.until(() => next() !== undefined);
@@ -239,7 +245,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
       running[name] = { ...added, isNew: damages.length === 0 };
       await entry.keepStores({ ...running });
       if (damages.length > 0) return this.#halt(damages);
-      recordData(name).catch(this.#options.fail);
+      recordData(name).catch(this.#failUnlessStopping);
       this.#own.log.info(`the ${name === ADDED_QUEUE ? "queue" : `store ${name}`} was added`);
     }
   }
