@@ -202,7 +202,7 @@ it.each([
 
 it("a descending scan reads nothing but its page", async () => {
   for (const at of [0, 1, 2, 3, 4]) await kv.put(`newest/${at}`, "");
-  const counted = { range: vi.fn((keys, options) => kv.range(keys, options)) };
+  const counted = { range: vi.fn<typeof kv.range>((...args) => kv.range(...args)) };
   const options = { sort: { order: "descending" }, pageKeys: 2 };
   const { value } = await scan(counted, withPrefix("newest/"), options).next();
   expect(utf8(value.key)).toBe("newest/4");
