@@ -1,4 +1,4 @@
-import { is, type OptionRules, required, critical } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { SavedBuckets } from "./bucket-history.ts";
 import { AnchorBuckets } from "./core/anchor.ts";
 import { BucketPlacement, MAX_BUCKETS } from "./core/buckets.ts";
@@ -18,7 +18,7 @@ export interface AnchorOptions extends HashOptions {
 }
 
 const RULES: OptionRules<AnchorOptions> = {
-  capacity: required(critical(is.integer({ min: 1, max: MAX_BUCKETS }), ["size", "maxNodes"])),
+  capacity: required(is.integer({ min: 1, max: MAX_BUCKETS })),
   ...HASH_RULES,
 };
 

@@ -1,4 +1,4 @@
-import { critical, describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import type { Key } from "./key.ts";
 import type { Locator } from "./locator.ts";
@@ -57,7 +57,7 @@ export interface BoundedLoads {
 }
 
 const RULES: OptionRules<BoundedLoadOptions> = {
-  epsilon: required(critical(is.number({ min: MIN_EPSILON }), ["eps"])),
+  epsilon: required(is.number({ min: MIN_EPSILON })),
 };
 
 /**

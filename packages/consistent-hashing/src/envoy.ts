@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { EnvoyRingPlacement } from "./core/envoy-ring.ts";
 import { byRemainder, MaglevPlacement } from "./core/maglev.ts";
@@ -30,8 +30,8 @@ export interface EnvoyRingOptions extends SetOptions {
 const RING_SIZE = is.integer({ min: 1, max: MAX_RING_SIZE });
 const RING_RULES: OptionRules<EnvoyRingOptions> = {
   ...SET_RULES,
-  minimumRingSize: critical(RING_SIZE, ["minRingSize", "ringSize"]),
-  maximumRingSize: critical(RING_SIZE, ["maxRingSize"]),
+  minimumRingSize: RING_SIZE,
+  maximumRingSize: RING_SIZE,
 };
 
 /**

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { SavedBuckets } from "./bucket-history.ts";
 import { BucketPlacement } from "./core/buckets.ts";
 import { jump, type JumpRounding } from "./core/jump.ts";
@@ -43,7 +43,7 @@ const JUMP_KEY = {
 };
 const RULES: OptionRules<JumpOptions> = {
   ...HASH_RULES,
-  rounding: critical(ROUNDING, ["compatibility", "mode"]),
+  rounding: ROUNDING,
 };
 
 /**

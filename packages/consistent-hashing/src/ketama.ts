@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { type KetamaClient, KetamaPlacement } from "./core/ketama.ts";
 import type { Locator } from "./locator.ts";
 import { nodeInfos } from "./node.ts";
@@ -22,7 +22,7 @@ export interface KetamaOptions extends SetOptions {
 
 const RULES: OptionRules<KetamaOptions> = {
   ...SET_RULES,
-  client: critical(is.oneOf("libmemcached", "libketama", "hashring"), ["compatibility", "mode"]),
+  client: is.oneOf("libmemcached", "libketama", "hashring"),
 };
 
 /**

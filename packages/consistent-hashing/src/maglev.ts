@@ -1,4 +1,4 @@
-import { critical, type OptionRules } from "@quorate/runtime/options";
+import { type OptionRules } from "@quorate/runtime/options";
 import { byMultiplication, MaglevPlacement } from "./core/maglev.ts";
 import type { Locator } from "./locator.ts";
 import { nodeInfos } from "./node.ts";
@@ -21,13 +21,10 @@ export interface MaglevOptions extends HashOptions {
   readonly tableSize?: number;
 }
 
-export const TABLE_SIZE_RULE: ValueRule = critical(
-  {
-    expected: `a prime number of at most ${MAX_TABLE_SIZE}, such as 65537`,
-    accepts: (value) => isTableSize(value as number),
-  },
-  ["size", "m", "lookupTableSize"],
-);
+export const TABLE_SIZE_RULE: ValueRule = {
+  expected: `a prime number of at most ${MAX_TABLE_SIZE}, such as 65537`,
+  accepts: (value) => isTableSize(value as number),
+};
 
 const RULES: OptionRules<MaglevOptions> = { ...HASH_RULES, tableSize: TABLE_SIZE_RULE };
 

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { MultiProbePlacement } from "./core/multi-probe.ts";
 import type { Locator } from "./locator.ts";
 import { nodeInfos } from "./node.ts";
@@ -20,7 +20,7 @@ export interface MultiProbeOptions extends HashOptions {
 
 const RULES: OptionRules<MultiProbeOptions> = {
   ...HASH_RULES,
-  probes: critical(is.integer({ min: 1, max: MAX_PROBES }), ["k", "probeCount", "numProbes"]),
+  probes: is.integer({ min: 1, max: MAX_PROBES }),
 };
 
 /**

@@ -1,4 +1,4 @@
-import { critical, describeValue, is, type OptionRules, Validator } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, Validator } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 
 /** Maximum length of a node name, in UTF-16 code units. */
@@ -38,9 +38,9 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** These rules only detect misspelled keys. `nodeInfo` checks the values, with distinct codes. */
 const NODE_KEYS: OptionRules<Partial<NodeSpec>> = {
-  name: critical(is.anything, ["id", "host", "address", "server", "url"]),
-  weight: critical(is.anything, ["vnodes"]),
-  zone: critical(is.anything, ["az", "availabilityZone"]),
+  name: is.anything,
+  weight: is.anything,
+  zone: is.anything,
 };
 const nodeValidator = new Validator(invalidNode);
 

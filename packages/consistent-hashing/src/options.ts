@@ -1,4 +1,4 @@
-import { critical, is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options";
 import { Membership } from "./core/membership.ts";
 import type { Placement } from "./core/placement.ts";
 import { type HashName, keyHash, type KeyHashName } from "./key-hash.ts";
@@ -41,17 +41,8 @@ const REJECTED_OPTIONS = {
   weights: { expected: "set on each node, as in { name, weight }", accepts: () => false },
 };
 
-/** Every option affects placement, so all are `critical`: a misspelled one throws. */
 export const SET_RULES: Readonly<Record<keyof SetOptions, ValueRule>> = {
-  nodes: critical({ expected: "an array", accepts: Array.isArray }, [
-    "servers",
-    "hosts",
-    "members",
-    "shards",
-    "backends",
-    "endpoints",
-    "buckets",
-  ]),
+  nodes: { expected: "an array", accepts: Array.isArray },
   ...REJECTED_OPTIONS,
 };
 
@@ -60,8 +51,8 @@ const HASH_NAME: Rule = is.oneOf("murmur3", "xxh32", "fnv1a", "xxh64", "md5");
 
 export const HASH_RULES: Readonly<Record<keyof HashOptions, ValueRule>> = {
   ...SET_RULES,
-  hash: critical(HASH_NAME, ["algorithm", "hasher", "hashFn", "hashFunction", "hashAlgorithm"]),
-  seed: critical(is.integer({ min: 0, max: 2 ** 32 - 1 }), ["salt", "hashSeed"]),
+  hash: HASH_NAME,
+  seed: is.integer({ min: 0, max: 2 ** 32 - 1 }),
 };
 
 /** Assembles the parts of a locator from validated options. */

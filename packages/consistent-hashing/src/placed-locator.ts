@@ -1,4 +1,4 @@
-import { critical, describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { bucketHistory, type SavedBuckets } from "./bucket-history.ts";
 import type { Membership } from "./core/membership.ts";
@@ -19,7 +19,7 @@ const COUNT = {
   accepts: (count: unknown) => Number.isInteger(count) && (count as number) >= 0,
 };
 const LOCATE_ALL_RULES: OptionRules<LocateAllOptions> = {
-  distinctBy: critical(is.function, ["distinct", "uniqueBy", "groupBy", "by", "zone", "zones"]),
+  distinctBy: is.function,
 };
 
 /** The components of a `PlacedLocator`. */

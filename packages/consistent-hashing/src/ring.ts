@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { RingPlacement } from "./core/ring.ts";
 import type { Locator } from "./locator.ts";
 import { nodeInfos } from "./node.ts";
@@ -22,14 +22,7 @@ export interface RingOptions extends HashOptions {
 
 const RULES: OptionRules<RingOptions> = {
   ...HASH_RULES,
-  pointsPerWeight: critical(is.integer({ min: 1, max: MAX_POINTS_PER_WEIGHT }), [
-    "points",
-    "pointsPerNode",
-    "replicas",
-    "vnodes",
-    "vnodeCount",
-    "virtualNodes",
-  ]),
+  pointsPerWeight: is.integer({ min: 1, max: MAX_POINTS_PER_WEIGHT }),
 };
 
 /**

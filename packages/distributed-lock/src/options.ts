@@ -1,5 +1,4 @@
 import {
-  critical,
   describeValue,
   is,
   type OptionRules,
@@ -76,8 +75,8 @@ export interface LocksOptions {
 export const validate: Validator = new Validator(invalidOption);
 
 export const SESSION_RULES: OptionRules<Pick<AcquireOptions, "ttlMs" | "lockDelayMs">> = {
-  ttlMs: critical(is.number({ min: 10 })),
-  lockDelayMs: critical(is.number({ min: 0 })),
+  ttlMs: is.number({ min: 10 }),
+  lockDelayMs: is.number({ min: 0 }),
 };
 
 export const SIGNAL_RULES: OptionRules<Pick<AcquireOptions, "signal">> = {
@@ -98,10 +97,10 @@ export const WAIT_RULES: OptionRules<WaitOptions> = {
 
 const LOCKS_RULES: OptionRules<LocksOptions> = {
   ...SESSION_RULES,
-  maxClockDrift: critical({
+  maxClockDrift: {
     expected: "a number from 0 to below 1",
     accepts: (value) => typeof value === "number" && value >= 0 && value < 1,
-  }),
+  },
   requestTimeoutMs: is.positiveNumber,
   drainTimeoutMs: is.number({ min: 0 }),
   maxWaiting: is.integer({ min: 1 }),

@@ -10,7 +10,7 @@ import {
   systemFileSystem,
   usesSystemPaths,
 } from "@quorate/runtime";
-import { critical, is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { ClosedFiles } from "./closed-files.ts";
 import {
   createDataKeys,
@@ -52,7 +52,7 @@ const RULES: OptionRules<EncryptionOptions> = {
   fileSystem: FILE_SYSTEM,
 };
 const OPEN_RULES: OptionRules<OpenOptions> = {
-  create: critical(is.oneOf("existing", "new")),
+  create: is.oneOf("existing", "new"),
   mode: is.integer({ min: 0 }),
   readOnly: is.boolean, // Ignored, because all handles of a file share one descriptor.
 };

@@ -1,6 +1,5 @@
 import { emitWarning } from "@quorate/runtime";
 import {
-  critical,
   describeValue,
   is,
   type OptionRules,
@@ -72,7 +71,7 @@ export const CONTENT: Rule = {
 };
 
 export const LAYOUT_RULES: OptionRules<Layout> = {
-  copies: critical(is.integer({ min: 1, max: 16 }), ["replicas", "replication"]),
+  copies: is.integer({ min: 1, max: 16 }),
   blockBytes: is.integer({ min: 2 ** 10, max: 2 ** 30 }),
 };
 
@@ -87,7 +86,7 @@ export const ATTRIBUTE_RULES: OptionRules<Partial<Attributes>> = {
 export const WRITE_RULES: OptionRules<WriteOptions & Partial<Attributes>> = {
   ...LAYOUT_RULES,
   ...ATTRIBUTE_RULES,
-  overwrite: critical(is.boolean),
+  overwrite: is.boolean,
   makeDirectories: is.boolean,
   makeFolders: renamedTo("makeDirectories"),
 };
@@ -99,8 +98,8 @@ export const RENAME_RULES: OptionRules<RenameOptions> = {
 
 const RANGE_RULES: OptionRules<ByteRange> = {
   // Ignoring a misspelled offset or length would return the wrong bytes.
-  from: critical(is.integer({ min: 0 }), ["start", "offset", "position"]),
-  length: critical(is.integer({ min: 0 }), ["end"]),
+  from: is.integer({ min: 0 }),
+  length: is.integer({ min: 0 }),
 };
 
 export function validateRange(range: ByteRange | undefined): ByteRange {

@@ -15,13 +15,7 @@ import {
   withPrefix,
 } from "@quorate/kv";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import {
-  CLOCK_AND_RANDOM,
-  critical,
-  is,
-  type OptionRules,
-  required,
-} from "@quorate/runtime/options";
+import { CLOCK_AND_RANDOM, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { type Entry, isEntry, type Unused } from "./core/entries.ts";
 import { type Block, isBlock, type Member } from "./core/placement.ts";
@@ -48,9 +42,9 @@ export interface SharedOptions {
 }
 
 export const SHARED_RULES: OptionRules<SharedOptions> = {
-  prefix: critical(is.string),
+  prefix: is.string,
   timeoutMs: is.integer({ min: 1 }),
-  graceMs: critical(is.integer({ min: 1 })),
+  graceMs: is.integer({ min: 1 }),
 };
 
 /** Dependencies of clients and storage nodes. */
@@ -74,7 +68,7 @@ export const DEPENDENCY_RULES: OptionRules<
 > = {
   kv: required(is.object("a KvClient", ["read"])),
   // A client that uses only the metadata works without a transport.
-  transport: critical(is.anything),
+  transport: is.anything,
   ...CLOCK_AND_RANDOM,
   fileSystem: is.anything,
   name: is.anything,

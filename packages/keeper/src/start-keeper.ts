@@ -10,7 +10,7 @@ import {
   startMember,
 } from "@quorate/replication/member";
 import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { critical, is, type OptionRules, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, secret } from "@quorate/runtime/options";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import { formatAddress, isLoopback, type NetworkAddress } from "@quorate/transport/tcp";
 import { randomBytes } from "node:crypto";
@@ -111,18 +111,16 @@ const BATCH_ROOM_BYTES = MIB;
 const SESSION_TIMEOUT = is.integer({ min: 100, max: 2 ** 31 - 1 });
 const OPTION_RULES: OptionRules<KeeperOptions> = {
   ...MEMBER_OPTION_RULES,
-  port: critical(is.integer({ min: 0, max: 65_535 }), ["clientPort"]),
-  host: critical(is.nonEmptyString),
-  clientTls: critical(secret(is.object("TLS options"))),
+  port: is.integer({ min: 0, max: 65_535 }),
+  host: is.nonEmptyString,
+  clientTls: secret(is.object("TLS options")),
   insecure: is.boolean,
-  consensus: critical(is.object("raftConsensus, paxosConsensus or zabConsensus", ["createNode"]), [
-    "algorithm",
-  ]),
+  consensus: is.object("raftConsensus, paxosConsensus or zabConsensus", ["createNode"]),
   minSessionTimeoutMs: SESSION_TIMEOUT,
   maxSessionTimeoutMs: SESSION_TIMEOUT,
   containerIntervalMs: is.integer({ min: 1 }),
   maxRequestBytes: is.integer({ min: 1_024, max: DEFAULT_COMMAND_BYTES - BATCH_ROOM_BYTES }),
-  restore: critical(is.nonEmptyString),
+  restore: is.nonEmptyString,
   onClientError: is.function,
   onSessionExpired: is.function,
 };

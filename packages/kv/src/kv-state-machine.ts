@@ -1,6 +1,6 @@
 import type { Committed, DurableState, StateMachine } from "@quorate/replication";
 import { emitWarning } from "@quorate/runtime";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { type BackupPart, exportBackup } from "./backup/export-backup.ts";
 import { importBackup, type ImportOptions } from "./backup/import-backup.ts";
 import type { ByteString } from "./byte-string.ts";
@@ -62,7 +62,7 @@ export interface KvMachineDependencies {
 
 const ENGINE_RULE = is.object("a StoreEngine", ["batch", "write", "view"]);
 export const MACHINE_DEPENDENCY_RULES: OptionRules<KvMachineDependencies> = {
-  engine: critical(ENGINE_RULE),
+  engine: ENGINE_RULE,
 };
 const LISTENER_RULE = is.object("a StoreListener, such as { committed() {} }");
 

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { validate } from "./kv-error.ts";
 
 /** Options of a store. They must be the same on every replica, or the replicas diverge. */
@@ -30,9 +30,9 @@ export interface KvMachineOptions {
 export type MachineSettings = Readonly<Record<keyof KvMachineOptions, number>>;
 
 export const MACHINE_OPTION_RULES: OptionRules<KvMachineOptions> = {
-  quotaBytes: critical(is.integer({ min: 1 })),
-  keepRevisions: critical(is.integer({ min: 0 })),
-  minLeaseTtlSeconds: critical(is.integer({ min: 1 })),
+  quotaBytes: is.integer({ min: 1 }),
+  keepRevisions: is.integer({ min: 0 }),
+  minLeaseTtlSeconds: is.integer({ min: 1 }),
 };
 
 /** Validates the options and applies the defaults. */

@@ -6,7 +6,7 @@ import {
 } from "@quorate/replication";
 import { VersionGate } from "@quorate/replication/driver";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { inTrace, type TraceHeaders } from "@quorate/runtime/tracing";
 import { batchTraces, type Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
@@ -88,7 +88,7 @@ export interface KvServer extends AsyncDisposable {
 }
 
 const RULES: OptionRules<ServeKvOptions> = {
-  store: critical(STORE_NAME, ["name", "storeName"]),
+  store: STORE_NAME,
   watchMessageBytes: is.number({ min: 1, max: MAX_WATCH_MESSAGE_BYTES }),
 };
 const LOG = is.object("a replicated log", ["propose", "openSession", "read", "status"]);

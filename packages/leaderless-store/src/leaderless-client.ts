@@ -1,12 +1,5 @@
 import { type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
-import {
-  critical,
-  describeValue,
-  is,
-  messageOf,
-  type OptionRules,
-  required,
-} from "@quorate/runtime/options";
+import { describeValue, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import { type Transport, TransportError } from "@quorate/transport";
 import { wasNotSent } from "@quorate/transport/internal";
 import { isReadQuorum, majorityOf } from "./core/recovery.ts";
@@ -104,10 +97,10 @@ type From<Response> = Response & { readonly node: string };
 /** Pause before a read is repeated because some of the responding nodes are recovering. */
 const RECOVERY_POLL_MS = 50;
 
-const COPIES = critical(is.number({ min: 0 }), ["quorum", "replicas"]);
+const COPIES = is.number({ min: 0 });
 const OPTION_RULES: OptionRules<LeaderlessClientOptions> = {
-  nodes: required(critical(NODES, ["peers"])),
-  name: critical(is.string, ["store"]),
+  nodes: required(NODES),
+  name: is.string,
   copies: COPIES,
   timeoutMs: is.positiveNumber,
   resolve: is.function,
@@ -121,7 +114,7 @@ const DEPENDENCY_RULES: OptionRules<Dependencies & { random?: unknown; fileSyste
 };
 const CALL_RULES: OptionRules<WriteOptions & { values?: unknown }> = {
   copies: COPIES,
-  context: critical(is.string, ["ctx"]),
+  context: is.string,
   values: is.anything,
 };
 const VALUE = is.either(is.string, is.bytes);

@@ -13,7 +13,7 @@ import {
   systemRandom,
 } from "@quorate/runtime";
 import { lockDataDirectory } from "@quorate/runtime/directory-lock";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import { AntiEntropy, SYNC_TIMEOUT_MS } from "./anti-entropy.ts";
@@ -97,9 +97,9 @@ const DRAIN_TIMEOUT_MS = 5_000;
 
 const LIMIT = is.number({ min: 0, max: Infinity });
 export const OPTION_RULES: OptionRules<LeaderlessNodeOptions> = {
-  directory: required(critical(is.nonEmptyString, ["dir", "path", "folder"])),
-  nodes: required(critical(NODES, ["peers"])),
-  name: critical(is.string, ["store"]),
+  directory: required(is.nonEmptyString),
+  nodes: required(NODES),
+  name: is.string,
   maxBytes: LIMIT,
   maxValues: LIMIT,
   syncEveryMs: LIMIT,

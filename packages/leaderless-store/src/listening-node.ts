@@ -7,7 +7,7 @@ import {
   systemRandom,
 } from "@quorate/runtime";
 import { readChunks } from "@quorate/runtime/internal";
-import { critical, is, type OptionRules, required, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import {
   ADDRESS,
   createTcpTransport,
@@ -104,11 +104,11 @@ const { nodes: _nodes, ...REPLICA_RULES } = OPTION_RULES;
 const { transport: _transport, ...LISTENING_DEPENDENCY_RULES } = DEPENDENCY_RULES;
 const LISTENING_RULES: OptionRules<ListeningLeaderlessNodeOptions> = {
   ...REPLICA_RULES,
-  listen: required(critical(ADDRESS)),
-  advertise: critical(ADDRESS),
-  peers: critical(is.arrayOf(ADDRESS), ["nodes", "members", "join"]),
-  clusterName: critical(is.nonEmptyString, ["clusterId"]),
-  tls: critical(secret(is.object()), ["ssl"]),
+  listen: required(ADDRESS),
+  advertise: ADDRESS,
+  peers: is.arrayOf(ADDRESS),
+  clusterName: is.nonEmptyString,
+  tls: secret(is.object()),
 };
 
 export async function startListeningNode(

@@ -1,11 +1,4 @@
-import {
-  critical,
-  is,
-  type OptionRules,
-  required,
-  type Rule,
-  secret,
-} from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule, secret } from "@quorate/runtime/options";
 import type { CircuitBreakerOptions } from "./core/circuit-breaker.ts";
 import type { Gradient2Options } from "./core/gradient2.ts";
 import type {
@@ -102,7 +95,7 @@ const RULES: OptionRules<LoadBalancerOptions<EndpointInput>> = {
   outlierDetection: OUTLIER_DETECTION,
   circuitBreaker: is.options<CircuitBreakerOptions>({ failures: COUNT, openMs: PERIOD }),
   retry: is.options<RetryOptions>({
-    maxAttempts: critical(between(1, 100)),
+    maxAttempts: between(1, 100),
     maxFailovers: is.integer({ min: 0, max: 1_000 }),
     backoffMs: DELAY,
     budget: is.options<RetryBudgetOptions>({
@@ -113,7 +106,7 @@ const RULES: OptionRules<LoadBalancerOptions<EndpointInput>> = {
   }),
   hedge: is.options<HedgeOptions>({ percentile: between(0.001, 99.999), minDelayMs: DELAY }),
   concurrency: is.options<{ limit?: number; adaptive?: Gradient2Options }>({
-    limit: critical(COUNT, ["max"]),
+    limit: COUNT,
     adaptive: is.options<Gradient2Options>({
       initialLimit: COUNT,
       minLimit: COUNT,

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { PaxosError, validate } from "./paxos-error.ts";
 
 /* Validation of the options and dependencies that the Synod and the register have in common. */
@@ -30,8 +30,8 @@ const MAX_VALUE_BYTES = 60 * 1024 * 1024;
 export const POSITIVE_INTEGER: Rule = is.integer({ min: 1 });
 
 export const NODE_RULES: OptionRules<NodeOptions> = {
-  directory: required(critical(is.nonEmptyString, ["dir", "path"])),
-  bootstrap: critical(is.boolean),
+  directory: required(is.nonEmptyString),
+  bootstrap: is.boolean,
   // The name becomes part of a protocol name, so it has no slash and fits any transport.
   name: {
     expected: "1 to 64 letters, digits, dots, underscores or hyphens",
@@ -51,7 +51,7 @@ export const STORAGE_RULES: OptionRules<StorageOptions> = {
 
 const DEPENDENCY_RULES: OptionRules<NodeDependencies> = {
   transport: required(is.transport("send", "onMessage")),
-  storage: critical(is.object("a storage object", ["load", "persist", "close"])),
+  storage: is.object("a storage object", ["load", "persist", "close"]),
   clock: is.clock(),
   random: is.random("next", "fork"),
 };

@@ -6,7 +6,7 @@ import {
   type ValidatedNodeOptions,
   validatedNodeOptions,
 } from "@quorate/replication/driver";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 
 /** Options of a Raft node. Use the same on all nodes, except for `directory` and `bootstrap`. */
 export interface RaftOptions extends NodeOptions {
@@ -49,14 +49,12 @@ export const MAX_VOTERS = 15;
 /** Rules for every option except `directory`, which a node in a `RaftHost` does not have. */
 export const GROUP_OPTION_RULES: OptionRules<Omit<RaftOptions, "directory">> = {
   ...NODE_OPTION_RULES,
-  voters: required(critical(is.arrayOf(is.nonEmptyString), ["peers", "members", "nodes"])),
-  bootstrap: critical(is.boolean),
-  readLeases: critical(is.boolean),
+  voters: required(is.arrayOf(is.nonEmptyString)),
+  bootstrap: is.boolean,
+  readLeases: is.boolean,
 };
 
-export const DIRECTORY_RULE: OptionRules<RaftOptions>["directory"] = required(
-  critical(is.nonEmptyString, ["dir", "path", "folder", "dataDir"]),
-);
+export const DIRECTORY_RULE: OptionRules<RaftOptions>["directory"] = required(is.nonEmptyString);
 
 /**
  * Validates the options and fills in the defaults.

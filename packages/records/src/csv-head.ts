@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { checkDelimiter } from "./csv.ts";
 import {
   AmbiguousCsv,
@@ -68,11 +68,11 @@ export interface CsvOptions {
 /** @internal */
 export const CSV_OPTION_RULES: OptionRules<CsvOptions> = {
   delimiter: is.string,
-  header: critical(is.boolean, ["hasHeader"]),
-  skipRows: critical(is.integer({ min: 0 }), ["skipLines"]),
+  header: is.boolean,
+  skipRows: is.integer({ min: 0 }),
   headerRows: is.integer({ min: 1 }),
   columns: is.arrayOf(is.nonEmptyString),
-  quoting: critical(is.boolean, ["quote"]),
+  quoting: is.boolean,
   escape: is.oneOf('"', "\\"),
 };
 

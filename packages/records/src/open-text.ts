@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { isSignatureIncomplete, rejectBinaryData, rejectBinaryFormat } from "./binary.ts";
 import type { ByteSource } from "./byte-source.ts";
 import { createDecoder, DecodingSource } from "./decoding.ts";
@@ -47,7 +47,7 @@ export interface OpenTextOptions extends TextOptions {
 /** @internal */
 export const TEXT_OPTION_RULES: OptionRules<Omit<TextOptions, "isLive">> = {
   compression: is.oneOf("auto", "none", "gzip", "zstd"),
-  encoding: critical(is.nonEmptyString, ["charset"]),
+  encoding: is.nonEmptyString,
 };
 
 /**

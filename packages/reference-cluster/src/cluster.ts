@@ -9,14 +9,7 @@ import {
   type StartOptions,
 } from "@quorate/food-ordering";
 import { Merchants } from "@quorate/food-ordering/service";
-import {
-  critical,
-  is,
-  type OptionRules,
-  renamedTo,
-  required,
-  Validator,
-} from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required, Validator } from "@quorate/runtime/options";
 import type { Gateway, GatewayReports } from "./gateway.ts";
 import { loadRing } from "./routing.ts";
 import { MAX_SHARDS, type OrderSettings } from "./settings.ts";
@@ -52,19 +45,19 @@ export interface ClusterOptions extends Omit<StartOptions, "dataDirectory"> {
 const validate = new Validator((message) => new ClusterError("invalid-option", message));
 /** @internal */
 export const CLUSTER_OPTIONS: OptionRules<ClusterOptions> = {
-  directory: required(critical(is.nonEmptyString, ["data", "dir"])),
+  directory: required(is.nonEmptyString),
   dataDirectory: renamedTo("directory"),
   nodes: is.oneOf(1, 3, 5, 7),
   shards: is.integer({ min: 1, max: MAX_SHARDS }),
   consensus: is.oneOf("raft", "paxos"),
   queue: is.boolean,
-  restore: critical(is.nonEmptyString),
+  restore: is.nonEmptyString,
   at: is.number(),
   services: is.integer({ min: 1, max: 16 }),
   dispatchers: is.integer({ min: 0, max: 4 }),
   live: is.boolean,
   isDemo: is.boolean,
-  keys: critical(is.nonEmptyString),
+  keys: is.nonEmptyString,
   port: is.integer({ min: 0, max: 65_535 }),
   rateLimit: is.object(),
 };

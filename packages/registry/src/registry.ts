@@ -1,6 +1,6 @@
 import { KvError } from "@quorate/kv";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { CLOCK_AND_RANDOM, critical, is, type OptionRules } from "@quorate/runtime/options";
+import { CLOCK_AND_RANDOM, is, type OptionRules } from "@quorate/runtime/options";
 import {
   ENDPOINTS_RULES,
   type EndpointsOptions,
@@ -98,13 +98,10 @@ interface ReadOptions {
 const STORE = is.object("a client of @quorate/kv", ["range", "transaction", "watch", "grantLease"]);
 
 const RULES: OptionRules<RegistryOptions> = {
-  prefix: critical(
-    {
-      expected: "a string that ends with a slash",
-      accepts: (value) => typeof value === "string" && value.endsWith("/"),
-    },
-    ["namespace", "keyPrefix"],
-  ),
+  prefix: {
+    expected: "a string that ends with a slash",
+    accepts: (value) => typeof value === "string" && value.endsWith("/"),
+  },
 };
 const READ_RULES: OptionRules<ReadOptions> = { signal: is.abortSignal };
 

@@ -1,5 +1,5 @@
 /** Validates the arguments of `propose`, `openSession` and `read`, for every kind of log. */
-import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type {
   OpenSessionOptions,
   ProposeOptions,
@@ -22,7 +22,7 @@ export const WAIT_RULES: OptionRules<WaitOptions> = {
 const PROPOSE_RULES: OptionRules<ProposeOptions> = {
   ...WAIT_RULES,
   forward: is.boolean,
-  session: critical(is.anything, ["sessionId"]),
+  session: is.anything,
 };
 const OPEN_SESSION_RULES: OptionRules<OpenSessionOptions> = {
   ...WAIT_RULES,

@@ -2,11 +2,11 @@
 // or NaN, and truncates to 0 if the size is negative or missing.
 import type { OpenOptions } from "./file-system.ts";
 import { FileSystemError } from "./file-system-error.ts";
-import { critical, is, type OptionRules } from "./options/rules.ts";
+import { is, type OptionRules } from "./options/rules.ts";
 import { Validator } from "./options/validator.ts";
 
 const OPEN_RULES: OptionRules<OpenOptions> = {
-  create: critical(is.oneOf("existing", "new")),
+  create: is.oneOf("existing", "new"),
   mode: is.integer({ min: 0 }),
   readOnly: is.boolean,
 };

@@ -1,40 +1,21 @@
 import { runInNewContext } from "node:vm";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import {
-  critical,
-  describeValue,
-  is,
-  messageOf,
-  renamedTo,
-  required,
-  secret,
-  Validator,
-} from "../src/options/index.ts";
+import { describe, expect, it } from "vitest";
+import { describeValue, is, messageOf, required, secret, Validator } from "../src/options/index.ts";
 
 class OwnError extends Error {}
 
 const RULES = {
-  directory: critical(is.nonEmptyString, ["dir"]),
+  directory: is.nonEmptyString,
   timeoutMs: is.number({ min: 0 }),
   voters: is.arrayOf(is.string),
-  sessions: is.options({ maxCount: is.integer({ min: 1 }), sync: critical(is.boolean) }),
+  sessions: is.options({ maxCount: is.integer({ min: 1 }), sync: is.boolean }),
 };
 
-let validate;
-let emitWarning;
+const VALID = "valid options: directory, sessions, timeoutMs, voters";
+
+const validate = new Validator((message) => new OwnError(message));
 const open = (options, rules = RULES) => validate.options("open", options, rules);
-const warnings = () => emitWarning.mock.calls.map(([message]) => message);
-
-beforeEach(() => {
-  validate = new Validator((message) => new OwnError(message));
-  emitWarning = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-});
-
-afterEach(() => {
-  vi.unstubAllGlobals();
-  vi.restoreAllMocks();
-});
 
 describe("options", () => {
   it.each([
@@ -42,9 +23,9 @@ describe("options", () => {
     [{ directory: null }, "directory must be a non-empty string, not null"],
     [{ voters: ["a", 2] }, "voters[1] must be a string, not 2"],
     [{ sessions: { maxCount: 0 } }, "sessions.maxCount must be an integer of at least 1, not 0"],
-    ["./data", 'open takes an options object such as { directory: ... }, not "./data"'],
-    [new URL("file:///a"), "open takes an options object such as { directory: ... }, not a URL"],
-    [null, "open takes an options object such as { directory: ... }, not null"],
+    ["./data", `open takes an options object, not "./data"; ${VALID}`],
+    [new URL("file:///a"), `open takes an options object, not a URL; ${VALID}`],
+    [null, `open takes an options object, not null; ${VALID}`],
   ])("rejects %j with the caller's error class, naming option and value", (options, message) => {
     expect(() => open(options)).toThrow(new OwnError(message));
   });
@@ -60,47 +41,37 @@ describe("options", () => {
     expect(open(Object.create({ directory: "a" }))).toEqual({ directory: "a" });
   });
 
-  it("rejects a missing required option, and suggests it for a near miss", () => {
+  it("rejects a missing required option, but first the misspelled key that explains it", () => {
     const rules = { nodeId: required(is.string) };
     expect(() => open({}, rules)).toThrow("nodeId must be a string, not undefined");
-    expect(() => open({ nodeID: "a" }, rules)).toThrow('did you mean "nodeId"?');
+    expect(() => open({ nodeID: "a" }, rules)).toThrow('unknown option "nodeID"');
   });
 
-  it.each(["dir", "DIR", "Directory", "directroy", "diretory", "directorry", "driectroy"])(
-    "rejects %s in place of a critical option",
-    (key) => {
-      expect(() => open({ [key]: "a" })).toThrow(
-        `open received the unknown option "${key}"; did you mean "directory"?`,
-      );
-    },
-  );
-
-  it("rejects a near miss of a nested critical option", () => {
-    expect(() => open({ sessions: { fsync: true } })).toThrow('did you mean "sessions.sync"?');
+  it("rejects every unknown key that has a value, and lists the valid ones", () => {
+    const key = fc
+      .oneof(fc.string(), fc.constantFrom("dir", "timeout", "constructor", "__proto__"))
+      .filter((name) => !Object.hasOwn(RULES, name));
+    const value = fc.constantFrom(null, false, 0, "", "a", {});
+    fc.assert(
+      fc.property(key, value, (name, given) => {
+        expect(() => open({ directory: "a", [name]: given })).toThrow(
+          new OwnError(`open received the unknown option ${JSON.stringify(name)}; ${VALID}`),
+        );
+      }),
+    );
   });
 
-  it("warns once about any other unknown key", () => {
-    const options = { directory: "a", dir: "b", timeout: 1, constructor: 1 };
-    expect(open(options)).toStrictEqual({ directory: "a" });
-    open(options);
-    expect(warnings()).toEqual([
-      'open ignores the unknown option "dir"',
-      'open ignores the unknown option "timeout"; did you mean "timeoutMs"?',
-      'open ignores the unknown option "constructor"',
-    ]);
+  it("rejects an unknown key of a nested object, also in an array", () => {
+    expect(() => open({ sessions: { fsync: true } })).toThrow(
+      'open received the unknown option "sessions.fsync"; valid options: maxCount, sync',
+    );
+    expect(() => open({ all: [{}, { fsync: true }] }, { all: is.arrayOf(RULES.sessions) })).toThrow(
+      'unknown option "all[1].fsync"',
+    );
   });
 
-  it("emits at most 100 warnings", () => {
-    for (let count = 0; count < 200; count++) open({ [`key${count}`]: 1 });
-    expect(warnings()).toHaveLength(100);
-  });
-
-  it("warns on the console where there is no process", () => {
-    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-    vi.stubGlobal("process", undefined);
-    open({ colour: 1 });
-    vi.unstubAllGlobals();
-    expect(warn.mock.calls).toEqual([['open ignores the unknown option "colour"']]);
+  it("reports that a function has no options", () => {
+    expect(() => open({ a: 1 }, {})).toThrow('unknown option "a"; it has no options');
   });
 
   it.each([
@@ -177,25 +148,6 @@ describe("messageOf", () => {
   });
 });
 
-describe("a renamed option", () => {
-  const rules = { directory: required(is.nonEmptyString), dir: renamedTo("directory") };
-
-  it.each(["directory", "dir"])("is validated and returned if it is passed as %s", (name) => {
-    expect(open({ [name]: "data" }, rules)).toEqual({ directory: "data" });
-    expect(() => open({ [name]: 1 }, rules)).toThrow(`${name} must be a non-empty string`);
-    expect(warnings()).toEqual([]);
-  });
-
-  it("is required under its current name", () => {
-    expect(() => open({}, rules)).toThrow("directory must be");
-  });
-
-  it("keeps the value of its deprecated name, with a warning, if the two differ", () => {
-    expect(open({ dir: "old", directory: "new" }, rules)).toEqual({ directory: "old" });
-    expect(warnings()).toEqual([expect.stringContaining('ignores "directory"')]);
-  });
-});
-
 describe("options with dependencies", () => {
   const fileSystem = { open() {}, list() {} };
   const create = (options, dependencies) =>
@@ -203,13 +155,16 @@ describe("options with dependencies", () => {
       fileSystem: is.fileSystem(),
     });
 
-  it("reject a critical key that is only in the wrong argument", () => {
+  it("name the right argument for a key in the wrong one", () => {
     expect(() => create({ fileSystem }, {})).toThrow("pass it in the second argument");
     expect(() => create({}, { directory: "data" })).toThrow("pass it in the first argument");
   });
 
-  it("accept one object as both arguments", () => {
-    const both = { directory: "data", fileSystem };
-    expect(create(both, both)).toEqual([{ directory: "data" }, { fileSystem }]);
+  it("accept a key that both arguments declare in either of them", () => {
+    const rules = { name: is.string };
+    expect(validate.withDependencies("open", { name: "a" }, rules, { name: "b" }, rules)).toEqual([
+      { name: "a" },
+      { name: "b" },
+    ]);
   });
 });

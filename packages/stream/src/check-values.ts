@@ -1,14 +1,12 @@
 import { inspect } from "node:util";
-import { critical, is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options";
 import { isKey } from "./core/state/key-groups.ts";
 import { StreamError } from "./stream-error.ts";
 
 export const TIME_DOMAIN: Rule = is.oneOf("event", "processing");
 
 /** The `ttl` option of an operator. Its fields are checked when the state is declared. */
-export const TTL_OPTION: Rule = critical(is.object("an object such as { ttlMs: 60_000 }"), [
-  "ttlMs",
-]);
+export const TTL_OPTION: Rule = is.object("an object such as { ttlMs: 60_000 }");
 
 /** A duration for which `Infinity` means "never". */
 export const POSITIVE_OR_INFINITY: Rule = {

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { isPromiseLike } from "./async/is-promise-like.ts";
 import { checkFunction } from "./check-function.ts";
 import { checkGraph } from "./check-graph.ts";
@@ -33,10 +33,10 @@ export interface FromOptions<T> {
 }
 
 const FROM_RULES: OptionRules<FromOptions<unknown>> = {
-  watermarks: critical(
-    is.object("a strategy such as boundedDisorder(timestampOf, boundMs)", ["timestampOf", "after"]),
-    ["timestampOf", "timestamp", "timestamps", "eventTime", "watermarkStrategy"],
-  ),
+  watermarks: is.object("a strategy such as boundedDisorder(timestampOf, boundMs)", [
+    "timestampOf",
+    "after",
+  ]),
   loadedAfterMs: is.positiveNumber,
 };
 

@@ -1,7 +1,6 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import {
   CLOCK_AND_RANDOM,
-  critical,
   is,
   type OptionRules,
   required,
@@ -155,7 +154,7 @@ const RULES: OptionRules<TransactionsOptions<Participants>> = {
   ),
   overdueMs: is.number({ min: 0, max: Infinity }),
   resolveEveryMs: DURATION,
-  keepMs: critical(DURATION, ["retentionMs", "retention", "ttlMs"]),
+  keepMs: DURATION,
   callTimeoutMs: DURATION,
   retries: RETRIES,
   deadlockTimeoutMs: DURATION,
@@ -164,10 +163,7 @@ const RULES: OptionRules<TransactionsOptions<Participants>> = {
 
 const RUN_RULES: OptionRules<RunOptions> = {
   // `null` is what `Headers.get` returns for a missing idempotency key.
-  id: critical(
-    { ...TRANSACTION_ID, accepts: (value) => value === null || TRANSACTION_ID.accepts(value) },
-    ["key", "idempotencyKey", "transactionId"],
-  ),
+  id: { ...TRANSACTION_ID, accepts: (value) => value === null || TRANSACTION_ID.accepts(value) },
   timeoutMs: DURATION,
   retries: RETRIES,
 };

@@ -1,5 +1,5 @@
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { critical, is, type OptionRules, required, Validator } from "@quorate/runtime/options";
+import { is, type OptionRules, required, Validator } from "@quorate/runtime/options";
 import { WalError } from "./wal-error.ts";
 
 const MIB = 2 ** 20;
@@ -77,7 +77,7 @@ export const validate: Validator = new Validator(
 );
 
 const OPTION_RULES: OptionRules<WalOptions> = {
-  directory: required(critical(is.nonEmptyString, ["dir", "path", "folder"])),
+  directory: required(is.nonEmptyString),
   segmentBytes: is.integer({ min: 512, max: 1_024 * MIB }),
   maxRecordBytes: is.integer({ min: 1, max: MAX_RECORD_BYTES }),
   maxQueuedBytes: is.integer({ min: 1 }),

@@ -2,7 +2,6 @@
 import { isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
 import {
-  critical,
   describeValue,
   is,
   type OptionRules,
@@ -103,8 +102,8 @@ const DECLARATION: OptionRules<AnyDeclaration> = {
   stores: required(is.either(is.arrayOf(NAME), is.function)),
   queue: is.boolean,
   quotaBytes: is.integer({ min: MIN_QUOTA_BYTES }),
-  services: critical(is.object()),
-  processes: critical(is.object()),
+  services: is.object(),
+  processes: is.object(),
   requestTimeoutMs: is.integer({ min: 1, max: MAX_REQUEST_TIMEOUT_MS }),
   maxNodeBlockedMs: BLOCKED_MS,
   rereadEnvFiles: is.boolean,
@@ -130,11 +129,11 @@ const INSTANCES: OptionRules<InstanceOptions> = {
 };
 const SERVICE: Rule = is.options<ServiceDeclaration>({
   ...INSTANCES,
-  fetch: critical(is.function),
-  path: critical({
+  fetch: is.function,
+  path: {
     expected: 'a path such as "/" or "/api/v1", without a trailing slash',
     accepts: (value) => typeof value === "string" && /^(\/|(\/[A-Za-z0-9.][\w.~-]*)+)$/.test(value),
-  }),
+  },
   proxy: is.options<NonNullable<ServiceDeclaration["proxy"]>>({
     forwarding: is.object(),
     idleTimeoutMs: is.integer({ min: 1 }),
@@ -142,7 +141,7 @@ const SERVICE: Rule = is.options<ServiceDeclaration>({
   }),
   isPublic: is.boolean,
   protectLastInstance: is.boolean,
-  routes: critical(is.object()),
+  routes: is.object(),
   start: is.function,
   registeredAs: is.nonEmptyString,
   priority: is.function,
@@ -160,7 +159,7 @@ const RUN_PROCESS: Rule = is.options<RunDeclaration>({
 const ROUTE_OBJECT: Rule = {
   ...is.options<{ schemas?: object; handle: unknown; isRepeatable?: boolean }>({
     // A misspelled key would turn validation off.
-    schemas: critical(is.object()),
+    schemas: is.object(),
     handle: required(is.function),
     isRepeatable: is.boolean,
   }),

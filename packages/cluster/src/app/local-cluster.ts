@@ -1,14 +1,7 @@
 /** Runs a declared cluster on one machine: this process is the supervisor and the gateway. */
 import { join } from "node:path";
 import { CleanupStack, pause, systemClock } from "@quorate/runtime";
-import {
-  critical,
-  is,
-  messageOf,
-  type OptionRules,
-  renamedTo,
-  required,
-} from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
 import { checkPackageFile } from "@quorate/runtime/package-files";
 import { ClusterError } from "../cluster-error.ts";
 import { RATE_LIMIT_RULES } from "../gateway/administration/rate-limit.ts";
@@ -75,16 +68,16 @@ const SLOW_START_MS = 60_000;
 /** How long a start without `requireProcesses` waits for them, once the gateway serves. */
 const BACKGROUND_WAIT_MS = 10_000;
 const START_OPTIONS: OptionRules<StartOptions> = {
-  directory: required(critical(is.nonEmptyString, ["data", "dir"])),
+  directory: required(is.nonEmptyString),
   dataDirectory: renamedTo("directory"),
-  nodes: critical(is.oneOf(1, 3, 5, 7)),
+  nodes: is.oneOf(1, 3, 5, 7),
   port: is.integer({ min: 0, max: 65_535 }),
   instances: is.object(),
   settings: is.object(),
-  keys: critical(is.nonEmptyString),
-  restore: critical(is.nonEmptyString),
+  keys: is.nonEmptyString,
+  restore: is.nonEmptyString,
   at: is.number(),
-  rateLimit: critical(is.options(RATE_LIMIT_RULES)),
+  rateLimit: is.options(RATE_LIMIT_RULES),
   isDemo: is.boolean,
   requireProcesses: is.boolean,
   watch: is.boolean,

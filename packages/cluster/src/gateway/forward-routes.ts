@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { validate } from "../cluster-error.ts";
 import { type ApiResponse, problem, sendAnswer, unknownOutcome } from "./http/answers.ts";
@@ -42,10 +42,10 @@ export interface ForwardOptions {
 const RULES: OptionRules<ForwardOptions> = {
   prepare: is.function,
   unknown: is.function,
-  idempotencyKeyRoutes: critical(is.arrayOf(is.string)),
+  idempotencyKeyRoutes: is.arrayOf(is.string),
   repeatableRoutes: is.arrayOf(is.string),
   isPublic: is.boolean,
-  internalHeaders: critical(is.arrayOf(is.string)),
+  internalHeaders: is.arrayOf(is.string),
 };
 
 const INTERNAL_PREFIX = "quorate-";

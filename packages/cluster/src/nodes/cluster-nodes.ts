@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import type { KvClient } from "@quorate/kv";
 import { CleanupStack, emitWarning, systemClock } from "@quorate/runtime";
-import { critical, is, messageOf, required } from "@quorate/runtime/options";
+import { is, messageOf, required } from "@quorate/runtime/options";
 import { ClusterError, validate } from "../cluster-error.ts";
 import type { PartStart } from "./parts.ts";
 import type { Log } from "../supervisor/log.ts";
@@ -82,7 +82,7 @@ export class ClusterNodes<S extends object = object>
       laterShards: is.arrayOf(is.nonEmptyString),
       args: is.function,
       nodeId: is.nonEmptyString,
-      keys: critical(is.nonEmptyString),
+      keys: is.nonEmptyString,
       timeoutMs: is.anything,
       backup: is.object(),
       leaderless: is.arrayOf(is.nonEmptyString),

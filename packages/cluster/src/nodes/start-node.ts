@@ -12,7 +12,7 @@ import {
   systemFileSystem,
   usesSystemPaths,
 } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { leaveRoomForBuffers } from "@quorate/runtime/heap";
 import type { Transport } from "@quorate/transport";
 import { ClusterError, validate } from "../cluster-error.ts";
@@ -100,10 +100,10 @@ const OPTION_RULES: OptionRules<CheckedOptions> = {
   addedStores: is.object(),
   isRepaired: is.boolean,
   hasRun: is.boolean,
-  keys: critical(is.nonEmptyString),
-  replication: critical(is.oneOf("multi-raft", "raft", "paxos")),
+  keys: is.nonEmptyString,
+  replication: is.oneOf("multi-raft", "raft", "paxos"),
   config: is.object("ConfigRules", ["set"]),
-  quotaBytes: critical(is.integer({ min: 1 })),
+  quotaBytes: is.integer({ min: 1 }),
   count: is.function,
   createLog: is.function,
   createTransport: is.function,

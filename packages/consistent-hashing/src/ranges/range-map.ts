@@ -1,4 +1,4 @@
-import { critical, describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "../consistent-hashing-error.ts";
 import { bytesOfKey, keyBytes } from "../key.ts";
 import { checkedName } from "../node.ts";
@@ -24,7 +24,7 @@ const EPOCH_RULES: OptionRules<Partial<KeyRange>> = {
   start: is.anything,
   end: is.anything,
   node: is.anything,
-  epoch: critical(is.integer(), ["ifEpoch", "expectedEpoch", "version"]),
+  epoch: is.integer(),
 };
 
 /**

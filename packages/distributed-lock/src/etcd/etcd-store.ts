@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { ICompare, IKeyValue, IRangeRequest, IRequestOp, ITxnResponse } from "etcd3";
 import { blockersOf } from "../core/admission.ts";
 import { noticeQueueOf } from "../core/tries.ts";
@@ -60,8 +60,8 @@ export interface EtcdStoreDependencies {
 
 const OPTION_RULES: OptionRules<EtcdStoreOptions> = {
   ...BACKEND_OPTION_RULES,
-  prefix: critical(is.string, ["keyPrefix", "root"]),
-  useNamespace: critical(is.boolean, ["namespace"]),
+  prefix: is.string,
+  useNamespace: is.boolean,
 };
 
 /** Messages of etcd and npm `etcd3` for errors that a retry cannot fix. */

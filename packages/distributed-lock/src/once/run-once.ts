@@ -1,5 +1,5 @@
 import { Backoff } from "@quorate/runtime";
-import { critical, is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import type { WaitOptions } from "../acquire/acquire-options.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
 import { Handle } from "../acquire/hold.ts";
@@ -24,7 +24,7 @@ export interface OnceOptions extends WaitOptions {
   readonly atMostOnce?: boolean;
 }
 
-const ONCE_RULES: OptionRules<OnceOptions> = { ...WAIT_RULES, atMostOnce: critical(is.boolean) };
+const ONCE_RULES: OptionRules<OnceOptions> = { ...WAIT_RULES, atMostOnce: is.boolean };
 
 /**
  * The result of `Locks.once`.

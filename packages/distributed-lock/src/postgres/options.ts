@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import {
   BACKEND_OPTION_RULES,
   type BackendOptions,
@@ -76,9 +76,9 @@ export const SCHEMA_RULE: Rule = {
 
 export const OPTION_RULES: OptionRules<PostgresStoreOptions> = {
   ...BACKEND_OPTION_RULES,
-  schema: critical(SCHEMA_RULE, ["schemaName"]),
+  schema: SCHEMA_RULE,
   createSchema: is.boolean,
-  failover: critical(is.oneOf("none", "synchronous", "asynchronous")),
+  failover: is.oneOf("none", "synchronous", "asynchronous"),
   maxConnections: is.integer({ min: 1 }),
   listen: is.boolean,
 };

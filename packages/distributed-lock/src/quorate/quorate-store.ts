@@ -14,7 +14,7 @@ import {
   type WriteOutcome,
 } from "@quorate/kv";
 import type { Clock } from "@quorate/runtime";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { blockersOf } from "../core/admission.ts";
 import { isNoticeQueue, noticeQueueOf } from "../core/tries.ts";
 import { BackendCalls } from "../store/backend-calls.ts";
@@ -76,7 +76,7 @@ const CLIENT_REQUIREMENT =
 
 const OPTION_RULES: OptionRules<QuorateStoreOptions> = {
   ...BACKEND_OPTION_RULES,
-  prefix: critical(is.string, ["keyPrefix", "namespace", "root"]),
+  prefix: is.string,
 };
 
 const DESCENDING = { target: "createRevision", order: "descending" } as const;

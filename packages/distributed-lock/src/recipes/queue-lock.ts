@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { LockRequest } from "../acquire/acquisition.ts";
@@ -21,9 +21,7 @@ const MAX_CONCURRENT_REVOCATIONS = 100;
 const FORCE_RULES: OptionRules<ForceOptions> = {
   ...SIGNAL_RULES,
   // Without a token, every holder is revoked.
-  token: critical({ expected: "a bigint", accepts: (value) => typeof value === "bigint" }, [
-    "fencingToken",
-  ]),
+  token: { expected: "a bigint", accepts: (value) => typeof value === "bigint" },
 };
 
 /** A mutex, or one side of a read-write lock. `QueueSemaphore` overrides the protected members. */

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { LockRequest } from "../acquire/acquisition.ts";
@@ -16,7 +16,7 @@ export class QueueSemaphore extends QueueLock implements Semaphore {
 
   constructor(acquirer: Acquirer, name: string, total: number) {
     super(acquirer, name, "semaphore");
-    const permits = critical(is.integer({ min: 1, max: total }), ["weight", "count"]);
+    const permits = is.integer({ min: 1, max: total });
     this.tryRules = { ...ACQUIRE_RULES, permits };
     this.waitRules = { ...WAIT_RULES, permits };
     this.#total = total;

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { critical, is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { unlessAborted } from "../cancellation.ts";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
@@ -101,7 +101,7 @@ const OPTION_RULES: OptionRules<RedisStoreOptions> = {
     expected: "a non-empty string without braces",
     accepts: (value) => typeof value === "string" && /^[^{}]+$/.test(value),
   },
-  eviction: critical(is.oneOf("warn", "reject", "allow"), ["strict", "evictionPolicy"]),
+  eviction: is.oneOf("warn", "reject", "allow"),
 };
 
 /** A `CoordinationStore` on one Redis primary, or on one shard of a cluster. */

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
   BACKEND_OPTION_RULES,
@@ -69,13 +69,10 @@ const ABSOLUTE_PATH = /^(\/(?!\.\.?(\/|$))[^/\p{Cc}]+)+$/u;
 
 const OPTION_RULES: OptionRules<ZooKeeperStoreOptions> = {
   ...BACKEND_OPTION_RULES,
-  root: critical(
-    {
-      expected: 'an absolute path such as "/locks"',
-      accepts: (value) => typeof value === "string" && ABSOLUTE_PATH.test(value),
-    },
-    ["prefix", "path", "namespace"],
-  ),
+  root: {
+    expected: 'an absolute path such as "/locks"',
+    accepts: (value) => typeof value === "string" && ABSOLUTE_PATH.test(value),
+  },
   sessionTimeoutMs: is.positiveNumber,
 };
 

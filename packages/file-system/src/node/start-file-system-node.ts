@@ -20,7 +20,7 @@ import {
   systemRandom,
 } from "@quorate/runtime";
 import { describeMetrics } from "@quorate/runtime/metrics";
-import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import { type NetworkAddress, parseAddress } from "@quorate/transport/tcp";
 import { filesBackup } from "../backup/files-backup.ts";
 import { validate } from "../dfs-error.ts";
@@ -93,9 +93,9 @@ const OPTION_RULES: OptionRules<FileSystemNodeOptions> = {
   ...STORAGE_RULES,
   ...LAYOUT_RULES,
   ...MEMBER_OPTION_RULES,
-  listen: required(critical(MEMBER_OPTION_RULES.listen, ["address", "bind", "port"])),
-  keepRevisions: critical(is.integer({ min: 0 })),
-  quotaBytes: critical(is.integer({ min: 1 })),
+  listen: required(MEMBER_OPTION_RULES.listen),
+  keepRevisions: is.integer({ min: 0 }),
+  quotaBytes: is.integer({ min: 1 }),
 };
 
 /**

@@ -9,7 +9,7 @@ import {
   systemFileSystem,
 } from "@quorate/runtime";
 import { lockDataDirectory } from "@quorate/runtime/directory-lock";
-import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import { hasCode, validate } from "../dfs-error.ts";
 import type { Layout } from "../file-options.ts";
@@ -81,9 +81,9 @@ interface Parts {
 /** The client's options are ignored without a warning, so that one object can configure both. */
 export const STORAGE_RULES: OptionRules<StorageNodeOptions & Layout> = {
   ...SHARED_RULES,
-  directory: required(critical(is.nonEmptyString, ["dir", "folder", "path"])),
+  directory: required(is.nonEmptyString),
   host: is.string,
-  zone: critical(is.string, ["rack"]),
+  zone: is.string,
   deadAfterMs: is.integer({ min: 1 }),
   scrubEveryMs: is.integer({ min: 1 }),
   copies: is.anything,

@@ -5,7 +5,7 @@
  */
 import { emitWarning, pause, systemClock } from "@quorate/runtime";
 import { stopListening } from "@quorate/runtime/internal";
-import { critical, describeValue, is, type OptionRules, secret } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, secret } from "@quorate/runtime/options";
 import { ADDRESS, type NetworkAddress, toListenAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -89,7 +89,7 @@ const RULES: OptionRules<WebHdfsOptions> = {
     accepts: (value) => PORT.accepts(typeof value === "string" && value ? Number(value) : value),
   },
   host: is.string,
-  insecure: critical(is.boolean),
+  insecure: is.boolean,
   // A URL can contain a password.
   origin: secret({
     expected: 'a URL such as "https://files.example"',

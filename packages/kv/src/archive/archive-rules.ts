@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { validate } from "../kv-error.ts";
 import type { ArchiveOptions, FollowOptions } from "./archive.ts";
 import type { CreateOptions, WriterOptions } from "./archive-writer.ts";
@@ -29,13 +29,10 @@ export const BACKUP_TARGET: Rule = is.object("a KvClient or a KvStateMachine", [
 export const ARCHIVE_RULES: OptionRules<ArchiveOptions> = {
   objects: required(is.object("an ObjectStore such as directoryObjects(directory)", ["list"])),
   // Parts with any other name could be written, but would never be listed again.
-  store: critical(
-    {
-      expected: "up to 64 letters, digits, dots, underscores or hyphens",
-      accepts: (name: unknown) => typeof name === "string" && /^[\w.-]{0,64}$/.test(name),
-    },
-    ["name", "storeName"],
-  ),
+  store: {
+    expected: "up to 64 letters, digits, dots, underscores or hyphens",
+    accepts: (name: unknown) => typeof name === "string" && /^[\w.-]{0,64}$/.test(name),
+  },
 };
 
 export const CREATE_RULES: OptionRules<CreateOptions> = {
@@ -45,33 +42,33 @@ export const CREATE_RULES: OptionRules<CreateOptions> = {
 
 export const WRITER_RULES: OptionRules<WriterOptions> = {
   consolidateEveryMs: NON_NEGATIVE,
-  onFailure: critical(is.function, ["onError"]),
+  onFailure: is.function,
 };
 
 export const VERIFY_RULES: OptionRules<VerifyOptions> = {
   onProgress: is.function,
-  positions: critical(POSITIONS),
+  positions: POSITIONS,
 };
 
 export const FOLLOW_RULES: OptionRules<FollowOptions> = {
   signal: required(is.abortSignal),
-  everyMs: critical(is.number({ min: 0 }), ["intervalMs", "interval"]),
+  everyMs: is.number({ min: 0 }),
   consolidateEveryMs: NON_NEGATIVE,
   onPart: is.function,
-  onFailure: critical(is.function, ["onError"]),
+  onFailure: is.function,
 };
 
 export const PRUNE_RULES: OptionRules<Retention & { readonly dryRun?: boolean }> = {
   days: required(NON_NEGATIVE),
-  daily: critical(NON_NEGATIVE),
-  positions: critical(POSITIONS, ["keep", "retain"]),
-  dryRun: critical(is.boolean, ["dry"]),
+  daily: NON_NEGATIVE,
+  positions: POSITIONS,
+  dryRun: is.boolean,
 };
 
 const MOMENT_RULES: OptionRules<PointInTime> = {
-  revision: critical(REVISION, ["rev"]),
-  history: critical(HISTORY, ["historyId"]),
-  timeMs: critical(is.number({ max: Infinity }), ["at", "atMs", "date", "timestamp"]),
+  revision: REVISION,
+  history: HISTORY,
+  timeMs: is.number({ max: Infinity }),
 };
 
 /** Keys that look like an attempt to select the moment. */

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, secret } from "@quorate/runtime/options";
 import { bucketIn } from "@quorate/runtime/s3/internal";
 import { KvError, validate } from "../kv-error.ts";
 import { directoryObjects } from "./directory-objects.ts";
@@ -20,7 +20,7 @@ export interface LocationOptions {
 }
 
 const RULES: OptionRules<LocationOptions> = {
-  env: critical(secret(is.object()), ["environment"]),
+  env: secret(is.object()),
   signal: is.abortSignal,
 };
 const URL_PARTS = /^([a-z][a-z\d+.-]+):\/\/([^/]*)\/?(.*)$/is;

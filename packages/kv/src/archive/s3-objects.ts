@@ -1,5 +1,5 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { critical, is, type OptionRules, required, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import {
   awsCredentials,
   type BucketOptions,
@@ -75,16 +75,12 @@ export interface S3Options {
 
 const RULES: OptionRules<S3Options> = {
   bucket: required(S3_BUCKET),
-  prefix: critical(is.string, ["keyPrefix", "path"]),
+  prefix: is.string,
   endpoint: required(S3_ENDPOINT),
-  addressing: critical(S3_ADDRESSING, ["forcePathStyle", "pathStyle", "addressingStyle"]),
+  addressing: S3_ADDRESSING,
   region: required(is.nonEmptyString),
   // With a misspelled key, requests would silently be signed with the machine's own identity.
-  credentials: critical(secret(is.either(is.object(), is.function)), [
-    "accessKeyId",
-    "secretAccessKey",
-    "auth",
-  ]),
+  credentials: secret(is.either(is.object(), is.function)),
   timeoutMs: is.positiveNumber,
   signal: is.abortSignal,
 };

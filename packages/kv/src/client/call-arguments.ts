@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { BYTES_LIKE_RULE, type BytesLike } from "../byte-string.ts";
 import { COMPARE_TARGETS, RELATIONS, SORT_TARGETS } from "../codec/wire-numbers.ts";
 import { validate } from "../kv-error.ts";
@@ -8,7 +8,7 @@ import type { CallOptions } from "./client-options.ts";
 import type { DeleteOptions, PutOptions, RangeOptions, ReadCallOptions } from "./kv-client.ts";
 
 export const NATURAL: Rule = is.integer({ min: 0 });
-export const REVISION: Rule = critical(NATURAL);
+export const REVISION: Rule = NATURAL;
 
 const KEYS: Rule = {
   expected: "a key or a range such as withPrefix(prefix)",
@@ -21,9 +21,9 @@ const RANGE: Rule = {
 
 const PUT_FIELDS: OptionRules<Omit<Put, "kind" | "key" | "value">> = {
   // Ignoring a misspelled lease would store a key that never expires.
-  lease: critical({ ...NATURAL, expected: "a lease ID" }, ["leaseId", "ttl", "ttlSeconds"]),
-  ignoreValue: critical(is.boolean),
-  ignoreLease: critical(is.boolean),
+  lease: { ...NATURAL, expected: "a lease ID" },
+  ignoreValue: is.boolean,
+  ignoreLease: is.boolean,
   prevKv: is.boolean,
 };
 const RANGE_FIELDS: OptionRules<Omit<Range, "kind" | "key" | "rangeEnd">> = {

@@ -1,12 +1,5 @@
 import { type BackoffOptions, emitWarning } from "@quorate/runtime";
-import {
-  critical,
-  describeValue,
-  is,
-  type OptionRules,
-  required,
-  type Rule,
-} from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import type { NodeId } from "@quorate/transport";
 import { validate } from "../kv-error.ts";
 import { STORE_NAME } from "../protocol/store-protocol.ts";
@@ -99,7 +92,7 @@ const NODES: Rule = {
 
 export const CLIENT_OPTION_RULES: OptionRules<KvClientOptions> = {
   nodes: required(is.either(NODES, is.function)),
-  store: critical(STORE_NAME, ["name", "storeName"]),
+  store: STORE_NAME,
   timeoutMs: is.positiveNumber,
   attemptTimeoutMs: is.positiveNumber,
   maxInflight: is.integer({ min: 1 }),

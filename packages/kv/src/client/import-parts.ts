@@ -1,5 +1,5 @@
 import type { CommittedOutcome } from "@quorate/replication";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { importBackup, type ImportOptions } from "../backup/import-backup.ts";
 import { MemoryEngine } from "../engine/memory-engine.ts";
 import type { Entry } from "../history/entry.ts";
@@ -24,7 +24,7 @@ export interface RestoreOptions extends Pick<ImportOptions, "revision"> {
 }
 
 const RULES: OptionRules<RestoreOptions> = {
-  revision: critical(is.integer({ min: 0 })),
+  revision: is.integer({ min: 0 }),
   onProgress: is.function,
 };
 const PARTS = is.arrayOf(is.object("a backup part"));

@@ -9,7 +9,7 @@ import {
   startMember,
 } from "@quorate/replication/member";
 import { systemClock } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { validate } from "../kv-error.ts";
@@ -66,9 +66,7 @@ const OPTION_RULES: OptionRules<KvNodeOptions<NetworkAddress>> = {
   ...MEMBER_OPTION_RULES,
   ...MACHINE_OPTION_RULES,
   listen: required(MEMBER_OPTION_RULES.listen),
-  consensus: critical(is.object("raftConsensus, paxosConsensus or zabConsensus", ["createNode"]), [
-    "algorithm",
-  ]),
+  consensus: is.object("raftConsensus, paxosConsensus or zabConsensus", ["createNode"]),
 };
 const DEPENDENCY_RULES: OptionRules<KvNodeDependencies> = {
   ...MEMBER_DEPENDENCY_RULES,

@@ -1,5 +1,5 @@
 import { emitWarning } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { validate } from "../load-balancer-error.ts";
 
 /** Options for `resolveEndpoints`. */
@@ -74,7 +74,7 @@ const RULES: OptionRules<ResolveEndpointsOptions> = {
   name: required(is.nonEmptyString),
   records: is.oneOf("a", "aaaa", "any", "srv"),
   port: is.anything, // Checked in `validated`, because SRV records ignore it.
-  protocol: critical(is.oneOf("http", "https"), ["scheme", "tls", "https"]),
+  protocol: is.oneOf("http", "https"),
   intervalMs: is.positiveNumber,
   jitter: is.number({ min: 0, max: 1 }),
   retryMs: is.positiveNumber,

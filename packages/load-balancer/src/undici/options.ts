@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { Dispatcher } from "undici";
 import { isServerFailure } from "../evidence.ts";
 import type { PickContext } from "../pick.ts";
@@ -91,9 +91,9 @@ const ORIGIN: Rule = {
 export const BALANCER: Rule = is.object("a LoadBalancer", ["pick", "acquire"]);
 
 export const BALANCE_RULES: OptionRules<BalanceOptions> = {
-  origins: critical(is.arrayOf(ORIGIN)),
+  origins: is.arrayOf(ORIGIN),
   context: is.function,
-  isIdempotent: critical(is.function, ["idempotent"]),
+  isIdempotent: is.function,
   isFailure: is.function,
   waits: is.boolean,
   maxDiscardedBytes: is.integer({ min: 0 }),

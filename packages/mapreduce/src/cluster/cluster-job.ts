@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { emitWarning } from "@quorate/runtime";
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { inDfs } from "../disk/dfs-disk.ts";
 import { planned } from "../executors/job-plan.ts";
 import {
@@ -78,7 +78,7 @@ export interface ClusterJob {
 const RULES: OptionRules<ClusterJobOptions> = {
   job: required(is.nonEmptyString),
   slots: required(is.integer({ min: 1, max: 1_024 })),
-  splits: critical(is.arrayOf(is.object("a Split"))),
+  splits: is.arrayOf(is.object("a Split")),
   output: RUN_RULES.output,
   input: RUN_RULES.input,
   args: RUN_RULES.args,

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
 import { validate } from "../mapreduce-error.ts";
 import { POSITIVE_OR_INFINITY } from "../tracker/tracker-options.ts";
 
@@ -82,7 +82,7 @@ const RULES: OptionRules<WorkerOptions> = {
     accepts: (value) => Array.isArray(value) && value.length > 0,
     items: is.nonEmptyString,
   }),
-  directory: required(critical(is.nonEmptyString, ["dir"])),
+  directory: required(is.nonEmptyString),
   folder: renamedTo("directory"),
   host: is.string,
   slots: is.integer({ min: 1 }),

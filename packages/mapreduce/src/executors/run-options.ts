@@ -1,12 +1,5 @@
 import { availableParallelism, tmpdir, totalmem } from "node:os";
-import {
-  critical,
-  is,
-  type OptionRules,
-  renamedTo,
-  required,
-  type Rule,
-} from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required, type Rule } from "@quorate/runtime/options";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { InputSummary } from "./input-summary.ts";
 import type { JobProgress } from "./job-progress.ts";
@@ -188,7 +181,7 @@ function isJson(value: unknown): boolean {
 
 export const RUN_RULES: OptionRules<RunOptions> = {
   output: required(is.nonEmptyString),
-  input: critical(PATHS, ["paths", "files"]),
+  input: PATHS,
   args: ARGUMENTS,
   workers: is.integer({ min: 1, max: 1_024 }),
   memoryBytes: is.number({ min: 0, max: Number.MAX_SAFE_INTEGER }),

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { type Codec, CODEC, ORDERED_CODEC, type OrderedCodec } from "../codec/codec.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { Input, RecordBatch } from "../input/input.ts";
@@ -125,8 +125,8 @@ const RULES: OptionRules<JobDefinition<unknown, unknown, unknown, unknown>> = {
   key: required(ORDERED_CODEC),
   value: required(CODEC),
   combine: SYNC_FUNCTION,
-  partition: critical(is.anything, ["partitioner"]),
-  sort: critical(is.anything, ["sortBy"]),
+  partition: is.anything,
+  sort: is.anything,
   reduce: required(SYNC_FUNCTION),
 };
 

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join as joinPath } from "node:path";
-import { critical, describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
 import { JsonWriter } from "../codec/json-writer.ts";
 import { uint } from "../codec/numbers.ts";
 import { utf8, utf8Text } from "../codec/text.ts";
@@ -66,7 +66,7 @@ const SIDE = required(
 const RULES: OptionRules<JoinOptions<unknown, unknown>> = {
   left: SIDE,
   right: SIDE,
-  kind: critical(is.oneOf("inner", "left", "right", "outer"), ["type", "how"]),
+  kind: is.oneOf("inner", "left", "right", "outer"),
   output: OUTPUT,
 };
 

@@ -1,5 +1,5 @@
 import { BYTE_ORDER_MARK, checkDelimiter, csvRecord, type CsvValue } from "@quorate/records";
-import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import { checkJob } from "../input/input-error.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { warnOnce } from "../warn-once.ts";
@@ -49,8 +49,8 @@ const RULES: OptionRules<CsvOutputOptions> = {
   }),
   header: is.boolean,
   delimiter: is.string,
-  byteOrderMark: critical(is.boolean, ["bom"]),
-  escapeFormulas: critical(is.boolean),
+  byteOrderMark: is.boolean,
+  escapeFormulas: is.boolean,
 };
 
 /**

@@ -6,7 +6,6 @@ import {
 import { type FileSystem, systemClock, systemRandom } from "@quorate/runtime";
 import {
   CLOCK_AND_RANDOM,
-  critical,
   is,
   type OptionRules,
   required,
@@ -32,7 +31,7 @@ const NODE_NAMES: Rule = {
 };
 const NAMED_RULES: OptionRules<NamedOptions> = {
   nodes: required(is.anything),
-  name: critical(is.string),
+  name: is.string,
   timeoutMs: is.integer({ min: 1 }),
 };
 const ADDRESS_RULES: OptionRules<ConnectQueueOptions> = {

@@ -1,5 +1,5 @@
 import { crc32c } from "@quorate/runtime/crc32c";
-import { critical, describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import { randomId } from "../broker.ts";
 import {
   defaultDeadLetterTopic,
@@ -44,8 +44,8 @@ export interface DeadLetterResult {
 }
 
 const OPTION_RULES: OptionRules<DeadLetterOptions> = {
-  topic: critical(is.string, ["deadLetters", "name"]),
-  group: critical(is.nonEmptyString, ["groupId"]),
+  topic: is.string,
+  group: is.nonEmptyString,
 };
 const SELECTION = is.either(is.string, is.arrayOf(is.string));
 /** `PARTITION-OFFSET-CHECKSUM`. */

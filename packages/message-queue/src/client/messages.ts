@@ -1,6 +1,5 @@
 // The public shapes of messages, and their conversion to and from stored records.
 import {
-  critical,
   describeKind,
   is,
   messageOf as errorMessageOf,
@@ -102,8 +101,8 @@ const MESSAGE_RULES: OptionRules<Partial<NewMessage<unknown> & Message<unknown>>
   },
   partition: is.either(is.integer({ min: 0 }), NULL),
   timestampMs: is.integer({ min: 0, max: MAX_TIMESTAMP_MS }),
-  delayMs: critical(is.either(is.number({ min: 0, max: Number.MAX_SAFE_INTEGER }), NULL)),
-  jobId: critical({
+  delayMs: is.either(is.number({ min: 0, max: Number.MAX_SAFE_INTEGER }), NULL),
+  jobId: {
     expected: `a well-formed string of 1 to ${MAX_JOB_ID_LENGTH} characters`,
     // UTF-8 encodes all lone surrogates alike, so different IDs would count as duplicates.
     accepts: (value) =>
@@ -111,10 +110,10 @@ const MESSAGE_RULES: OptionRules<Partial<NewMessage<unknown> & Message<unknown>>
       value.length > 0 &&
       value.length <= MAX_JOB_ID_LENGTH &&
       !LONE_SURROGATE.test(value),
-  }),
-  deduplicateForMs: critical(is.integer({ min: 1 })),
-  replace: critical(is.boolean),
-  maxLag: critical(is.integer({ min: 1 })),
+  },
+  deduplicateForMs: is.integer({ min: 1 }),
+  replace: is.boolean,
+  maxLag: is.integer({ min: 1 }),
   // A received message or job may be published as it is.
   keyBytes: is.anything,
   offset: is.anything,

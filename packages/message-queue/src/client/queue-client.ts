@@ -1,5 +1,5 @@
 import { type Clock, type FileSystem, type Random, systemFileSystem } from "@quorate/runtime";
-import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { backUpToFile, restoreFromFile } from "../backup/backup-file.ts";
 import { randomId } from "../broker.ts";
@@ -50,13 +50,10 @@ export interface CreateTopicOptions extends TopicSettings {
 /** `requireSettings` checks the ranges. */
 const SETTINGS_RULES: OptionRules<TopicSettings> = {
   partitions: is.anything,
-  retention: critical(
-    {
-      expected: "an object such as { ageMs: 86400000 }",
-      accepts: (value) => Object.prototype.toString.call(value) === "[object Object]",
-    },
-    ["ageMs", "bytes", "byKey", "retentionMs"],
-  ),
+  retention: {
+    expected: "an object such as { ageMs: 86400000 }",
+    accepts: (value) => Object.prototype.toString.call(value) === "[object Object]",
+  },
   maxMessageBytes: is.integer(),
 };
 const CODEC: Rule = {

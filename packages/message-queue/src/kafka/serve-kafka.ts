@@ -3,14 +3,7 @@
  *
  * @packageDocumentation
  */
-import {
-  critical,
-  is,
-  type OptionRules,
-  renamedTo,
-  required,
-  secret,
-} from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required, secret } from "@quorate/runtime/options";
 import {
   ADDRESS,
   isLoopback,
@@ -93,11 +86,8 @@ const OPTION_RULES: OptionRules<KafkaOptions<AdvertisedAddress>> = {
   port: is.integer({ min: 0, max: 65_535 }),
   host: is.string,
   advertise: ADDRESS,
-  tls: critical(secret(is.either(is.object("TLS options"), is.oneOf(false, null))), ["ssl"]),
-  users: critical(secret(is.either(is.object("passwords by user name"), is.oneOf(false, null))), [
-    "sasl",
-    "auth",
-  ]),
+  tls: secret(is.either(is.object("TLS options"), is.oneOf(false, null))),
+  users: secret(is.either(is.object("passwords by user name"), is.oneOf(false, null))),
   insecure: is.boolean,
   autoCreateTopics: is.boolean,
   topicDefaults: is.options<TopicSettings>({

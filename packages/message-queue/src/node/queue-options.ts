@@ -7,7 +7,7 @@ import {
   type MemberOptions,
 } from "@quorate/replication/member";
 import { emitWarning, type FileSystem } from "@quorate/runtime";
-import { CLOCK_AND_RANDOM, critical, is, type OptionRules } from "@quorate/runtime/options";
+import { CLOCK_AND_RANDOM, is, type OptionRules } from "@quorate/runtime/options";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import type { ClientDependencies, ClientOptions } from "../client/queue-client.ts";
 import { QueueError, validate } from "../queue-error.ts";
@@ -75,19 +75,7 @@ const MIB = 1_024 * 1_024;
 const { directory: _directory, log: LOG, ...ADDRESS_RULES } = MEMBER_OPTION_RULES;
 /** Raft's options are accepted in `log` and next to it. */
 const SHARED_RULES = {
-  directory: critical(is.nonEmptyString, [
-    "dir",
-    "path",
-    "folder",
-    "data",
-    "dataDir",
-    "dataDirectory",
-    "dataPath",
-    "file",
-    "filename",
-    "location",
-    "storage",
-  ]),
+  directory: is.nonEmptyString,
   readLeases: is.boolean,
   name: is.string,
   timeoutMs: is.integer({ min: 1 }),
@@ -96,7 +84,7 @@ const SHARED_RULES = {
   segmentBytes: is.integer({ min: 1_024, max: 256 * MIB }),
   ...NODE_OPTION_RULES,
 };
-const VOTERS = critical(is.arrayOf(is.nonEmptyString), ["members", "nodes"]);
+const VOTERS = is.arrayOf(is.nonEmptyString);
 const MEMBER_RULES: Partial<OptionRules<AllOptions>> = {
   ...SHARED_RULES,
   ...ADDRESS_RULES,
@@ -107,7 +95,7 @@ const NAMED_RULES: Partial<OptionRules<AllOptions>> = {
   ...SHARED_RULES,
   voters: VOTERS,
   peers: is.anything, // Validated only if it is used.
-  bootstrap: critical(is.boolean),
+  bootstrap: is.boolean,
   log: LOG,
 };
 

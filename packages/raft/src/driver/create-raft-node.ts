@@ -6,7 +6,7 @@ import {
 } from "@quorate/replication/driver";
 import type { StateMachine } from "@quorate/replication";
 import { systemClock, systemRandom } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { MAX_VOTERS, type RaftOptions, validated } from "../options.ts";
 import { WalStorage } from "../storage/wal-storage.ts";
 import { raftAlgorithm } from "./raft-algorithm.ts";
@@ -15,7 +15,7 @@ import type { RaftDependencies, RaftNode } from "./raft-node.ts";
 export const DEPENDENCY_RULES: OptionRules<RaftDependencies<StateMachine>> = {
   transport: required(is.transport("send", "request", "onMessage", "onRequest")),
   machine: required(STATE_MACHINE_RULE),
-  storage: critical(is.object("a RaftStorage", ["load", "persist", "compact", "close"])),
+  storage: is.object("a RaftStorage", ["load", "persist", "compact", "close"]),
   clock: is.clock(),
   random: is.random("next", "fork"),
   failureDetector: is.object("a FailureDetector", ["watch"]),

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { isPlainRecord } from "../instance.ts";
 import { RegistryError, validate } from "../registry-error.ts";
 import type { Check } from "./check.ts";
@@ -36,11 +36,8 @@ export const DURATION: Rule = {
 };
 
 const RULES: OptionRules<RegisterOptions> = {
-  ttlSeconds: critical(is.integer({ min: 1 }), ["ttl", "ttlMs"]),
-  checks: critical({ expected: "an object of checks by name", accepts: isPlainRecord }, [
-    "healthChecks",
-    "healthCheck",
-  ]),
+  ttlSeconds: is.integer({ min: 1 }),
+  checks: { expected: "an object of checks by name", accepts: isPlainRecord },
   deregisterAfterCriticalMs: DURATION,
   signal: is.abortSignal,
 };

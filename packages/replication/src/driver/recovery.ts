@@ -6,7 +6,7 @@ import {
   usesSystemPaths,
 } from "@quorate/runtime";
 import { lockDataDirectory, lockDirectory } from "@quorate/runtime/directory-lock";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
 import { reinstateMember, requireAlgorithm } from "../identity/member-record.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
@@ -47,10 +47,10 @@ export interface Recovery {
 const OPTION_RULES: OptionRules<RecoverOptions> = {
   directory: required(is.nonEmptyString),
   nodeId: required(is.nonEmptyString),
-  dryRun: critical(is.boolean, ["dry", "check", "preview"]),
+  dryRun: is.boolean,
 };
 const DEPENDENCY_RULES: OptionRules<RecoverDependencies> = {
-  fileSystem: critical(is.fileSystem(), ["fs", "disk"]),
+  fileSystem: is.fileSystem(),
   random: is.random(),
 };
 

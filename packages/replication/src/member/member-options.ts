@@ -1,12 +1,5 @@
 import type { Clock, FileSystem, Random } from "@quorate/runtime";
-import {
-  critical,
-  is,
-  type OptionRules,
-  required,
-  type Rule,
-  secret,
-} from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule, secret } from "@quorate/runtime/options";
 import {
   ADDRESS,
   formatAddress,
@@ -116,16 +109,16 @@ const PEM = required(is.either(is.nonEmptyString, is.bytes));
 
 /** @internal */
 export const MEMBER_OPTION_RULES: OptionRules<MemberOptions<NetworkAddress>> = {
-  directory: required(critical(is.nonEmptyString, ["dir", "path", "folder", "dataDir"])),
-  listen: critical(ADDRESS, ["address", "bind", "host", "port"]),
-  advertise: critical(ADDRESS),
-  peers: critical(is.arrayOf(ADDRESS), ["nodes", "voters", "members", "cluster", "partners"]),
+  directory: required(is.nonEmptyString),
+  listen: ADDRESS,
+  advertise: ADDRESS,
+  peers: is.arrayOf(ADDRESS),
   waitForAllPeers: is.boolean,
-  join: critical(ADDRESSES_RULE, ["seed", "seeds"]),
-  voting: critical(is.boolean, ["voter", "learner", "replica"]),
+  join: ADDRESSES_RULE,
+  voting: is.boolean,
   joinTimeoutMs: is.integer({ min: 1, max: 2 ** 31 - 1 }),
-  clusterName: critical(is.nonEmptyString, ["clusterId"]),
-  tls: critical(secret(is.options<TlsOptions>({ ca: PEM, cert: PEM, key: PEM })), ["ssl"]),
+  clusterName: is.nonEmptyString,
+  tls: secret(is.options<TlsOptions>({ ca: PEM, cert: PEM, key: PEM })),
   log: is.options<NodeOptions>({
     ...NODE_OPTION_RULES,
     group: { expected: "omitted, because a member runs one group", accepts: () => false },
@@ -137,7 +130,7 @@ export const MEMBER_DEPENDENCY_RULES: OptionRules<MemberDependencies> = {
   clock: is.clock(),
   random: is.random("next", "fork"),
   fileSystem: is.fileSystem("open", "rename", "list"),
-  createTransport: critical(is.function),
+  createTransport: is.function,
 };
 
 /** `MemberOptions` with canonical addresses and the defaults applied. */

@@ -1,5 +1,5 @@
 import { types } from "node:util";
-import { critical, describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
 import { requireThat } from "../driver/node-options.ts";
 import { validate } from "../replication-error.ts";
 import { ValueCopier } from "./state/value-copier.ts";
@@ -148,12 +148,12 @@ export interface Program {
 }
 
 export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>> & EventsOption> = {
-  state: required(critical(is.anything, ["initialState", "initial"])),
-  actions: required(critical(is.object("an object of functions"), ["methods", "reducers"])),
+  state: required(is.anything),
+  actions: required(is.object("an object of functions")),
   queries: is.anything,
   events: is.anything,
-  version: critical(is.integer({ min: 1 })),
-  migrate: critical(is.function, ["migration", "migrations"]),
+  version: is.integer({ min: 1 }),
+  migrate: is.function,
   setUpTimers: is.function,
 };
 

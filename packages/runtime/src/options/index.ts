@@ -3,7 +3,7 @@
  *
  * @example
  * ```ts
- * import { CLOCK_AND_RANDOM, critical, is, type OptionRules, renamedTo, Validator } from "@quorate/runtime/options";
+ * import { is, type OptionRules, Validator } from "@quorate/runtime/options";
  *
  * interface StoreOptions {
  *   readonly directory?: string;
@@ -11,7 +11,7 @@
  * }
  *
  * const RULES: OptionRules<StoreOptions> = {
- *   directory: critical(is.nonEmptyString, ["dir", "path"]),
+ *   directory: is.nonEmptyString,
  *   maxKeys: is.integer({ min: 1 }),
  * };
  * const validate = new Validator((message) => new TypeError(message));
@@ -30,7 +30,6 @@ export { describeKind, describeValue, messageOf } from "./describe-value.ts";
 export { isProgrammingError } from "./programming-error.ts";
 export {
   CLOCK_AND_RANDOM,
-  critical,
   is,
   type OptionRules,
   renamedTo,

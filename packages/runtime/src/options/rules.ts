@@ -16,10 +16,6 @@ export interface Rule {
   readonly fields?: Readonly<Record<string, Rule>>;
   /** Set by `required`. */
   readonly required?: boolean;
-  /** Set by `critical`. */
-  readonly critical?: boolean;
-  /** Set by `critical`. */
-  readonly aliases?: readonly string[];
   /** Set by `secret`. */
   readonly secret?: boolean;
   /** Set by `renamedTo`. */
@@ -73,9 +69,9 @@ interface CommonRules {
   clock(...methods: readonly ("now" | "wallTime" | "setTimer")[]): Rule;
   /** A `Random`, of which only `methods` must exist: by default `next`. */
   random(...methods: readonly ("next" | "fork")[]): Rule;
-  /** A `FileSystem`, of which only `methods` must exist: by default `open` and `list`. Critical. */
+  /** A `FileSystem`, of which only `methods` must exist: by default `open` and `list`. */
   fileSystem(...methods: readonly string[]): Rule;
-  /** A `Transport`, of which only `methods` must exist. Critical. */
+  /** A `Transport`, of which only `methods` must exist. */
   transport(...methods: readonly string[]): Rule;
   /** A nested options object. */
   options<Options>(fields: OptionRules<Options>): Rule;
@@ -132,9 +128,8 @@ export const is: CommonRules = {
   }),
   clock: (...methods) => is.object("a Clock", methods[0] ? methods : ["now", "setTimer"]),
   random: (...methods) => is.object("a Random", methods[0] ? methods : ["next"]),
-  fileSystem: (...methods) =>
-    critical(is.object("a FileSystem", methods[0] ? methods : ["open", "list"]), ["fs"]),
-  transport: (...methods) => critical(is.object("a Transport", methods)),
+  fileSystem: (...methods) => is.object("a FileSystem", methods[0] ? methods : ["open", "list"]),
+  transport: (...methods) => is.object("a Transport", methods),
   options: (fields) => ({ expected: "an object", accepts: isOptionsObject, fields }),
 };
 
@@ -165,16 +160,6 @@ export function renamedTo(name: string): Rule {
  */
 export function required(rule: Rule): Rule & { readonly required: true } {
   return { ...rule, required: true };
-}
-
-/**
- * Marks an option that affects durability or safety. If the option is absent, an unknown key that
- * is a near miss of its name or one of `aliases` is an error instead of a warning.
- *
- * @internal
- */
-export function critical<R extends Rule>(rule: R, aliases: readonly string[] = []): R {
-  return { ...rule, critical: true, aliases };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { is, critical, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { validate } from "./checker-error.ts";
 
 /** The outcomes that clients saw for their requests, and the effects found afterward. */
@@ -33,7 +33,7 @@ const LIST = is.iterable("an array or another iterable");
 const RULES: OptionRules<Partial<Effects<unknown>>> = {
   acknowledged: required(LIST),
   rejected: LIST,
-  unknown: critical(LIST),
+  unknown: LIST,
   found: required(LIST),
 };
 

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { validate } from "./checker-error.ts";
 
 /** Options for `checkLinearizability`. A check that reaches a limit returns `undecided`. */
@@ -29,7 +29,7 @@ export interface CheckOptions {
 const RULES: OptionRules<CheckOptions> = {
   maxMemoryBytes: is.integer({ min: 65_536 }),
   maxSteps: is.integer({ min: 1 }),
-  minCompletedOperations: critical(is.integer({ min: 0 }), ["minOperations", "minCompleted"]),
+  minCompletedOperations: is.integer({ min: 0 }),
 };
 
 /** Validates the options and applies defaults. */

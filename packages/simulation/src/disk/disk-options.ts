@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { checkRange, DURATION, PROBABILITY, validate } from "../validation.ts";
 
 /** Steady-state behavior of a disk. Other faults are injected with `rot`, `wipe` and `fill`. */
@@ -43,20 +43,15 @@ export interface DiskOptions {
 }
 
 export const DISK_RULES: OptionRules<DiskOptions> = {
-  latencyMs: critical(is.options({ min: required(DURATION), max: required(DURATION) })),
-  slowProbability: critical(PROBABILITY),
-  slowMs: critical(DURATION),
-  readErrorProbability: critical(PROBABILITY, ["readError", "readErrors", "readErrorRate"]),
-  writeErrorProbability: critical(PROBABILITY, [
-    "writeError",
-    "writeErrors",
-    "writeErrorRate",
-    "errorProbability",
-  ]),
-  syncErrorProbability: critical(PROBABILITY, ["syncError", "syncErrors", "syncErrorRate"]),
-  misdirectProbability: critical(PROBABILITY, ["misdirect"]),
-  capacityBytes: critical(is.number({ min: 0, max: Infinity })),
-  atPowerLoss: critical(is.oneOf("random", "vanish"), ["powerLoss"]),
+  latencyMs: is.options({ min: required(DURATION), max: required(DURATION) }),
+  slowProbability: PROBABILITY,
+  slowMs: DURATION,
+  readErrorProbability: PROBABILITY,
+  writeErrorProbability: PROBABILITY,
+  syncErrorProbability: PROBABILITY,
+  misdirectProbability: PROBABILITY,
+  capacityBytes: is.number({ min: 0, max: Infinity }),
+  atPowerLoss: is.oneOf("random", "vanish"),
 };
 
 /** Validates the options and applies defaults. @throws {SimulationError} `invalid-option`. */

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { LimitOptions } from "@quorate/transport";
 import { checkRange, DURATION, PROBABILITY, validate } from "../validation.ts";
 
@@ -68,29 +68,15 @@ export type CheckedNetworkOptions = Required<Omit<NetworkOptions, keyof LimitOpt
 const BOUND = required(DURATION);
 
 export const NETWORK_RULES: OptionRules<NetworkOptions> = {
-  latencyMs: critical(is.options<LatencyOptions>({ min: BOUND, mean: BOUND, max: BOUND }), [
-    "delay",
-    "delayMs",
-  ]),
+  latencyMs: is.options<LatencyOptions>({ min: BOUND, mean: BOUND, max: BOUND }),
   bytesPerSecond: is.number({ min: 1, max: Infinity }),
-  lossProbability: critical(PROBABILITY, [
-    "loss",
-    "lossRate",
-    "packetLoss",
-    "drop",
-    "dropRate",
-    "dropProbability",
-  ]),
-  duplicationProbability: critical(PROBABILITY, [
-    "duplicate",
-    "duplication",
-    "duplicateProbability",
-  ]),
-  reorderProbability: critical(PROBABILITY, ["reorder", "reordering", "reorderingProbability"]),
-  reorderWindowMs: critical(DURATION),
-  retransmitMs: critical(DURATION),
-  connectMs: critical(DURATION),
-  silenceMs: critical(is.options({ min: BOUND, max: BOUND })),
+  lossProbability: PROBABILITY,
+  duplicationProbability: PROBABILITY,
+  reorderProbability: PROBABILITY,
+  reorderWindowMs: DURATION,
+  retransmitMs: DURATION,
+  connectMs: DURATION,
+  silenceMs: is.options({ min: BOUND, max: BOUND }),
   // The transport validates its own limits.
   maxMessageBytes: is.anything,
   maxQueuedBytesPerPeer: is.anything,

@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import { emitWarning, seededRandom, shuffled } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { createSimulation } from "../create-simulation.ts";
 import { sequenceDiagram } from "../report/sequence-diagram.ts";
 import { SimulationError, toFailure } from "../simulation-error.ts";
@@ -81,17 +81,17 @@ const SETTLE_WITHIN_MS = 60_000;
 const DEFINITION_RULES: OptionRules<SwarmDefinition<unknown>> = {
   name: required(is.nonEmptyString),
   coverage: required(is.arrayOf(is.string)),
-  clusterSizes: critical({ ...BOUNDS_RULES.clusterSizes, required: false }, ["nodes"]),
-  durationMs: critical(DURATION),
+  clusterSizes: { ...BOUNDS_RULES.clusterSizes, required: false },
+  durationMs: DURATION,
   faults: BOUNDS_RULES.faults,
-  unreliableMessages: critical(is.boolean, ["unreliable"]),
-  damagedNodes: critical(is.function),
-  minOperations: critical(is.integer({ min: 0 })),
+  unreliableMessages: is.boolean,
+  damagedNodes: is.function,
+  minOperations: is.integer({ min: 0 }),
   begin: required(is.function),
 };
 const RUN_RULES: OptionRules<Partial<TargetOptions>> = {
-  mode: critical(is.oneOf("safety", "liveness")),
-  only: critical(is.arrayOf(is.integer({ min: 0 }))),
+  mode: is.oneOf("safety", "liveness"),
+  only: is.arrayOf(is.integer({ min: 0 })),
 };
 const SWARM_RUN = is.object(
   "an object with the methods boot, startUsers, check, isSettled and checkEnd",

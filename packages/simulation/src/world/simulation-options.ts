@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { checkedDiskOptions, DISK_RULES, type DiskOptions } from "../disk/disk-options.ts";
 import { NETWORK_RULES, type NetworkOptions } from "../network/network-options.ts";
 import { DURATION, SEED, validate } from "../validation.ts";
@@ -60,23 +60,19 @@ export interface CheckedSimulationOptions extends Required<SimulationOptions> {
 }
 
 const CLOCK_RULES: OptionRules<ClockOptions> = {
-  skewPpm: critical(
-    {
-      expected: "a number of at least 0 and below 500000",
-      accepts: (value) => typeof value === "number" && value >= 0 && value < 500_000,
-    },
-    ["skew", "drift", "driftPpm"],
-  ),
-  wallOffsetMs: critical(DURATION, ["offset", "offsetMs"]),
+  skewPpm: {
+    expected: "a number of at least 0 and below 500000",
+    accepts: (value) => typeof value === "number" && value >= 0 && value < 500_000,
+  },
+  wallOffsetMs: DURATION,
 };
 
-// Fault options are critical: ignoring a misspelled one would pass a test that injected nothing.
 const RULES: OptionRules<SimulationOptions> = {
   seed: required(SEED),
-  network: critical(is.object(), ["net", "faults", ...Object.keys(NETWORK_RULES)]),
-  disk: critical(is.object(), ["storage", ...Object.keys(DISK_RULES)]),
-  clocks: critical(is.options(CLOCK_RULES), Object.keys(CLOCK_RULES)),
-  damagedNodes: critical(is.integer({ min: 0, max: Infinity })),
+  network: is.object(),
+  disk: is.object(),
+  clocks: is.options(CLOCK_RULES),
+  damagedNodes: is.integer({ min: 0, max: Infinity }),
   guard: is.boolean,
   maxEventsPerInstant: is.integer({ min: 1, max: Infinity }),
 };

@@ -6,7 +6,7 @@ import {
   systemFileSystem,
 } from "@quorate/runtime";
 import { lockDataDirectory } from "@quorate/runtime/directory-lock";
-import { critical, is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
 import { StreamError, validate } from "../stream-error.ts";
 import { v8Codec } from "../v8-codec.ts";
@@ -59,7 +59,7 @@ export interface FileCheckpointsOptions {
 }
 
 const RULES: OptionRules<FileCheckpointsOptions> = {
-  directory: critical(required(is.nonEmptyString), ["folder", "path"]),
+  directory: required(is.nonEmptyString),
   dir: renamedTo("directory"),
   retain: is.integer({ min: 1 }),
   maxLayers: is.integer({ min: 2 }),

@@ -1,5 +1,5 @@
 import { makeDirectoriesSync } from "@quorate/runtime";
-import { critical, is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
 import { createHash } from "node:crypto";
 import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ export interface LmdbStateOptions {
 type Settings = Required<Omit<LmdbStateOptions, "folder">>;
 
 const RULES: OptionRules<LmdbStateOptions> = {
-  directory: required(critical(is.nonEmptyString, ["dir", "path"])),
+  directory: required(is.nonEmptyString),
   folder: renamedTo("directory"),
   maxRowsInMemory: is.integer({ min: 1 }),
 };

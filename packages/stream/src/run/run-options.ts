@@ -1,5 +1,5 @@
 import { type Clock, systemClock, tryToLog } from "@quorate/runtime";
-import { critical, is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { memoryCheckpoints } from "../checkpoint/memory-checkpoints.ts";
 import type { Savepoint } from "../checkpoint/savepoint.ts";
@@ -140,25 +140,19 @@ const DURATION: Rule = {
 };
 
 export const RUN_RULES: OptionRules<RunOptions> = {
-  checkpoints: critical(
-    is.object("a store such as fileCheckpoints({ directory })", ["latest", "save"]),
-    ["dir", "directory", "checkpointDir", "checkpointDirectory", "checkpointStore", "store"],
-  ),
+  checkpoints: is.object("a store such as fileCheckpoints({ directory })", ["latest", "save"]),
   checkpointIntervalMs: DURATION,
   minPauseMs: NOT_NEGATIVE,
   checkpointTimeoutMs: DURATION,
   maxFailedCheckpoints: NOT_NEGATIVE,
   stopTimeoutMs: DURATION,
-  from: critical(is.object("a savepoint such as savepointDirectory(directory)", ["read"]), [
-    "savepoint",
-    "fromSavepoint",
-  ]),
+  from: is.object("a savepoint such as savepointDirectory(directory)", ["read"]),
   allowDropped: is.arrayOf(is.string),
   restart: is.object("a strategy such as fixedDelay()", ["delayMs"]),
   onError: ERROR_POLICY,
   codec: CODEC,
   state: is.object("a state backend such as lmdbState({ directory })", ["open"]),
-  keyGroups: critical(is.integer({ min: 1 })),
+  keyGroups: is.integer({ min: 1 }),
   sinkRecords: is.integer({ min: 1 }),
   maxDriftMs: DURATION,
   tickMs: DURATION,

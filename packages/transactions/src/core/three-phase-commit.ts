@@ -6,7 +6,7 @@
  * adopts the verdict that was prepared in the highest ballot, or else abort, and has a quorum
  * prepare that verdict. Any two majorities overlap, so no later ballot changes a final verdict.
  */
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { validate } from "../transactions-error.ts";
 import type { Verdict } from "./coordinator.ts";
 
@@ -94,9 +94,9 @@ const RULES: OptionRules<ThreePhaseCommitOptions> = {
   state: required(
     is.options<ThreePhaseCommitOptions["state"]>({
       vote: required(is.boolean),
-      ballot: critical(BALLOT),
-      prepared: critical(OPTIONAL_PREPARED),
-      verdict: critical(is.either(VERDICT, ABSENT)),
+      ballot: BALLOT,
+      prepared: OPTIONAL_PREPARED,
+      verdict: is.either(VERDICT, ABSENT),
     }),
   ),
   quorum: is.oneOf("majority", "reachable"),

@@ -1,11 +1,4 @@
-import {
-  critical,
-  describeValue,
-  is,
-  type OptionRules,
-  required,
-  type Rule,
-} from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { TransactionsError, validate } from "../transactions-error.ts";
 
 /** The argument of a step's `run`. Each call gets its own copy of `input` and `results`. */
@@ -94,8 +87,8 @@ const STEP: OptionRules<AnyStep> = {
  */
 const STEP_WITHOUT_COMPENSATION: OptionRules<AnyStep> = {
   ...STEP,
-  compensate: critical(COMPENSATION, ["compensation", "rollback", "revert", "cancel"]),
-  undo: critical(COMPENSATION),
+  compensate: COMPENSATION,
+  undo: COMPENSATION,
 };
 
 /**

@@ -1,12 +1,5 @@
 import { isIPv4, isIPv6 } from "node:net";
-import {
-  critical,
-  describeValue,
-  is,
-  required,
-  type Rule,
-  type Validator,
-} from "@quorate/runtime/options";
+import { describeValue, is, required, type Rule, type Validator } from "@quorate/runtime/options";
 import { TransportError } from "../transport-error.ts";
 import { validate } from "../validate.ts";
 
@@ -56,7 +49,7 @@ export function toTcpAddress(
     validator.argument(name, address, { expected: `an address (${parsed})`, accepts: () => false });
   }
   const fields = is.options<Exclude<NetworkAddress, string>>({
-    host: critical(is.nonEmptyString, ["hostname"]),
+    host: is.nonEmptyString,
     port: required(is.integer({ min: use === "listen" ? 0 : 1, max: MAX_PORT })),
   });
   validator.argument(name, parsed, fields);

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { checkedLimits, LIMIT_RULES, type LimitOptions } from "../session/limit-options.ts";
 import type { SessionLimits } from "../session/session-context.ts";
 import { TransportError } from "../transport-error.ts";
@@ -139,7 +139,7 @@ export const TCP_OPTION_RULES: OptionRules<TcpTransportOptions> = {
   unref: is.boolean,
   drainTimeoutMs: is.integer({ min: 0, max: MAX_TIMEOUT_MS }),
   flushTimeoutMs: is.integer({ min: 0, max: MAX_TIMEOUT_MS }),
-  tls: critical(TLS_RULE, ["ssl", "mtls", "tlsOptions", "secure", "ca", "cert", "key"]),
+  tls: TLS_RULE,
 };
 
 /** Checks what the rules cannot, and applies defaults. @throws {TransportError} `invalid-option`. */

@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { critical, is, type OptionRules, required, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import type { FastifyInstance } from "fastify";
 import { validate } from "../../cluster-error.ts";
 import { Access, type KnownToken, type Role } from "../../nodes/machines/access.ts";
@@ -126,9 +126,9 @@ const RULES: OptionRules<AdministrationOptions<never>> = {
   notice: is.function,
   page: is.object(),
   isDemo: is.boolean,
-  tokens: critical(secret(is.arrayOf(is.object("a KnownToken")))),
-  routeRoles: critical(ROUTE_ROLES_RULE),
-  rateLimit: critical(is.options(RATE_LIMIT_RULES)),
+  tokens: secret(is.arrayOf(is.object("a KnownToken"))),
+  routeRoles: ROUTE_ROLES_RULE,
+  rateLimit: is.options(RATE_LIMIT_RULES),
   alerts: is.object(),
   log: is.object("a Log"),
   isPrefixed: is.boolean,

@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { critical, describeKind, is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { describeKind, is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import type { RequestOptions, Transport, Unsubscribe } from "@quorate/transport";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { isUtf8 } from "node:buffer";
@@ -53,10 +53,10 @@ export const TRANSPORT_PORT = "transportPort";
 const NEWLINE = 0x0a;
 
 const SCHEMA_RULES: OptionRules<ApiRoute["schemas"]> = {
-  params: critical(is.anything),
-  query: critical(is.anything, ["querystring"]),
-  headers: critical(is.anything),
-  body: critical(is.anything),
+  params: is.anything,
+  query: is.anything,
+  headers: is.anything,
+  body: is.anything,
 };
 
 interface CompiledRoute {

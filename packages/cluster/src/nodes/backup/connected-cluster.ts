@@ -1,11 +1,5 @@
 import { ALL_KEYS, consistentCut, type ExtendedKvClient, type KvClient } from "@quorate/kv";
-import {
-  critical,
-  is,
-  isProgrammingError,
-  messageOf,
-  type OptionRules,
-} from "@quorate/runtime/options";
+import { is, isProgrammingError, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { ClusterError, validate } from "../../cluster-error.ts";
 import { COORDINATION } from "../coordination.ts";
 import type {
@@ -59,10 +53,10 @@ export interface ClusterData {
 }
 
 const RULES: OptionRules<BackupOptions> = {
-  placement: critical(is.anything, ["ring"]),
-  derivedPrefixes: critical(is.arrayOf(is.nonEmptyString)),
+  placement: is.anything,
+  derivedPrefixes: is.arrayOf(is.nonEmptyString),
   notIncluded: is.arrayOf(is.string),
-  highestToken: critical(is.function),
+  highestToken: is.function,
 };
 const NOT_INCLUDED = [
   "locks, service registrations and other leased keys of the coordination store",

@@ -1,13 +1,7 @@
 import { KvStateMachine } from "@quorate/kv";
 import type { PointInTime } from "@quorate/kv/archive";
 import { systemClock } from "@quorate/runtime";
-import {
-  critical,
-  is,
-  isProgrammingError,
-  messageOf,
-  type OptionRules,
-} from "@quorate/runtime/options";
+import { is, isProgrammingError, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError, validate } from "../../cluster-error.ts";
 import { Progress } from "../../supervisor/progress.ts";
@@ -36,7 +30,7 @@ export interface RestoreOptions {
 }
 
 const RULES: OptionRules<RestoreOptions> = {
-  atMs: critical(is.number({ max: Infinity }), ["at", "time", "timeMs"]),
+  atMs: is.number({ max: Infinity }),
   keys: is.nonEmptyString,
 };
 

@@ -8,7 +8,7 @@ import {
   validatedNodeOptions,
 } from "@quorate/replication/driver";
 import type { StateMachine } from "@quorate/replication";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { PaxosLogDependencies } from "./paxos-log-node.ts";
 
 /**
@@ -56,15 +56,15 @@ const MAX_WINDOW = 65_536;
 const OPTION_RULES: OptionRules<PaxosLogOptions> = {
   ...NODE_OPTION_RULES,
   voters: required(is.arrayOf(is.nonEmptyString)),
-  directory: required(critical(is.nonEmptyString, ["dir", "path", "folder", "dataDir"])),
-  bootstrap: critical(is.boolean),
-  window: critical(is.integer({ min: 1, max: MAX_WINDOW })),
+  directory: required(is.nonEmptyString),
+  bootstrap: is.boolean,
+  window: is.integer({ min: 1, max: MAX_WINDOW }),
 };
 
 const DEPENDENCY_RULES: OptionRules<PaxosLogDependencies<StateMachine>> = {
   transport: required(is.transport("send", "request", "onMessage", "onRequest")),
-  machine: required(critical(STATE_MACHINE_RULE, ["stateMachine"])),
-  storage: critical(is.object("a PaxosLogStorage", ["load", "persist", "close"])),
+  machine: required(STATE_MACHINE_RULE),
+  storage: is.object("a PaxosLogStorage", ["load", "persist", "close"]),
   clock: is.clock(),
   random: is.random("next", "fork"),
 };

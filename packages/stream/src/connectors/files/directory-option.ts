@@ -1,12 +1,10 @@
 import { urlSchemeOf } from "@quorate/records";
-import { critical, is, required, type Rule } from "@quorate/runtime/options";
+import { is, required, type Rule } from "@quorate/runtime/options";
 import { StreamError } from "../../stream-error.ts";
 import { describeUrl } from "../failures.ts";
 
 /** Rule for the `directory` option of the source and the sink. */
-export const DIRECTORY: Rule & { readonly required: true } = required(
-  critical(is.nonEmptyString, ["dir", "path", "file"]),
-);
+export const DIRECTORY: Rule & { readonly required: true } = required(is.nonEmptyString);
 
 /** @throws {StreamError} `invalid-option` if `directory` is a URL such as `s3://bucket`. */
 export function checkLocalPath(directory: string): void {

@@ -1,6 +1,6 @@
 import { RECORD_FORMAT, type RecordFormat } from "@quorate/records";
 import { type Clock, type FileSystem, systemClock, systemFileSystem } from "@quorate/runtime";
-import { critical, is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
 import type { Source } from "../../connector.ts";
 import { READS_FILE, type ReadsFiles } from "../../file-loops.ts";
 import { validate } from "../../stream-error.ts";
@@ -79,7 +79,7 @@ const RULES: OptionRules<FilesSourceOptions<unknown>> = {
   directory: DIRECTORY,
   folder: renamedTo("directory"),
   format: required(RECORD_FORMAT),
-  matches: critical(is.function, ["filter", "glob", "pattern"]),
+  matches: is.function,
   recursive: is.boolean,
   follow: is.boolean,
   lastLine: is.oneOf("read", "wait"),

@@ -1,13 +1,6 @@
 import type { BaseOptions } from "@platformatic/kafka";
 import type { Clock } from "@quorate/runtime";
-import {
-  critical,
-  is,
-  type OptionRules,
-  required,
-  type Rule,
-  secret,
-} from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule, secret } from "@quorate/runtime/options";
 import { validate } from "../../stream-error.ts";
 
 /** The address of a broker: `"host:port"` or `{ host, port }`. */
@@ -59,8 +52,8 @@ const SASL: Rule = {
 export const CONNECTION_RULES: OptionRules<KafkaOptions<BrokerAddress>> = {
   brokers: required(secret(nonEmptyArrayOf(BROKER, '["localhost:9092"]'))),
   clientId: is.string,
-  tls: critical(secret(is.either(is.object(), is.oneOf(true, false, null))), ["ssl"]),
-  sasl: critical(secret(SASL), ["auth", "username", "password"]),
+  tls: secret(is.either(is.object(), is.oneOf(true, false, null))),
+  sasl: secret(SASL),
   requestTimeoutMs: is.positiveNumber,
   retryForMs: is.positiveNumber,
 };

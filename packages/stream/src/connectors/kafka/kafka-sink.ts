@@ -1,6 +1,6 @@
 import type { CompressionAlgorithmValue } from "@platformatic/kafka";
 import type { Clock } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import { KafkaClient } from "./kafka-client.ts";
@@ -73,9 +73,9 @@ const RULES: OptionRules<KafkaSinkOptions<unknown, BrokerAddress>> = {
   ...CONNECTION_RULES,
   topic: required(is.nonEmptyString),
   encode: required(is.function),
-  guarantee: critical(is.oneOf("exactly-once", "at-least-once"), ["deliveryGuarantee"]),
-  transactionalIdPrefix: critical(is.string, ["transactionalId", "transactionId"]),
-  transactionTimeoutMs: critical(is.positiveNumber),
+  guarantee: is.oneOf("exactly-once", "at-least-once"),
+  transactionalIdPrefix: is.string,
+  transactionTimeoutMs: is.positiveNumber,
   afterLoss: is.oneOf("fail", "go-on"),
   compression: is.oneOf("none", "gzip", "snappy", "lz4", "zstd"),
   maxRequestBytes: is.positiveNumber,

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { critical, is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
 import type { Source, SourceContext, SourceReader } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import type { OnInvalid } from "../decoding.ts";
@@ -100,17 +100,15 @@ const RULES: OptionRules<KafkaSourceOptions<unknown, BrokerAddress>> = {
   decode: required(is.function),
   skipTombstones: is.boolean,
   onInvalid: is.function,
-  from: critical(
-    is.either(is.oneOf("earliest", "latest", "committed"), {
-      expected: "{ timeMs } with an integer of at least 0",
-      accepts: (from) => is.integer({ min: 0 }).accepts(Object(from).timeMs),
-    }),
-  ),
+  from: is.either(is.oneOf("earliest", "latest", "committed"), {
+    expected: "{ timeMs } with an integer of at least 0",
+    accepts: (from) => is.integer({ min: 0 }).accepts(Object(from).timeMs),
+  }),
   afterLoss: is.oneOf("fail", "earliest", "latest"),
   until: is.oneOf("never", "end"),
   group: is.string,
   isolation: is.oneOf("committed", "uncommitted"),
-  partitions: critical(is.arrayOf(is.integer({ min: 0 }))),
+  partitions: is.arrayOf(is.integer({ min: 0 })),
   discoverEveryMs: is.either(is.positiveNumber, is.oneOf(Infinity)),
   maxWaitMs: is.number({ min: 0 }),
   maxPartitionBytes: is.positiveNumber,

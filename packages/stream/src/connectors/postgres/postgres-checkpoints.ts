@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Pool } from "pg";
 import type { Checkpoint, StoredCheckpoint } from "../../checkpoint/checkpoint.ts";
 import type {
@@ -53,8 +53,8 @@ export interface PostgresCheckpointsOptions {
 }
 
 const RULES: OptionRules<PostgresCheckpointsOptions> = {
-  name: critical(required(is.nonEmptyString)),
-  table: critical(TABLE_NAME),
+  name: required(is.nonEmptyString),
+  table: TABLE_NAME,
   pollIntervalMs: is.integer({ min: 1 }),
   maxLayers: is.integer({ min: 2 }),
   codec: CODEC,

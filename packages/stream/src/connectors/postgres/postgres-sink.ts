@@ -1,5 +1,5 @@
 import { type Random, systemRandom } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Pool, PoolClient } from "pg";
 import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
@@ -54,8 +54,8 @@ export interface PostgresSinkOptions<T> {
 
 const RULES: OptionRules<PostgresSinkOptions<unknown>> = {
   write: required(is.function),
-  guarantee: critical(is.oneOf("exactly-once", "at-least-once")),
-  progressTable: critical(TABLE_NAME),
+  guarantee: is.oneOf("exactly-once", "at-least-once"),
+  progressTable: TABLE_NAME,
   maxRecords: is.number({ min: 0, max: Infinity }),
 };
 

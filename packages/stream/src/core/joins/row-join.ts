@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { validate } from "../../stream-error.ts";
 import { shallowCopy } from "../aggregate.ts";
 import type { CoProcessFactory } from "../co-process.ts";
@@ -68,8 +68,8 @@ interface StoredRow<T> {
 const UNSUPPORTED: Rule = { expected: "omitted in a join with idOf", accepts: () => false };
 const SIDE = is.options<TableRows<never> & { keep?: unknown; ttl?: unknown }>({
   idOf: required(is.function),
-  isDeleted: critical(is.function, ["deleted", "isDelete"]),
-  isTruncated: critical(is.function, ["truncated", "isTruncate", "isTruncation"]),
+  isDeleted: is.function,
+  isTruncated: is.function,
   keep: UNSUPPORTED,
   ttl: UNSUPPORTED,
 });

@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { checkFunction } from "../../check-function.ts";
 import { TIME_DOMAIN } from "../../check-values.ts";
 import { validate } from "../../stream-error.ts";
@@ -37,19 +37,16 @@ export interface TableJoinOptions {
 }
 
 const SIDE = is.options<TableJoinSide>({
-  keep: critical(is.oneOf("all", "last")),
-  ttl: critical(
-    is.options<NonNullable<TableJoinSide["ttl"]>>({
-      ttlMs: required(is.positiveNumber),
-      domain: critical(TIME_DOMAIN),
-    }),
-    ["ttlMs"],
-  ),
+  keep: is.oneOf("all", "last"),
+  ttl: is.options<NonNullable<TableJoinSide["ttl"]>>({
+    ttlMs: required(is.positiveNumber),
+    domain: TIME_DOMAIN,
+  }),
 });
 
 const RULES: OptionRules<TableJoinOptions> = {
-  left: critical(SIDE, ["keep", "ttl", "ttlMs"]),
-  right: critical(SIDE),
+  left: SIDE,
+  right: SIDE,
 };
 
 /**

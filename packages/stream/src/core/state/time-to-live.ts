@@ -1,4 +1,4 @@
-import { critical, is, required } from "@quorate/runtime/options";
+import { is, required } from "@quorate/runtime/options";
 import { TIME_DOMAIN } from "../../check-values.ts";
 import { validate } from "../../stream-error.ts";
 import type { TimeDomain } from "../time/key-timer.ts";
@@ -23,8 +23,8 @@ export interface TimeToLive {
 
 const TIME_TO_LIVE = is.options<TimeToLive>({
   ttlMs: required(is.positiveNumber),
-  domain: critical(TIME_DOMAIN),
-  refreshOn: critical(is.oneOf("write", "read-and-write")),
+  domain: TIME_DOMAIN,
+  refreshOn: is.oneOf("write", "read-and-write"),
 });
 
 /** @throws {StreamError} `invalid-option` */

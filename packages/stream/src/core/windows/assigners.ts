@@ -1,4 +1,4 @@
-import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { TIME_DOMAIN } from "../../check-values.ts";
 import { validate } from "../../stream-error.ts";
 import type { TimeDomain } from "../time/key-timer.ts";
@@ -34,8 +34,8 @@ export interface WindowOptions {
 export const ASSIGNER: Rule = is.object("a window assigner such as tumbling(60_000)", ["assign"]);
 
 const RULES: OptionRules<WindowOptions> = {
-  offsetMs: critical(is.number()),
-  domain: critical(TIME_DOMAIN),
+  offsetMs: is.number(),
+  domain: TIME_DOMAIN,
 };
 
 /** Consecutive windows of `sizeMs` that do not overlap. */

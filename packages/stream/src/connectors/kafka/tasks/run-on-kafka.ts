@@ -1,5 +1,5 @@
 import { type Clock, emitWarning, systemClock } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { StateBackend } from "../../../core/state/state-backend.ts";
 import type { Graph } from "../../../graph.ts";
 import type { Pipeline } from "../../../pipeline.ts";
@@ -68,14 +68,11 @@ export interface KafkaProgramOptions<
 
 const RULES: OptionRules<KafkaProgramOptions<BrokerAddress>> = {
   ...CONNECTION_RULES,
-  application: required(critical(is.nonEmptyString, ["applicationId", "group", "groupId"])),
+  application: required(is.nonEmptyString),
   commitEveryMs: is.positiveNumber,
   sessionTimeoutMs: is.positiveNumber,
   transactionTimeoutMs: is.positiveNumber,
-  changelogReplicas: critical(is.either(is.integer({ min: 1 }), is.oneOf(-1)), [
-    "replicas",
-    "replicationFactor",
-  ]),
+  changelogReplicas: is.either(is.integer({ min: 1 }), is.oneOf(-1)),
   state: is.object("a state backend, such as the result of lmdbState", ["open"]),
   perPartition: is.arrayOf(is.nonEmptyString),
   allowDropped: is.arrayOf(is.string),

@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Pool } from "pg";
 import type { Source, SourceContext } from "../../../connector.ts";
 import { StreamError, validate } from "../../../stream-error.ts";
@@ -59,7 +59,7 @@ const RULES: OptionRules<PostgresChangesOptions> = {
     expected: "an array of at least one table name",
     accepts: (value) => Array.isArray(value) && value.length > 0,
   }),
-  publication: critical(SLOT_NAME),
+  publication: SLOT_NAME,
   failover: is.boolean,
   warnAtRetainedBytes: is.number({ min: 0, max: Infinity }),
   pollMs: is.positiveNumber,

@@ -1,6 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import type { Clock } from "@quorate/runtime";
-import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Pool } from "pg";
 import { exponentialDelay, type RestartStrategy } from "../../../run/restart-strategy.ts";
 import { validate } from "../../../stream-error.ts";
@@ -72,8 +72,8 @@ const YOUNG_GENERATION_BYTES = 192 * 2 ** 20;
 
 const RULES: OptionRules<PostgresViewsOptions> = {
   name: required(SLOT_NAME),
-  publication: critical(SLOT_NAME),
-  statusTable: critical(TABLE_NAME),
+  publication: SLOT_NAME,
+  statusTable: TABLE_NAME,
   commitIntervalMs: TIMEOUT,
   heartbeatMs: is.positiveNumber,
   maxStateBytes: is.number({ min: 1, max: Infinity }),
