@@ -660,16 +660,16 @@ importers:
         specifier: workspace:^
         version: link:../encryption
       '@quorate/file-system':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../file-system
       '@quorate/kv':
         specifier: workspace:^
         version: link:../kv
       '@quorate/leaderless-store':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../leaderless-store
       '@quorate/load-balancer':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../load-balancer
       '@quorate/message-queue':
         specifier: workspace:*
@@ -690,7 +690,7 @@ importers:
         specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
       '@quorate/wal':
         specifier: workspace:^
@@ -951,13 +951,13 @@ importers:
         specifier: workspace:^
         version: link:../kv
       '@quorate/replication':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
         specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
     devDependencies:
       '@quorate/bench':
@@ -1009,13 +1009,13 @@ importers:
         specifier: workspace:^
         version: link:../leaderless-store
       '@quorate/load-balancer':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../load-balancer
       '@quorate/message-queue':
         specifier: workspace:^
         version: link:../message-queue
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/sharding':
         specifier: workspace:^
@@ -1064,13 +1064,13 @@ importers:
         specifier: workspace:^
         version: link:../raft
       '@quorate/replication':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
         specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
       '@quorate/zab':
         specifier: workspace:^
@@ -1116,7 +1116,7 @@ importers:
         specifier: workspace:^
         version: link:../raft
       '@quorate/replication':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
         specifier: workspace:*
@@ -1299,7 +1299,7 @@ importers:
   packages/mapreduce:
     dependencies:
       '@quorate/records':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../records
       '@quorate/runtime':
         specifier: workspace:*
@@ -1399,7 +1399,7 @@ importers:
         specifier: workspace:^
         version: link:../raft
       '@quorate/replication':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
         specifier: workspace:*
@@ -1466,7 +1466,7 @@ importers:
   packages/opentelemetry:
     dependencies:
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@opentelemetry/api':
@@ -1506,13 +1506,13 @@ importers:
         specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^
         version: link:../transport
       '@quorate/wal':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wal
     devDependencies:
       '@quorate/bench':
@@ -1543,13 +1543,13 @@ importers:
         specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^
         version: link:../transport
       '@quorate/wal':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wal
     devDependencies:
       '@quorate/servers':
@@ -1574,7 +1574,7 @@ importers:
   packages/records:
     dependencies:
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       fzstd:
         specifier: ^0.1.1
@@ -1647,7 +1647,7 @@ importers:
         specifier: workspace:^
         version: link:../message-queue
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/stream':
         specifier: workspace:^
@@ -1693,7 +1693,7 @@ importers:
         specifier: workspace:^
         version: link:../kv
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@quorate/bench':
@@ -1743,10 +1743,10 @@ importers:
   packages/sharding:
     dependencies:
       '@quorate/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@quorate/raft':
@@ -1774,7 +1774,7 @@ importers:
   packages/simulation:
     dependencies:
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^
@@ -1793,7 +1793,7 @@ importers:
   packages/stream:
     dependencies:
       '@quorate/records':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../records
       '@quorate/runtime':
         specifier: workspace:*
@@ -1866,7 +1866,7 @@ importers:
         specifier: workspace:*
         version: link:../runtime
       '@quorate/wal':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wal
       commander:
         specifier: ^14.0.3
@@ -1940,7 +1940,7 @@ importers:
   packages/wal:
     dependencies:
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@quorate/bench':
@@ -1974,7 +1974,7 @@ importers:
         specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@quorate/transport':
         specifier: workspace:^

@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { ParquetFile, readParquet } from "@quorate/records/parquet";
+import { ParquetFile } from "@quorate/records/parquet/internal";
+import { readParquet } from "@quorate/records/parquet";
 import { setUpDuckDb } from "./duckdb.ts";
 
 const { duckdb, newPath } = await setUpDuckDb();

@@ -42,7 +42,9 @@ it("a new internal name is exported only from `/internal`", () => {
   const released = new Set([...listNames()].flatMap(linesOf).flatMap(({ lines }) => lines));
   // One name with a tag of its own, and one of an internal entry point.
   expect(internals).toContain("@quorate/raft RaftLog");
-  expect(internals).toContainEqual(expect.stringContaining("@quorate/runtime/peer-version "));
+  expect(internals).toContainEqual(
+    expect.stringContaining("@quorate/runtime/peer-version/internal "),
+  );
   expect(internals.filter((line) => !released.has(line))).toEqual([]);
 });
 

@@ -4,7 +4,7 @@
  * @packageDocumentation
  * @internal
  */
-import { checkPackageFile, moduleUrl } from "@quorate/runtime/package-files";
+import { checkPackageFile, moduleUrl } from "@quorate/runtime/package-files/internal";
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { createRequire } from "node:module";

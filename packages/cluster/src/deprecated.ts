@@ -1,6 +1,6 @@
 // Renamed functions and classes have their aliases in their entry points. Here, they would make
 // the supervisor load the HTTP server and consensus.
-import { CleanupStack } from "@quorate/runtime";
+import { CleanupStack } from "@quorate/runtime/internal";
 import type { HealthSummary } from "./gateway/administration/health-summary.ts";
 import type { ApiResponse } from "./gateway/http/answers.ts";
 import type { ClusterDirectory } from "./nodes/cluster-directory.ts";

@@ -1,6 +1,6 @@
 import { type ExtendedKvClient, utf8, withPrefix } from "@quorate/kv";
 import { type LocalKv, startLocalKv } from "@quorate/kv/local";
-import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
+import { readRecords, writeRecords } from "@quorate/runtime/backup-records/internal";
 import type { FastifyInstance } from "fastify";
 import { backupRoutes } from "../src/gateway/administration/backup-routes.ts";
 import { ConnectedCluster } from "../src/nodes/backup/connected-cluster.ts";

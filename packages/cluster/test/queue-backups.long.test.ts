@@ -1,5 +1,6 @@
 import { startLocalKv } from "@quorate/kv/local";
-import { createMessageQueue, PermanentJobError, queueBackup } from "@quorate/message-queue";
+import { createMessageQueue, PermanentJobError } from "@quorate/message-queue";
+import { queueBackup } from "@quorate/message-queue/backup/internal";
 import { seededRandom, systemClock } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { SavedBuckets } from "./bucket-history.ts";
 import { AnchorBuckets } from "./core/anchor.ts";
 import { BucketPlacement, MAX_BUCKETS } from "./core/buckets.ts";

@@ -1,4 +1,4 @@
-import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import type { Key } from "./key.ts";
 import type { Locator } from "./locator.ts";

@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { Membership } from "./core/membership.ts";
 import type { BucketHistory } from "./core/placement.ts";
 import { invalidState } from "./state.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { createAnchor } from "./anchor.ts";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { MAX_BUCKETS } from "./core/buckets.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { EnvoyRingPlacement } from "./core/envoy-ring.ts";
 import { byRemainder, MaglevPlacement } from "./core/maglev.ts";

@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { anchorLocator } from "./anchor.ts";
 import type { SavedBuckets } from "./bucket-history.ts";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { SavedBuckets } from "./bucket-history.ts";
 import { BucketPlacement } from "./core/buckets.ts";
 import { jump, type JumpRounding } from "./core/jump.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { type KetamaClient, KetamaPlacement } from "./core/ketama.ts";
 import type { Locator } from "./locator.ts";
 import { nodeInfos } from "./node.ts";

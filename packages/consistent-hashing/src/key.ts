@@ -1,4 +1,4 @@
-import { describeValue, is } from "@quorate/runtime/options";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { encodeUtf8, scratchBytes } from "./hash/utf8.ts";
 

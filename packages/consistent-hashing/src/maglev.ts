@@ -1,4 +1,4 @@
-import { type OptionRules } from "@quorate/runtime/options";
+import { type OptionRules } from "@quorate/runtime/options/internal";
 import { byMultiplication, MaglevPlacement } from "./core/maglev.ts";
 import type { Locator } from "./locator.ts";
 import { nodeInfos } from "./node.ts";

@@ -1,4 +1,4 @@
-import { describeValue, is, type OptionRules, Validator } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, Validator } from "@quorate/runtime/options/internal";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 
 /** Maximum length of a node name, in UTF-16 code units. */

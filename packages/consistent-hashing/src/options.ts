@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { Membership } from "./core/membership.ts";
 import type { Placement } from "./core/placement.ts";
 import { type HashName, keyHash, type KeyHashName } from "./key-hash.ts";

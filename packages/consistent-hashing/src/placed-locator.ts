@@ -1,4 +1,4 @@
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { bucketHistory, type SavedBuckets } from "./bucket-history.ts";
 import type { Membership } from "./core/membership.ts";

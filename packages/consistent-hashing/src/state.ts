@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import type { KeyHashName } from "./key-hash.ts";
 import type { Algorithm } from "./locator.ts";

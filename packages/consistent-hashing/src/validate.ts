@@ -1,4 +1,4 @@
-import { Validator } from "@quorate/runtime/options";
+import { Validator } from "@quorate/runtime/options/internal";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 
 // The build inlines `@quorate/runtime`, so declaration files must not import it. The two interfaces

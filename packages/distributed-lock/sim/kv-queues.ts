@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/kv";
+import type { Entry } from "@quorate/kv/internal";
 import type { Contender } from "../src/index.ts";
 import { QueueKeys } from "../src/quorate/queue-keys.ts";
 import type { Queues } from "./store-observer.ts";

@@ -1,5 +1,5 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { AcquireOptions } from "./acquire/acquire-options.ts";
 import { Acquirer } from "./acquire/acquirer.ts";
 import type { LockKind } from "./acquire/lock-operations.ts";

@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { LockError } from "./lock-error.ts";
 import { validate } from "./options.ts";
 import type { Role } from "./store/coordination-store.ts";

@@ -1,4 +1,5 @@
-import { type Clock, emitWarning, type Random } from "@quorate/runtime";
+import type { Clock, Random } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { LockError } from "./lock-error.ts";
 import { LockMeter } from "./lock-metrics.ts";
 import type { LocksOptions } from "./options.ts";

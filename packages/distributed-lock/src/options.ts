@@ -4,7 +4,7 @@ import {
   type OptionRules,
   type Rule,
   Validator,
-} from "@quorate/runtime/options";
+} from "@quorate/runtime/options/internal";
 import type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";
 import { LockError } from "./lock-error.ts";
 import type { CoordinationStore } from "./store/coordination-store.ts";

@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { BackoffOptions, Clock } from "@quorate/runtime";
-import { describeValue, isProgrammingError } from "@quorate/runtime/options";
+import { describeValue, isProgrammingError } from "@quorate/runtime/options/internal";
 import type { Cancellation } from "./cancellation.ts";
 import type { LockEnv } from "./lock-env.ts";
 import { LockError } from "./lock-error.ts";

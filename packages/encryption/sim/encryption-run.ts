@@ -12,7 +12,7 @@ import {
   type Random,
   seededRandom,
 } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import type { TargetOptions, TargetResult } from "@quorate/simulation";
 import { HEADER_BYTES, SYNC_MARK_AT } from "../src/file-header.ts";

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { FileSystemError, systemClock, withTimeout } from "@quorate/runtime";
-import { describeValue, is, messageOf } from "@quorate/runtime/options";
+import { describeValue, is, messageOf } from "@quorate/runtime/options/internal";
 import type { FileHeader } from "./file-header.ts";
 import type { KeysByNumber } from "./frame.ts";
 import {

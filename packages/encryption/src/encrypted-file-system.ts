@@ -5,12 +5,11 @@ import {
   type File,
   type FileSystem,
   FileSystemError,
-  fileSystemError,
   type OpenOptions,
   systemFileSystem,
-  usesSystemPaths,
 } from "@quorate/runtime";
-import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { fileSystemError, usesSystemPaths } from "@quorate/runtime/internal";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { ClosedFiles } from "./closed-files.ts";
 import {
   createDataKeys,

@@ -1,6 +1,6 @@
 /** An encrypted object is a key slot, data frames, and a size frame that marks the end. */
 import { FileSystemError } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import {
   generateKey,
   type GeneratedKey,

@@ -1,5 +1,5 @@
 import { type File, FileSystemError } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { OFFSET, validateFor } from "./validate.ts";
 
 /** One caller's view of a file that several callers may have open. Validates the arguments. */

@@ -2,14 +2,9 @@ import { createPrivateKey, generateKeyPair, type KeyObject, randomBytes } from "
 import { readdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
-import {
-  fileSystemError,
-  FileSystemError,
-  makeDirectories,
-  replaceFile,
-  systemFileSystem,
-} from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { fileSystemError, makeDirectories, replaceFile } from "@quorate/runtime/internal";
+import { FileSystemError, systemFileSystem } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options/internal";
 import { type KeyService, rsaKeys, type WrappedKey } from "./key-service.ts";
 import { validate } from "./validate.ts";
 

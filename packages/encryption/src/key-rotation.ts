@@ -3,7 +3,8 @@
  * data key for later writes, because an old copy of the header still exposes the earlier ones.
  */
 import { randomBytes } from "node:crypto";
-import { emitWarning, type File } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import type { File } from "@quorate/runtime";
 import {
   type DataKeys,
   type GeneratedKey,

@@ -8,7 +8,7 @@ import {
   publicEncrypt,
 } from "node:crypto";
 import { FileSystemError } from "@quorate/runtime";
-import { is, required, type Rule, secret as sensitive } from "@quorate/runtime/options";
+import { is, required, type Rule, secret as sensitive } from "@quorate/runtime/options/internal";
 import { validate } from "./validate.ts";
 
 /**

@@ -1,7 +1,7 @@
 /** The stored form of a wrapped key: a magic string, JSON padded with zeros, and a checksum. */
 import { createHash } from "node:crypto";
 import { FileSystemError } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { KEY_ID, type WrappedKey } from "./key-service.ts";
 
 export const SLOT_BYTES = 2_048;

@@ -1,4 +1,4 @@
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 
 /** The gauges of an `EncryptedFileSystem`. */
 export interface EncryptionMetrics {

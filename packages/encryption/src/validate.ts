@@ -1,5 +1,5 @@
 import { FileSystemError } from "@quorate/runtime";
-import { is, type Rule, Validator } from "@quorate/runtime/options";
+import { is, type Rule, Validator } from "@quorate/runtime/options/internal";
 
 export const validate: Validator = new Validator(
   (message) => new FileSystemError("invalid-option", "", message),

@@ -1,11 +1,11 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import {
   describeValue,
   is,
   type OptionRules,
   renamedTo,
   type Rule,
-} from "@quorate/runtime/options";
+} from "@quorate/runtime/options/internal";
 import type { Attributes } from "./core/entries.ts";
 import { validate } from "./dfs-error.ts";
 

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { type Attributes, cut, extentsOf, lengthOf, pathOf } from "./core/entries.ts";
 import { holdersOf } from "./core/placement.ts";
 import { DfsError, validate } from "./dfs-error.ts";

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { cut, type Entry, lengthOf, type Piece, piecesToMerge } from "./core/entries.ts";
 import type { Content, Layout, WriteOptions } from "./file-options.ts";
 import { alreadyExists, fileAt, type Found, type Names, requireParent } from "./names.ts";

@@ -4,7 +4,6 @@
  *
  * @packageDocumentation
  */
-export { FILES_KEY_PREFIX, type FilesBackup, filesBackup } from "./backup/files-backup.ts";
 export type { Attributes } from "./core/entries.ts";
 export { DfsError, type DfsErrorCode } from "./dfs-error.ts";
 export {

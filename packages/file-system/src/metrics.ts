@@ -1,4 +1,4 @@
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 
 /** The counters of a client, since it was created. */
 export interface FileSystemMetrics {

@@ -1,5 +1,5 @@
 import type { ConnectedKvClient } from "@quorate/kv";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { RequestOptions } from "@quorate/transport";
 import type { TcpTransport } from "@quorate/transport/tcp";
 import { chunksIn, FRAME_BYTES, intactPrefix, PACKET_CHUNKS } from "./chunks.ts";

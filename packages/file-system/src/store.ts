@@ -15,7 +15,12 @@ import {
   withPrefix,
 } from "@quorate/kv";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { CLOCK_AND_RANDOM, is, type OptionRules, required } from "@quorate/runtime/options";
+import {
+  CLOCK_AND_RANDOM,
+  is,
+  type OptionRules,
+  required,
+} from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import { type Entry, isEntry, type Unused } from "./core/entries.ts";
 import { type Block, isBlock, type Member } from "./core/placement.ts";

@@ -1,5 +1,5 @@
 import type { Timer } from "@quorate/runtime";
-import { is, messageOf } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import {
   CHECKSUM_BYTES,
   CHUNK_BYTES,

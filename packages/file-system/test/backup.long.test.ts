@@ -2,7 +2,8 @@ import { ALL_KEYS, utf8 } from "@quorate/kv";
 import { seededRandom } from "@quorate/runtime";
 import { createHash } from "node:crypto";
 import { expect, it } from "vitest";
-import { DfsError, FILES_KEY_PREFIX, filesBackup } from "../src/index.ts";
+import { DfsError } from "../src/index.ts";
+import { FILES_KEY_PREFIX, filesBackup } from "../src/backup/files-backup.ts";
 import { bytesOf, inMemory } from "./fixtures.ts";
 
 async function startFileSystem(nodeCount = 3, options = {}) {

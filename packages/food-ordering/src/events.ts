@@ -7,7 +7,7 @@
 import { type KvClient, utf8 } from "@quorate/kv";
 import { kvSource } from "@quorate/kv/stream";
 import type { QueueClient } from "@quorate/message-queue";
-import { tryToLog } from "@quorate/runtime";
+import { tryToLog } from "@quorate/runtime/internal";
 import type { Batch, Source } from "@quorate/stream";
 import type { DispatchOutcome } from "./deliveries.ts";
 import { type Order, ORDERS } from "./orders.ts";

@@ -9,7 +9,8 @@ import {
   utf8,
   withPrefix,
 } from "@quorate/kv";
-import { type Clock, timeOrderedId } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
 import { kvLock } from "@quorate/transactions";
 import { isDeepStrictEqual } from "node:util";
 

@@ -1,6 +1,6 @@
 // Lets `quorate-keeper backup` read a running node's data. The node streams it over a loopback port to
 // a caller that can read a private file in the data directory, and the caller writes the backup.
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { randomUUID, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import { readFile, rm, writeFile } from "node:fs/promises";

@@ -1,16 +1,9 @@
 // A backup is a snapshot in a file. A restore sends its znodes through the log.
 import type { ReplicatedLog } from "@quorate/replication";
-import {
-  type Clock,
-  createFile,
-  emitWarning,
-  type FileSystem,
-  FileSystemError,
-  pause,
-  type Random,
-} from "@quorate/runtime";
+import { type Clock, type FileSystem, FileSystemError, pause, type Random } from "@quorate/runtime";
+import { createFile, emitWarning } from "@quorate/runtime/internal";
 import { readChunks } from "@quorate/runtime/internal";
-import { is, messageOf } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import { createHash } from "node:crypto";
 import { encodeEntry, type RestoreStep } from "./core/entries.ts";
 import type { KeeperMachine } from "./core/keeper-machine.ts";

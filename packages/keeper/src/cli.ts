@@ -2,7 +2,6 @@
  * The `quorate-keeper` command.
  *
  * @packageDocumentation
- * @internal
  */
 import { paxosConsensus } from "@quorate/paxos/log";
 import { raftConsensus } from "@quorate/raft";
@@ -12,11 +11,13 @@ import {
   type MemberFlags,
   memberOptionsOf,
   serveProbes,
-} from "@quorate/replication/member";
-import { CleanupStack, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+} from "@quorate/replication/member/internal";
+import { CleanupStack } from "@quorate/runtime/internal";
+import { systemFileSystem, systemRandom } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { addVersionOption } from "@quorate/runtime/version/internal";
-import { formatAddress, isLoopback, parseAddress, type TlsOptions } from "@quorate/transport/tcp";
+import { formatAddress, parseAddress, type TlsOptions } from "@quorate/transport/tcp";
+import { isLoopback } from "@quorate/transport/tcp/internal";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,7 +1,7 @@
 /** The metrics of a keeper node for Prometheus, and its default log lines. */
 import type { MemberMetrics } from "@quorate/replication/member";
-import { emitWarning, tryToLog } from "@quorate/runtime";
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { emitWarning, tryToLog } from "@quorate/runtime/internal";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import type { KeeperClient, SessionExpiry } from "./server/clients.ts";
 import type { ServerMetrics } from "./server/keeper-server.ts";
 

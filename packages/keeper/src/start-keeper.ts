@@ -2,17 +2,17 @@ import { raftConsensus } from "@quorate/raft";
 import {
   type Consensus,
   type Member,
-  MEMBER_DEPENDENCY_RULES,
-  MEMBER_OPTION_RULES,
   type MemberDependencies,
   type MemberMetrics,
   type MemberOptions,
   startMember,
 } from "@quorate/replication/member";
+import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
 import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules, secret } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
-import { formatAddress, isLoopback, type NetworkAddress } from "@quorate/transport/tcp";
+import { is, type OptionRules, secret } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
+import { formatAddress, type NetworkAddress } from "@quorate/transport/tcp";
+import { isLoopback } from "@quorate/transport/tcp/internal";
 import { randomBytes } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { backUp, restore, restoreOnce, takeBackup } from "./backups.ts";

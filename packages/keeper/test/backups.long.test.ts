@@ -1,4 +1,5 @@
-import { createFile, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { createFile } from "@quorate/runtime/internal";
+import { systemFileSystem, systemRandom } from "@quorate/runtime";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

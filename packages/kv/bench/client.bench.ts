@@ -6,13 +6,8 @@ import {
   randomKeys,
   type Sample,
 } from "@quorate/bench";
-import {
-  encodeLogCommand,
-  type Outcome,
-  type ReplicatedLog,
-  type ReplicationStatus,
-  SessionedStateMachine,
-} from "@quorate/replication";
+import { encodeLogCommand, SessionedStateMachine } from "@quorate/replication/internal";
+import type { Outcome, ReplicatedLog, ReplicationStatus } from "@quorate/replication";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { createKvClient, type KvClient, KvStateMachine, serveKv } from "../src/index.ts";
 import { VALUE_BYTES } from "./workload.ts";

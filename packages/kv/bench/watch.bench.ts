@@ -1,6 +1,7 @@
 import { performance } from "node:perf_hooks";
 import { type Bench, defineBench, measured, randomKeys, type Sample } from "@quorate/bench";
-import { encodeCommand, put, WatchHub, type WatchRequest, withPrefix } from "../src/index.ts";
+import { encodeCommand, put, type WatchRequest, withPrefix } from "../src/index.ts";
+import { WatchHub } from "../src/watch/watch-hub.ts";
 import { batches, filled, VALUE_BYTES } from "./workload.ts";
 
 const STREAMS = 100;

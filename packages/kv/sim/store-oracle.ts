@@ -1,5 +1,7 @@
 import type { Committed } from "@quorate/replication";
-import { ALL_KEYS, KvStateMachine, WatchHub, type WatchStream } from "../src/index.ts";
+import { ALL_KEYS, KvStateMachine } from "../src/index.ts";
+import { WatchHub } from "../src/watch/watch-hub.ts";
+import type { WatchStream } from "../src/watch/watch-stream.ts";
 import type { StoreCoverage } from "./kv-coverage.ts";
 import type { LeaseOracle } from "./lease-oracle.ts";
 import { checkStoreInvariants } from "./store-invariants.ts";

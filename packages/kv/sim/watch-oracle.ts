@@ -1,4 +1,5 @@
-import type { Entry, KeyRange, WatchEvent } from "../src/index.ts";
+import type { Entry } from "../src/history/entry.ts";
+import type { KeyRange, WatchEvent } from "../src/index.ts";
 import { isInRange, toByteString } from "../src/byte-string.ts";
 
 interface Watched extends KeyRange {

@@ -1,4 +1,4 @@
-import { type CommandVersions, newerVersionError } from "@quorate/replication/driver";
+import { type CommandVersions, newerVersionError } from "@quorate/replication/internal";
 import { decodeCommand } from "./codec/decode-operation.ts";
 import { CODEC_VERSION, KINDS } from "./codec/wire-numbers.ts";
 import { EXEMPT_KEY, isQuotaExempt } from "./store/quota.ts";

@@ -57,28 +57,15 @@ export {
   type KvNodeOptions,
   startKvNode,
 } from "./node/start-kv-node.ts";
-export {
-  type KvMachineDependencies,
-  KvStateMachine,
-  type StoreListener,
-} from "./kv-state-machine.ts";
+export { type KvMachineDependencies, KvStateMachine } from "./kv-state-machine.ts";
 export type { BackupPart } from "./backup/export-backup.ts";
 export { consistentCut, type Cut, type CutOptions, type Revisions } from "./cut/consistent-cut.ts";
 export type { ImportOptions } from "./backup/import-backup.ts";
 export type { StateHashes } from "./backup/live-hash.ts";
 export type { RestoreOptions } from "./client/import-parts.ts";
 export type { KvMachineOptions } from "./machine-options.ts";
-export type { Entry } from "./history/entry.ts";
 export type { Lease } from "./lease/lease-table.ts";
-export {
-  type KeepAliveOptions,
-  type KeepAliveOutcome,
-  type KeepAlivesOutcome,
-  LeaseKeeper,
-  type LeaseStanding,
-} from "./lease/lease-keeper.ts";
 export type { TimeToLive } from "./protocol/protocol.ts";
-export { Lessor, type Renewal } from "./lease/lessor.ts";
 export { encodeCommand } from "./codec/encode-operation.ts";
 export { decodeResult } from "./codec/decode-result.ts";
 export type {
@@ -112,13 +99,9 @@ export {
   value,
   version,
 } from "./transaction-parts.ts";
-export { WatchHub } from "./watch/watch-hub.ts";
-export type { WatchStream, WatchStreamOptions } from "./watch/watch-stream.ts";
-export type { WatchMessage } from "./watch/watch-message.ts";
 export type { WatchRequest } from "./watch/watch-request.ts";
-export { decodeWatchEvents, type EventBatch, type WatchEvent } from "./watch/watch-event.ts";
-export type { Records } from "./engine/records.ts";
-export type { StoreEngine, StoreReads, StoreView, Swept } from "./engine/store-engine.ts";
+export type { WatchEvent } from "./watch/watch-event.ts";
+export type { StoreEngine } from "./engine/store-engine.ts";
 export { ALL_KEYS, type KeyRange, withPrefix } from "./prefix.ts";
 export { type BytesLike, utf8 } from "./byte-string.ts";
 export { type CommandErrorCode, KvError, type KvErrorCode } from "./kv-error.ts";
@@ -128,7 +111,6 @@ export {
   MAX_REQUEST_BYTES,
   MAX_RESULT_BYTES,
 } from "./limits.ts";
-export { QUOTA_EXEMPT } from "./store/quota.ts";
 export type {
   MemberHealth,
   MemberMetrics,

@@ -1,6 +1,6 @@
 import type { Committed, DurableState, StateMachine } from "@quorate/replication";
-import { emitWarning } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { type BackupPart, exportBackup } from "./backup/export-backup.ts";
 import { importBackup, type ImportOptions } from "./backup/import-backup.ts";
 import type { ByteString } from "./byte-string.ts";
@@ -33,8 +33,6 @@ import { writeSnapshot } from "./store/write-snapshot.ts";
 /**
  * Callbacks that run after each command, identically on every replica. They must not throw or
  * modify the store.
- *
- * @internal
  */
 export interface StoreListener {
   /**

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "./kv-error.ts";
 
 /** Options of a store. They must be the same on every replica, or the replicas diverge. */

@@ -7,9 +7,6 @@ export type OperationResult<B = Uint8Array> =
   | RangeResult<B>
   | TransactionResult<B>;
 
-/** The result of a command that was executed. @internal */
-export type DoneResult<B = Uint8Array> = Exclude<CommandResult<B>, RefusedResult>;
-
 /** The result of a command, or the reason why it was rejected. */
 export type CommandResult<B = Uint8Array> =
   | OperationResult<B>
@@ -108,7 +105,6 @@ export interface DisarmResult {
   readonly disarmed: boolean;
 }
 
-/** @internal */
 export interface LoadResult {
   readonly kind: "load";
   readonly revision: number;

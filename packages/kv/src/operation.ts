@@ -220,8 +220,6 @@ export interface Disarm {
 /**
  * Loads one piece of a backup. The store must contain nothing but other pieces of the same backup.
  * Keys retain their revisions and versions, but their history is not loaded.
- *
- * @internal
  */
 export interface Load<B = BytesLike> {
   readonly kind: "load";

@@ -4,11 +4,13 @@ import {
   type ReplicatedLog,
   ReplicationError,
 } from "@quorate/replication";
-import { VersionGate } from "@quorate/replication/driver";
+import { VersionGate } from "@quorate/replication/internal";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
-import { inTrace, type TraceHeaders } from "@quorate/runtime/tracing";
-import { batchTraces, type Transport } from "@quorate/transport";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { inTrace } from "@quorate/runtime/tracing/internal";
+import type { TraceHeaders } from "@quorate/runtime/tracing";
+import { batchTraces } from "@quorate/transport/internal";
+import type { Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
 import { COMMAND_VERSIONS, isFromNewerClient, versionedNameOf } from "./command-versions.ts";

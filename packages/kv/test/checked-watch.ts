@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { decodeWatchEvents, type KeyValue, type WatchMessage } from "../src/index.ts";
+import { decodeWatchEvents } from "../src/watch/watch-event.ts";
+import type { KeyValue } from "../src/index.ts";
+import type { WatchMessage } from "../src/watch/watch-message.ts";
 import type { NaiveStore, Version } from "./naive-store.ts";
 
 /** A watch request with all defaults filled in. */

@@ -9,9 +9,9 @@ import {
   encodeCommand,
   type KvServer,
   KvStateMachine,
-  QUOTA_EXEMPT,
   serveKv,
 } from "../src/index.ts";
+import { QUOTA_EXEMPT } from "../src/store/quota.ts";
 import { decodeReplies } from "../src/protocol/reply-codec.ts";
 import { encodeRequests } from "../src/protocol/request-codec.ts";
 import { protocolOf } from "../src/protocol/store-protocol.ts";

@@ -2,7 +2,8 @@ import type { Outcome, ReplicatedLog, ReplicationStatus } from "@quorate/replica
 import { ReplicationError } from "@quorate/replication";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { encodeCommand, KvStateMachine, LeaseKeeper } from "../src/index.ts";
+import { encodeCommand, KvStateMachine } from "../src/index.ts";
+import { LeaseKeeper } from "../src/lease/lease-keeper.ts";
 import { query, run } from "./machine.ts";
 
 /** A fake log. The test controls whether it is the leader and whether it can reach a quorum. */

@@ -1,7 +1,8 @@
 import { paxosConsensus } from "@quorate/paxos/log";
 import { raftConsensus } from "@quorate/raft";
 import type { Consensus } from "@quorate/replication/member";
-import { replaceFile, seededRandom } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
+import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, onTestFinished } from "vitest";

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { decodeResult, encodeCommand, KvStateMachine, put, QUOTA_EXEMPT } from "../src/index.ts";
+import { decodeResult, encodeCommand, KvStateMachine, put } from "../src/index.ts";
+import { QUOTA_EXEMPT } from "../src/store/quota.ts";
 
 it("a full store accepts only small transactions with QUOTA_EXEMPT, and stays full", () => {
   const machine = new KvStateMachine({ quotaBytes: 100 });

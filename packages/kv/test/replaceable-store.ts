@@ -11,8 +11,8 @@ import {
   type KvServer,
   KvStateMachine,
   serveKv,
-  WatchHub,
 } from "../src/index.ts";
+import { WatchHub } from "../src/watch/watch-hub.ts";
 
 /** The parts of a log's status that make up the store's identity. */
 export interface Identity {

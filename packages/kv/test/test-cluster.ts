@@ -1,6 +1,9 @@
 import {
   type Applied,
   encodeLogCommand,
+  SessionedStateMachine,
+} from "@quorate/replication/internal";
+import {
   type Outcome,
   type ProposeOptions,
   type ReadOptions,
@@ -8,7 +11,6 @@ import {
   type ReplicatedLog,
   ReplicationError,
   type ReplicationStatus,
-  SessionedStateMachine,
   type SessionOptions,
 } from "@quorate/replication";
 import { seededRandom } from "@quorate/runtime";

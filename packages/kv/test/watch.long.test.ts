@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type Command, KvStateMachine, WatchHub } from "../src/index.ts";
+import { type Command, KvStateMachine } from "../src/index.ts";
+import { WatchHub } from "../src/watch/watch-hub.ts";
 import { arbitraryCommand } from "./arbitrary-command.ts";
 import { run } from "./machine.ts";
 import { NaiveStore } from "./naive-store.ts";

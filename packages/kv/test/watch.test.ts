@@ -1,12 +1,8 @@
 import { describe, expect, it } from "vitest";
-import {
-  KvStateMachine,
-  WatchHub,
-  type WatchMessage,
-  type WatchRequest,
-  type WatchStream,
-  withPrefix,
-} from "../src/index.ts";
+import { KvStateMachine, type WatchRequest, withPrefix } from "../src/index.ts";
+import { WatchHub } from "../src/watch/watch-hub.ts";
+import type { WatchMessage } from "../src/watch/watch-message.ts";
+import type { WatchStream } from "../src/watch/watch-stream.ts";
 import { put, run } from "./machine.ts";
 
 /** Takes all pending messages from a stream. */

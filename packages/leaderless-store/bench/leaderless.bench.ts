@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { type BenchOptions, defineBench, measured, type Sample } from "@quorate/bench";
-import { timeOrderedId } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
 import { createMemoryNetwork } from "@quorate/transport";
 import { encode } from "../src/codec.ts";
 import { Replica } from "../src/core/replica.ts";

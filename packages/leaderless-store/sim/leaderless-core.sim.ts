@@ -1,10 +1,6 @@
 import { integerBetween, pick, type Random, seededRandom, shuffled } from "@quorate/runtime";
-import {
-  sequenceDiagram,
-  type SimulationTarget,
-  type TargetResult,
-  Trace,
-} from "@quorate/simulation";
+import { sequenceDiagram } from "@quorate/simulation/internal";
+import { type SimulationTarget, type TargetResult, Trace } from "@quorate/simulation";
 import { type CopySource, FullCopy } from "../src/core/full-copy.ts";
 import { fillPage } from "../src/core/page.ts";
 import type { RecentWrite } from "../src/core/recent-writes.ts";

@@ -1,13 +1,10 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
-import { readRecords } from "@quorate/runtime/backup-records";
-import {
-  sequenceDiagram,
-  type SimulationTarget,
-  type TargetResult,
-  Trace,
-} from "@quorate/simulation";
+import { readRecords } from "@quorate/runtime/backup-records/internal";
+import { sequenceDiagram } from "@quorate/simulation/internal";
+import { type SimulationTarget, type TargetResult, Trace } from "@quorate/simulation";
 import { decode } from "../src/codec.ts";
-import { type ReadResult, leaderlessBackup, UnavailableError } from "../src/index.ts";
+import { type ReadResult, UnavailableError } from "../src/index.ts";
+import { leaderlessBackup } from "../src/leaderless-backup.ts";
 import { NODES, VirtualStore } from "./virtual-store.ts";
 
 const KEYS = ["", "a", "b", "c", "d", "e", "f", "g"];

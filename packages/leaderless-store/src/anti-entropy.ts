@@ -1,5 +1,6 @@
-import { type Clock, emitWarning, pause } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { type Clock, pause } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { TransportError } from "@quorate/transport";
 import { FullCopy } from "./core/full-copy.ts";
 import type { Page } from "./core/page.ts";

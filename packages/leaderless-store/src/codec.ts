@@ -1,5 +1,5 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { LeaderlessError } from "./leaderless-error.ts";
 
 /** Flag in the length field: the JSON is deflated. */

@@ -1,5 +1,5 @@
 /** The form that changes and clocks have in messages and in the log, and its validation. */
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import type { SeenState } from "./core/seen.ts";
 import type { Change, Context, Dot, Sibling } from "./core/versions.ts";
 import { validateData } from "./leaderless-error.ts";

@@ -4,8 +4,6 @@
  *
  * @packageDocumentation
  */
-/** @internal */
-export { type LeaderlessBackup, leaderlessBackup } from "./leaderless-backup.ts";
 export {
   type CallOptions,
   createLeaderlessClient,

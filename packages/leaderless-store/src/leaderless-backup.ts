@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import { timeOrderedId } from "@quorate/runtime";
-import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
-import { messageOf } from "@quorate/runtime/options";
+import { timeOrderedId } from "@quorate/runtime/internal";
+import { readRecords, writeRecords } from "@quorate/runtime/backup-records/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { decode, encode } from "./codec.ts";
 import { precedes } from "./core/key-table.ts";
 import { encodedBytes, PAGE_BYTES, sizeInPages } from "./core/page.ts";
@@ -19,11 +19,7 @@ const RECORD_KIND = "leaderless";
 /** A restore continues without a node that is silent this long, or takes this long per MiB. */
 const IMPORT_TIMEOUT_MS = 30_000;
 
-/**
- * The part of a cluster backup that holds one leaderless store.
- *
- * @internal
- */
+/** The part of a cluster backup that holds one leaderless store. */
 export interface LeaderlessBackup {
   /** Returns a digest of the writes that a majority has seen. It changes with every write. */
   capture(coordinationRevision?: number): Promise<string>;
@@ -41,7 +37,6 @@ export interface LeaderlessBackup {
   import(parts: readonly (() => AsyncIterable<Uint8Array>)[]): Promise<Record<string, number>>;
 }
 
-/** @internal */
 export function leaderlessBackup(client: LeaderlessClient): LeaderlessBackup {
   return {
     capture: async () => digestOf(await statusOfMajority(client)),

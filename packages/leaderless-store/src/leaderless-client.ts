@@ -1,5 +1,12 @@
-import { type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
-import { describeValue, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import {
+  describeValue,
+  is,
+  messageOf,
+  type OptionRules,
+  required,
+} from "@quorate/runtime/options/internal";
 import { type Transport, TransportError } from "@quorate/transport";
 import { wasNotSent } from "@quorate/transport/internal";
 import { isReadQuorum, majorityOf } from "./core/recovery.ts";

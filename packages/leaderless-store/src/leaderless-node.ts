@@ -1,10 +1,8 @@
 import { setMaxListeners } from "node:events";
+import { CleanupStack, emitFailure, Listeners } from "@quorate/runtime/internal";
 import {
-  CleanupStack,
   type Clock,
-  emitFailure,
   type FileSystem,
-  Listeners,
   makeDurableDirectory,
   pause,
   type Random,
@@ -12,9 +10,9 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { lockDataDirectory } from "@quorate/runtime/directory-lock";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { lockDataDirectory } from "@quorate/runtime/directory-lock/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import { AntiEntropy, SYNC_TIMEOUT_MS } from "./anti-entropy.ts";
 import { validate } from "./leaderless-error.ts";

@@ -1,5 +1,5 @@
-import { describeValue, is, isProgrammingError } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { describeValue, is, isProgrammingError } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { mergeSets, type StoredSet } from "./core/stored-set.ts";
 import type { LeaderlessClient, WriteOutcome } from "./leaderless-client.ts";
 import { LeaderlessError, UnavailableError, validate } from "./leaderless-error.ts";

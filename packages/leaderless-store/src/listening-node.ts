@@ -1,21 +1,13 @@
-import {
-  CleanupStack,
-  createFile,
-  type FileSystem,
-  systemClock,
-  systemFileSystem,
-  systemRandom,
-} from "@quorate/runtime";
+import { CleanupStack, createFile } from "@quorate/runtime/internal";
+import { type FileSystem, systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { readChunks } from "@quorate/runtime/internal";
-import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
+import { ADDRESS, describeWrongName, toTcpAddress } from "@quorate/transport/tcp/internal";
 import {
-  ADDRESS,
   createTcpTransport,
-  describeWrongName,
   formatAddress,
   type NetworkAddress,
   type TlsOptions,
-  toTcpAddress,
 } from "@quorate/transport/tcp";
 import { leaderlessBackup } from "./leaderless-backup.ts";
 import { createLeaderlessClient, type LeaderlessClient } from "./leaderless-client.ts";

@@ -1,4 +1,4 @@
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 
 /** The gauges of a node. A name that starts with `is` is 0 or 1. */
 export type LeaderlessNodeMetrics = {

@@ -2,7 +2,7 @@
  * The requests that a node handles, and their responses. Fields marked "version 2" are absent in
  * messages from earlier versions, which ignore them.
  */
-import { describeValue, is } from "@quorate/runtime/options";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import type { CopySource } from "./core/full-copy.ts";
 import type { Page } from "./core/page.ts";
 import type { SeenState } from "./core/seen.ts";

@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import type { RequestOptions, Transport } from "@quorate/transport";
 import { decode, encode } from "./codec.ts";
 import { PAGE_BYTES } from "./core/page.ts";

@@ -10,7 +10,7 @@
  */
 import { setImmediate } from "node:timers/promises";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Wal } from "@quorate/wal";
 import { decode } from "./codec.ts";
 import type { RecentWrite } from "./core/recent-writes.ts";

@@ -1,6 +1,7 @@
 /** Applies the changes that users request to a set in memory. */
-import { systemClock, timeOrderedId } from "@quorate/runtime";
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { systemClock } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
 import { type StoredSet, updateSet } from "./core/stored-set.ts";
 import { LeaderlessError, validate } from "./leaderless-error.ts";
 

@@ -1,4 +1,5 @@
-import { type Clock, type FileSystem, type Random, timeOrderedId } from "@quorate/runtime";
+import type { Clock, FileSystem, Random } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
 import { openWal, type Wal } from "@quorate/wal";
 import { encode } from "./codec.ts";
 import { fillPage, PAGE_BYTES } from "./core/page.ts";

@@ -6,12 +6,8 @@ import { decode, encode } from "../src/codec.ts";
 import { FullCopy } from "../src/core/full-copy.ts";
 import { Replica } from "../src/core/replica.ts";
 import { mergeSets, updateSet } from "../src/core/stored-set.ts";
-import {
-  createLeaderlessClient,
-  leaderlessBackup,
-  LeaderlessSets,
-  startLeaderlessNode,
-} from "../src/index.ts";
+import { createLeaderlessClient, LeaderlessSets, startLeaderlessNode } from "../src/index.ts";
+import { leaderlessBackup } from "../src/leaderless-backup.ts";
 import { protocolOf } from "../src/protocol.ts";
 
 /** Two keys per page, and a compaction after a few writes. */

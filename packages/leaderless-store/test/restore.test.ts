@@ -1,7 +1,8 @@
 import { seededRandom } from "@quorate/runtime";
 import { expect, it } from "vitest";
 import { NODES, VirtualStore } from "../sim/virtual-store.ts";
-import { leaderlessBackup, LeaderlessSets } from "../src/index.ts";
+import { leaderlessBackup } from "../src/leaderless-backup.ts";
+import { LeaderlessSets } from "../src/index.ts";
 import { DEFAULT_SIZES } from "../src/stored-replica.ts";
 
 async function collect(source) {

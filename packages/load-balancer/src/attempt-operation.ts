@@ -1,4 +1,5 @@
-import { type Operation, OperationChannel, type OperationDetails } from "@quorate/runtime/tracing";
+import type { Operation, OperationDetails } from "@quorate/runtime/tracing";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import type { Endpoint } from "./endpoint.ts";
 import { withAddress } from "./endpoint-input.ts";
 import type { Outcome } from "./outcome.ts";

@@ -1,4 +1,5 @@
-import { backoffBoundMs, type Clock, type Random } from "@quorate/runtime";
+import { backoffBoundMs } from "@quorate/runtime/internal";
+import type { Clock, Random } from "@quorate/runtime";
 import type { AttemptControl } from "./attempt-control.ts";
 import type { BalancerCore } from "./core/balancer-core.ts";
 import { isResponse, type Result } from "./core/result.ts";

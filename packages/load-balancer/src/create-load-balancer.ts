@@ -1,5 +1,5 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { DrivenLoadBalancer } from "./driven-load-balancer.ts";
 import type { EndpointInput } from "./endpoint-input.ts";
 import type { LoadBalancer } from "./load-balancer.ts";

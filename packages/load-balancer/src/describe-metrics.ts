@@ -1,4 +1,5 @@
-import { describeMetrics, type Durations, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
+import type { Durations } from "@quorate/runtime/metrics";
 import type { BalancerMetrics, EndpointMetrics } from "./balancer-metrics.ts";
 
 /** The values of an endpoint that are rendered, but are not part of its `EndpointMetrics`. */

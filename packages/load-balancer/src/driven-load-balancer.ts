@@ -1,13 +1,7 @@
-import {
-  type Clock,
-  emitFailure,
-  emitWarning,
-  Listeners,
-  type Random,
-  type Timer,
-} from "@quorate/runtime";
-import { is, messageOf } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import type { Clock, Random, Timer } from "@quorate/runtime";
+import { emitFailure, emitWarning, Listeners } from "@quorate/runtime/internal";
+import { is, messageOf } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { BalancerMetrics } from "./balancer-metrics.ts";
 import { BudgetedAttempts } from "./budgeted-attempts.ts";
 import { ConcurrencyGate } from "./concurrency-gate.ts";

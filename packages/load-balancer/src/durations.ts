@@ -1,4 +1,5 @@
-import { DurationHistogram, type Durations as Histogram } from "@quorate/runtime/metrics";
+import { DurationHistogram } from "@quorate/runtime/metrics/internal";
+import type { Durations as Histogram } from "@quorate/runtime/metrics";
 import type { DurationSummary } from "./balancer-metrics.ts";
 
 const UNIT_MS = 0.001;

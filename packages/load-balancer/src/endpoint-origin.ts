@@ -1,5 +1,5 @@
 import { isIP, isIPv6 } from "node:net";
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Endpoint } from "./endpoint.ts";
 
 /** Caches origins, because testing for an IPv6 address costs more than a pick. */

@@ -98,11 +98,7 @@ const OVERLOADED: Outcome = { kind: "failure", reason: "connect", status: 503 };
 
 const MAX_CAUSE_DEPTH = 5;
 
-/**
- * Classifies an error by its `code` or that of its causes. Returns `error` for an unknown one.
- *
- * @internal
- */
+/** Classifies an error by its `code` or that of its causes. Returns `error` for an unknown one. */
 export function failureReason(error: unknown): Reason {
   const chain = causeChain(error);
   for (const { code, name } of chain) {

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { inScopeOf } from "@quorate/runtime/tracing";
+import { inScopeOf } from "@quorate/runtime/tracing/internal";
 import { type AttemptOperation, endAttempt, startAttempt } from "./attempt-operation.ts";
 import type { BudgetedAttempts } from "./budgeted-attempts.ts";
 import {

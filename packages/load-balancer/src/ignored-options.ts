@@ -1,5 +1,5 @@
 /** Warnings about an option that another option disables. */
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { PolicyName } from "./core/policy-options.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { CheckedOptions } from "./options.ts";

@@ -57,6 +57,5 @@ export { PhiAccrualDetector, type PhiAccrualOptions } from "./core/phi-accrual.t
 export type { HealthCheck, HealthCheckOptions } from "./health/health-check.ts";
 export { tcpCheck } from "./health/tcp-check.ts";
 export { httpCheck, type HttpCheckOptions } from "./health/http-check.ts";
-export { failureReason } from "./evidence.ts";
 export { LoadBalancerError, type LoadBalancerErrorCode } from "./load-balancer-error.ts";
 export type { ProbeAnswer } from "./deprecated.ts";

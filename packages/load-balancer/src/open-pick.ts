@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { Result } from "./core/result.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { LoadBalancerError } from "./load-balancer-error.ts";

@@ -1,5 +1,5 @@
 import { type Clock, withTimeout } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { BalancerCore } from "./core/balancer-core.ts";
 import type { Endpoint } from "./endpoint.ts";
 

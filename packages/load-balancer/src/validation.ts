@@ -1,4 +1,10 @@
-import { is, type OptionRules, required, type Rule, secret } from "@quorate/runtime/options";
+import {
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  secret,
+} from "@quorate/runtime/options/internal";
 import type { CircuitBreakerOptions } from "./core/circuit-breaker.ts";
 import type { Gradient2Options } from "./core/gradient2.ts";
 import type {

@@ -1,5 +1,5 @@
 import { type Random, seededRandom } from "@quorate/runtime";
-import { MinHeap } from "@quorate/runtime/min-heap";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 import { BalancerCore, type CoreOptions } from "../src/core/balancer-core.ts";
 import type { PolicyName } from "../src/core/policy-options.ts";
 import { isResponse, type Result } from "../src/core/result.ts";

@@ -2,12 +2,12 @@ import { pause, type Random } from "@quorate/runtime";
 import type { NodeEnvironment } from "@quorate/simulation";
 import {
   type JobJournal,
-  type JobOutput,
   type JobPlan,
   type JobReport,
   type Master,
   startMaster,
 } from "../src/cluster/index.ts";
+import type { JobOutput } from "../src/cluster/job-plan.ts";
 import { MapReduceError } from "../src/mapreduce-error.ts";
 import type { JobQueue } from "./job-queue.ts";
 import type { MapReduceCoverage } from "./mapreduce-coverage.ts";

@@ -1,6 +1,6 @@
 import type { Clock, Random } from "@quorate/runtime";
 import { type AttemptId, attemptName } from "../src/tracker/index.ts";
-import type { JobOutput } from "../src/cluster/index.ts";
+import type { JobOutput } from "../src/cluster/job-plan.ts";
 import type { MapReduceCoverage } from "./mapreduce-coverage.ts";
 
 /** The output files of one job, or one step of a chain. */

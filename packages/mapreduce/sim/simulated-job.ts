@@ -7,13 +7,13 @@ import {
   type Random,
   seededRandom,
 } from "@quorate/runtime";
+import type { JobPlan } from "../src/cluster/index.ts";
 import type {
-  JobPlan,
   RunTask,
   TaskRequest,
   TaskResult,
   WorkerEnvironment,
-} from "../src/cluster/index.ts";
+} from "../src/cluster/run-task.ts";
 import type { Disk } from "../src/disk/disk.ts";
 import type { Segment, TaskReport } from "../src/task/task.ts";
 import { attemptName } from "../src/tracker/index.ts";

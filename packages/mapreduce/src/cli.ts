@@ -2,6 +2,5 @@
  * The `quorate-mapreduce` command.
  *
  * @packageDocumentation
- * @internal
  */
 export { runCommandLine, runPackagedJob } from "./command-line/run-command-line.ts";

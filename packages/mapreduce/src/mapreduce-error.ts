@@ -1,5 +1,6 @@
-import { brandError, QuorateError } from "@quorate/runtime/errors";
-import { Validator } from "@quorate/runtime/options";
+import { QuorateError } from "@quorate/runtime/errors";
+import { brandError } from "@quorate/runtime/errors/internal";
+import { Validator } from "@quorate/runtime/options/internal";
 
 /**
  * The reason why a job failed:

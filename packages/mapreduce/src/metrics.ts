@@ -1,4 +1,4 @@
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import { type PhaseTotals, totalsOf } from "./tracker/totals.ts";
 import { newPhase, type TrackerState } from "./tracker/tracker-state.ts";
 

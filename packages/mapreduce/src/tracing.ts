@@ -1,4 +1,5 @@
-import { OperationChannel, type OperationDetails } from "@quorate/runtime/tracing";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
+import type { OperationDetails } from "@quorate/runtime/tracing";
 import type { AttemptId } from "./tracker/attempt.ts";
 
 export const JOB: OperationChannel<"mapreduce:job"> = new OperationChannel("mapreduce:job");

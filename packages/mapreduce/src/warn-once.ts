@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 
 type WarningCode =
   | "QUORATE_CSV_TITLE"

@@ -1,6 +1,6 @@
 import type { RaftNode } from "@quorate/raft";
 import { type ProposeOptions, ReplicationError } from "@quorate/replication";
-import type { VersionGate } from "@quorate/replication/driver";
+import type { VersionGate } from "@quorate/replication/internal";
 import { type Clock, FileSystemError, pause, type Random } from "@quorate/runtime";
 import {
   type BackupCalls,

@@ -1,7 +1,7 @@
 // Validates the calls that arrive from other processes. A command that threw a TypeError while it
 // was applied would stop every node, and again after each restart, so a malformed argument must be
 // rejected before it reaches the log.
-import { describeValue, is, type Rule } from "@quorate/runtime/options";
+import { describeValue, is, type Rule } from "@quorate/runtime/options/internal";
 import type { Calls } from "./broker.ts";
 import * as commands from "./core/commands.ts";
 import { DIGEST_BYTES } from "./core/job-ids.ts";

@@ -2,11 +2,10 @@
  * The `quorate-queue` command.
  *
  * @packageDocumentation
- * @internal
  */
-import { addMemberFlags } from "@quorate/replication/member";
-import { CleanupStack } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { addMemberFlags } from "@quorate/replication/member/internal";
+import { CleanupStack } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { addVersionOption } from "@quorate/runtime/version/internal";
 import { Command, Option } from "commander";
 import { sharedController } from "./client/leader-link.ts";

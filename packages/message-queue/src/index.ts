@@ -14,7 +14,6 @@
  *
  * @packageDocumentation
  */
-export { type QueueBackup, queueBackup } from "./backup/queue-backup.ts";
 export { connectMessageQueue } from "./client/connect.ts";
 export type {
   ConnectedQueueClient,

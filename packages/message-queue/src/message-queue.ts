@@ -1,18 +1,11 @@
 import type { RaftNode } from "@quorate/raft";
 import type { StateMachine } from "@quorate/replication";
 import type { Member } from "@quorate/replication/member";
-import {
-  CleanupStack,
-  type FileSystem,
-  Listeners,
-  systemClock,
-  systemFileSystem,
-  systemRandom,
-  tryToLog,
-} from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { CleanupStack, Listeners, tryToLog } from "@quorate/runtime/internal";
+import { type FileSystem, systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options/internal";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import { Broker } from "./broker.ts";
 import { LeaderLink, serveCalls } from "./client/leader-link.ts";

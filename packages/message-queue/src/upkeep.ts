@@ -1,5 +1,6 @@
-import { startTicking } from "@quorate/replication/driver";
-import { emitWarning, pause, type Timer } from "@quorate/runtime";
+import { startTicking } from "@quorate/replication/internal";
+import { emitWarning } from "@quorate/runtime/internal";
+import { pause, type Timer } from "@quorate/runtime";
 import type { Broker } from "./broker.ts";
 import { MAX_REPLACED_RANGES } from "./core/job-owners.ts";
 import { oldestJob, unreadOf } from "./core/positions.ts";

@@ -5,7 +5,7 @@ import { applyDelta, deltaOf } from "../src/backup/json-delta.ts";
 import { MAX_RETAINED_CAPTURES, RETAIN_CAPTURE_MS } from "../src/backup/retained-captures.ts";
 import { MAX_DEPTH } from "../src/backup/state-changes.ts";
 import { groupOf, keyOf } from "../src/core/state.ts";
-import { queueBackup } from "../src/index.ts";
+import { queueBackup } from "../src/backup/queue-backup.ts";
 import { MessageQueue } from "../src/message-queue.ts";
 import { started, upTo } from "./fixtures.ts";
 import { virtualQueue } from "./worker-fixtures.ts";

@@ -7,7 +7,8 @@ import { createTopic, dropBefore, resolveDeadLetters } from "../src/core/command
 import { MAX_RESOLVED_RANGES, resolvedDeadLetters } from "../src/core/dead-letters.ts";
 import { encodeBatch } from "../src/core/record-batch.ts";
 import { COMMAND_VERSION, emptyState, keyOf } from "../src/core/state.ts";
-import { connectMessageQueue, queueBackup, text } from "../src/index.ts";
+import { connectMessageQueue, text } from "../src/index.ts";
+import { queueBackup } from "../src/backup/queue-backup.ts";
 import { pack } from "../src/packing.ts";
 import { batchOf, started, threeNodes, until, upTo, valuesOf } from "./fixtures.ts";
 

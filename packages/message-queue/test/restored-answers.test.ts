@@ -1,6 +1,6 @@
 import { seededRandom } from "@quorate/runtime";
 import { expect, it } from "vitest";
-import { queueBackup } from "../src/index.ts";
+import { queueBackup } from "../src/backup/queue-backup.ts";
 import { upTo } from "./fixtures.ts";
 import { virtualQueue } from "./worker-fixtures.ts";
 

@@ -1,6 +1,6 @@
 import { type Context, context } from "@opentelemetry/api";
-import { emitWarning } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 
 /** Keeps the exceptions of the recorder and the SDK away from the work that they observe. */
 export class FaultBarrier {

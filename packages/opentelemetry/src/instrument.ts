@@ -1,7 +1,7 @@
 import { channel, tracingChannel } from "node:diagnostics_channel";
 import { propagation, ROOT_CONTEXT } from "@opentelemetry/api";
 import { RuntimeError } from "@quorate/runtime";
-import { is, type OptionRules, Validator } from "@quorate/runtime/options";
+import { is, type OptionRules, Validator } from "@quorate/runtime/options/internal";
 import type { ContextChange, Operation } from "@quorate/runtime/tracing";
 import { type Convention, CONVENTIONS } from "./conventions.ts";
 import { FaultBarrier } from "./fault-barrier.ts";

@@ -15,7 +15,7 @@ import {
   trace,
   TraceFlags,
 } from "@opentelemetry/api";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Operation } from "@quorate/runtime/tracing";
 import type { Convention } from "./conventions.ts";
 import type { FaultBarrier } from "./fault-barrier.ts";

@@ -1,6 +1,6 @@
 import { context, metrics, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { setLogger } from "@quorate/runtime";
-import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing";
+import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing/internal";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CONVENTIONS } from "../src/conventions.ts";
 import { instrument } from "../src/index.ts";

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
 import { open as openLmdb } from "lmdb";
 import { Write } from "../src/core/persistence.ts";
-import { LogRegisterStorage, type RegisterRecord } from "../src/register/index.ts";
+import { LogRegisterStorage } from "../src/register/index.ts";
+import type { RegisterRecord } from "../src/register/core/register-record.ts";
 
 const BATCH = 1_000;
 const VALUE = new Uint8Array(256).fill(120);

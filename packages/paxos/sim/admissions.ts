@@ -1,5 +1,5 @@
 import type { SwarmContext } from "@quorate/simulation";
-import type { Identity } from "../src/index.ts";
+import type { Identity } from "../src/core/identity.ts";
 import type { LogRegisterStorage, RegisterNode } from "../src/register/index.ts";
 import type { IdentityStorage } from "../src/storage/identity-record.ts";
 

@@ -3,7 +3,7 @@ import type { Write } from "../src/core/persistence.ts";
 import type { Proposal } from "../src/core/proposal.ts";
 import type { Cell } from "../src/register/core/cell.ts";
 import type { Member, RegisterConfig } from "../src/register/core/register-config.ts";
-import type { RegisterRecord } from "../src/register/index.ts";
+import type { RegisterRecord } from "../src/register/core/register-record.ts";
 
 /** The acceptances of one key on all nodes. */
 class KeyHistory {

@@ -1,6 +1,7 @@
 import type { Write } from "../src/core/persistence.ts";
 import { isSameBallot } from "../src/core/ballot.ts";
-import type { KeyState, RegisterRecord, RegisterStorage } from "../src/register/index.ts";
+import type { KeyState, RegisterRecord } from "../src/register/core/register-record.ts";
+import type { RegisterStorage } from "../src/register/index.ts";
 
 /** The states that one disk must contain. */
 class Expected {

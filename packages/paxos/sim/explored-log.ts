@@ -1,7 +1,8 @@
 import { type ExploredAlgorithm, nodeNames } from "@quorate/test-kit/explorer";
 import { decodeMessage, encodeMessage } from "../src/log/core/message-codec.ts";
 import { roundOf } from "../src/log/core/message.ts";
-import type { LogCore, LogMessage } from "../src/log/index.ts";
+import type { LogCore } from "../src/log/core/log-core.ts";
+import type { Message as LogMessage } from "../src/log/core/message.ts";
 import { LogDisk, windowOf } from "./log-disk.ts";
 import { WindowMembership } from "./window-membership.ts";
 import { type LogFact, LogProof } from "./log-proof.ts";

@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/replication/driver";
+import type { Entry } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import {
   coreOptions,
@@ -10,16 +10,15 @@ import {
 } from "@quorate/test-kit/explorer";
 import type { Identity } from "../src/core/identity.ts";
 import { Write } from "../src/core/persistence.ts";
-import { type Ballot, NO_BALLOT, reborn } from "../src/index.ts";
-import {
-  type AcceptedSlot,
-  type DecidedConfiguration,
-  LogCore,
-  type LogCoreOptions,
-  type LogMessage,
-  type LogRecord,
-  SlotLog,
-} from "../src/log/index.ts";
+import type { Ballot } from "../src/index.ts";
+import { NO_BALLOT } from "../src/core/ballot.ts";
+import { reborn } from "../src/core/identity.ts";
+import { type AcceptedSlot, SlotLog } from "../src/log/core/slot-log.ts";
+import type { DecidedConfiguration } from "../src/log/core/configurations.ts";
+import { LogCore } from "../src/log/core/log-core.ts";
+import type { LogCoreOptions } from "../src/log/core/log-core-options.ts";
+import type { Message as LogMessage } from "../src/log/core/message.ts";
+import type { LogRecord } from "../src/log/core/log-record.ts";
 import { LogWalStorage } from "../src/log/storage/log-wal-storage.ts";
 import type { RecoveredNode } from "../src/log/storage/paxos-log-storage.ts";
 import { compare } from "./log-proof.ts";

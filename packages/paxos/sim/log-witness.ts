@@ -1,8 +1,10 @@
-import { type Entry, payloadOf } from "@quorate/replication/driver";
+import { type Entry, payloadOf } from "@quorate/replication/internal";
 import type { Witness } from "@quorate/test-kit/explorer";
-import type { Ballot, Write } from "../src/index.ts";
+import type { Ballot } from "../src/index.ts";
+import type { Write } from "../src/core/persistence.ts";
 import { decodeMembership } from "../src/log/core/configuration.ts";
-import type { LogCore, LogRecord } from "../src/log/index.ts";
+import type { LogCore } from "../src/log/core/log-core.ts";
+import type { LogRecord } from "../src/log/core/log-record.ts";
 import type { Acceptor, LogFact, Value } from "./log-proof.ts";
 
 /** Reports one node's promises, proposals, votes and decisions to a `LogProof`. */

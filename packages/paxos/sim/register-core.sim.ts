@@ -1,6 +1,6 @@
 import { integerBetween, pick, type Random, seededRandom, shuffled } from "@quorate/runtime";
+import { sequenceDiagram } from "@quorate/simulation/internal";
 import {
-  sequenceDiagram,
   type SimulationTarget,
   type TargetFailure,
   type TargetResult,

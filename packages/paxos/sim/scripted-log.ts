@@ -1,5 +1,7 @@
 import { type Envelope, ScriptedCluster } from "@quorate/test-kit/explorer";
-import type { LogCore, LogCoreOptions, LogMessage } from "../src/log/index.ts";
+import type { LogCore } from "../src/log/core/log-core.ts";
+import type { LogCoreOptions } from "../src/log/core/log-core-options.ts";
+import type { Message as LogMessage } from "../src/log/core/message.ts";
 import { exploredLog } from "./explored-log.ts";
 import type { LogDisk } from "./log-disk.ts";
 

@@ -1,10 +1,6 @@
-import {
-  type AcceptorState,
-  type Ballot,
-  compareBallots,
-  type Message,
-  type Proposal,
-} from "../src/index.ts";
+import type { AcceptorState } from "../src/core/acceptor-state.ts";
+import type { Ballot, Message, Proposal } from "../src/index.ts";
+import { compareBallots } from "../src/core/ballot.ts";
 import { SynodCluster, type Word } from "../test/synod-cluster.ts";
 import type { DrawnQuorums } from "./drawn-quorums.ts";
 

@@ -1,6 +1,6 @@
 import { pick, seededRandom, shuffled } from "@quorate/runtime";
+import { sequenceDiagram } from "@quorate/simulation/internal";
 import {
-  sequenceDiagram,
   type SimulationTarget,
   type TargetFailure,
   type TargetOptions,

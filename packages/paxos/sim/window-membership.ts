@@ -1,7 +1,7 @@
-import { payloadOf } from "@quorate/replication/driver";
+import { payloadOf } from "@quorate/replication/internal";
 import { type InForce, isSame, type Membership } from "@quorate/test-kit/explorer";
 import type { Voter } from "../src/log/core/configuration.ts";
-import type { LogCore } from "../src/log/index.ts";
+import type { LogCore } from "../src/log/core/log-core.ts";
 
 interface Decided {
   readonly index: number;

@@ -1,5 +1,5 @@
 /** The names, types and help texts of the Synod's and the register's metrics in Prometheus. */
-import type { MetricTable } from "@quorate/runtime/metrics";
+import type { MetricTable } from "@quorate/runtime/metrics/internal";
 import type { SynodMetrics } from "./driver/synod-node.ts";
 import type { RegisterMetrics } from "./register/register-node.ts";
 

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { PaxosError, validate } from "./paxos-error.ts";
 
 /* Validation of the options and dependencies that the Synod and the register have in common. */

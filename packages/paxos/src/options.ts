@@ -1,4 +1,4 @@
-import { type OptionRules, required } from "@quorate/runtime/options";
+import { type OptionRules, required } from "@quorate/runtime/options/internal";
 import {
   MAX_NODES_CHECKED,
   QUORUM_SYSTEM,

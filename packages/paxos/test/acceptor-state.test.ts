@@ -1,19 +1,11 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import {
-  accept,
-  AcceptCount,
-  type AcceptorState,
-  type Ballot,
-  compareBallots,
-  higherProposal,
-  isSameBallot,
-  majorityQuorums,
-  promise,
-  PromiseCount,
-  type Proposal,
-  UNTOUCHED,
-} from "../src/index.ts";
+import { accept, type AcceptorState, promise, UNTOUCHED } from "../src/core/acceptor-state.ts";
+import { AcceptCount } from "../src/core/accept-count.ts";
+import { type Ballot, majorityQuorums, type Proposal } from "../src/index.ts";
+import { compareBallots, isSameBallot } from "../src/core/ballot.ts";
+import { higherProposal } from "../src/core/proposal.ts";
+import { PromiseCount } from "../src/core/promise-count.ts";
 
 function ballot(round: number, node = "a"): Ballot {
   return { round, node, incarnation: 1 };

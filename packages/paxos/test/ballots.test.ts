@@ -1,16 +1,10 @@
 import { seededRandom } from "@quorate/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import {
-  type Ballot,
-  BallotSource,
-  born,
-  compareBallots,
-  higherBallot,
-  isSameBallot,
-  NO_BALLOT,
-  reborn,
-} from "../src/index.ts";
+import type { Ballot } from "../src/index.ts";
+import { BallotSource } from "../src/core/ballot-source.ts";
+import { born, reborn } from "../src/core/identity.ts";
+import { compareBallots, higherBallot, isSameBallot, NO_BALLOT } from "../src/core/ballot.ts";
 
 const ballot: fc.Arbitrary<Ballot> = fc.record({
   round: fc.integer({ min: 1, max: 4 }),

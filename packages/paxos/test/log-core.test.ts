@@ -1,12 +1,12 @@
-import { createEntry, nextEra } from "@quorate/replication/driver";
+import { createEntry, nextEra } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { isolated } from "@quorate/sim/stepped-cores";
 import { bytes, textOf } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
-import { compareBallots } from "../src/index.ts";
+import { compareBallots } from "../src/core/ballot.ts";
 import { encodeMembership } from "../src/log/core/configuration.ts";
 import { Phase1 } from "../src/log/core/phase1.ts";
-import { type LogMessage } from "../src/log/index.ts";
+import type { Message as LogMessage } from "../src/log/core/message.ts";
 import { LogCoreCluster } from "../sim/scripted-log.ts";
 
 /** Returns a cluster in which `n1` leads and the voters are pinned to their data. */

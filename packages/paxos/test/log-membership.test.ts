@@ -1,8 +1,9 @@
-import { createEntry } from "@quorate/replication/driver";
+import { createEntry } from "@quorate/replication/internal";
 import { isolated } from "@quorate/sim/stepped-cores";
 import { describe, expect, it } from "vitest";
 import { encodeMembership } from "../src/log/core/configuration.ts";
-import type { MembershipChange, ChangeEnd } from "../src/log/index.ts";
+import type { MembershipChange } from "../src/log/index.ts";
+import type { ChangeEnd } from "@quorate/replication/internal";
 import { LogCoreCluster } from "../sim/scripted-log.ts";
 
 /** Starts `size` nodes, of which the first `voters` vote. `n1` leads and has committed "a". */

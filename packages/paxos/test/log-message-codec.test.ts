@@ -1,8 +1,12 @@
-import { createEntry } from "@quorate/replication/driver";
+import { createEntry } from "@quorate/replication/internal";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeMembership } from "../src/log/core/configuration.ts";
-import { decodeLogMessage, encodeLogMessage, type LogMessage } from "../src/log/index.ts";
+import {
+  decodeMessage as decodeLogMessage,
+  encodeMessage as encodeLogMessage,
+} from "../src/log/core/message-codec.ts";
+import type { Message as LogMessage } from "../src/log/core/message.ts";
 
 const number = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const ballot = fc.record({

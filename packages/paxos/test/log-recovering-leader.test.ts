@@ -1,4 +1,4 @@
-import { createEntry } from "@quorate/replication/driver";
+import { createEntry } from "@quorate/replication/internal";
 import { bytes } from "@quorate/test-kit/explorer";
 import { expect, it } from "vitest";
 import { encodeMembership } from "../src/log/core/configuration.ts";

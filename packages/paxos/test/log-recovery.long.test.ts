@@ -1,16 +1,14 @@
 import { Ledger } from "@quorate/replication/compliance";
-import { createEntry, nextEra } from "@quorate/replication/driver";
+import { createEntry, nextEra } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { crashAtEachStep, recoveryCases } from "@quorate/test-kit/log-cases";
 import { describe, expect, it } from "vitest";
-import { type Ballot, Write } from "../src/index.ts";
-import {
-  type AcceptedRecord,
-  type LogMessage,
-  LogWalStorage,
-  recoverPaxosLog,
-} from "../src/log/index.ts";
+import type { Ballot } from "../src/index.ts";
+import { Write } from "../src/core/persistence.ts";
+import type { AcceptedRecord } from "../src/log/core/log-record.ts";
+import type { Message as LogMessage } from "../src/log/core/message.ts";
+import { LogWalStorage, recoverPaxosLog } from "../src/log/index.ts";
 import { LogCoreCluster } from "../sim/scripted-log.ts";
 import { VirtualPaxosCluster } from "./log-virtual-cluster.ts";
 

@@ -1,10 +1,13 @@
-import { createEntry, type Entry } from "@quorate/replication/driver";
+import { createEntry, type Entry } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type Ballot, Write } from "../src/index.ts";
-import { type LogRecord, LogWalStorage, type RecoveredNode } from "../src/log/index.ts";
+import type { Ballot } from "../src/index.ts";
+import { Write } from "../src/core/persistence.ts";
+import type { LogRecord } from "../src/log/core/log-record.ts";
+import { LogWalStorage } from "../src/log/index.ts";
+import type { RecoveredNode } from "../src/log/storage/paxos-log-storage.ts";
 
 const NODE = {
   directory: "/data/n1",

@@ -1,6 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { decodeMessage, encodeMessage, type Message, NO_BALLOT, PaxosError } from "../src/index.ts";
+import { decodeMessage, encodeMessage } from "../src/core/synod/message-codec.ts";
+import { type Message, PaxosError } from "../src/index.ts";
+import { NO_BALLOT } from "../src/core/ballot.ts";
 
 const number = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const ballot = fc.record({

@@ -7,11 +7,10 @@ import {
   type NodeSet,
   PaxosError,
   type QuorumSystem,
-  requireIntersection,
-  sizeOf,
   weightedQuorums,
-  withNode,
 } from "../src/index.ts";
+import { requireIntersection } from "../src/core/quorum/quorum-system.ts";
+import { sizeOf, withNode } from "../src/core/quorum/node-set.ts";
 
 function names(size: number): string[] {
   return Array.from({ length: size }, (_, at) => `n${at + 1}`);

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { NO_BALLOT } from "../src/index.ts";
+import { NO_BALLOT } from "../src/core/ballot.ts";
 import { Attempts } from "../src/register/core/attempts.ts";
 import { type Cell, type Mark, MAX_MARKS, written } from "../src/register/core/cell.ts";
 import { unanimousQuorumsOf, quorumsOf } from "../src/register/core/config-quorums.ts";

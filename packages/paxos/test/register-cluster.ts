@@ -1,13 +1,9 @@
 import { type Envelope as Packet, SteppedCores } from "@quorate/sim/stepped-cores";
 import { seededRandom } from "@quorate/runtime";
-import {
-  born,
-  type Identity,
-  NO_BALLOT,
-  type Persisted,
-  reborn,
-  type Write,
-} from "../src/index.ts";
+import { born, type Identity, reborn } from "../src/core/identity.ts";
+import { NO_BALLOT } from "../src/core/ballot.ts";
+import type { Persisted } from "@quorate/replication/internal";
+import type { Write } from "../src/core/persistence.ts";
 import type { Frame } from "../src/register/core/frame.ts";
 import type { Item } from "../src/register/core/item.ts";
 import type { Current, Decision, Operation } from "../src/register/core/operation.ts";

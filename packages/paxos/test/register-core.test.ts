@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { compareBallots, NO_BALLOT } from "../src/index.ts";
+import { compareBallots, NO_BALLOT } from "../src/core/ballot.ts";
 import type { Item } from "../src/register/core/item.ts";
 import { CONFIG_KEY } from "../src/register/core/register-config.ts";
 import {

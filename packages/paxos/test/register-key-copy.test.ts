@@ -1,8 +1,8 @@
 import { TransportError } from "@quorate/transport";
 import { expect, it } from "vitest";
-import { NO_BALLOT } from "../src/index.ts";
+import { NO_BALLOT } from "../src/core/ballot.ts";
 import { KeyCopy } from "../src/register/driver/key-copy.ts";
-import type { KeyPage } from "../src/register/index.ts";
+import type { KeyPage } from "../src/register/storage/register-storage.ts";
 import { FIRST_SNAPSHOT_CURSOR } from "../src/register/storage/key-scans.ts";
 
 const KEYS = ["a", "b", "c", "d", "e"];

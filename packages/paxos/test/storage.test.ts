@@ -2,7 +2,9 @@ import { FileSystemError, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type AcceptorState, UNTOUCHED, WalSynodStorage, Write } from "../src/index.ts";
+import { type AcceptorState, UNTOUCHED } from "../src/core/acceptor-state.ts";
+import { WalSynodStorage } from "../src/index.ts";
+import { Write } from "../src/core/persistence.ts";
 import { decodeSynodRecord, encodeSynodRecord } from "../src/storage/synod-record.ts";
 
 const DIRECTORY = "/data/n1";

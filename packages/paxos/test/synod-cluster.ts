@@ -1,17 +1,11 @@
 import { type Envelope as Packet, SteppedCores } from "@quorate/sim/stepped-cores";
 import { seededRandom } from "@quorate/runtime";
-import {
-  type AcceptorState,
-  born,
-  type Identity,
-  type Message,
-  type Persisted,
-  type QuorumSystem,
-  reborn,
-  SynodCore,
-  type SynodCoreOptions,
-  type Write,
-} from "../src/index.ts";
+import type { AcceptorState } from "../src/core/acceptor-state.ts";
+import { born, type Identity, reborn } from "../src/core/identity.ts";
+import type { Message, QuorumSystem } from "../src/index.ts";
+import type { Persisted } from "@quorate/replication/internal";
+import { SynodCore, type SynodCoreOptions } from "../src/core/synod/synod-core.ts";
+import type { Write } from "../src/core/persistence.ts";
 
 export { isolated } from "@quorate/sim/stepped-cores";
 

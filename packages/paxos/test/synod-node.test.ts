@@ -4,13 +4,13 @@ import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorat
 import { afterEach, describe, expect, it } from "vitest";
 import {
   createSynodNode,
-  encodeMessage,
   majorityQuorums,
   PaxosError,
   type SynodNode,
   type SynodOptions,
   WalSynodStorage,
 } from "../src/index.ts";
+import { encodeMessage } from "../src/core/synod/message-codec.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 const NOODLES = new TextEncoder().encode("noodles");

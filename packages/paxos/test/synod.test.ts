@@ -4,16 +4,10 @@ import { describe, expect, it } from "vitest";
 import { drawQuorums } from "../sim/drawn-quorums.ts";
 import { ObservedSynodCluster, SynodSafety } from "../sim/synod-safety.ts";
 import target from "../sim/synod.sim.ts";
-import {
-  type AcceptorState,
-  type Ballot,
-  compareBallots,
-  higherProposal,
-  isSameBallot,
-  majorityQuorums,
-  NO_BALLOT,
-  type Proposal,
-} from "../src/index.ts";
+import type { AcceptorState } from "../src/core/acceptor-state.ts";
+import { type Ballot, majorityQuorums, type Proposal } from "../src/index.ts";
+import { compareBallots, isSameBallot, NO_BALLOT } from "../src/core/ballot.ts";
+import { higherProposal } from "../src/core/proposal.ts";
 import { isolated, SynodCluster } from "./synod-cluster.ts";
 
 const THREE = majorityQuorums(["n1", "n2", "n3"]);

@@ -1,5 +1,7 @@
 import { type ExploredAlgorithm, JointMembership } from "@quorate/test-kit/explorer";
-import { decodeMessage, encodeMessage, type Message, type RaftCore } from "../src/index.ts";
+import { decodeMessage, encodeMessage } from "../src/core/message-codec.ts";
+import type { Message } from "../src/core/message.ts";
+import type { RaftCore } from "../src/core/raft-core.ts";
 import { RaftDisk } from "./raft-disk.ts";
 import { type RaftFact, RaftProof } from "./raft-proof.ts";
 import { RaftWitness } from "./raft-witness.ts";

@@ -7,14 +7,12 @@ import {
   type StoragePlace,
 } from "@quorate/test-kit/explorer";
 import { Write } from "../src/core/persistence.ts";
-import {
-  type CoreOptions,
-  type Message,
-  RaftCore,
-  RaftLog,
-  type RecoveredState,
-  WalStorage,
-} from "../src/index.ts";
+import type { CoreOptions } from "../src/core/core-options.ts";
+import type { Message } from "../src/core/message.ts";
+import { RaftCore } from "../src/core/raft-core.ts";
+import { RaftLog } from "../src/core/raft-log.ts";
+import type { RecoveredState } from "../src/core/server.ts";
+import { WalStorage } from "../src/index.ts";
 
 /** The `firstIndex` of a record that changes no entry. */
 const NO_INDEX = Infinity;

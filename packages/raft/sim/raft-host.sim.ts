@@ -1,4 +1,4 @@
-import { createEntry, FailureDetector } from "@quorate/replication/driver";
+import { createEntry, FailureDetector } from "@quorate/replication/internal";
 import { pick } from "@quorate/runtime";
 import {
   FAULT_KINDS,

@@ -9,7 +9,8 @@ import {
   type WatchedLedger,
   withBoundedLog,
 } from "@quorate/test-kit/ledger";
-import { createRaftNode, WalStorage, type Write } from "../src/index.ts";
+import { createRaftNode, WalStorage } from "../src/index.ts";
+import type { Write } from "../src/core/persistence.ts";
 import { counted } from "./counted-storage.ts";
 
 export type RaftLedger = LedgerNode<ReconfigurableNode<WatchedLedger>>;

@@ -1,5 +1,6 @@
 import type { Proof } from "@quorate/test-kit/explorer";
-import type { LogPosition, Members } from "../src/index.ts";
+import type { LogPosition } from "../src/index.ts";
+import type { Members } from "@quorate/replication/internal";
 
 /** Something that a node has done. `members` is the configuration in its log. */
 export type RaftFact = { readonly by: string } & (

@@ -1,10 +1,6 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
-import {
-  sequenceDiagram,
-  type SimulationTarget,
-  type TargetFailure,
-  Trace,
-} from "@quorate/simulation";
+import { sequenceDiagram } from "@quorate/simulation/internal";
+import { type SimulationTarget, type TargetFailure, Trace } from "@quorate/simulation";
 import { type ExtraStep, RandomSchedule } from "@quorate/test-kit/core-run";
 import { specification } from "../test/peers/peers.ts";
 import { departureFromSpec, type SpecTrace } from "./spec/model-checker.ts";

@@ -1,5 +1,9 @@
 import type { Witness } from "@quorate/test-kit/explorer";
-import type { LogPosition, Members, Message, RaftCore, Write } from "../src/index.ts";
+import type { LogPosition } from "../src/index.ts";
+import type { Members } from "@quorate/replication/internal";
+import type { Message } from "../src/core/message.ts";
+import type { RaftCore } from "../src/core/raft-core.ts";
+import type { Write } from "../src/core/persistence.ts";
 import type { RaftFact } from "./raft-proof.ts";
 
 interface Standing {

@@ -4,7 +4,10 @@ import {
   ScriptedCluster,
   textOf,
 } from "@quorate/test-kit/explorer";
-import { type CoreOptions, createEntry, type Message, type RaftCore } from "../src/index.ts";
+import type { CoreOptions } from "../src/core/core-options.ts";
+import { createEntry } from "@quorate/replication/internal";
+import type { Message } from "../src/core/message.ts";
+import type { RaftCore } from "../src/core/raft-core.ts";
 import { exploredRaft } from "./explored-raft.ts";
 import type { RaftDisk } from "./raft-disk.ts";
 

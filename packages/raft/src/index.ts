@@ -54,28 +54,14 @@ export {
 } from "./host/raft-host.ts";
 export { recoverRaftHost } from "./host/recover-raft-host.ts";
 export type { RaftOptions } from "./options.ts";
-export type { CoreOptions } from "./core/core-options.ts";
-export type { FreeMessage, Message, PromisingMessage } from "./core/message.ts";
-export { decodeMessage, encodeMessage } from "./core/message-codec.ts";
-export { type HardState, Write } from "./core/persistence.ts";
-export { type Outgoing, RaftCore, type Ready } from "./core/raft-core.ts";
-export { RaftLog } from "./core/raft-log.ts";
-export type { RecoveredState } from "./core/server.ts";
 export { recoverRaft } from "./storage/recover-raft.ts";
 export type { RaftStorage } from "./storage/raft-storage.ts";
 export { WalStorage, type WalStorageOptions } from "./storage/wal-storage.ts";
-export {
-  createEntry,
-  type Entry,
-  type EntryKind,
-  type FollowerStatus,
-  LOG_START,
-  type LogPosition,
-  type Members,
-  type NodeMetrics,
-  payloadOf,
-  type Persisted,
-  type RecoverDependencies,
-  type RecoverOptions,
-  type Recovery,
+export type {
+  FollowerStatus,
+  LogPosition,
+  NodeMetrics,
+  RecoverDependencies,
+  RecoverOptions,
+  Recovery,
 } from "@quorate/replication/driver";

@@ -1,12 +1,12 @@
 import {
   NODE_OPTION_RULES,
-  type NodeOptions,
   requireVoters,
   validate,
   type ValidatedNodeOptions,
   validatedNodeOptions,
-} from "@quorate/replication/driver";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+} from "@quorate/replication/internal";
+import type { NodeOptions } from "@quorate/replication/driver";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 
 /** Options of a Raft node. Use the same on all nodes, except for `directory` and `bootstrap`. */
 export interface RaftOptions extends NodeOptions {

@@ -1,5 +1,5 @@
 import { Ledger } from "@quorate/replication/compliance";
-import { FailureDetector } from "@quorate/replication/driver";
+import { FailureDetector } from "@quorate/replication/internal";
 import { pause } from "@quorate/runtime";
 import { lostWritesCases, transferCases } from "@quorate/test-kit/log-cases";
 import { smallDisk, VirtualCluster } from "@quorate/test-kit/virtual-cluster";

@@ -1,6 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { createEntry, decodeMessage, encodeMessage, type Message } from "../src/index.ts";
+import { createEntry } from "@quorate/replication/internal";
+import { decodeMessage, encodeMessage } from "../src/core/message-codec.ts";
+import type { Message } from "../src/core/message.ts";
 
 const MEMBERS = new TextEncoder().encode('{"voters":["a"],"learners":["b"]}');
 const number = fc.nat({ max: Number.MAX_SAFE_INTEGER });

@@ -2,21 +2,17 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Ledger } from "@quorate/replication/compliance";
-import { nextEra } from "@quorate/replication/driver";
+import { nextEra } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { lockDirectory } from "@quorate/runtime/directory-lock";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { crashAtEachStep, recoveryCases } from "@quorate/test-kit/log-cases";
 import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
-import {
-  createEntry,
-  type Message,
-  type Recovery,
-  recoverRaft,
-  WalStorage,
-  Write,
-} from "../src/index.ts";
+import { createEntry } from "@quorate/replication/internal";
+import type { Message } from "../src/core/message.ts";
+import { type Recovery, recoverRaft, WalStorage } from "../src/index.ts";
+import { Write } from "../src/core/persistence.ts";
 import { CoreCluster } from "../sim/scripted-raft.ts";
 import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
 

@@ -1,6 +1,6 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { createEntry, type Entry } from "@quorate/replication/driver";
+import { createEntry, type Entry } from "@quorate/replication/internal";
 import { bytes, textOf } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import { SharedLog } from "../src/host/shared-log.ts";

@@ -1,7 +1,7 @@
 import { isolated } from "@quorate/sim/stepped-cores";
 import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
-import { createEntry } from "../src/index.ts";
+import { createEntry } from "@quorate/replication/internal";
 import { CoreCluster } from "../sim/scripted-raft.ts";
 
 /** A leader that has compacted entries which the partitioned `n3` is missing. */

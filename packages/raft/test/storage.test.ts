@@ -2,7 +2,9 @@ import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { bytes, textOf } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
-import { createEntry, type Entry, type LogPosition, WalStorage, Write } from "../src/index.ts";
+import { createEntry, type Entry } from "@quorate/replication/internal";
+import { type LogPosition, WalStorage } from "../src/index.ts";
+import { Write } from "../src/core/persistence.ts";
 
 const NODE = { directory: "/data/n1", nodeId: "n1", voters: ["n1", "n2", "n3"] };
 

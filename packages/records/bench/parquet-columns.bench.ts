@@ -4,7 +4,7 @@ import { type DuckDBConnection, DuckDBInstance } from "@duckdb/node-api";
 import { type Bench, defineBench, isSelected, measured, type Row, type Run } from "@quorate/bench";
 import { parquetReadObjects } from "hyparquet";
 import { ByteWriter, ParquetWriter, type SchemaElement } from "hyparquet-writer";
-import { ParquetFile } from "../src/parquet/index.ts";
+import { ParquetFile } from "../src/parquet/parquet-file.ts";
 
 const INSTANT = "make_timestamp((hash(i) % 1767225600000000)::BIGINT)";
 /** DuckDB's expression for row `i`. No value repeats often, except in the dictionary. */

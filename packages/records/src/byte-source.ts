@@ -1,11 +1,7 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { RecordsError } from "./records-error.ts";
 
-/**
- * A sequence of bytes that the reader pulls.
- *
- * @internal
- */
+/** A sequence of bytes that the reader pulls. */
 export interface ByteSource {
   /**
    * Copies the next bytes to the start of `into` and returns their number, which is 0 only at the
@@ -18,8 +14,6 @@ export interface ByteSource {
 /**
  * Creates a source from chunks of any size. Strings are encoded as UTF-8, and empty chunks are
  * ignored. Closing the source stops the iteration.
- *
- * @internal
  */
 export function chunkSource(chunks: AsyncIterable<Uint8Array | string>): ByteSource {
   const iterator = chunks[Symbol.asyncIterator]();

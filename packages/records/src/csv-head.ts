@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { checkDelimiter } from "./csv.ts";
 import {
   AmbiguousCsv,
@@ -65,7 +65,6 @@ export interface CsvOptions {
   readonly escape?: '"' | "\\" | undefined;
 }
 
-/** @internal */
 export const CSV_OPTION_RULES: OptionRules<CsvOptions> = {
   delimiter: is.string,
   header: is.boolean,
@@ -76,11 +75,7 @@ export const CSV_OPTION_RULES: OptionRules<CsvOptions> = {
   escape: is.oneOf('"', "\\"),
 };
 
-/**
- * The layout of a CSV file, as determined from its first rows and the options.
- *
- * @internal
- */
+/** The layout of a CSV file, as determined from its first rows and the options. */
 export interface CsvHead {
   readonly delimiter: string;
   /** Whether the delimiter was detected, as opposed to set by an option or a `sep=;` line. */
@@ -111,7 +106,6 @@ export interface CsvHeadOptions extends CsvOptions, NumberFormat {
  * Validates the CSV options, and ignores other keys.
  *
  * @throws {RecordsError} `invalid-option`
- * @internal
  */
 export function checkCsvOptions(options: CsvOptions): void {
   const { delimiter, header, skipRows, headerRows, columns, quoting, escape } = options;
@@ -280,8 +274,6 @@ function joinHeaderRows(rows: readonly HeadRow[]): string[] {
 /**
  * Turns header fields into unique, trimmed names. A second `score` becomes `score_2`, and a third
  * column without a name becomes `column_3`.
- *
- * @internal
  */
 export function csvColumnNames(fields: readonly string[]): string[] {
   const names = new Set<string>();
@@ -303,7 +295,6 @@ const MAX_LISTED_COLUMNS = 50;
  * Returns the index of a column. Without an exact match, case and surrounding spaces are ignored.
  *
  * @throws {RecordsError} `invalid-input` if no column or more than one matches.
- * @internal
  */
 export function columnIndex(columns: readonly string[], name: string): number {
   const index = columns.indexOf(name);

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { csvSplitter } from "./csv.ts";
 import { columnIndex, type CsvHead, type CsvOptions } from "./csv-head.ts";
 import { type Fields, type FieldSpec, parseFields, type RowOf } from "./fields.ts";
@@ -78,7 +78,6 @@ function parseBoolean(text: string): boolean {
  * spreadsheets write them.
  *
  * @throws {RecordsError} `invalid-record`
- * @internal
  */
 export function checkRowWidth(fields: readonly string[], columns: number): void {
   if (fields.length === columns || (fields.length > columns && !isWider(fields, columns))) return;
@@ -89,11 +88,7 @@ export function checkRowWidth(fields: readonly string[], columns: number): void 
   throw new RecordsError("invalid-record", message);
 }
 
-/**
- * Whether a row has a non-empty field after the last column.
- *
- * @internal
- */
-export function isWider(fields: readonly string[], columns: number): boolean {
+/** Whether a row has a non-empty field after the last column. */
+function isWider(fields: readonly string[], columns: number): boolean {
   return fields.length > columns && fields.some((field, at) => at >= columns && field !== "");
 }

@@ -1,4 +1,4 @@
-import { describeValue, is, messageOf, type Rule } from "@quorate/runtime/options";
+import { describeValue, is, messageOf, type Rule } from "@quorate/runtime/options/internal";
 import { RecordsError, validate } from "./records-error.ts";
 
 /**
@@ -44,11 +44,7 @@ function splitAt(record: string, separator: string, isSpaced: boolean): string[]
   return isSpaced ? fields.map((field) => field.replace(/^ +/, "")) : fields;
 }
 
-/**
- * Returns the function that splits the records of a file, according to its options.
- *
- * @internal
- */
+/** Returns the function that splits the records of a file, according to its options. */
 export function csvSplitter(
   delimiter: string,
   quoting: boolean | undefined,
@@ -222,7 +218,6 @@ let lastValidDelimiter = ",";
  * Checks that a delimiter is one character, optionally followed by a space.
  *
  * @throws {RecordsError} `invalid-option`
- * @internal
  */
 export function checkDelimiter(delimiter: string): void {
   validate.argument("delimiter", delimiter, DELIMITER);

@@ -2,11 +2,7 @@ import type { ByteSource } from "./byte-source.ts";
 import { invalidBytesMarker } from "./invalid-text.ts";
 import { RecordsError } from "./records-error.ts";
 
-/**
- * A line start in a file that is not UTF-8, from which decoding can resume.
- *
- * @internal
- */
+/** A line start in a file that is not UTF-8, from which decoding can resume. */
 export interface DecodingAnchor {
   /** Offset in the decoded text, in bytes of UTF-8. */
   readonly at: number;

@@ -1,4 +1,4 @@
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { ByteSource } from "./byte-source.ts";
 import { csvRecord } from "./csv.ts";
 import { checkCsvOptions, CSV_OPTION_RULES, type CsvOptions, readCsvHead } from "./csv-head.ts";
@@ -39,7 +39,6 @@ export interface RecordFormat<T> {
   decode(record: string, header: string): T | undefined;
 }
 
-/** @internal */
 export const RECORD_FORMAT: Rule = is.object("a format such as csvRows()", ["decode"]);
 
 /** The records of one text, and the means to decode them. */

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { RecordsError, validate } from "./records-error.ts";
 
 /** The separators of numbers in text. */
@@ -12,7 +12,6 @@ export interface NumberFormat {
   readonly thousands?: "." | "," | " " | "'";
 }
 
-/** @internal */
 export const NUMBER_FORMAT_RULES: OptionRules<NumberFormat> = {
   decimal: is.oneOf(".", ","),
   thousands: is.oneOf(".", ",", " ", "'"),

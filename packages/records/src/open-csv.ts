@@ -23,7 +23,6 @@ const IDLE_MS = 1_000;
  *
  * @throws {RecordsError} `invalid-input` if the header is invalid or the layout is ambiguous. The
  *   message names the option that settles it. `text.source` then stays open.
- * @internal
  */
 export async function openCsv(
   text: OpenedText,

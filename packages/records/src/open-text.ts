@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { isSignatureIncomplete, rejectBinaryData, rejectBinaryFormat } from "./binary.ts";
 import type { ByteSource } from "./byte-source.ts";
 import { createDecoder, DecodingSource } from "./decoding.ts";
@@ -30,11 +30,7 @@ export interface TextOptions {
   readonly isLive?: boolean | undefined;
 }
 
-/**
- * Options for `openText`.
- *
- * @internal
- */
+/** Options for `openText`. */
 export interface OpenTextOptions extends TextOptions {
   /**
    * Whether the text is one JSON array, which is then converted to one line per element.
@@ -44,17 +40,12 @@ export interface OpenTextOptions extends TextOptions {
   readonly isJsonArray?: boolean | undefined;
 }
 
-/** @internal */
 export const TEXT_OPTION_RULES: OptionRules<Omit<TextOptions, "isLive">> = {
   compression: is.oneOf("auto", "none", "gzip", "zstd"),
   encoding: is.nonEmptyString,
 };
 
-/**
- * An input that has been decompressed and decoded to UTF-8 without a byte-order mark.
- *
- * @internal
- */
+/** An input that has been decompressed and decoded to UTF-8 without a byte-order mark. */
 export interface OpenedText {
   /** The text from its start. */
   readonly source: ByteSource;
@@ -96,7 +87,6 @@ export const HEAD_BYTES: number = 64 * 1_024;
  *
  * @throws {RecordsError} `invalid-input` for binary data, with the name of its format if known, or
  *   `invalid-option` for an unknown encoding.
- * @internal
  */
 export async function openText(
   bytes: ByteSource,
@@ -170,7 +160,6 @@ export async function openArrivingText(
  * Validates `compression` and `encoding`, and ignores other keys.
  *
  * @throws {RecordsError} `invalid-option`
- * @internal
  */
 export function checkTextOptions({ compression, encoding }: TextOptions): void {
   validate.options("openText", { compression, encoding }, TEXT_OPTION_RULES);
@@ -181,7 +170,6 @@ export function checkTextOptions({ compression, encoding }: TextOptions): void {
  * Whether a file is uncompressed UTF-8, and can therefore be read from any offset.
  *
  * @param head At least the first 16 bytes of the file, or all of a shorter one.
- * @internal
  */
 export function isPlainText(
   head: Uint8Array,

@@ -1,9 +1,8 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { ByteSource } from "./byte-source.ts";
 import { type CutOptions, type RecordBatch, RecordCutter } from "./record-cutter.ts";
 import { validate } from "./records-error.ts";
 
-/** @internal */
 export interface BatchOptions extends CutOptions {
   /** Bytes requested per read. @default 1 MiB */
   readonly chunkBytes?: number;
@@ -11,7 +10,7 @@ export interface BatchOptions extends CutOptions {
   readonly onChunk?: () => void;
 }
 
-/** Yields batches of records, each valid until the next. Closes the source afterwards. * @internal
+/** Yields batches of records, each valid until the next. Closes the source afterwards. *
  */
 export async function* readBatches(
   source: ByteSource,

@@ -1,5 +1,5 @@
-import { emitWarning } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { chunkSource } from "./byte-source.ts";
 import { RECORD_FORMAT, type RecordFormat } from "./formats.ts";
 import { RECORD_BYTES } from "./record-cutter.ts";

@@ -1,12 +1,8 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { isEscaped, QUOTING_ADVICE, separatorOf } from "./csv.ts";
 import { type RecordLocation, RecordsError, validate } from "./records-error.ts";
 
-/**
- * Records as byte ranges of one buffer.
- *
- * @internal
- */
+/** Records as byte ranges of one buffer. */
 export interface RecordBatch {
   readonly bytes: Uint8Array;
   /** Record `i` is `bytes.subarray(starts[i], ends[i])`. */
@@ -19,7 +15,6 @@ export interface RecordBatch {
   readonly line: number;
 }
 
-/** @internal */
 export interface CutOptions {
   /** A longer record throws `record-too-large`, or is skipped if `onTooLarge` is set. */
   readonly maxRecordBytes: number;
@@ -65,8 +60,6 @@ const FIRST_CAPACITY = 1_024;
  *
  * In CSV, a quote starts a quoted field only at the start of a field (RFC 4180). Anywhere else it
  * is an ordinary character, so an inch mark does not swallow the following lines.
- *
- * @internal
  */
 export class RecordCutter {
   readonly #options: CutOptions;
@@ -338,11 +331,7 @@ export class RecordCutter {
   }
 }
 
-/**
- * Returns the line on which a record starts, counting from 1, or NaN if unknown.
- *
- * @internal
- */
+/** Returns the line on which a record starts, counting from 1, or NaN if unknown. */
 export function lineOf(
   { bytes, starts, line }: RecordBatch,
   index: number,

@@ -1,10 +1,6 @@
 import { isEscaped, separatorOf } from "./csv.ts";
 
-/**
- * A file that can be read at any offset.
- *
- * @internal
- */
+/** A file that can be read at any offset. */
 export interface RandomAccess {
   readonly size: number;
   /** Copies the bytes from `position` on into `into`, and returns their number: 0 at the end. */
@@ -16,11 +12,7 @@ export interface RandomAccess {
   readonly prefetch?: (start: number, end: number) => Promise<void>;
 }
 
-/**
- * The characters that separate the records of a file.
- *
- * @internal
- */
+/** The characters that separate the records of a file. */
 export interface RecordBorders {
   readonly lineEnd: "\n" | "\r";
   /** The delimiter of CSV whose quoted fields may span lines. Without it, each line is a record. */
@@ -48,8 +40,6 @@ const RETURN = 0x0d;
  * searches for a quote that does. A quote after text closes a field or is an ordinary character,
  * and a quote between a delimiter and text opens a field. If the result is still wrong, the
  * previous split ends inside quotes, which is an error and never a wrong result.
- *
- * @internal
  */
 export function recordStart(
   file: RandomAccess,

@@ -1,4 +1,4 @@
-import { is, messageOf } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import { type ByteSource, skip } from "./byte-source.ts";
 import { type DecodingAnchor, DecodingSource } from "./decoding.ts";
 import {
@@ -13,7 +13,6 @@ import { HEAD_BYTES, openArrivingText } from "./open-text.ts";
 import { lineOf, type RecordBatch, RecordCutter } from "./record-cutter.ts";
 import { type RecordLocation, RecordsError, validate } from "./records-error.ts";
 
-/** @internal */
 export interface TextReadingOptions<T> {
   readonly format: RecordFormat<T>;
   /** Bytes requested per read. */
@@ -31,18 +30,10 @@ export interface TextReadingOptions<T> {
   readonly isLive?: boolean;
 }
 
-/**
- * Opens an input at an offset. An input that is only read from its start may ignore the offset.
- *
- * @internal
- */
+/** Opens an input at an offset. An input that is only read from its start may ignore the offset. */
 export type BytesFrom = (position: number) => ByteSource;
 
-/**
- * A position from which reading can resume. It can be stored as JSON.
- *
- * @internal
- */
+/** A position from which reading can resume. It can be stored as JSON. */
 export interface TextPosition {
   /** Offset in the file, or in the resulting UTF-8 if the file is compressed or decoded. */
   readonly at: number;
@@ -65,11 +56,7 @@ interface Opened {
 
 const SHOWN_CHARACTERS = 80;
 
-/**
- * Reads the records of one input, starting at any position that an earlier reading returned.
- *
- * @internal
- */
+/** Reads the records of one input, starting at any position that an earlier reading returned. */
 export class TextReading<T> {
   readonly #options: TextReadingOptions<T>;
   readonly #reader: RecordReader<T>;

@@ -20,8 +20,6 @@ export interface Ranges {
 /**
  * Decodes the records of a batch to strings. The batch is validated as a whole, which costs a
  * fraction of validating each record.
- *
- * @internal
  */
 export class RecordTexts {
   #bytes: Uint8Array = new Uint8Array();

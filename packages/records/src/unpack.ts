@@ -1,6 +1,6 @@
 import { pipeline, Readable, type Transform } from "node:stream";
 import * as zlib from "node:zlib";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { type ByteSource, chunksOf, chunkSource } from "./byte-source.ts";
 import { RecordsError } from "./records-error.ts";
 import { ZstdFrames } from "./zstd-frames.ts";
@@ -8,11 +8,7 @@ import { ZstdFrames } from "./zstd-frames.ts";
 /** A supported compression format. */
 export type Compression = "none" | "gzip" | "zstd";
 
-/**
- * Detects the compression from the first four bytes.
- *
- * @internal
- */
+/** Detects the compression from the first four bytes. */
 export function compressionOf(head: Uint8Array): Compression {
   if (head[0] === 0x1f && head[1] === 0x8b) return "gzip";
   const isZstd = head[0] === 0x28 && head[1] === 0xb5 && head[2] === 0x2f && head[3] === 0xfd;
@@ -25,8 +21,6 @@ const CHUNK_BYTES = 256 * 1_024;
  * Decompresses a source, including all of its gzip members or zstd frames. Before Node 22.15, zstd
  * checksums are not verified. Reading truncated or corrupt data throws `invalid-input`, with the
  * offset in the decompressed bytes.
- *
- * @internal
  */
 export function unpacked(source: ByteSource, compression: "gzip" | "zstd"): ByteSource {
   return chunkSource(decompress(source, compression));

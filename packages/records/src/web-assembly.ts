@@ -10,11 +10,7 @@ interface WebAssemblyApi {
   readonly Instance: new (module: object, imports: object) => { readonly exports: unknown };
 }
 
-/**
- * The parts of the WebAssembly API that Quorate uses. Node's types do not declare them.
- *
- * @internal
- */
+/** The parts of the WebAssembly API that Quorate uses. Node's types do not declare them. */
 export const webAssembly: WebAssemblyApi = (
   globalThis as unknown as { readonly WebAssembly: WebAssemblyApi }
 ).WebAssembly;

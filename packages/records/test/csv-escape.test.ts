@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { csvRows, readRecords, recordStart } from "../src/index.ts";
+import { csvRows, readRecords } from "../src/index.ts";
+import { recordStart } from "../src/record-start.ts";
 
 const escape = "\\";
 const cell = fc.string({ unit: fc.constantFrom("a", '"', "\\", ",", "\n"), maxLength: 6 });

@@ -1,6 +1,9 @@
 import fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { chunkSource, csvRows, openCsv, openText, readRecords } from "../src/index.ts";
+import { chunkSource } from "../src/byte-source.ts";
+import { csvRows, readRecords } from "../src/index.ts";
+import { openCsv } from "../src/open-csv.ts";
+import { openText } from "../src/open-text.ts";
 
 async function* chunks(text, size = Infinity) {
   const bytes = Buffer.from(text);

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { csvRows, readRecords, textLines, TextReading } from "../src/index.ts";
+import { csvRows, readRecords, textLines } from "../src/index.ts";
+import { TextReading } from "../src/text-reading.ts";
 
 const hex = (digits) => Buffer.from(digits.replaceAll(" ", ""), "hex");
 

@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { JsonFields, JsonRecord, numberReader, parseJson } from "../src/index.ts";
+import { JsonFields, numberReader } from "../src/index.ts";
+import { JsonRecord } from "../src/json/json-record.ts";
+import { parseJson } from "../src/json/parse-json.ts";
 
 const ID = "1234567890123456789";
 /** The second line has an escaped name, which the scanner leaves to `JSON.parse`. */

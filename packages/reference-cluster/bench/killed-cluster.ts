@@ -1,4 +1,4 @@
-import { timeOrderedId } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
 import { setTimeout } from "node:timers/promises";
 import { isHealthy } from "@quorate/cluster/nodes";
 import { startCluster } from "../src/index.ts";

@@ -5,7 +5,8 @@ import { connect } from "node:net";
 import { setTimeout } from "node:timers/promises";
 import { isHealthy, type NodeStart } from "@quorate/cluster/nodes";
 import { generateOrders, HttpCaller } from "@quorate/food-ordering/load";
-import { systemClock, timeOrderedId } from "@quorate/runtime";
+import { systemClock } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
 import { startCluster } from "../src/index.ts";
 
 /** The phases of one recovery, in ms. Each starts where the previous one ends. */

@@ -1,4 +1,4 @@
-import { timeOrderedId } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
 import { Etcd3 } from "etcd3";
 import { Pool } from "pg";
 import { newOrder, type Order } from "@quorate/food-ordering";

@@ -9,7 +9,13 @@ import {
   type StartOptions,
 } from "@quorate/food-ordering";
 import { Merchants } from "@quorate/food-ordering/service";
-import { is, type OptionRules, renamedTo, required, Validator } from "@quorate/runtime/options";
+import {
+  is,
+  type OptionRules,
+  renamedTo,
+  required,
+  Validator,
+} from "@quorate/runtime/options/internal";
 import type { Gateway, GatewayReports } from "./gateway.ts";
 import { loadRing } from "./routing.ts";
 import { MAX_SHARDS, type OrderSettings } from "./settings.ts";

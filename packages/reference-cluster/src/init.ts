@@ -3,8 +3,8 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ClusterError } from "@quorate/cluster";
-import { messageOf } from "@quorate/runtime/options";
-import { moduleUrl } from "@quorate/runtime/package-files";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import { vendorQuorate } from "./vendor.ts";
 
 const OWN_DIRECTORY = fileURLToPath(new URL("..", moduleUrl(import.meta.url)));

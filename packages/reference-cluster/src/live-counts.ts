@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { lockDirectory, type SupervisedProgram } from "@quorate/cluster";
 import { reportProgress } from "@quorate/cluster/stream";
 import { orderPipeline } from "@quorate/food-ordering/live";
-import { makeDirectories } from "@quorate/runtime";
+import { makeDirectories } from "@quorate/runtime/internal";
 import { fileCheckpoints, runPipeline } from "@quorate/stream";
 import { connectEvents } from "./events.ts";
 import { shardsOf } from "./routing.ts";

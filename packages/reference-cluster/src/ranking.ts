@@ -10,7 +10,7 @@ import type { ClusterNodes } from "@quorate/cluster/nodes";
 import { type Ranking, REVIEWS } from "@quorate/food-ordering";
 import { type MerchantRank, ranked } from "@quorate/food-ordering/ranking";
 import { kvSplits } from "@quorate/kv/mapreduce";
-import { moduleUrl } from "@quorate/runtime/package-files";
+import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import { PROGRAM } from "./topology.ts";
 
 /** The module that workers load. The path is valid from both `src` and `dist`. */

@@ -7,7 +7,7 @@
 import { fileURLToPath } from "node:url";
 import { ClusterApp, type ProcessContext } from "@quorate/cluster/app";
 import { LIVE_PROCESS_ID } from "@quorate/food-ordering";
-import { moduleUrl } from "@quorate/runtime/package-files";
+import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import type { Gateway } from "./gateway.ts";
 import { type OrderSettings, SETTINGS, storesOf } from "./settings.ts";
 

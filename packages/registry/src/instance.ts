@@ -1,4 +1,4 @@
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 
 /**
  * The health of an instance or of one check.

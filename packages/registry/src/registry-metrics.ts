@@ -1,4 +1,4 @@
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import type { Registration, RegistrationState } from "./registration/registration.ts";
 
 /** The registrations and watches of one registry object. */

@@ -1,6 +1,6 @@
 import { KvError } from "@quorate/kv";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { CLOCK_AND_RANDOM, is, type OptionRules } from "@quorate/runtime/options";
+import { CLOCK_AND_RANDOM, is, type OptionRules } from "@quorate/runtime/options/internal";
 import {
   ENDPOINTS_RULES,
   type EndpointsOptions,

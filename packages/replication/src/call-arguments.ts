@@ -1,5 +1,5 @@
 /** Validates the arguments of `propose`, `openSession` and `read`, for every kind of log. */
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type {
   OpenSessionOptions,
   ProposeOptions,

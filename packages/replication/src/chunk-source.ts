@@ -3,11 +3,7 @@ import { ReplicationError } from "./replication-error.ts";
 /** Far larger than any session table. A longer length field indicates corruption. */
 const MAX_TAKEN_BYTES = 2 ** 31;
 
-/**
- * Reads a sequence of chunks as one stream of bytes, regardless of where the chunks end.
- *
- * @internal
- */
+/** Reads a sequence of chunks as one stream of bytes, regardless of where the chunks end. */
 export class ChunkSource {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #buffered: Uint8Array = new Uint8Array(0);

@@ -44,12 +44,8 @@ export type {
   UnknownReason,
 } from "./outcome.ts";
 export type { DurableState } from "./durable-state.ts";
-export { ChunkSource } from "./chunk-source.ts";
 export { LocalLog, type LocalLogDependencies, type LocalLogOptions } from "./local-log.ts";
-export { LogClock } from "./log-clock.ts";
-export { decodeLogCommand, encodeLogCommand, type LogCommand } from "./log-command.ts";
 export { ReplicationError, type ReplicationErrorCode } from "./replication-error.ts";
 export type { SessionCommand } from "./session.ts";
 export type { SessionOptions } from "./session-options.ts";
-export { type Applied, SessionedStateMachine } from "./sessioned-state-machine.ts";
 export type { Committed, StateMachine } from "./state-machine.ts";

@@ -15,3 +15,87 @@ export { followerStatuses } from "./driver/member-status.ts";
 export { transferLeadership } from "./driver/leadership-transfer.ts";
 export { ReadIndexService } from "./driver/read/read-index-service.ts";
 export { ReadLease } from "./driver/read/read-lease.ts";
+export { ChunkSource } from "./chunk-source.ts";
+export { BoundedLog } from "./core/bounded-log.ts";
+export { ByteReader } from "./core/byte-reader.ts";
+export { ByteWriter } from "./core/byte-writer.ts";
+export { DiskReads, inRuns } from "./core/disk-reads.ts";
+export {
+  Durability,
+  DurableWrite,
+  Outbox,
+  type Outgoing,
+  type Persisted,
+} from "./core/durability.ts";
+export { EarlyElection } from "./core/early-election.ts";
+export {
+  bytesOnDisk,
+  copiedEntry,
+  createEntry,
+  type Entry,
+  type EntryKind,
+  entryOf,
+  LOG_START,
+  payloadOf,
+  storedEntry,
+} from "./core/entry.ts";
+export { aheadOfRecovery, eraOf, isOfLaterEra, nextEra, outlived } from "./core/era.ts";
+export {
+  Configuration,
+  decodeMembers,
+  encodeMembers,
+  type Members,
+} from "./core/joint/configuration.ts";
+export { ConfiguredLog, readEntries } from "./core/joint/configured-log.ts";
+export { Reconfiguration } from "./core/joint/reconfiguration.ts";
+export { baseBehind, type CatchUpBytes, type FlowLimits, Progress } from "./core/progress.ts";
+export { ReadRounds } from "./core/read-rounds.ts";
+export type { ChangeEnd } from "./core/ready.ts";
+export { Succession } from "./core/succession.ts";
+export { isAtLeastAsUpToDate } from "./core/up-to-date.ts";
+export type { Algorithm, DriverDependencies } from "./driver/algorithm.ts";
+export { type CommandVersions, newerVersionError } from "./driver/command-versions.ts";
+export type {
+  ConfirmedRead,
+  ConsensusCore,
+  EntriesToRead,
+  MessageCodec,
+  Ready,
+} from "./driver/consensus-core.ts";
+export { ElectionTimer } from "./driver/election-timer.ts";
+export { EncodeOnceCodec } from "./driver/encode-once-codec.ts";
+export { Engine } from "./driver/engine.ts";
+export { explainMember } from "./driver/explain-member.ts";
+export { FailureDetector } from "./driver/failure-detector.ts";
+export { warnOfFailure } from "./driver/failure.ts";
+export { bytesInMemory, type LogStorage } from "./driver/log-storage.ts";
+export { ownTrouble, stoppedStatus } from "./driver/member-status.ts";
+export { namesIn } from "./driver/names-in.ts";
+export {
+  NODE_OPTION_RULES,
+  requireThat,
+  requireVoters,
+  validatedNodeOptions,
+  type ValidatedNodeOptions,
+} from "./driver/node-options.ts";
+export {
+  learnersAfter,
+  MAX_LEARNERS,
+  namesAfter,
+  type ReconfigurableCore,
+  ReconfigurableLog,
+} from "./driver/reconfigurable-log.ts";
+export { checkSnapshot, withStoppedNode, withSurvivor } from "./driver/recovery.ts";
+export { SharedTicker } from "./driver/shared-ticker.ts";
+export { SnapshotStore } from "./driver/snapshot/snapshot-store.ts";
+export type { Stalls } from "./driver/stalls.ts";
+export { startTicking } from "./driver/start-ticking.ts";
+export { requireOwnSnapshot } from "./driver/state-origin.ts";
+export { BIRTHS_RULE, parseStoredRecord } from "./driver/stored-record.ts";
+export { trySend } from "./driver/try-send.ts";
+export { VersionGate } from "./driver/version-gate.ts";
+export { type Births, CLUSTER_ID_KEY } from "./identity/identity-record.ts";
+export { encodeLogCommand } from "./log-command.ts";
+export { invariant, validate } from "./replication-error.ts";
+export { type Applied, SessionedStateMachine } from "./sessioned-state-machine.ts";
+export { STATE_MACHINE_RULE } from "./state-machine.ts";

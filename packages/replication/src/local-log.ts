@@ -1,5 +1,5 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { checkOpenSession, checkPropose, checkRead } from "./call-arguments.ts";
 import { resultOf, sessionOf } from "./caller-outcome.ts";
 import { formatClusterId, randomId } from "./core/random-id.ts";

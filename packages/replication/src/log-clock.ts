@@ -6,8 +6,6 @@ import type { Clock } from "@quorate/runtime";
  * session, and log time stands still while there is no leader.
  *
  * Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), §6.3, "cluster time".
- *
- * @internal
  */
 export class LogClock {
   readonly #clock: Clock;

@@ -14,8 +14,6 @@ import type { SessionCommand } from "./session.ts";
  * - `identify`: assigns the cluster ID. Only the first such entry takes effect.
  *
  * Releases without cluster IDs cannot apply `identify` or a `seed`.
- *
- * @internal
  */
 export type LogCommand =
   | { readonly kind: "plain"; readonly command: Uint8Array }
@@ -37,7 +35,7 @@ const KIND = { plain: 0, session: 1, "open-session": 2, "open-seeded": 3, identi
 /** Maximum size of an encoded entry without the user's command. */
 const HEAD_BYTES = { plain: 1, session: 1 + 4 * 8, "open-session": 1 + 3 * 8, identify: 1 + 8 };
 
-/** Encodes the payload of a log entry. @internal */
+/** Encodes the payload of a log entry. */
 export function encodeLogCommand(command: LogCommand): Uint8Array {
   const length = "command" in command ? command.command.length : 0;
   const writer = new ByteWriter(HEAD_BYTES[command.kind] + length);
@@ -75,7 +73,6 @@ export function writeLogCommand(writer: ByteWriter, command: LogCommand): void {
  *
  * @throws {ReplicationError} `corrupt` if `encodeLogCommand` cannot have produced the bytes. Log
  * records have checksums, so a newer release probably wrote them. The node must stop.
- * @internal
  */
 export function decodeLogCommand(bytes: Uint8Array): LogCommand {
   return decodeLogCommandAt(bytes, 0);

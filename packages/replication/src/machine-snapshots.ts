@@ -1,5 +1,6 @@
-import { emitWarning, FileSystemError } from "@quorate/runtime";
-import { describeValue, is } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { FileSystemError } from "@quorate/runtime";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import { ByteWriter } from "./core/byte-writer.ts";
 import { describeThrown, ReplicationError } from "./replication-error.ts";
 import type { StateMachine } from "./state-machine.ts";

@@ -1,5 +1,6 @@
-import { brandError, QuorateError } from "@quorate/runtime/errors";
-import { messageOf, Validator } from "@quorate/runtime/options";
+import { QuorateError } from "@quorate/runtime/errors";
+import { brandError } from "@quorate/runtime/errors/internal";
+import { messageOf, Validator } from "@quorate/runtime/options/internal";
 
 /**
  * The codes of a `ReplicationError`:
@@ -59,7 +60,7 @@ export type ReplicationErrorCode =
   | "version-mismatch"
   | "not-empty";
 
-/** Validates the options and arguments of this package. @internal */
+/** Validates the options and arguments of this package. */
 export const validate: Validator = new Validator(
   (message) => new ReplicationError("invalid-option", message),
 );
@@ -81,7 +82,6 @@ export class ReplicationError extends QuorateError<ReplicationErrorCode> {
  * transition that would violate it.
  *
  * @throws {ReplicationError} `invariant-broken`.
- * @internal
  */
 export function invariant(holds: unknown, message: string): asserts holds {
   if (!holds) throw new ReplicationError("invariant-broken", message);
@@ -103,11 +103,7 @@ export function describeThrown(thrown: unknown): string {
   return text;
 }
 
-/**
- * A warning to append to any message that advises starting a node with an empty directory.
- *
- * @internal
- */
+/** A warning to append to any message that advises starting a node with an empty directory. */
 export const KEEP_DIRECTORY: string =
   "Do not delete the old directory until you have checked the cluster's data: it may hold the " +
   "only copy, which recoverRaft or recoverPaxosLog (or recoverZab) can turn into a cluster again";

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "./replication-error.ts";
 
 /** Limits on the session table. They must be the same on every node, or the replicas diverge. */

@@ -1,4 +1,4 @@
-import { describeValue, is } from "@quorate/runtime/options";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import { ReplicationError, validate } from "./replication-error.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import { emitWarning } from "@quorate/runtime";
-import { describeValue, is } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import { ChunkSource } from "./chunk-source.ts";
 import { ByteReader } from "./core/byte-reader.ts";
 import { ByteWriter } from "./core/byte-writer.ts";
@@ -14,7 +14,7 @@ import { type SessionOptions, validatedSessionOptions } from "./session-options.
 import { SessionTable } from "./session-table.ts";
 import type { Committed, StateMachine } from "./state-machine.ts";
 
-/** The effect of one log entry. `skipped` means that it has no result for any caller. @internal */
+/** The effect of one log entry. `skipped` means that it has no result for any caller. */
 export type Applied =
   | { readonly kind: "result"; readonly result: Uint8Array }
   | { readonly kind: "session-opened"; readonly sessionId: number }
@@ -40,8 +40,6 @@ const SIZE_BYTES = 8;
 /**
  * Wraps a state machine with a session table, so that each command of a session is applied once,
  * however often it appears in the log. The entries must be encoded `LogCommand`s.
- *
- * @internal
  */
 export class SessionedStateMachine<S extends StateMachine = StateMachine> {
   readonly machine: S;

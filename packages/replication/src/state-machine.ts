@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import type { DurableState } from "./durable-state.ts";
 
 /**
@@ -63,7 +63,7 @@ export interface Committed {
   readonly command: Uint8Array;
 }
 
-/** Rule for an argument or option that must be a `StateMachine`. @internal */
+/** Rule for an argument or option that must be a `StateMachine`. */
 export const STATE_MACHINE_RULE: Rule = is.object(
   "a StateMachine (an object with the methods apply, snapshot and restore)",
   ["apply", "snapshot", "restore"],

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ByteReader, ByteWriter } from "../src/driver/index.ts";
+import { ByteReader } from "../src/core/byte-reader.ts";
+import { ByteWriter } from "../src/core/byte-writer.ts";
 
 const text = fc.string({ maxLength: 80, unit: "grapheme" });
 const field = fc.oneof(

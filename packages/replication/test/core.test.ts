@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { createEntry, Durability, DurableWrite, inRuns, Outbox } from "../src/driver/index.ts";
+import { createEntry } from "../src/core/entry.ts";
+import { Durability, DurableWrite, Outbox } from "../src/core/durability.ts";
+import { inRuns } from "../src/core/disk-reads.ts";
 
 class Write extends DurableWrite {}
 

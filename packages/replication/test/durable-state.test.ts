@@ -1,13 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import {
-  type Applied,
-  type Committed,
-  type DurableState,
-  encodeLogCommand,
-  SessionedStateMachine,
-  type StateMachine,
-} from "../src/index.ts";
+import { type Applied, SessionedStateMachine } from "../src/sessioned-state-machine.ts";
+import type { Committed, DurableState, StateMachine } from "../src/index.ts";
+import { encodeLogCommand } from "../src/log-command.ts";
 
 /** The state that survives a crash: the records and applied commands as of the last batch. */
 interface Disk {

@@ -1,6 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ConfiguredLog, createEntry, LOG_START, Progress } from "../src/driver/index.ts";
+import { ConfiguredLog } from "../src/core/joint/configured-log.ts";
+import { createEntry, LOG_START } from "../src/core/entry.ts";
+import { Progress } from "../src/core/progress.ts";
 import { FollowerSet } from "../src/internal.ts";
 
 /** A leader and one follower. Every message can be delivered at any time, and repeatedly. */

@@ -1,6 +1,6 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { LogClock } from "../src/index.ts";
+import { LogClock } from "../src/log-clock.ts";
 
 describe("LogClock", () => {
   it("continues from the log's latest time, at the pace of the monotonic clock", async () => {

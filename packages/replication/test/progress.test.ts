@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { baseBehind } from "../src/driver/index.ts";
+import { baseBehind } from "../src/core/progress.ts";
 
 /** Entries of 10 bytes each, from 1 to 100, all of which a snapshot covers. */
 function baseWith(neededAfter: number, lagging: number): number {

@@ -1,11 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { Ledger } from "../src/compliance/ledger.ts";
-import {
-  encodeLogCommand,
-  LocalLog,
-  type LogCommand,
-  SessionedStateMachine,
-} from "../src/index.ts";
+import { encodeLogCommand, type LogCommand } from "../src/log-command.ts";
+import { LocalLog } from "../src/index.ts";
+import { SessionedStateMachine } from "../src/sessioned-state-machine.ts";
 import { SessionTable } from "../src/session-table.ts";
 import { validatedSessionOptions } from "../src/session-options.ts";
 

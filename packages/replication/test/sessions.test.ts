@@ -1,13 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Ledger } from "../src/compliance/ledger.ts";
-import {
-  type Applied,
-  encodeLogCommand,
-  type LogCommand,
-  type SessionOptions,
-  SessionedStateMachine,
-} from "../src/index.ts";
+import { type Applied, SessionedStateMachine } from "../src/sessioned-state-machine.ts";
+import { encodeLogCommand, type LogCommand } from "../src/log-command.ts";
+import type { SessionOptions } from "../src/index.ts";
 
 /** Applies log commands at consecutive indices, in batches of the given sizes. */
 function feed(

@@ -1,7 +1,7 @@
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { SnapshotStore } from "../src/driver/index.ts";
+import { SnapshotStore } from "../src/driver/snapshot/snapshot-store.ts";
 
 const DIRECTORY = "/data/snapshots";
 

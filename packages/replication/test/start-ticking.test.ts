@@ -1,7 +1,7 @@
 import type { Clock } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
-import { startTicking } from "../src/driver/index.ts";
+import { startTicking } from "../src/driver/start-ticking.ts";
 
 it("reports the elapsed time until it is cancelled, even from inside a tick", async () => {
   const clock = new VirtualClock();

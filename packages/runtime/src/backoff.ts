@@ -71,8 +71,6 @@ export class Backoff {
 
 /**
  * Doubles `firstMs` once per earlier retry, up to `maxMs`. For callers that count their own attempts.
- *
- * @internal
  */
 export function backoffBoundMs(firstMs: number, retries: number, maxMs: number = Infinity): number {
   // After 1,024 retries, the product would be 0 * Infinity.

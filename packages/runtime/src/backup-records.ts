@@ -6,11 +6,11 @@
  * The first frame is the header, `QRBR VERSION KIND` as text. Each further frame is one record. The
  * part ends with a frame that has the length `END` and no payload.
  *
- * @internal
  * @packageDocumentation
  */
 import { crc32 } from "node:zlib";
-import { brandError, QuorateError } from "./errors.ts";
+import { brandError } from "./error-brand.ts";
+import { QuorateError } from "./errors.ts";
 
 const MAGIC = "QRBR";
 const VERSION = "1";
@@ -19,10 +19,8 @@ const END = 0xff_ff_ff_ff;
 /** Small records are combined into chunks of about this size. */
 const CHUNK_BYTES = 131_072;
 
-/** @internal */
 export const MAX_RECORD_BYTES = 134_217_728;
 
-/** @internal */
 export class BackupRecordsError extends QuorateError<
   "truncated" | "corrupt" | "unsupported-version" | "wrong-part" | "too-large"
 > {
@@ -38,7 +36,6 @@ export class BackupRecordsError extends QuorateError<
  *
  * @param kind Names the contents, such as `queue`.
  * @throws {BackupRecordsError} `too-large` for a record above `MAX_RECORD_BYTES`.
- * @internal
  */
 export async function* writeRecords(
   kind: string,
@@ -77,7 +74,6 @@ export async function* writeRecords(
  *
  * @param kind The expected contents, or undefined to accept any.
  * @throws {BackupRecordsError} `truncated`, `corrupt`, `unsupported-version`, `wrong-part`.
- * @internal
  */
 export async function* readRecords(
   kind: string | undefined,

@@ -1,8 +1,6 @@
 /**
  * Releases resources in the reverse order of their acquisition. A small substitute for
  * `AsyncDisposableStack`, which Node.js 20 does not have.
- *
- * @internal
  */
 export class CleanupStack implements AsyncDisposable {
   readonly #steps: (() => unknown)[] = [];

@@ -20,7 +20,6 @@ interface Jiti {
  * resolves no imports without an extension.
  *
  * @param loadJiti Pass `() => import("jiti")`, so that only the calling package depends on jiti.
- * @internal
  */
 export async function importModule(url: string, loadJiti: () => Promise<Jiti>): Promise<unknown> {
   if (!isStrippedAsCommonJs(url)) {
@@ -92,11 +91,7 @@ async function canLink(url: string): Promise<boolean> {
   return (await importNatively(probeUrl).catch((thrown: unknown) => thrown)) === "linked";
 }
 
-/**
- * Escapes control characters other than tab, so that data cannot send commands to the terminal.
- *
- * @internal
- */
+/** Escapes control characters other than tab, so that data cannot send commands to the terminal. */
 export function printable(text: string): string {
   return text.replace(/[^\P{Cc}\t]/gu, (character) => {
     return `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;

@@ -2,7 +2,6 @@
  * A checksum that the formats of other systems require.
  *
  * @packageDocumentation
- * @internal
  */
 
 import { is } from "./options/rules.ts";
@@ -24,7 +23,6 @@ for (let at = 0; at < TABLES.length; at++) {
  * and Hadoop's. Where the format is your choice, `crc32` from `node:zlib` is faster.
  *
  * @throws {RuntimeError} `invalid-option` if `bytes` is not a `Uint8Array`.
- * @internal
  */
 export function crc32c(bytes: Uint8Array): number {
   validate.argument("bytes", bytes, is.bytes);

@@ -31,20 +31,12 @@ type Details = Readonly<Record<string, unknown>>;
 /** A logger may forward to a function that logs, such as a cluster's `context.warn`. */
 let isLogging = false;
 
-/**
- * Logs a warning or, without a logger, emits a process warning of the type `QuorateWarning`.
- *
- * @internal
- */
+/** Logs a warning or, without a logger, emits a process warning of the type `QuorateWarning`. */
 export function emitWarning(code: string, message: string, details?: Details): void {
   if (!tryToLog("warn", code, message, details)) warnProcess(code, message);
 }
 
-/**
- * Same as `emitWarning`, at the level `error`.
- *
- * @internal
- */
+/** Same as `emitWarning`, at the level `error`. */
 export function emitFailure(code: string, message: string, details?: Details): void {
   if (!tryToLog("error", code, message, details)) warnProcess(code, message);
 }
@@ -52,8 +44,6 @@ export function emitFailure(code: string, message: string, details?: Details): v
 /**
  * Passes an event to the logger. Returns false if there is none, it threw or it caused the event.
  * The caller must then report the event itself.
- *
- * @internal
  */
 export function tryToLog(
   level: keyof Logger,
@@ -76,7 +66,7 @@ export function tryToLog(
   }
 }
 
-/** Whether `setLogger` has set a logger. @internal */
+/** Whether `setLogger` has set a logger. */
 export function hasLogger(): boolean {
   return (globalThis as unknown as Host)[LOGGER] !== undefined;
 }

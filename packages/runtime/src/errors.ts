@@ -3,9 +3,7 @@
  *
  * @packageDocumentation
  */
-
-/** Key of a branded class's own static property, which holds the symbol on its prototype. */
-const BRAND = Symbol.for("quorate.error-brand");
+import { BRAND, brandError } from "./error-brand.ts";
 
 /**
  * An error with a machine-readable `code` and, if another error led to it, a `cause`.
@@ -34,18 +32,4 @@ export class QuorateError<Code extends string = string> extends Error {
     if (brand !== undefined) return brand in value;
     return Object.prototype.isPrototypeOf.call(this.prototype, value);
   }
-}
-
-/**
- * Makes `instanceof errorClass` match instances of every class branded with the same `id`. Call it
- * in a static block of each public subclass of `QuorateError`.
- *
- * @param id Unique among all Quorate packages and never changed. Pass a string literal, because
- * minifiers rename classes.
- * @internal
- */
-export function brandError(errorClass: { readonly prototype: Error }, id: string): void {
-  const brand = Symbol.for(`quorate.error.${id}`);
-  Object.defineProperty(errorClass, BRAND, { value: brand });
-  Object.defineProperty(errorClass.prototype, brand, { value: true });
 }

@@ -1,4 +1,5 @@
-import { brandError, QuorateError } from "./errors.ts";
+import { brandError } from "./error-brand.ts";
+import { QuorateError } from "./errors.ts";
 
 /**
  * The reason a file operation failed:

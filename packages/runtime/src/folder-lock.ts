@@ -2,11 +2,10 @@
  * The deprecated path of `@quorate/runtime/directory-lock`.
  *
  * @packageDocumentation
- * @internal
  */
 import { type DirectoryLock, lockDirectory } from "./directory-lock/index.ts";
 
-export { lockDataDirectory } from "./directory-lock/index.ts";
+export { lockDataDirectory } from "./directory-lock/lock-directory.ts";
 
 /** @deprecated Use `DirectoryLock` of `@quorate/runtime/directory-lock`. */
 export type FolderLock = DirectoryLock;

@@ -15,33 +15,19 @@
  *
  * @packageDocumentation
  */
-export { Backoff, backoffBoundMs, type BackoffOptions } from "./backoff.ts";
-export { CleanupStack } from "./cleanup-stack.ts";
+export { Backoff, type BackoffOptions } from "./backoff.ts";
 export type { Clock, Timer } from "./clock.ts";
 export { inTime } from "./deprecated.ts";
 export { makeDurableDirectory } from "./durable-directory.ts";
-export {
-  emitFailure,
-  emitWarning,
-  hasLogger,
-  type LogFields,
-  type Logger,
-  tryToLog,
-} from "./emit-warning.ts";
-export { ENCRYPTED_HEAD_BYTES, rejectEncrypted, usesSystemPaths } from "./layered-files.ts";
-export { Listeners } from "./listeners.ts";
+export type { LogFields, Logger } from "./emit-warning.ts";
 export { setLogger } from "./logger.ts";
 export { type Abortable, pause } from "./pause.ts";
 export { systemClock } from "./system-clock.ts";
 export { integerBetween, pick, type Random, shuffled } from "./random.ts";
-export { createFile, replaceFile } from "./replace-file.ts";
 export { RuntimeError, type RuntimeErrorCode } from "./runtime-error.ts";
 export { seededRandom } from "./seeded-random.ts";
 export { systemRandom } from "./system-random.ts";
 export type { File, FileSystem, OpenOptions } from "./file-system.ts";
 export { FileSystemError, type FileSystemErrorCode } from "./file-system-error.ts";
-export { makeDirectories, makeDirectoriesSync } from "./system-directories.ts";
-export { fileSystemError } from "./system-error.ts";
 export { systemFileSystem } from "./system-file-system.ts";
-export { timeOrderedId } from "./time-ordered-id.ts";
 export { withTimeout } from "./with-timeout.ts";

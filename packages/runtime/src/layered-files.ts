@@ -5,14 +5,10 @@ import { systemFileSystem } from "./system-file-system.ts";
 
 /** The start of every file that `@quorate/encryption` writes. */
 const ENCRYPTED_MAGIC = "quorate-encrypted-";
-/** The number of bytes that `rejectEncrypted` examines. @internal */
+/** The number of bytes that `rejectEncrypted` examines. */
 export const ENCRYPTED_HEAD_BYTES: number = ENCRYPTED_MAGIC.length;
 
-/**
- * Whether the paths of a file system are those of the operating system.
- *
- * @internal
- */
+/** Whether the paths of a file system are those of the operating system. */
 export function usesSystemPaths(fileSystem: FileSystem): boolean {
   const { underlying } = fileSystem;
   return underlying ? usesSystemPaths(underlying) : fileSystem === systemFileSystem;
@@ -23,7 +19,6 @@ export function usesSystemPaths(fileSystem: FileSystem): boolean {
  *
  * @param head The start of the file: at least `ENCRYPTED_HEAD_BYTES`, if it has that many.
  * @throws {FileSystemError} `io-error` if the file is encrypted and was read without decryption.
- * @internal
  */
 export function rejectEncrypted(path: string, head: Uint8Array): void {
   if (String.fromCharCode(...head.subarray(0, ENCRYPTED_HEAD_BYTES)) !== ENCRYPTED_MAGIC) return;

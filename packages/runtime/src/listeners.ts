@@ -1,11 +1,7 @@
 import { is } from "./options/rules.ts";
 import { validate } from "./runtime-error.ts";
 
-/**
- * The subscribers to one kind of event.
- *
- * @internal
- */
+/** The subscribers to one kind of event. */
 export class Listeners<Args extends readonly unknown[] = []> {
   readonly #listeners = new Set<(...args: Args) => void>();
 

@@ -2,13 +2,10 @@
  * A priority queue. Uses no Node.js API.
  *
  * @packageDocumentation
- * @internal
  */
 
 /**
  * A binary min-heap. The order of equal items is deterministic, but not that of their insertion.
- *
- * @internal
  */
 export class MinHeap<T> {
   readonly #items: T[] = [];

@@ -2,7 +2,6 @@
  * Checks the version of an optional peer dependency when the subpath that needs it is imported. The
  * manifests accept any version, because npm enforces a range even if the app never uses the subpath.
  *
- * @internal
  * @packageDocumentation
  */
 import { existsSync, readFileSync } from "node:fs";
@@ -23,8 +22,6 @@ const SUPPORTED: Readonly<Record<Peer, readonly [lowest: string, below: string]>
 /**
  * Warns if the calling module would load an unsupported version of `peer`. It stays silent if there
  * is no manifest to read, as in a bundle.
- *
- * @internal
  */
 export function checkPeerVersion(peer: Peer, importMetaUrl: string | undefined): void {
   const version = installedVersion(peer, importMetaUrl);

@@ -10,7 +10,6 @@ const MAX_RENEWED_SIZE = 4 * ADDITIONS_PER_RENEWAL;
  * everything they refer to is promoted too. A copy starts in the young generation again.
  *
  * @param additions Counts the entries that were ever added.
- * @internal
  */
 export function renewed<T extends Map<unknown, unknown> | Set<unknown>>(
   collection: T,

@@ -23,8 +23,6 @@ interface ReplaceOptions {
 /**
  * Creates or replaces a file atomically and durably: a crash leaves the old or the new contents.
  * On Windows, the file at `path` must not be open.
- *
- * @internal
  */
 export async function replaceFile(
   fileSystem: FileSystem,
@@ -62,7 +60,6 @@ export async function replaceFile(
  * either renamed its file already, which the check detects, or has no file left to rename.
  *
  * @throws {FileSystemError} `already-exists`, or any failure of the disk.
- * @internal
  */
 export async function createFile(
   fileSystem: FileSystem,

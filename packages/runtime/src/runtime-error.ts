@@ -1,4 +1,5 @@
-import { brandError, QuorateError } from "./errors.ts";
+import { brandError } from "./error-brand.ts";
+import { QuorateError } from "./errors.ts";
 import { Validator } from "./options/validator.ts";
 
 /** `invalid-option`: an option or argument has the wrong type or is out of range. */

@@ -10,7 +10,6 @@ import { dirname } from "node:path";
  *
  * @param mode Permissions of each new directory, before the umask.
  * @throws The error from `mkdir` of `node:fs`.
- * @internal
  */
 export async function makeDirectories(path: string, mode?: number): Promise<string | undefined> {
   const make = async (): Promise<string | undefined> => {
@@ -29,11 +28,7 @@ export async function makeDirectories(path: string, mode?: number): Promise<stri
   });
 }
 
-/**
- * Synchronous version of `makeDirectories`.
- *
- * @internal
- */
+/** Synchronous version of `makeDirectories`. */
 export function makeDirectoriesSync(path: string): void {
   const make = (): void => {
     try {

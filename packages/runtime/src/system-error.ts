@@ -34,7 +34,6 @@ export async function translateErrors<T>(
  * Converts an error from `node:fs` into a `FileSystemError`, for code that calls that module directly.
  *
  * @param name The operation, as a verb that completes "cannot ...".
- * @internal
  */
 export function fileSystemError(name: string, path: string, error: unknown): FileSystemError {
   const { code = "", message = describeValue(error) } = (error ??

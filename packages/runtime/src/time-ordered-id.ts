@@ -9,8 +9,6 @@ let sequence = 0;
  * Generates a version 7 UUID (RFC 9562, section 6.2, method 1). IDs from one thread sort in the
  * order of generation, even if the system time goes back. The random part comes from `randomUUID`,
  * which is fast because Node.js caches random bytes for it.
- *
- * @internal
  */
 export function timeOrderedId(): string {
   const nowMs = Date.now();

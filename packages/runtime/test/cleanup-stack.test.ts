@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { CleanupStack } from "../src/index.ts";
+import { CleanupStack } from "../src/cleanup-stack.ts";
 
 describe("CleanupStack", () => {
   it("awaits each step once, in reverse order, however often it is run", async () => {

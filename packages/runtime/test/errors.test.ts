@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import { describe, expect, it } from "vitest";
-import { brandError, QuorateError } from "../src/errors.ts";
+import { brandError } from "../src/error-brand.ts";
+import { QuorateError } from "../src/errors.ts";
 
 function definePackage(base) {
   class Parent extends base.QuorateError {

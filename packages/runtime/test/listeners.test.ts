@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Listeners } from "../src/index.ts";
+import { Listeners } from "../src/listeners.ts";
 
 describe("Listeners", () => {
   it("calls each listener once, in order, until it unsubscribes", () => {

@@ -1,6 +1,7 @@
 import { runInNewContext } from "node:vm";
 import { afterEach, expect, it, vi } from "vitest";
-import { emitFailure, emitWarning, type Logger, setLogger } from "../src/index.ts";
+import { emitFailure, emitWarning } from "../src/emit-warning.ts";
+import { type Logger, setLogger } from "../src/index.ts";
 
 afterEach(() => {
   setLogger(undefined);

@@ -1,6 +1,8 @@
 import { afterEach, expect, it, vi } from "vitest";
 import { type Logger, setLogger } from "../src/index.ts";
-import { describeMetrics, DurationHistogram, renderMetrics } from "../src/metrics/index.ts";
+import { describeMetrics } from "../src/metrics/metric-writer.ts";
+import { DurationHistogram } from "../src/metrics/duration-histogram.ts";
+import { renderMetrics } from "../src/metrics/index.ts";
 import { VirtualClock } from "../src/testing/index.ts";
 
 const TABLE = {

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { tracingChannel } from "node:diagnostics_channel";
 import { expect, it, onTestFinished } from "vitest";
-import { OperationChannel } from "../src/tracing/index.ts";
+import { OperationChannel } from "../src/tracing/operation-channel.ts";
 
 const CHECKPOINTS = new OperationChannel("stream:checkpoint");
 

@@ -88,7 +88,7 @@ describe("options", () => {
       tls: is.options({ key: secret(is.bytes) }),
       login: secret(is.options({ pin: is.integer() })),
     };
-    expect(() => open(options, rules)).toThrow(/, not a string$/);
+    expect(() => open(options, rules)).toThrow(/, not a string($|; valid)/);
   });
 });
 

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { replaceFile, seededRandom } from "../src/index.ts";
+import { replaceFile } from "../src/replace-file.ts";
+import { seededRandom } from "../src/index.ts";
 import { MemoryFileSystem } from "../src/testing/index.ts";
 
 async function read(disk) {

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { makeDirectories, makeDirectoriesSync } from "../src/index.ts";
+import { makeDirectories, makeDirectoriesSync } from "../src/system-directories.ts";
 
 let directory;
 beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), "quorate-"))));

@@ -7,7 +7,8 @@
  */
 import { utf8, withPrefix } from "@quorate/kv";
 import { pick } from "@quorate/runtime";
-import { sequenceDiagram, type SimulationTarget, type TargetResult } from "@quorate/simulation";
+import { sequenceDiagram } from "@quorate/simulation/internal";
+import type { SimulationTarget, TargetResult } from "@quorate/simulation";
 import type { SimulatedLink } from "@quorate/test-kit/simulated-link";
 import { KEY_SPACE } from "../src/core/ownership.ts";
 import { userKeys } from "../src/keys.ts";

@@ -1,7 +1,7 @@
 import { type Compare, type KeyValue, modRevision } from "@quorate/kv";
 import { type Clock, pause, type Timer } from "@quorate/runtime";
-import { isProgrammingError, messageOf } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import {
   contains,
   describeKey,

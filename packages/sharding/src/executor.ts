@@ -10,7 +10,8 @@ import {
   version,
   type WriteOutcome,
 } from "@quorate/kv";
-import { backoffBoundMs, type Clock, pause, timeOrderedId } from "@quorate/runtime";
+import { backoffBoundMs, timeOrderedId } from "@quorate/runtime/internal";
+import { type Clock, pause } from "@quorate/runtime";
 import { Copy } from "./copy.ts";
 import type { CopyResult, Effects, GroupState, Procedure, StrayKey } from "./core/effects.ts";
 import type { Extent, Ownership } from "./core/ownership.ts";

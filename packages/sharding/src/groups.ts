@@ -1,14 +1,14 @@
-import {
-  type KeyValue,
-  type KvClient,
-  type OperationResult,
-  QUOTA_EXEMPT,
-  type Transaction,
-  type TransactionResult,
-  type WriteOutcome,
+import type {
+  KeyValue,
+  KvClient,
+  OperationResult,
+  Transaction,
+  TransactionResult,
+  WriteOutcome,
 } from "@quorate/kv";
+import { QUOTA_EXEMPT } from "@quorate/kv/internal";
 import { type Clock, pause } from "@quorate/runtime";
-import { describeValue, is, required, type Rule } from "@quorate/runtime/options";
+import { describeValue, is, required, type Rule } from "@quorate/runtime/options/internal";
 import { describeKey, type Key } from "./core/ownership.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
 

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { validate } from "./sharding-error.ts";
 
 const SLOTS = 16_384;

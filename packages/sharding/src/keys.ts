@@ -1,5 +1,5 @@
 import type { BytesLike, KeyRange } from "@quorate/kv";
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { describeKey, type Extent, type Key } from "./core/ownership.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
 

@@ -5,11 +5,11 @@ import {
   type KvWatch,
   type Operation,
   type OperationResult,
-  QUOTA_EXEMPT,
   type Transaction,
   type TransactionResult,
   withPrefix,
 } from "@quorate/kv";
+import { QUOTA_EXEMPT } from "@quorate/kv/internal";
 import { type GroupKv, type Groups, validateGroups } from "./groups.ts";
 import { BYTES_LIKE } from "./keys.ts";
 import { validate } from "./sharding-error.ts";

@@ -1,6 +1,6 @@
 import { type BytesLike, scan } from "@quorate/kv";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
 import { adopt } from "./core/adopt.ts";
 import { nextStep } from "./core/balance.ts";
 import { drain } from "./core/drain.ts";

@@ -13,7 +13,7 @@ import {
   type WriteOutcome,
 } from "@quorate/kv";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { contains, describeKey, type Extent, type Key, successor } from "./core/ownership.ts";
 import { Directory, type ServedRange } from "./directory.ts";
 import { entriesOf, groupOf, GROUPS, type Groups, PAGE, validateGroups } from "./groups.ts";

@@ -1,4 +1,4 @@
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 
 /** The routing of one `ShardedKv`. The client of each group has the metrics of its own calls. */
 export interface ShardingMetrics {

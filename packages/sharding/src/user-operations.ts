@@ -1,6 +1,6 @@
 /** Validates the operations of users, and confines them to the user keys. */
 import type { BytesLike, Compare, Operation } from "@quorate/kv";
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { type Extent, successor } from "./core/ownership.ts";
 import { clamp, FIRST_USER_KEY, keyArgument, requireUserKey, userKeys } from "./keys.ts";
 import { ShardingError, validate } from "./sharding-error.ts";

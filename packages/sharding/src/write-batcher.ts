@@ -1,5 +1,5 @@
 import type { Operation, TransactionResult, WriteOutcome } from "@quorate/kv";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Key } from "./core/ownership.ts";
 import type { ServedRange } from "./directory.ts";
 import { groupOf, type Groups, MAX_OPERATIONS } from "./groups.ts";

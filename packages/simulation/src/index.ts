@@ -38,23 +38,10 @@ export { isDiskError } from "./disk/is-disk-error.ts";
 export { FaultAtlas } from "./disk/fault-atlas.ts";
 export { Trace, type TraceEvent } from "./trace/trace.ts";
 export { SimulationError, type SimulationErrorCode } from "./simulation-error.ts";
-export {
-  type DirectedLink,
-  generatePartition,
-  PARTITION_SHAPES,
-  type PartitionShape,
-} from "./network/partition.ts";
-export {
-  describeFault,
-  FAULT_KINDS,
-  type Fault,
-  type FaultKind,
-  type PlannedFault,
-} from "./swarm/fault.ts";
-export { generateSwarm, type Swarm, type SwarmBounds } from "./swarm/generate-swarm.ts";
-export { Nemesis, type NemesisOptions } from "./swarm/nemesis.ts";
-export { shrink } from "./swarm/shrink.ts";
-export { sequenceDiagram } from "./report/sequence-diagram.ts";
+export { type DirectedLink, generatePartition, type PartitionShape } from "./network/partition.ts";
+export { FAULT_KINDS, type Fault, type FaultKind, type PlannedFault } from "./swarm/fault.ts";
+export type { Swarm, SwarmBounds } from "./swarm/generate-swarm.ts";
+export { Nemesis } from "./swarm/nemesis.ts";
 export type {
   SimulationMode,
   SimulationTarget,

@@ -1,4 +1,5 @@
-import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { QuorateError } from "@quorate/runtime/errors";
+import { brandError } from "@quorate/runtime/errors/internal";
 
 /**
  * The `code` of a `SimulationError`:

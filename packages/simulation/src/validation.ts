@@ -1,4 +1,4 @@
-import { is, type Rule, Validator } from "@quorate/runtime/options";
+import { is, type Rule, Validator } from "@quorate/runtime/options/internal";
 import { SimulationError } from "./simulation-error.ts";
 
 export const validate: Validator = new Validator(

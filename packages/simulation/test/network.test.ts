@@ -5,9 +5,9 @@ import {
   createSimulation,
   generatePartition,
   type NetworkOptions,
-  PARTITION_SHAPES,
   type Simulation,
 } from "../src/index.ts";
+import { PARTITION_SHAPES } from "../src/network/partition.ts";
 
 interface Pair {
   readonly world: Simulation;

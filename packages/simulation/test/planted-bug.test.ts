@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { reportFailure, shrink, type TargetResult } from "../src/index.ts";
+import { reportFailure, type TargetResult } from "../src/index.ts";
+import { shrink } from "../src/swarm/shrink.ts";
 import { counterTarget } from "./counter-cluster.ts";
 
 const SEEDS = 40;

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { sequenceDiagram, type TraceEvent } from "../src/index.ts";
+import { sequenceDiagram } from "../src/report/sequence-diagram.ts";
+import type { TraceEvent } from "../src/index.ts";
 
 const EVENTS: readonly Omit<TraceEvent, "sequence">[] = [
   { atMs: 1, node: "a", kind: "send", detail: "b", a: 5, b: 0 },

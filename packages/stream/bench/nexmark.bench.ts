@@ -1,5 +1,6 @@
 import { defineBench, measured, type Row, type Run, type Sample } from "@quorate/bench";
-import { type Fields, JsonFields, type RecordBatch } from "@quorate/records";
+import { type Fields, JsonFields } from "@quorate/records";
+import type { RecordBatch } from "@quorate/records/internal";
 import type { NexmarkEvent } from "../nexmark/events.ts";
 import { NexmarkGenerator } from "../nexmark/generator.ts";
 import { q0 } from "../nexmark/queries/q0.ts";

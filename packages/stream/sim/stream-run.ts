@@ -1,13 +1,13 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
 import {
   createSimulation,
-  sequenceDiagram,
   type SimulatedNode,
   type Simulation,
   type TargetFailure,
   type TargetOptions,
   type TargetResult,
 } from "@quorate/simulation";
+import { sequenceDiagram } from "@quorate/simulation/internal";
 import { fileCheckpoints } from "../src/checkpoint/file-checkpoints.ts";
 import { SPLIT_LIMITS } from "../src/core/state/layer.ts";
 import type { RunOutcome } from "../src/run/pipeline-run.ts";

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { Aggregate } from "./core/aggregate.ts";
 import { StreamError, validate } from "./stream-error.ts";
 

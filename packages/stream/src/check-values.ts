@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { isKey } from "./core/state/key-groups.ts";
 import { StreamError } from "./stream-error.ts";
 

@@ -1,6 +1,6 @@
 import type { WatermarkStrategy } from "./core/time/watermarks.ts";
 
-/** The pauses of a followed directory. Its reader updates them, and checkpoints store them. @internal */
+/** The pauses of a followed directory. Its reader updates them, and checkpoints store them. */
 export interface PauseHistory {
   /** The longest time between two changes. */
   longestMs?: number;
@@ -10,7 +10,7 @@ export interface PauseHistory {
   isSkipped?: boolean;
 }
 
-/** What a source knows about the others that feed the same join or window. @internal */
+/** What a source knows about the others that feed the same join or window. */
 export interface JoinedSources {
   readonly others: readonly {
     readonly isIdle: boolean;

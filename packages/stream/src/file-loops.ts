@@ -1,5 +1,5 @@
 // Detects a pipeline that reads the files that it writes. The files connector sets the symbols.
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { GraphNode } from "./graph.ts";
 
 export const READS_FILE: unique symbol = Symbol("readsFile");

@@ -135,7 +135,7 @@ export {
   type RecordLocation,
 } from "./core/record-location.ts";
 export type { StateMigration } from "./core/state/migrations.ts";
-export type { CheckpointLayer, OperatorLayer, StateCodec } from "./core/state/layer.ts";
+export type { CheckpointLayer, StateCodec } from "./core/state/layer.ts";
 export type { StateBackend } from "./core/state/state-backend.ts";
 export type { DropReport, OperatorDrops } from "./run/dropped-records.ts";
 export type { CheckpointMetrics, OperatorMetrics, PipelineMetrics } from "./run/metrics.ts";

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Channel } from "./core/channel.ts";
 import { onRecordError, recordFailed } from "./core/error-policy.ts";
 import { ExchangeGate, type GateContext, gateStates } from "./core/exchange/exchange-gate.ts";

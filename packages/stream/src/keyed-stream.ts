@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { accumulate, type Aggregate, applyReduce, detach, shallowCopy } from "./core/aggregate.ts";
 import { type CoKeys, type CoProcessFactory, CoProcessOperator } from "./core/co-process.ts";
 import { deduplicate, type DeduplicateOptions } from "./core/deduplicate.ts";

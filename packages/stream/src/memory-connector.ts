@@ -1,4 +1,4 @@
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { Batch, Sink, SinkContext, SinkWriter, Source, SourceContext } from "./connector.ts";
 import { validate } from "./stream-error.ts";
 

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { isPromiseLike } from "./async/is-promise-like.ts";
 import { checkFunction } from "./check-function.ts";
 import { checkGraph } from "./check-graph.ts";

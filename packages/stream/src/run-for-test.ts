@@ -1,5 +1,5 @@
 import { seededRandom, shuffled } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Checkpoint } from "./checkpoint/checkpoint.ts";
 import { layerOfSubtasks } from "./checkpoint/merge-layers.ts";
 import { ERROR_POLICY, type ErrorPolicy } from "./core/record-location.ts";

@@ -1,7 +1,7 @@
 // Warnings about programs that probably give wrong results. They are not errors, because a correct
 // program can do each of these things.
-import { emitWarning } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { isPromiseLike } from "./async/is-promise-like.ts";
 
 /** Unix times from 2001 to 2096 in seconds. As milliseconds, they are five weeks of early 1970. */

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { accumulate, type Aggregate } from "./core/aggregate.ts";
 import { OUTPUT_TAG, type OutputTag } from "./core/output-tag.ts";
 import type { Key } from "./core/state/key-groups.ts";
@@ -23,11 +23,7 @@ import { checkAggregate, checkEmits, checkFunction, checkMethods } from "./check
 import { StreamError, validate } from "./stream-error.ts";
 import { checkingFirstResult, warnNoTrigger } from "./warnings.ts";
 
-/**
- * The input and the settings of a window operator.
- *
- * @internal
- */
+/** The input and the settings of a window operator. */
 export interface Windowing<K, T> {
   readonly pipeline: Pipeline;
   readonly input: GraphInput;

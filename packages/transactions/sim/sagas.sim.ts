@@ -1,12 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { integerBetween, pause, pick, type Random, seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import {
-  sequenceDiagram,
-  type SimulationTarget,
-  type TargetResult,
-  Trace,
-} from "@quorate/simulation";
+import { sequenceDiagram } from "@quorate/simulation/internal";
+import { type SimulationTarget, type TargetResult, Trace } from "@quorate/simulation";
 import { type LinkWeather, SimulatedLink } from "@quorate/test-kit/simulated-link";
 import type { SagaContext, SagaSteps } from "../src/saga/saga-steps.ts";
 import { MAX_CRASHED_TAKEOVERS } from "../src/saga/saga-takeovers.ts";

@@ -1,5 +1,6 @@
 import { pick } from "@quorate/runtime";
-import { sequenceDiagram, type SimulationMode, type TargetResult } from "@quorate/simulation";
+import { sequenceDiagram } from "@quorate/simulation/internal";
+import type { SimulationMode, TargetResult } from "@quorate/simulation";
 import { runBurst } from "./burst.ts";
 import type { CommitSpec } from "./commit-spec.ts";
 import { Environment, type ParticipantName, PARTICIPANTS } from "./environment.ts";

@@ -5,7 +5,7 @@
  * it a prepared branch. A confirm or cancel deletes the record in its own local transaction, so it
  * takes effect exactly once.
  */
-import { describeValue, is } from "@quorate/runtime/options";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import type { Verdict } from "./core/coordinator.ts";
 import type { Branch, WithBranch } from "./participant.ts";
 import { decodeParsedValue, decodeValue, encodeValue } from "./stored-value.ts";

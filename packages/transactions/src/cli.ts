@@ -3,9 +3,8 @@
  * transactions and sagas.
  *
  * @packageDocumentation
- * @internal
  */
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { addVersionOption } from "@quorate/runtime/version/internal";
 import { Argument, Command, CommanderError } from "commander";
 import { print, printJson, writeLines } from "./command-line/output.ts";

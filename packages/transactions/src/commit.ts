@@ -1,6 +1,6 @@
 /** Drives a `Coordinator`: prepares the branches, writes the decision and finishes them. */
 import { type Clock, pause } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { commitOf, verdictOf } from "./branch-name.ts";
 import { CallBranch } from "./calls.ts";
 import { Coordinator, type Step, type Verdict } from "./core/coordinator.ts";

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 
 /** The members by which the query errors of Drizzle and Prisma are recognized. */
 interface OrmError {

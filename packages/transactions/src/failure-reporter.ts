@@ -1,5 +1,6 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 
 const WARNING_INTERVAL_MS = 60_000;
 

@@ -34,13 +34,12 @@ export { MYSQL_UNDO_SCHEMA } from "./mysql/undo-schema.ts";
 export { type BindableKnex, bindKnex } from "./orm/bind-knex.ts";
 export { type BindableDataSource, bindTypeorm } from "./orm/bind-typeorm.ts";
 export { type BindablePrismaClient, prismaClients } from "./orm/prisma-clients.ts";
-export {
-  type Branch,
-  isCall,
-  type Participant,
-  type Participants,
-  type PreparedBranch,
-  type WithBranch,
+export type {
+  Branch,
+  Participant,
+  Participants,
+  PreparedBranch,
+  WithBranch,
 } from "./participant.ts";
 export {
   ACTIONS_INDEX,

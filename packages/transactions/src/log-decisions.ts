@@ -7,9 +7,11 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { type DirectoryLock, lockDataDirectory } from "@quorate/runtime/directory-lock";
-import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
-import { LogCleaner, openWal, type Wal, WalError } from "@quorate/wal";
+import type { DirectoryLock } from "@quorate/runtime/directory-lock";
+import { lockDataDirectory } from "@quorate/runtime/directory-lock/internal";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
+import { LogCleaner } from "@quorate/wal/internal";
+import { openWal, type Wal, WalError } from "@quorate/wal";
 import imported from "sorted-btree";
 import type { DecisionAge, Decisions } from "./decisions.ts";
 import { prefixMatcher } from "./prefix-matcher.ts";

@@ -101,11 +101,7 @@ export function isConflict(thrown: unknown, participants: Participants): boolean
   return false;
 }
 
-/**
- * Returns whether the branch belongs to an action.
- *
- * @internal
- */
+/** Returns whether the branch belongs to an action. */
 export function isCall(branch: string): boolean {
   return /\.\d+$/.test(branch);
 }

@@ -2,8 +2,9 @@
  * Schedules the deletion of expired decisions and tombstones. A pass reads all retained keys, so it
  * runs only ten times per retention period: the cost per key is then constant.
  */
-import { type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Decisions } from "./decisions.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Sagas } from "./saga/sagas.ts";

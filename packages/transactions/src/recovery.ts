@@ -1,6 +1,6 @@
 import { type Clock, pause } from "@quorate/runtime";
 import { sharedSignal } from "@quorate/runtime/internal";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { type BranchName, parseBranchName, verdictOf } from "./branch-name.ts";
 import type { Verdict } from "./core/coordinator.ts";
 import type { Deadline } from "./deadline.ts";

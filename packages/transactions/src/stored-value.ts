@@ -8,7 +8,7 @@
  * depend on the order of keys, so it survives a `jsonb` or MySQL `JSON` column.
  */
 import { createHash } from "node:crypto";
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { TransactionsError } from "./transactions-error.ts";
 import { createWarnOnce } from "./warn-once.ts";
 

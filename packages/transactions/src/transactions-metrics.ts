@@ -2,10 +2,10 @@ import type { Clock } from "@quorate/runtime";
 import {
   describeMetrics,
   DurationHistogram,
-  type Durations,
   type MetricTable,
-} from "@quorate/runtime/metrics";
-import { OperationChannel } from "@quorate/runtime/tracing";
+} from "@quorate/runtime/metrics/internal";
+import type { Durations } from "@quorate/runtime/metrics";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import type { SagaMetrics } from "./saga/saga-meter.ts";
 
 /** The state of a coordinator, and its counters since it was created. */

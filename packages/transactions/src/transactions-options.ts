@@ -6,7 +6,7 @@ import {
   required,
   type Rule,
   secret,
-} from "@quorate/runtime/options";
+} from "@quorate/runtime/options/internal";
 import type { Decisions } from "./decisions.ts";
 import type { Participants } from "./participant.ts";
 import { TransactionsError, validate } from "./transactions-error.ts";

@@ -1,6 +1,7 @@
-import { Backoff, backoffBoundMs, emitWarning, pause, timeOrderedId } from "@quorate/runtime";
-import { describeValue, is, messageOf } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { Backoff, pause } from "@quorate/runtime";
+import { backoffBoundMs, emitWarning, timeOrderedId } from "@quorate/runtime/internal";
+import { describeValue, is, messageOf } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { Attempt } from "./attempt.ts";
 import { branchPrefix } from "./branch-name.ts";
 import type { Verdict } from "./core/coordinator.ts";

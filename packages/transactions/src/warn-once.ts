@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 
 /** Emits a process warning, unless it has already emitted one for this `topic`. */
 export type WarnOnce = (

@@ -1,6 +1,6 @@
 import { setImmediate as afterMicrotasks } from "node:timers/promises";
 import type { Clock, Timer } from "@quorate/runtime";
-import { MinHeap } from "@quorate/runtime/min-heap";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 
 /** The least time that a callback takes, so that a loop which spins lets time pass. */
 const CALLBACK_MS = 0.02;

@@ -37,4 +37,3 @@ export {
 } from "./memory/memory-network.ts";
 export type { LimitOptions } from "./session/limit-options.ts";
 export type { MemoryNetworkOptions } from "./memory/options.ts";
-export { batchTraces, withTraces } from "./session/request-traces.ts";

@@ -4,3 +4,4 @@
  * @packageDocumentation
  */
 export { wasNotSent } from "./transport-error.ts";
+export { batchTraces, withTraces } from "./session/request-traces.ts";

@@ -1,4 +1,5 @@
-import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { QuorateError } from "@quorate/runtime/errors";
+import { brandError } from "@quorate/runtime/errors/internal";
 
 /**
  * Why a call failed. With these codes, the other side definitely did not act:

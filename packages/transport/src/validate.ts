@@ -1,4 +1,4 @@
-import { is, type Rule, secret, Validator } from "@quorate/runtime/options";
+import { is, type Rule, secret, Validator } from "@quorate/runtime/options/internal";
 import { TransportError } from "./transport-error.ts";
 
 /** Validates the options and arguments of this package. Throws `invalid-option`. */

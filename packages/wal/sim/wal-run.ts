@@ -2,7 +2,6 @@ import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtim
 import {
   createSimulation,
   isDiskError,
-  sequenceDiagram,
   type Simulation,
   SimulationError,
   type SimulatedNode,
@@ -10,6 +9,7 @@ import {
   type TargetOptions,
   type TargetResult,
 } from "@quorate/simulation";
+import { sequenceDiagram } from "@quorate/simulation/internal";
 import { openWal, type Wal, WalError } from "../src/index.ts";
 import { LogModel, type LogState, stateOf } from "@quorate/test-kit/log-model";
 import { describeIncarnation, planIncarnations, type PlannedIncarnation } from "./fault-plan.ts";

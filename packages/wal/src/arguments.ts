@@ -1,4 +1,4 @@
-import { describeValue, is } from "@quorate/runtime/options";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import { WalError } from "./wal-error.ts";
 
 const EMPTY = new Uint8Array(0);

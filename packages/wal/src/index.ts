@@ -19,9 +19,7 @@
  */
 export { openWal, type Wal } from "./wal.ts";
 export type { IndexedRecord } from "./log-reader.ts";
-export { LogCleaner, type LogCleanerParts } from "./log-cleaner.ts";
 export type { ReadOptions, WalDependencies, WalOptions } from "./options.ts";
-/** @internal */
 export type { WalRecovery } from "./recovery.ts";
 export { WalError, type WalErrorCode, type WalPosition } from "./wal-error.ts";
 export { makeDurableDirectory, type WalPlace } from "./deprecated.ts";

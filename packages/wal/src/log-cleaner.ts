@@ -2,11 +2,7 @@ import type { IndexedRecord } from "./log-reader.ts";
 import { WalError } from "./wal-error.ts";
 import type { Wal } from "./wal.ts";
 
-/**
- * Callbacks through which a `LogCleaner` learns which records are still needed.
- *
- * @internal
- */
+/** Callbacks through which a `LogCleaner` learns which records are still needed. */
 export interface LogCleanerParts {
   /** Returns the number of live records. */
   readonly live: () => number;
@@ -37,8 +33,6 @@ const FEW_RECORDS = 2_000;
  * plus `slackRecords`, and likewise in bytes. Each step reads the oldest records, appends the live
  * ones again, and then drops the originals. Steps run one at a time, concurrently with the owner's
  * writes.
- *
- * @internal
  */
 export class LogCleaner {
   readonly #log: Wal;

@@ -1,5 +1,5 @@
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules, required, Validator } from "@quorate/runtime/options";
+import { is, type OptionRules, required, Validator } from "@quorate/runtime/options/internal";
 import { WalError } from "./wal-error.ts";
 
 const MIB = 2 ** 20;

@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { Batch } from "./batch.ts";
 import { ALIGNMENT_BYTES } from "./batch-header.ts";
 import { WalError } from "./wal-error.ts";

@@ -1,5 +1,6 @@
 import { join } from "node:path";
-import { type File, type FileSystem, replaceFile } from "@quorate/runtime";
+import type { File, FileSystem } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
 import { SEGMENT_HEADER_BYTES, encodeSegmentHeader, type SegmentHeader } from "./segment-header.ts";
 import { segmentName, temporaryName } from "./segment-name.ts";
 

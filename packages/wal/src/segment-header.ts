@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { rejectEncrypted } from "@quorate/runtime";
+import { rejectEncrypted } from "@quorate/runtime/internal";
 import { segmentName } from "./segment-name.ts";
 import { readUint53, writeUint53 } from "./uint53.ts";
 import { damaged, WalError } from "./wal-error.ts";

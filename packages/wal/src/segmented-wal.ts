@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { checkedRecords, requireIndex } from "./arguments.ts";
 import type { Waiter } from "./batch.ts";
 import { CommitQueue } from "./commit-queue.ts";

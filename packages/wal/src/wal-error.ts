@@ -1,7 +1,8 @@
 import { basename } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
-import { brandError, QuorateError } from "@quorate/runtime/errors";
-import { describeValue } from "@quorate/runtime/options";
+import { QuorateError } from "@quorate/runtime/errors";
+import { brandError } from "@quorate/runtime/errors/internal";
+import { describeValue } from "@quorate/runtime/options/internal";
 
 /**
  * The reason for a `WalError`. The list is closed, so callers may switch on it exhaustively.

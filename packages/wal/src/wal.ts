@@ -1,4 +1,5 @@
-import { makeDurableDirectory, systemFileSystem, usesSystemPaths } from "@quorate/runtime";
+import { makeDurableDirectory, systemFileSystem } from "@quorate/runtime";
+import { usesSystemPaths } from "@quorate/runtime/internal";
 import { openExclusively } from "./exclusive-open.ts";
 import type { IndexedRecord } from "./log-reader.ts";
 import { LogWriter } from "./log-writer.ts";

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { LogCleaner, type LogCleanerParts } from "../src/index.ts";
+import { LogCleaner, type LogCleanerParts } from "../src/log-cleaner.ts";
 import { open, recordsOf } from "./disk.ts";
 
 /** Compacts a log of one live record followed by 20 superseded ones. */

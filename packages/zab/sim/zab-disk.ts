@@ -1,4 +1,4 @@
-import { ConfiguredLog } from "@quorate/replication/driver";
+import { ConfiguredLog } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import {
   coreOptions,

@@ -1,4 +1,4 @@
-import type { Members } from "@quorate/replication/driver";
+import type { Members } from "@quorate/replication/internal";
 import type { Proof } from "@quorate/test-kit/explorer";
 import type { Recency, Zxid } from "../src/core/message.ts";
 

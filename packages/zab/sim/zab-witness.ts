@@ -1,4 +1,4 @@
-import type { Members } from "@quorate/replication/driver";
+import type { Members } from "@quorate/replication/internal";
 import type { Witness } from "@quorate/test-kit/explorer";
 import type { Write } from "../src/core/history.ts";
 import type { Recency } from "../src/core/message.ts";

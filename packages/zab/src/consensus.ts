@@ -1,4 +1,4 @@
-import { NODE_OPTION_RULES, validate } from "@quorate/replication/driver";
+import { NODE_OPTION_RULES, validate } from "@quorate/replication/internal";
 import type { Consensus } from "@quorate/replication/member";
 import { createZabNode } from "./driver/create-zab-node.ts";
 import { ZabStorage } from "./storage/zab-storage.ts";

@@ -37,7 +37,5 @@ export type {
   TimerSetup,
   TopicUpdate,
 } from "@quorate/replication/replicate";
-export type { Message as ZabMessage } from "./core/message.ts";
-export { ZabCore } from "./core/zab-core.ts";
 export type { LogPosition, Recovery } from "@quorate/replication/driver";
 export { recoverZab } from "./storage/recover-zab.ts";

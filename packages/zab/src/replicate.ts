@@ -1,14 +1,13 @@
 import type { MemberDependencies } from "@quorate/replication/member";
-import {
-  type Actions,
-  type TestCluster,
-  type Replicated,
-  replicateInMemoryWith,
-  type ReplicateOptions,
-  replicateWith,
-  type TestClusterOptions,
-  type TimerContext,
+import type {
+  Actions,
+  TestCluster,
+  Replicated,
+  ReplicateOptions,
+  TestClusterOptions,
+  TimerContext,
 } from "@quorate/replication/replicate";
+import { replicateInMemoryWith, replicateWith } from "@quorate/replication/replicate/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { zabConsensus } from "./consensus.ts";
 

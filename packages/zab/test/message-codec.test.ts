@@ -1,4 +1,4 @@
-import { createEntry } from "@quorate/replication/driver";
+import { createEntry } from "@quorate/replication/internal";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import type { Message } from "../src/core/message.ts";

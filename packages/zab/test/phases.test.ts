@@ -1,4 +1,4 @@
-import { createEntry } from "@quorate/replication/driver";
+import { createEntry } from "@quorate/replication/internal";
 import { isolated } from "@quorate/sim/stepped-cores";
 import { describe, expect, it } from "vitest";
 import type { Message } from "../src/core/message.ts";

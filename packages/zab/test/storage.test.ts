@@ -1,4 +1,4 @@
-import { createEntry, type Entry, LOG_START } from "@quorate/replication/driver";
+import { createEntry, type Entry, LOG_START } from "@quorate/replication/internal";
 import { integerBetween, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { loseParts } from "@quorate/test-kit/ledger";

@@ -5,7 +5,8 @@
  * A run limits the leader changes, the traffic and the time until the cluster serves.
  */
 import type { Consensus } from "@quorate/replication/member";
-import { connect, type Replicated, replicateWith } from "@quorate/replication/replicate";
+import { connect, type Replicated } from "@quorate/replication/replicate";
+import { replicateWith } from "@quorate/replication/replicate/internal";
 import { pick } from "@quorate/runtime";
 import {
   createSimulation,

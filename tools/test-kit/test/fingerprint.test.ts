@@ -1,4 +1,4 @@
-import { entryOf } from "@quorate/replication/driver";
+import { entryOf } from "@quorate/replication/internal";
 import { EntryList } from "@quorate/replication/internal";
 import { expect, it } from "vitest";
 import { fingerprint } from "../src/explorer/fingerprint.ts";

@@ -1,4 +1,4 @@
-import type { Persisted } from "@quorate/raft";
+import type { Persisted } from "@quorate/replication/internal";
 
 /** The timeouts and limits of the Raft and Zab cores in the pictures. */
 export const CORE_OPTIONS = {

@@ -1,5 +1,6 @@
 import { pick } from "@quorate/runtime";
-import { type DirectedLink, generatePartition, PARTITION_SHAPES } from "@quorate/simulation";
+import { type DirectedLink, generatePartition } from "@quorate/simulation";
+import { PARTITION_SHAPES } from "@quorate/simulation/internal";
 import { pickVictim, type Fault, type FaultContext } from "./fault.ts";
 
 /**

@@ -1,8 +1,5 @@
-import {
-  createLeaderlessClient,
-  leaderlessBackup,
-  startLeaderlessNode,
-} from "@quorate/leaderless-store";
+import { createLeaderlessClient, startLeaderlessNode } from "@quorate/leaderless-store";
+import { leaderlessBackup } from "@quorate/leaderless-store/internal";
 import { pause } from "@quorate/runtime";
 import { expect } from "vitest";
 import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";

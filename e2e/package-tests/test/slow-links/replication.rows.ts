@@ -1,5 +1,6 @@
 import { raftConsensus } from "@quorate/raft";
-import { connect, replicateWith } from "@quorate/replication/replicate";
+import { connect } from "@quorate/replication/replicate";
+import { replicateWith } from "@quorate/replication/replicate/internal";
 import { addressOf, withAddresses } from "@quorate/test-kit/address-transport";
 import { expect } from "vitest";
 import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";

@@ -1,6 +1,6 @@
 /** The standard gateway of a declared cluster, and the context from which a custom one is built. */
 import { createRegistry } from "@quorate/registry";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { FastifyInstance } from "fastify";
 import { ChangeRejected } from "../cluster-error.ts";
 import {

@@ -8,7 +8,7 @@ import {
   required,
   type Rule,
   Validator,
-} from "@quorate/runtime/options";
+} from "@quorate/runtime/options/internal";
 import { ClusterError } from "../cluster-error.ts";
 import { HEALTH_LIMIT_RULES } from "../gateway/health-rules.ts";
 import { ADMIN_PATH, REQUEST_TIMEOUT_MS } from "../gateway/http/service-protocol.ts";

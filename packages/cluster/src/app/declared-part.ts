@@ -1,7 +1,8 @@
 /** Runs one instance of a declared service or background process, locally or on its own machine. */
 import { createKvClient } from "@quorate/kv";
-import { CleanupStack, pause, systemClock } from "@quorate/runtime";
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import { CleanupStack } from "@quorate/runtime/internal";
+import { pause, systemClock } from "@quorate/runtime";
+import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import type { ServiceAddress } from "../gateway/http/fetch-service.ts";
 import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";

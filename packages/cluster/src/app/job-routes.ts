@@ -6,7 +6,7 @@ import {
   type ShownLetter,
   shownLetter,
 } from "@quorate/message-queue/internal";
-import { CleanupStack } from "@quorate/runtime";
+import { CleanupStack } from "@quorate/runtime/internal";
 import type { FastifyInstance } from "fastify";
 import { ChangeRejected } from "../cluster-error.ts";
 import { sendProblem } from "../gateway/http/answers.ts";

@@ -1,8 +1,15 @@
 /** Runs a declared cluster on one machine: this process is the supervisor and the gateway. */
 import { join } from "node:path";
-import { CleanupStack, pause, systemClock } from "@quorate/runtime";
-import { is, messageOf, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
-import { checkPackageFile } from "@quorate/runtime/package-files";
+import { CleanupStack } from "@quorate/runtime/internal";
+import { pause, systemClock } from "@quorate/runtime";
+import {
+  is,
+  messageOf,
+  type OptionRules,
+  renamedTo,
+  required,
+} from "@quorate/runtime/options/internal";
+import { checkPackageFile } from "@quorate/runtime/package-files/internal";
 import { ClusterError } from "../cluster-error.ts";
 import { RATE_LIMIT_RULES } from "../gateway/administration/rate-limit.ts";
 import { drainConnections } from "../gateway/http/connections.ts";

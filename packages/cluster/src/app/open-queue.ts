@@ -1,4 +1,4 @@
-import type { CleanupStack } from "@quorate/runtime";
+import type { CleanupStack } from "@quorate/runtime/internal";
 import type { KnownNodes } from "../nodes/known-nodes.ts";
 import type { WithQueue } from "./declaration.ts";
 

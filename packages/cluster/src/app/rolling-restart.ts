@@ -5,7 +5,7 @@
  */
 import { type KvClient, type KvLease, put, utf8, version } from "@quorate/kv";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { CUT_STOPS, RESTART_REQUESTS, STOP_TIMEOUTS } from "./restart-requests.ts";

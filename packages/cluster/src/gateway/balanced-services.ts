@@ -1,15 +1,15 @@
 import {
   CANCELLED,
   type Endpoint,
-  failureReason,
   type LoadBalancer,
   type LoadBalancerOptions,
   type Outcome,
   type Pick as PickedService,
   SUCCESS,
 } from "@quorate/load-balancer";
+import { failureReason } from "@quorate/load-balancer/internal";
 import { createRegistry } from "@quorate/registry";
-import { is, messageOf } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import type { RequestOptions } from "@quorate/transport";
 import type { TcpTransport } from "@quorate/transport/tcp";
 import { validate } from "../cluster-error.ts";

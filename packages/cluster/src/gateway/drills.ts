@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { ChangeRejected, ClusterError, validate } from "../cluster-error.ts";
 import type { CutOffMessage } from "../nodes/known-nodes.ts";
 import type { OutageLog } from "./outage-log.ts";

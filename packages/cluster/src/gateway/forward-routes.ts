@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { validate } from "../cluster-error.ts";
 import { type ApiResponse, problem, sendAnswer, unknownOutcome } from "./http/answers.ts";

@@ -1,6 +1,6 @@
 import type { AlertRule } from "./core/alert-rules.ts";
 
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../cluster-error.ts";
 import type { ClusterHealth, HealthLimits } from "../nodes/cluster-health.ts";
 

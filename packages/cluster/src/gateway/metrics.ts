@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import { Exposition } from "@quorate/runtime/metrics";
+import { Exposition } from "@quorate/runtime/metrics/internal";
 import { ClusterError } from "../cluster-error.ts";
 import type { NodeStatus, ShardReport } from "../nodes/index.ts";
 import type { PartReport } from "../nodes/node-report.ts";

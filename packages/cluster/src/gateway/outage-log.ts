@@ -1,4 +1,5 @@
-import { type Clock, Listeners } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
 import { type Outage, Outages } from "./core/outages.ts";
 import type { EventLog } from "./event-log.ts";
 import type { LeadsReport } from "../nodes/cluster-health.ts";

@@ -7,7 +7,7 @@ import {
   type Pick as Picked,
 } from "@quorate/load-balancer";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 
 export type FailureReason = (Outcome & { readonly kind: "failure" })["reason"];
 

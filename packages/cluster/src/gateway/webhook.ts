@@ -1,5 +1,6 @@
-import { backoffBoundMs, type Clock, pause, withTimeout } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { backoffBoundMs } from "@quorate/runtime/internal";
+import { type Clock, pause, withTimeout } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { AlertChange } from "./core/alert-rules.ts";
 
 /** Delivers alert changes to a URL. */

@@ -1,8 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { access, constants, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { makeDurableDirectory, replaceFile, systemFileSystem } from "@quorate/runtime";
-import { is, messageOf } from "@quorate/runtime/options";
+import { makeDurableDirectory, systemFileSystem } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import { ClusterError, validate } from "../cluster-error.ts";
 
 /** The data directory of a local cluster: `cluster.json` and one subdirectory per node. */

@@ -1,7 +1,8 @@
 import { resolve } from "node:path";
 import type { KvClient } from "@quorate/kv";
-import { CleanupStack, emitWarning, systemClock } from "@quorate/runtime";
-import { is, messageOf, required } from "@quorate/runtime/options";
+import { CleanupStack, emitWarning } from "@quorate/runtime/internal";
+import { systemClock } from "@quorate/runtime";
+import { is, messageOf, required } from "@quorate/runtime/options/internal";
 import { ClusterError, validate } from "../cluster-error.ts";
 import type { PartStart } from "./parts.ts";
 import type { Log } from "../supervisor/log.ts";

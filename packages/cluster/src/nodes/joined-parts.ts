@@ -1,6 +1,7 @@
 // Records the parts that a node has started empty as a joining node, in `joined.json`.
 import { join } from "node:path";
-import { type FileSystem, makeDurableDirectory, replaceFile } from "@quorate/runtime";
+import { type FileSystem, makeDurableDirectory } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
 import { NAMES, parseMessage } from "./json-message.ts";
 import type { NodeDamage } from "./node-parts.ts";
 import { quarantine } from "./put-aside.ts";

@@ -1,5 +1,5 @@
 // Parses the JSON that nodes send each other and store, and checks it before it is used.
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { ClusterError } from "../cluster-error.ts";
 
 /** The rule for each field that is checked. Other fields are ignored, so versions can add some. */

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   createTcpTransport,
-  isLoopback,
   parseAddress,
   type TcpAddress,
   type TcpTransport,
   type TcpTransportOptions,
 } from "@quorate/transport/tcp";
+import { isLoopback } from "@quorate/transport/tcp/internal";
 import { ClusterError } from "../cluster-error.ts";
 
 /**

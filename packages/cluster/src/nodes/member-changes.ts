@@ -1,6 +1,6 @@
 import { DfsError, type DistributedFileSystem } from "@quorate/file-system";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import { abortUnless } from "./abort-unless.ts";

@@ -7,9 +7,9 @@ import {
   type KeyService,
 } from "@quorate/encryption";
 import { type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
-import { isLockName } from "@quorate/runtime/directory-lock";
+import { isLockName } from "@quorate/runtime/directory-lock/internal";
 import { serialQueue } from "@quorate/runtime/internal";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
 

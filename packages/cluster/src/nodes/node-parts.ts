@@ -1,5 +1,6 @@
 import { join } from "node:path";
-import { FileSystemError, Listeners } from "@quorate/runtime";
+import { FileSystemError } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
 import type { Unsubscribe } from "@quorate/transport";
 import { WalError } from "@quorate/wal";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";

@@ -1,7 +1,7 @@
 import { statfs } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { Listeners } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
 import { ClusterError } from "../cluster-error.ts";
 import { freePorts } from "../supervisor/free-ports.ts";
 import type { ClusterHealth } from "./cluster-health.ts";

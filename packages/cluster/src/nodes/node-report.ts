@@ -3,7 +3,7 @@ import type { ReplicationStatus } from "@quorate/replication";
 import type { ConsensusNode, NodeMetrics } from "@quorate/replication/driver";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { TcpTransport, TcpTransportMetrics } from "@quorate/transport/tcp";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { COORDINATION } from "./coordination.ts";
 import { environmentOf } from "./environment.ts";
 import { NAMES, parseMessage, type Shape } from "./json-message.ts";

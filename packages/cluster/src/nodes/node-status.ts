@@ -1,5 +1,5 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { describeDamages, damagesOf, type NodeDamage } from "./node-parts.ts";

@@ -3,7 +3,7 @@ import type { PaxosLogNode } from "@quorate/paxos/log";
 import type { RaftNode } from "@quorate/raft";
 import type { WaitOptions } from "@quorate/replication";
 import type { Transport, Unsubscribe } from "@quorate/transport";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { ClusterError } from "../cluster-error.ts";
 import type { Admission } from "./admission.ts";
 import { CONFIG, type ConfigNode } from "./shared-config.ts";

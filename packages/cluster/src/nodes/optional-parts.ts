@@ -1,6 +1,6 @@
 import { createStorageNode } from "@quorate/file-system";
 import { startLeaderlessNode } from "@quorate/leaderless-store";
-import { Listeners } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
 import { join } from "node:path";
 import { connectCoordination } from "./coordination.ts";
 import type { ShardOptions } from "./create-shard.ts";

@@ -1,4 +1,4 @@
-import { makeDirectories } from "@quorate/runtime";
+import { makeDirectories } from "@quorate/runtime/internal";
 import { randomBytes } from "node:crypto";
 import { secretKey } from "@quorate/encryption";
 import type { KvClient } from "@quorate/kv";

@@ -6,7 +6,7 @@
  * @internal
  */
 import { systemFileSystem } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { join } from "node:path";
 import { connectCoordination } from "./coordination.ts";
 import type { JoinedCluster, Part } from "./joined-cluster.ts";

@@ -3,16 +3,9 @@ import type { KvStateMachine } from "@quorate/kv";
 import { createRegisterNode, LogRegisterStorage } from "@quorate/paxos/register";
 import { RaftHost } from "@quorate/raft";
 import { ReplicationError } from "@quorate/replication";
-import {
-  makeDurableDirectory,
-  CleanupStack,
-  emitWarning,
-  type FileSystem,
-  Listeners,
-  systemFileSystem,
-  usesSystemPaths,
-} from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { makeDurableDirectory, type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { CleanupStack, emitWarning, Listeners, usesSystemPaths } from "@quorate/runtime/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { leaveRoomForBuffers } from "@quorate/runtime/heap";
 import type { Transport } from "@quorate/transport";
 import { ClusterError, validate } from "../cluster-error.ts";

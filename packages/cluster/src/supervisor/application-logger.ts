@@ -1,5 +1,5 @@
 /** Passes an application's own errors to the logger of `setLogger`, if it declares `useLogger`. */
-import { tryToLog } from "@quorate/runtime";
+import { tryToLog } from "@quorate/runtime/internal";
 
 let isUsed = false;
 

@@ -1,5 +1,6 @@
-import { emitWarning, systemClock, withTimeout } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { systemClock, withTimeout } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options/internal";
 
 /** Leaves most of `STOP_TIMEOUT_MS` to the program's own `stop`. */
 const BEFORE_EXIT_TIMEOUT_MS = 2_000;

@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import type { Readable } from "node:stream";
 import { pause, systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { inheritedEnvironment } from "./env-files.ts";
 import { MODULES_FD, withModuleReports } from "./module-reports.ts";
 import { readLines } from "./process-output.ts";

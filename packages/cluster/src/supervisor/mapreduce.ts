@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import { CleanupStack, makeDirectories } from "@quorate/runtime";
+import { CleanupStack, makeDirectories } from "@quorate/runtime/internal";
 import {
   clusterJob,
   fileJournal,
@@ -13,7 +13,7 @@ import {
   startWorker,
   threadTasks,
 } from "@quorate/mapreduce/cluster";
-import { is, required } from "@quorate/runtime/options";
+import { is, required } from "@quorate/runtime/options/internal";
 import type { Split } from "@quorate/mapreduce";
 import { createTcpTransport, type TcpAddress, type TcpTransport } from "@quorate/transport/tcp";
 import { randomUUID } from "node:crypto";

@@ -1,5 +1,5 @@
 import { Backoff, type Clock, pause, systemClock } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { validate } from "../cluster-error.ts";
 
 /** Restart delays. `healthy` applies to a process that worked until it exited. */

@@ -1,5 +1,6 @@
-import { type Clock, Listeners, systemClock, type Timer } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { type Clock, systemClock, type Timer } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { ClusterError, validate } from "../cluster-error.ts";
 import { type Child, forkChild, inheritedNodeFlags } from "./child-process.ts";
 import { stderrPrinter } from "./process-output.ts";

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { is, messageOf } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import { ClusterError, validate } from "../cluster-error.ts";
 import { runBeforeExit } from "./before-exit.ts";
 

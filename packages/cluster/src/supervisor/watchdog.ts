@@ -1,6 +1,6 @@
 /** Ends a process whose event loop stays blocked, so that whatever runs it starts it again. */
 import { Worker } from "node:worker_threads";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { spared } from "./spared-work.ts";
 import { isSupervised } from "./supervised-program.ts";
 

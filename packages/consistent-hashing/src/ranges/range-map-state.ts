@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { checkedName } from "../node.ts";
 import { checkFormat, invalidState } from "../state.ts";
 import { compareKeys, type KeyRange } from "./key-range.ts";

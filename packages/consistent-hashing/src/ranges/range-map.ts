@@ -1,4 +1,4 @@
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
 import { ConsistentHashingError } from "../consistent-hashing-error.ts";
 import { bytesOfKey, keyBytes } from "../key.ts";
 import { checkedName } from "../node.ts";

@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { Canceller, sharedSignal } from "../cancellation.ts";
 import type { SessionTimes } from "../core/session-core.ts";
 import type { LockEnv } from "../lock-env.ts";

@@ -1,5 +1,5 @@
 import { Backoff } from "@quorate/runtime";
-import { inScopeOf } from "@quorate/runtime/tracing";
+import { inScopeOf } from "@quorate/runtime/tracing/internal";
 import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
 import {
   AcquisitionCore,

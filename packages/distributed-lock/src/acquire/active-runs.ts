@@ -1,5 +1,6 @@
-import { type Clock, emitWarning, pause } from "@quorate/runtime";
-import { inScopeOf } from "@quorate/runtime/tracing";
+import { type Clock, pause } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { inScopeOf } from "@quorate/runtime/tracing/internal";
 import type { DrivenSession } from "../session/driven-session.ts";
 import type { HeldLock } from "./held-lock.ts";
 import type { Hold } from "./hold.ts";

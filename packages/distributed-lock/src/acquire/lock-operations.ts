@@ -1,4 +1,5 @@
-import { type Operation, OperationChannel } from "@quorate/runtime/tracing";
+import type { Operation } from "@quorate/runtime/tracing";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import type { Hold } from "./hold.ts";
 
 /** The `kind` in the details of `lock:wait` and `lock:hold`. */

@@ -1,4 +1,5 @@
-import { emitWarning, type Timer } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import type { Timer } from "@quorate/runtime";
 import type { LockEnv } from "../lock-env.ts";
 import { requestStore } from "../request.ts";
 import type { Contender } from "../store/coordination-store.ts";

@@ -8,7 +8,7 @@
  * because the others cannot be admitted before it.
  */
 import { Backoff, type Timer } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
 import type { PermitVerdict } from "../core/acquisition-core.ts";
 import { countPermitHolders } from "../core/admission.ts";

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Etcd3 } from "etcd3";
 import { StoreError } from "../store/store-error.ts";
 import { hasMethods, wrongClient } from "../store/wrong-client.ts";

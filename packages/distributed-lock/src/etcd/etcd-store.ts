@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { ICompare, IKeyValue, IRangeRequest, IRequestOp, ITxnResponse } from "etcd3";
 import { blockersOf } from "../core/admission.ts";
 import { noticeQueueOf } from "../core/tries.ts";

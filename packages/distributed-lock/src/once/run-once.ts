@@ -1,5 +1,5 @@
 import { Backoff } from "@quorate/runtime";
-import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import type { WaitOptions } from "../acquire/acquire-options.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
 import { Handle } from "../acquire/hold.ts";

@@ -1,5 +1,6 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
-import { is, required, type Rule } from "@quorate/runtime/options";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, required, type Rule } from "@quorate/runtime/options/internal";
 import { LockError } from "../lock-error.ts";
 import { validate } from "../options.ts";
 

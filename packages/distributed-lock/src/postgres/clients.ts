@@ -19,20 +19,12 @@ export interface PostgresClient {
   release(destroy: boolean): void;
 }
 
-/**
- * A message that `NOTIFY` sent.
- *
- * @internal
- */
+/** A message that `NOTIFY` sent. */
 export interface PostgresNotification {
   readonly channel: string;
 }
 
-/**
- * The result of a query.
- *
- * @internal
- */
+/** The result of a query. */
 export interface PostgresResult {
   readonly rows: Record<string, unknown>[];
 }

@@ -1,5 +1,5 @@
 import type { Timer } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { Connection, type ConnectionSettings } from "./connection.ts";
 
 /**

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import {
   BACKEND_OPTION_RULES,
   type BackendOptions,

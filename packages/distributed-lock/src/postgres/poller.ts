@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { ConnectionPool } from "./connection-pool.ts";
 import { hasStrings, literal, parseJson, selectJson } from "./sql.ts";
 

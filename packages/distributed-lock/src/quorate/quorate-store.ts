@@ -14,7 +14,7 @@ import {
   type WriteOutcome,
 } from "@quorate/kv";
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { blockersOf } from "../core/admission.ts";
 import { isNoticeQueue, noticeQueueOf } from "../core/tries.ts";
 import { BackendCalls } from "../store/backend-calls.ts";

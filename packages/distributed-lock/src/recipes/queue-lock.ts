@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { LockRequest } from "../acquire/acquisition.ts";

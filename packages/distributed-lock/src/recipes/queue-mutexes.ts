@@ -1,4 +1,4 @@
-import { describeValue, is, type Rule } from "@quorate/runtime/options";
+import { describeValue, is, type Rule } from "@quorate/runtime/options/internal";
 import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";

@@ -1,5 +1,6 @@
-import { emitWarning, pause } from "@quorate/runtime";
-import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { pause } from "@quorate/runtime";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import type { AcquireOptions } from "../acquire/acquire-options.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
 import { Handle } from "../acquire/hold.ts";

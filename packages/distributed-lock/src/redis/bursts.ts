@@ -1,4 +1,4 @@
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 
 /** The most requests in one script call, during which Redis serves no other client. */
 const MAX_BURST = 100;

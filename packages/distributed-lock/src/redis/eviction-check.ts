@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Guarantees } from "../store/guarantees.ts";
 import { StoreError } from "../store/store-error.ts";
 

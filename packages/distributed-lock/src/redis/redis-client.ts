@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { ErrorEmitter } from "../store/outlive-errors.ts";
 
 /**
@@ -20,11 +20,7 @@ export interface RedisSentinelClient
   getMasterNode(): unknown;
 }
 
-/**
- * A node-redis client that the store uses only for subscriptions.
- *
- * @internal
- */
+/** A node-redis client that the store uses only for subscriptions. */
 export interface RedisSubscriber extends ErrorEmitter {
   connect(): Promise<unknown>;
   subscribe(channel: string, listener: () => void): Promise<unknown>;
@@ -34,11 +30,7 @@ export interface RedisSubscriber extends ErrorEmitter {
   readonly isOpen?: boolean;
 }
 
-/**
- * The `KEYS` and `ARGV` of a script, in the form that node-redis takes.
- *
- * @internal
- */
+/** The `KEYS` and `ARGV` of a script, in the form that node-redis takes. */
 export interface RedisScriptArguments {
   keys: string[];
   arguments: string[];

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { unlessAborted } from "../cancellation.ts";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {

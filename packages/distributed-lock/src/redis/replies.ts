@@ -2,7 +2,7 @@
  * Parses the replies of the scripts. Client options change how they arrive: a type mapping of
  * node-redis can turn strings into buffers, and both libraries can return integers as strings.
  */
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { permitsPrefix } from "../core/admission.ts";
 import type {
   Admission,

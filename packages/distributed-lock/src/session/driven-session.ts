@@ -1,6 +1,7 @@
-import { Backoff, emitWarning, Listeners, type Timer, tryToLog } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { Backoff, type Timer } from "@quorate/runtime";
+import { emitWarning, Listeners, tryToLog } from "@quorate/runtime/internal";
+import { is } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
 import type { SessionCore, SessionEffect } from "../core/session-core.ts";
 import { SessionPlaces } from "../core/session-places.ts";

@@ -1,5 +1,5 @@
 import { Backoff } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Wait } from "../acquire/wait.ts";
 import { type Cancellation, pause, unlessAborted } from "../cancellation.ts";
 import { SessionCore, type SessionTimes } from "../core/session-core.ts";

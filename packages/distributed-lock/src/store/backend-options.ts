@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, Validator } from "@quorate/runtime/options";
+import { is, type OptionRules, Validator } from "@quorate/runtime/options/internal";
 import { StoreError } from "./store-error.ts";
 
 /** Timeouts that every store with a server accepts. */

@@ -1,5 +1,6 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
-import { isProgrammingError } from "@quorate/runtime/options";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { isProgrammingError } from "@quorate/runtime/options/internal";
 import { describeClientError } from "./describe-client-error.ts";
 import { StoreError } from "./store-error.ts";
 

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 
 /** The user and password of a URL, or of a gRPC target such as `dns:user:password@host`. */
 const URL_CREDENTIALS = /(?<=:\/\/|\bdns:)\S*@/g;

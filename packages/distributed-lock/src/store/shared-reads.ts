@@ -1,4 +1,4 @@
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 
 interface Read {
   readonly inFlight: Promise<unknown>;

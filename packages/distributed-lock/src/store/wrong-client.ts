@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { StoreError } from "./store-error.ts";
 
 /** Values that are passed by mistake, each recognized by its methods. The first match wins. */

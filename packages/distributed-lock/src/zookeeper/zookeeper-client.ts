@@ -30,11 +30,7 @@ export interface ZooKeeperClient {
 /** Creates a client with this session timeout, in milliseconds, without connecting it. */
 export type ConnectZooKeeper = (sessionTimeoutMs: number) => ZooKeeperClient;
 
-/**
- * Builder for an atomic `multi` request.
- *
- * @internal
- */
+/** Builder for an atomic `multi` request. */
 export interface ZooKeeperTransaction {
   check(path: string, version?: number): ZooKeeperTransaction;
   /** Needed only for `locks.once`. */
@@ -45,11 +41,7 @@ export interface ZooKeeperTransaction {
 /** `error` is null on success, and otherwise has ZooKeeper's numeric `code`. */
 type Callback<R extends unknown[]> = (error: unknown, ...results: R) => void;
 
-/**
- * The part of a node's metadata that the store needs.
- *
- * @internal
- */
+/** The part of a node's metadata that the store needs. */
 export interface ZooKeeperStat {
   /** ID of the transaction that created the node, as 8 big-endian bytes. */
   readonly czxid: Buffer;

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
   BACKEND_OPTION_RULES,

@@ -1,6 +1,6 @@
 import type { ExtendedKvClient, KvClient } from "@quorate/kv";
 import { pause } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { Piece } from "../core/entries.ts";
 import { DfsError, validate } from "../dfs-error.ts";
 import { createFileSystem, type DistributedFileSystem } from "../file-system.ts";
@@ -13,24 +13,24 @@ import { NamespaceHistory } from "./namespace-history.ts";
 import { type FilesPosition, type PartRecord, POSITION, writePart } from "./part-format.ts";
 import { type PartOpener, planRestore, type RestorePlan } from "./restore-plan.ts";
 
-/** The prefix of all keys of a file system that has the default `prefix`. @internal */
+/** The prefix of all keys of a file system that has the default `prefix`. */
 export const FILES_KEY_PREFIX = "fs/";
 
 const NODES_TIMEOUT_MS = 30_000;
 const NODES_POLL_INTERVAL_MS = 100;
 
-/** Options for `filesBackup`. @internal */
+/** Options for `filesBackup`. */
 export interface FilesBackupOptions extends SharedOptions {
   /** Limits the replicas of restored files, for a target with fewer nodes. @default no limit */
   readonly maxCopies?: number | undefined;
 }
 
-/** Dependencies of `filesBackup`. @internal */
+/** Dependencies of `filesBackup`. */
 export interface FilesBackupDependencies extends Dependencies {
   readonly kv: KvClient & Partial<Pick<ExtendedKvClient, "storeId">>;
 }
 
-/** A part of a backup of the files. @internal */
+/** A part of a backup of the files. */
 export interface FilesPart {
   readonly isFull: boolean;
   /** Whether no file or directory changed. The part can be dropped. */
@@ -39,7 +39,7 @@ export interface FilesPart {
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-/** The file system's section of a cluster backup. @internal */
+/** The file system's section of a cluster backup. */
 export interface FilesBackup {
   /** Returns the position for a revision of the metadata store. Takes one round trip. */
   capture(revision: number): Promise<FilesPosition>;
@@ -65,7 +65,7 @@ export interface FilesBackup {
   import(parts: readonly PartOpener[]): Promise<Record<"directories" | "files" | "bytes", number>>;
 }
 
-/** Creates a logical backup and restore of a file system. It needs no closing. @internal */
+/** Creates a logical backup and restore of a file system. It needs no closing. */
 export function filesBackup(
   options: FilesBackupOptions,
   dependencies: FilesBackupDependencies,

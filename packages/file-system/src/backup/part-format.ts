@@ -5,12 +5,12 @@
  *
  * A record is one byte, `JSON_RECORD` or `BYTES_RECORD`, followed by its payload.
  */
-import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
-import { is, type Rule } from "@quorate/runtime/options";
+import { readRecords, writeRecords } from "@quorate/runtime/backup-records/internal";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import type { Entry } from "../core/entries.ts";
 import { DfsError } from "../dfs-error.ts";
 
-/** A state of the namespace: a revision of the metadata store. @internal */
+/** A state of the namespace: a revision of the metadata store. */
 export type FilesPosition = {
   readonly revision: number;
   /** Revisions are comparable only within one store. Null if the store reports no ID. */

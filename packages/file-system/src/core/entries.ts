@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { DfsError } from "../dfs-error.ts";
 
 /** Attributes of a file or directory. They are stored and reported, but never enforced. */

@@ -1,4 +1,4 @@
-import { crc32c } from "@quorate/runtime/crc32c";
+import { crc32c } from "@quorate/runtime/crc32c/internal";
 
 /** The record of a block. A replica is listed only once it is durable. */
 export interface Block {

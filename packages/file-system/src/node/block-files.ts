@@ -1,10 +1,5 @@
-import {
-  type Clock,
-  type File,
-  type FileSystem,
-  FileSystemError,
-  rejectEncrypted,
-} from "@quorate/runtime";
+import { type Clock, type File, type FileSystem, FileSystemError } from "@quorate/runtime";
+import { rejectEncrypted } from "@quorate/runtime/internal";
 import { FRAME_BYTES, framedLength, intactPrefix, PACKET_CHUNKS } from "../chunks.ts";
 import { uploadOf } from "../core/entries.ts";
 import type { Packet, ReplicaId } from "../node-protocol.ts";

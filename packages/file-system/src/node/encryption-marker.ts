@@ -3,13 +3,8 @@
  * replicas may be encrypted. A node rewrites it through its `fileSystem` before it stores a
  * replica, so a node with a key leaves it encrypted. A later start without the key detects that.
  */
-import {
-  ENCRYPTED_HEAD_BYTES,
-  type FileSystem,
-  FileSystemError,
-  rejectEncrypted,
-  replaceFile,
-} from "@quorate/runtime";
+import { ENCRYPTED_HEAD_BYTES, rejectEncrypted, replaceFile } from "@quorate/runtime/internal";
+import { type FileSystem, FileSystemError } from "@quorate/runtime";
 
 /** Distinguishes a rewritten marker from the empty one of a new directory or an earlier version. */
 const CONTENTS = "1";

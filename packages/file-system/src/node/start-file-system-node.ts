@@ -1,26 +1,18 @@
 import { basename, dirname } from "node:path";
 import { createKvClient, type KvClient, type KvNodeOptions, startKvNode } from "@quorate/kv";
 import { directoryObjects } from "@quorate/kv/archive";
-import {
-  type Member,
-  MEMBER_DEPENDENCY_RULES,
-  MEMBER_OPTION_RULES,
-  type MemberDependencies,
-  type MemberHealth,
-  type MemberMetrics,
-  type MemberOptions,
+import type {
+  Member,
+  MemberDependencies,
+  MemberHealth,
+  MemberMetrics,
+  MemberOptions,
 } from "@quorate/replication/member";
-import {
-  CleanupStack,
-  createFile,
-  emitFailure,
-  type FileSystem,
-  systemClock,
-  systemFileSystem,
-  systemRandom,
-} from "@quorate/runtime";
-import { describeMetrics } from "@quorate/runtime/metrics";
-import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
+import { CleanupStack, createFile, emitFailure } from "@quorate/runtime/internal";
+import { type FileSystem, systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { describeMetrics } from "@quorate/runtime/metrics/internal";
+import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { type NetworkAddress, parseAddress } from "@quorate/transport/tcp";
 import { filesBackup } from "../backup/files-backup.ts";
 import { validate } from "../dfs-error.ts";

@@ -1,16 +1,15 @@
 import type { Compare } from "@quorate/kv";
+import { CleanupStack, emitWarning } from "@quorate/runtime/internal";
 import {
-  CleanupStack,
-  emitWarning,
   type FileSystem,
   FileSystemError,
   makeDurableDirectory,
   pause,
   systemFileSystem,
 } from "@quorate/runtime";
-import { lockDataDirectory } from "@quorate/runtime/directory-lock";
-import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { lockDataDirectory } from "@quorate/runtime/directory-lock/internal";
+import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { hasCode, validate } from "../dfs-error.ts";
 import type { Layout } from "../file-options.ts";
 import { type StorageMetrics, storageMetrics } from "../metrics.ts";

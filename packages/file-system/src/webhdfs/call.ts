@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { DistributedFileSystem } from "../file-system.ts";
 import type { FileStatus } from "../open-file.ts";
 import { FILE_NOT_FOUND, ILLEGAL_ARGUMENT, RemoteException } from "./remote-exception.ts";

@@ -1,4 +1,4 @@
-import { crc32c } from "@quorate/runtime/crc32c";
+import { crc32c } from "@quorate/runtime/crc32c/internal";
 import { createHash, hash } from "node:crypto";
 import type { OpenFile } from "../open-file.ts";
 

@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { hasCode } from "../dfs-error.ts";
 import type { DistributedFileSystem } from "../file-system.ts";
 import type { FileStatus } from "../open-file.ts";

@@ -1,4 +1,4 @@
-import { isProgrammingError, messageOf } from "@quorate/runtime/options";
+import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
 import { DfsError, type DfsErrorCode } from "../dfs-error.ts";
 
 /** An HTTP status, and the Java class that Hadoop's clients throw for it. */

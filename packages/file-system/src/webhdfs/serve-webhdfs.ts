@@ -3,10 +3,12 @@
  *
  * @packageDocumentation
  */
-import { emitWarning, pause, systemClock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { pause, systemClock } from "@quorate/runtime";
 import { stopListening } from "@quorate/runtime/internal";
-import { describeValue, is, type OptionRules, secret } from "@quorate/runtime/options";
-import { ADDRESS, type NetworkAddress, toListenAddress } from "@quorate/transport/tcp";
+import { describeValue, is, type OptionRules, secret } from "@quorate/runtime/options/internal";
+import { ADDRESS, toListenAddress } from "@quorate/transport/tcp/internal";
+import type { NetworkAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type AddressInfo, isIPv6 } from "node:net";

@@ -1,4 +1,5 @@
-import { pause, pick, seededRandom, systemClock, timeOrderedId } from "@quorate/runtime";
+import { pause, pick, seededRandom, systemClock } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
 import { randomUUID } from "node:crypto";
 import type { OrderRequest, OrderStore } from "../orders.ts";
 import type { Supplies } from "../service/purchases.ts";

@@ -8,7 +8,7 @@ import { sendProblem } from "@quorate/cluster/http";
 import type { ConnectedNodes, FeatureConfig } from "@quorate/cluster/nodes";
 import { type BalancedServices, forwardRoutes } from "@quorate/cluster/services";
 import { pipelineProcess } from "@quorate/cluster/stream";
-import { timeOrderedId } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
 import type { FastifyInstance } from "fastify";
 import { DASHBOARD } from "../dashboard.ts";
 import { countedOrders, liveReport, type LiveStatus } from "../live/report.ts";

@@ -1,5 +1,6 @@
-import { failureReason } from "@quorate/load-balancer";
-import { type Clock, type Timer, timeOrderedId } from "@quorate/runtime";
+import { failureReason } from "@quorate/load-balancer/internal";
+import type { Clock, Timer } from "@quorate/runtime";
+import { timeOrderedId } from "@quorate/runtime/internal";
 import { Pool } from "undici";
 import { generateReviews } from "./order-generator.ts";
 import type { ReviewRequest } from "../reviews.ts";

@@ -1,7 +1,7 @@
 import { type ApiRoutes, problem, respond } from "@quorate/cluster/http";
 import { scan, utf8, withPrefix } from "@quorate/kv";
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import {
   createTransactions,
   kv,

@@ -1,5 +1,5 @@
 // The entries of the log. Each starts with the format version and its kind.
-import { type CommandVersions, newerVersionError } from "@quorate/replication/driver";
+import { type CommandVersions, newerVersionError } from "@quorate/replication/internal";
 import { Reader, Writer } from "../protocol/jute.ts";
 import type { Identities } from "./acl.ts";
 import { readZnode, writeZnode } from "./snapshot.ts";

@@ -1,6 +1,6 @@
 // Snapshots and backups have one format: a magic number, a version, and frames that each hold a
 // CRC-32 and records. The first frame has everything but the znodes, and an empty frame is the last.
-import { ChunkSource } from "@quorate/replication";
+import { ChunkSource } from "@quorate/replication/internal";
 // oxlint-disable-next-line no-restricted-imports -- a checksum does no I/O
 import { crc32 } from "node:zlib";
 import { KeeperError } from "../keeper-error.ts";

@@ -1,5 +1,5 @@
 import type { ReplicatedLog } from "@quorate/replication";
-import { startTicking } from "@quorate/replication/driver";
+import { startTicking } from "@quorate/replication/internal";
 import { type Clock, pause, type Random, type Timer } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import type { KeeperMachine } from "../core/keeper-machine.ts";

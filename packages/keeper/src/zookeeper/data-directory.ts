@@ -1,6 +1,6 @@
 // Reads ZooKeeper's data as ZooKeeper does at its start: a snapshot, and the logs that follow it.
 import { type FileSystem, FileSystemError } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { basename, dirname, join } from "node:path";
 import type { Znode } from "../core/tree.ts";
 import { isSnapshot, MAGIC_BYTES, parseSnapshot, type Snapshot } from "./snapshot-file.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { validate } from "../kv-error.ts";
 import type { ArchiveOptions, FollowOptions } from "./archive.ts";
 import type { CreateOptions, WriterOptions } from "./archive-writer.ts";

@@ -1,5 +1,6 @@
-import { type Clock, emitWarning, FileSystemError, type Random } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { type Clock, FileSystemError, type Random } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { type BackupPart, discard } from "../backup/export-backup.ts";
 import { hashOfKeys, type StateHashes } from "../backup/live-hash.ts";
 import { KvError, validate } from "../kv-error.ts";

@@ -1,5 +1,5 @@
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { KvError, validate } from "../kv-error.ts";
 import {
   ARCHIVE_RULES,

@@ -3,14 +3,13 @@ import { join } from "node:path";
 import {
   type File,
   type FileSystem,
-  fileSystemError,
   FileSystemError,
   makeDurableDirectory,
-  replaceFile,
   systemFileSystem,
 } from "@quorate/runtime";
+import { fileSystemError, replaceFile } from "@quorate/runtime/internal";
 import { readChunks } from "@quorate/runtime/internal";
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { KvError, validate } from "../kv-error.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
 

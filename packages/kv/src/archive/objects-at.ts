@@ -1,4 +1,4 @@
-import { is, type OptionRules, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, secret } from "@quorate/runtime/options/internal";
 import { bucketIn } from "@quorate/runtime/s3/internal";
 import { KvError, validate } from "../kv-error.ts";
 import { directoryObjects } from "./directory-objects.ts";

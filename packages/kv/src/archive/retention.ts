@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
 import { Chains, endOf } from "./chains.ts";

@@ -1,5 +1,5 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import {
   awsCredentials,
   type BucketOptions,

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { writeKeyValue } from "../codec/encode-result.ts";
 import type { StoreView } from "../engine/store-engine.ts";

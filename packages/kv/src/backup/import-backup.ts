@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { readEntry } from "../codec/decode-result.ts";
 import type { StoreEngine } from "../engine/store-engine.ts";
 import type { Entry } from "../history/entry.ts";

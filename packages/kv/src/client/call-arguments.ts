@@ -1,4 +1,4 @@
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { BYTES_LIKE_RULE, type BytesLike } from "../byte-string.ts";
 import { COMPARE_TARGETS, RELATIONS, SORT_TARGETS } from "../codec/wire-numbers.ts";
 import { validate } from "../kv-error.ts";
@@ -8,7 +8,6 @@ import type { CallOptions } from "./client-options.ts";
 import type { DeleteOptions, PutOptions, RangeOptions, ReadCallOptions } from "./kv-client.ts";
 
 export const NATURAL: Rule = is.integer({ min: 0 });
-export const REVISION: Rule = NATURAL;
 
 const KEYS: Rule = {
   expected: "a key or a range such as withPrefix(prefix)",
@@ -36,7 +35,7 @@ const RANGE_FIELDS: OptionRules<Omit<Range, "kind" | "key" | "rangeEnd">> = {
   keysOnly: is.boolean,
   countOnly: is.boolean,
   skipCount: is.boolean,
-  revision: REVISION,
+  revision: NATURAL,
   minModRevision: NATURAL,
   maxModRevision: NATURAL,
   minCreateRevision: NATURAL,

@@ -1,9 +1,9 @@
 import {
   describeMetrics,
   DurationHistogram,
-  type Durations,
   type MetricTable,
-} from "@quorate/runtime/metrics";
+} from "@quorate/runtime/metrics/internal";
+import type { Durations } from "@quorate/runtime/metrics";
 
 /** A client's reads and writes since it was created. */
 export interface KvClientMetrics {

@@ -1,5 +1,12 @@
-import { type BackoffOptions, emitWarning } from "@quorate/runtime";
-import { describeValue, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import type { BackoffOptions } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import {
+  describeValue,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+} from "@quorate/runtime/options/internal";
 import type { NodeId } from "@quorate/transport";
 import { validate } from "../kv-error.ts";
 import { STORE_NAME } from "../protocol/store-protocol.ts";

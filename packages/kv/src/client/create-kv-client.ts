@@ -1,12 +1,8 @@
 import { setMaxListeners } from "node:events";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
-import {
-  OperationChannel,
-  type OperationDetails,
-  outsideTraces,
-  type TraceHeaders,
-} from "@quorate/runtime/tracing";
+import { is } from "@quorate/runtime/options/internal";
+import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing/internal";
+import type { OperationDetails, TraceHeaders } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
 import { BYTES_LIKE_RULE, type BytesLike, utf8 } from "../byte-string.ts";

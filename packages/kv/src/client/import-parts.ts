@@ -1,5 +1,5 @@
 import type { CommittedOutcome } from "@quorate/replication";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { importBackup, type ImportOptions } from "../backup/import-backup.ts";
 import { MemoryEngine } from "../engine/memory-engine.ts";
 import type { Entry } from "../history/entry.ts";

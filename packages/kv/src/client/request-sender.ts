@@ -1,6 +1,8 @@
 import type { Clock } from "@quorate/runtime";
-import { outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
-import { type NodeId, type Transport, TransportError, withTraces } from "@quorate/transport";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
+import type { TraceHeaders } from "@quorate/runtime/tracing";
+import { type NodeId, type Transport, TransportError } from "@quorate/transport";
+import { withTraces } from "@quorate/transport/internal";
 import { KvError } from "../kv-error.ts";
 import { decodeReplies, type ReplyMessage } from "../protocol/reply-codec.ts";
 import {

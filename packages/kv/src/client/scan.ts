@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { KvError, validate } from "../kv-error.ts";
 import type { KeyValue, RangeResult } from "../operation-result.ts";
 import type { KeyRange } from "../prefix.ts";

@@ -1,4 +1,4 @@
-import { Listeners } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
 import type { StoreIdentity } from "../protocol/store-identity.ts";
 
 /** Tracks the identity that nodes report, to detect a wiped, restored or recovered store. */

@@ -2,7 +2,7 @@ import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { TransportError } from "@quorate/transport";
 import { wasNotSent } from "@quorate/transport/internal";
 import { decodeResult } from "../codec/decode-result.ts";
-import type { CommandResult, DoneResult } from "../operation-result.ts";
+import type { CommandResult, RefusedResult } from "../operation-result.ts";
 import type { Reply, Request } from "../protocol/protocol.ts";
 import type { Abandoned, Task } from "./attempts.ts";
 import type { ClientSession } from "./client-sessions.ts";
@@ -12,7 +12,7 @@ import type { RejectedWrite, UnknownWrite, WriteOutcome } from "./write-outcome.
 const RESTART: { readonly kind: "restart" } = { kind: "restart" };
 
 /** The outcome of a write within one session. */
-export type Written = WriteOutcome<DoneResult> | typeof RESTART;
+export type Written = WriteOutcome<Exclude<CommandResult, RefusedResult>> | typeof RESTART;
 
 /** One write in one session. All its attempts have the same sequence number. */
 export class WriteTask implements Task<Written> {

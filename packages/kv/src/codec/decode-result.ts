@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { ByteString } from "../byte-string.ts";
 import { COMMAND_ERROR_CODES, validate } from "../kv-error.ts";
 import { MAX_OPERATIONS } from "../limits.ts";

@@ -1,4 +1,4 @@
-import { describeValue, is } from "@quorate/runtime/options";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import { BYTES_LIKE_RULE, type BytesLike } from "../byte-string.ts";
 import { KvError, validate } from "../kv-error.ts";
 import { MAX_ENTRY_BYTES, MAX_REQUEST_BYTES } from "../limits.ts";

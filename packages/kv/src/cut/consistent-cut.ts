@@ -1,5 +1,5 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import type { ExtendedKvClient } from "../client/kv-client.ts";
 import { KvError, validate } from "../kv-error.ts";
 import { MAX_HOLD_MS } from "./write-gate.ts";

@@ -1,10 +1,6 @@
 import type { ByteString } from "../byte-string.ts";
 
-/**
- * Small named records that an on-disk engine stores in the same transactions as the versions.
- *
- * @internal
- */
+/** Small named records that an on-disk engine stores in the same transactions as the versions. */
 export interface Records {
   get(name: ByteString): Uint8Array | undefined;
   set(name: ByteString, value: Uint8Array): void;

@@ -6,8 +6,6 @@ import type { Records } from "./records.ts";
  * Read access to an engine's versions. Ranges follow the conventions of `Range`. An engine that
  * copies values may stop early once the returned values exceed `maxBytes`. It still returns a
  * range's second entry, if there is one, because that is how the caller detects further keys.
- *
- * @internal
  */
 export interface StoreReads {
   /** The current number of keys. */
@@ -35,14 +33,14 @@ export interface StoreReads {
   changes(revision: number, max: number, maxBytes?: number): Entry[];
 }
 
-/** The result of `sweep`. @internal */
+/** The result of `sweep`. */
 export interface Swept {
   readonly removed: readonly Entry[];
   /** Everything before this revision has been swept. */
   readonly upTo: number;
 }
 
-/** A point-in-time view of the versions, for a snapshot. @internal */
+/** A point-in-time view of the versions, for a snapshot. */
 export interface StoreView {
   /** Each key's last version before the swept revision, if it has one. */
   base(): Iterable<Entry>;

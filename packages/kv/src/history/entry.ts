@@ -4,8 +4,6 @@ import type { KeyValue } from "../operation-result.ts";
 /**
  * One version of a key: the result of a put, or a tombstone (`version` 0) left by a delete. Entries
  * are immutable, because the history and snapshots share them.
- *
- * @internal
  */
 export type Entry = KeyValue<ByteString>;
 

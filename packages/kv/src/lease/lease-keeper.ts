@@ -1,6 +1,6 @@
 import { type ReplicatedLog, ReplicationError } from "@quorate/replication";
 import { type Clock, systemClock, type Timer } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { encodeCommand } from "../codec/encode-operation.ts";
 import { validate } from "../kv-error.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";
@@ -12,7 +12,7 @@ const DEFAULT_TIMEOUT_MS = 5_000;
 
 const TIMEOUT_RULE = is.number({ min: 0, max: Infinity });
 
-/** Options for a keep-alive. @internal */
+/** Options for a keep-alive. */
 export interface KeepAliveOptions {
   /**
    * Timeout in milliseconds, above 0.
@@ -29,8 +29,6 @@ export interface KeepAliveOptions {
  * - `lease-not-found`: the lease is known not to exist.
  * - `not-leader`: this node is not the leader, or could not confirm its leadership in time. Retry
  *   on `leader`, if it is set.
- *
- * @internal
  */
 export type KeepAliveOutcome =
   | { readonly kind: "renewed"; readonly ttlSeconds: number }
@@ -41,14 +39,12 @@ export type KeepAliveOutcome =
  * The outcome of renewing several leases. `renewals` has one item per lease, in order: the TTL in
  * seconds, `not-found`, or `expired` if the lease has expired but its revocation is not yet
  * committed.
- *
- * @internal
  */
 export type KeepAlivesOutcome =
   | { readonly kind: "kept"; readonly renewals: readonly (number | "not-found" | "expired")[] }
   | { readonly kind: "not-leader"; readonly leader: string | undefined };
 
-/** A node's view of a lease. @internal */
+/** A node's view of a lease. */
 export interface LeaseStanding {
   readonly id: number;
   /** The granted TTL. */
@@ -63,8 +59,6 @@ export interface LeaseStanding {
  * Tracks the expiry of a store's leases while this node is the leader, and revokes expired ones
  * through the log. Keep-alives are not written to the log. Create exactly one per node and store,
  * and `stop` it with the node.
- *
- * @internal
  */
 export class LeaseKeeper implements AsyncDisposable {
   readonly #log: ReplicatedLog<KvStateMachine>;

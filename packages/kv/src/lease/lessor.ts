@@ -1,4 +1,4 @@
-import { MinHeap } from "@quorate/runtime/min-heap";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 import type { Lease } from "./lease-table.ts";
 
 /** `due` returns an expired lease again after this long, if it has not been revoked. */
@@ -18,8 +18,6 @@ interface TrackedLease {
  * - `not-leading`: this node is not the leader.
  * - `not-found`: the lease does not exist.
  * - `expired`: the lease has expired, but its revocation is not yet committed. Retry later.
- *
- * @internal
  */
 export type Renewal = number | "not-leading" | "not-found" | "expired";
 
@@ -31,8 +29,6 @@ export type Renewal = number | "not-leading" | "not-found" | "expired";
  * This is a pure core: the time is an argument, in milliseconds of any monotonic clock.
  *
  * Source: C. Gray, D. Cheriton, "Leases", SOSP 1989; etcd's lessor.
- *
- * @internal
  */
 export class Lessor {
   readonly #due = new MinHeap<{ id: number; atMs: number }>((a, b) => a.atMs < b.atMs);

@@ -1,6 +1,6 @@
 import { ReplicationError } from "@quorate/replication";
 import { systemClock, type Timer } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { type RootDatabase, TransactionFlags } from "lmdb";
 
 /** Deferred writes are committed after this time, or when they reach one of the two sizes. */

@@ -11,7 +11,7 @@
  *
  * @packageDocumentation
  */
-import { checkPeerVersion } from "@quorate/runtime/peer-version";
+import { checkPeerVersion } from "@quorate/runtime/peer-version/internal";
 
 export { LmdbEngine } from "./lmdb-engine.ts";
 

@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { open, type RootDatabase } from "lmdb";
 import { type ByteString, FROM_KEY } from "../byte-string.ts";
 import type { Records } from "../engine/records.ts";

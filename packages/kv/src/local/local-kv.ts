@@ -1,6 +1,6 @@
 import { LocalLog } from "@quorate/replication";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import type { KvClientOptions } from "../client/client-options.ts";
 import { createKvClient } from "../client/create-kv-client.ts";

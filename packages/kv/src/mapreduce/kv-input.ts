@@ -1,5 +1,5 @@
 import { customInput, type Input, type Split } from "@quorate/mapreduce";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { createTcpTransport, type NetworkAddress } from "@quorate/transport/tcp";
 import { randomUUID } from "node:crypto";
 import { createKvClient } from "../client/create-kv-client.ts";

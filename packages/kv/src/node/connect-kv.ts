@@ -6,10 +6,11 @@ import {
   MEMBER_DEPENDENCY_RULES,
   MEMBER_OPTION_RULES,
   MemberList,
-  type MemberTransport,
-} from "@quorate/replication/member";
-import { CleanupStack, type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { type OptionRules, required } from "@quorate/runtime/options";
+} from "@quorate/replication/member/internal";
+import type { MemberTransport } from "@quorate/replication/member";
+import { CleanupStack } from "@quorate/runtime/internal";
+import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { type OptionRules, required } from "@quorate/runtime/options/internal";
 import { TransportError } from "@quorate/transport";
 import {
   createClientId,

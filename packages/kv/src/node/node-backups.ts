@@ -1,7 +1,8 @@
 import { basename, dirname } from "node:path";
 import type { Member, MemberDependencies } from "@quorate/replication/member";
-import { createFile, systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { createFile } from "@quorate/runtime/internal";
+import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options/internal";
 import { directoryObjects } from "../archive/directory-objects.ts";
 import { createKvClient } from "../client/create-kv-client.ts";
 import { KvError, validate } from "../kv-error.ts";

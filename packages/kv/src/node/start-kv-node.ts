@@ -2,15 +2,14 @@ import { raftConsensus } from "@quorate/raft";
 import {
   type Consensus,
   type Member,
-  MEMBER_DEPENDENCY_RULES,
-  MEMBER_OPTION_RULES,
   type MemberDependencies,
   type MemberOptions,
   startMember,
 } from "@quorate/replication/member";
+import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
 import { systemClock } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { validate } from "../kv-error.ts";
 import {

@@ -1,5 +1,5 @@
 import type { ReplicatedLog } from "@quorate/replication";
-import { eraOf } from "@quorate/replication/driver";
+import { eraOf } from "@quorate/replication/internal";
 import type { ByteReader } from "../codec/byte-reader.ts";
 import type { ByteWriter } from "../codec/byte-writer.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";

@@ -1,4 +1,4 @@
-import type { Rule } from "@quorate/runtime/options";
+import type { Rule } from "@quorate/runtime/options/internal";
 import { validate } from "../kv-error.ts";
 
 const PROTOCOL = "quorate/kv";

@@ -12,8 +12,6 @@ const MAX_EXEMPT_BYTES = 65_536;
  * An always-true compare that makes a full store accept a small transaction. Sharding needs it to
  * record that a range is moved out of a full store, or deleted. It is rejected with
  * `unsupported-version` while a replica runs a version that does not know it.
- *
- * @internal
  */
 export const QUOTA_EXEMPT: Compare = {
   target: "version",

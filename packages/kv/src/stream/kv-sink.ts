@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Sink } from "@quorate/stream";
 import { type BytesLike, utf8 } from "../byte-string.ts";
 import type { KvClient } from "../client/kv-client.ts";

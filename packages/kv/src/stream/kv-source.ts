@@ -1,5 +1,5 @@
 import { systemClock } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Batch, Source } from "@quorate/stream";
 import type { KvClient } from "../client/kv-client.ts";
 import { scan } from "../client/scan.ts";

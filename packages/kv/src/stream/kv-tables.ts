@@ -1,4 +1,4 @@
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
 import type { Sink } from "@quorate/stream";
 import type { KvClient } from "../client/kv-client.ts";
 import { scan, type ScanOptions } from "../client/scan.ts";

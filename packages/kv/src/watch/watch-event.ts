@@ -30,7 +30,7 @@ interface Split {
   readonly isFragment: boolean;
 }
 
-/** Events shared by several watches. They are encoded once, on first use. @internal */
+/** Events shared by several watches. They are encoded once, on first use. */
 export class EventBatch {
   readonly events: readonly WatchEvent<ByteString>[];
   #encoded: Uint8Array | undefined;
@@ -85,7 +85,6 @@ export class EventBatch {
  * Decodes the output of `EventBatch.encode`.
  *
  * @throws {KvError} `malformed`.
- * @internal
  */
 export function decodeWatchEvents(bytes: Uint8Array): WatchEvent[] {
   const reader = new ByteReader(bytes);

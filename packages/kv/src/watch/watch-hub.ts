@@ -18,8 +18,6 @@ import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
  * contain its keys, not on the number of watches.
  *
  * Source: https://etcd.io/docs/v3.5/learning/api_guarantees/, "Watch APIs".
- *
- * @internal
  */
 export class WatchHub {
   readonly #groups: WatchGroups;

@@ -1,6 +1,6 @@
 import type { EventBatch } from "./watch-event.ts";
 
-/** A message from a `WatchStream`. Each watch receives its events once, in order. @internal */
+/** A message from a `WatchStream`. Each watch receives its events once, in order. */
 export type WatchMessage =
   /**
    * Events of whole revisions, unless `isFragment` is set. In that case, the next message for this

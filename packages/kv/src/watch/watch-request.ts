@@ -1,5 +1,5 @@
 import { type BytesLike, type ByteString, toByteString } from "../byte-string.ts";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { KvError, validate } from "../kv-error.ts";
 
 const REVISION = is.integer({ min: 0 });

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { KvError, validate } from "../kv-error.ts";
 import type { HistoryReader } from "./history-reader.ts";
 import { TurnQueue } from "./turn-queue.ts";
@@ -11,7 +11,7 @@ import { targetOf, type WatchRequest } from "./watch-request.ts";
 const MAX_WATCHES = 100_000;
 const DEFAULT_MESSAGE_BYTES = 1_048_576;
 
-/** Options for `WatchHub.openStream`. @internal */
+/** Options for `WatchHub.openStream`. */
 export interface WatchStreamOptions {
   /**
    * Called when a message may be available after `next` returned undefined. Do not call `next` from
@@ -37,8 +37,6 @@ const RULES: OptionRules<WatchStreamOptions> = {
 /**
  * A set of watches whose messages the caller pulls one at a time. A slow caller costs no memory:
  * each watch stores only its position and reads missed events from the store's history.
- *
- * @internal
  */
 export class WatchStream {
   readonly maxMessageBytes: number;

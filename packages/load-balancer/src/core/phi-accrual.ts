@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../load-balancer-error.ts";
 
 /** Options for `PhiAccrualDetector`. */

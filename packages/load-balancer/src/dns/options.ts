@@ -1,5 +1,5 @@
-import { emitWarning } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { validate } from "../load-balancer-error.ts";
 
 /** Options for `resolveEndpoints`. */

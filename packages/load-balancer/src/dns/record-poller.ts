@@ -1,5 +1,5 @@
 import { CANCELLED, CONNREFUSED, NODATA, NOTFOUND, TIMEOUT } from "node:dns/promises";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { Endpoint } from "../endpoint.ts";
 import type { DnsResolver, SrvRecord } from "./dns-resolver.ts";
 import type { PollingOptions } from "./options.ts";

@@ -1,13 +1,7 @@
-import {
-  backoffBoundMs,
-  type Clock,
-  pause,
-  type Random,
-  systemClock,
-  systemRandom,
-} from "@quorate/runtime";
+import { backoffBoundMs } from "@quorate/runtime/internal";
+import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { unlessAborted } from "@quorate/runtime/internal";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { Endpoint } from "../endpoint.ts";
 import { validate } from "../load-balancer-error.ts";
 import type { SnapshotIterator } from "../options.ts";

@@ -1,6 +1,6 @@
 import { type Clock, withTimeout, type Random, type Timer } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Endpoint } from "../endpoint.ts";
 import type { HealthCheckOptions } from "./health-check.ts";
 

@@ -1,7 +1,7 @@
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions, SecureContextOptions } from "node:tls";
-import { is, type OptionRules, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, secret } from "@quorate/runtime/options/internal";
 import { endpointUrl, tlsServerName } from "../endpoint-origin.ts";
 import { validate } from "../load-balancer-error.ts";
 import { synchronous } from "../synchronous.ts";

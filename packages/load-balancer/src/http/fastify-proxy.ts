@@ -1,6 +1,6 @@
 import type { EventEmitter } from "node:events";
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../load-balancer-error.ts";
 import type { ProxyHandler } from "./proxy-handler.ts";
 import { routeUpgrades } from "./upgrade.ts";
@@ -8,8 +8,6 @@ import { routeUpgrades } from "./upgrade.ts";
 /**
  * The parts of a Fastify instance that the plugin uses, so that this package does not depend on
  * Fastify. `server` and the `raw` properties must be those of `node:http` or `node:https`.
- *
- * @internal
  */
 export interface FastifyLike {
   readonly server: { on(event: "upgrade", listener: ProxyHandler["upgrade"]): unknown };

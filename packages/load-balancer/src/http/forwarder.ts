@@ -1,6 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type Clock, emitWarning } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Dispatcher } from "undici";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";

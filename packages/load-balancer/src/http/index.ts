@@ -17,7 +17,7 @@
  *
  * @packageDocumentation
  */
-import { checkPeerVersion } from "@quorate/runtime/peer-version";
+import { checkPeerVersion } from "@quorate/runtime/peer-version/internal";
 
 export { type FastifyLike, fastifyProxy, type FastifyProxyOptions } from "./fastify-proxy.ts";
 export type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { emitWarning } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { Pool } from "undici";
 import { warnOfIgnored } from "../ignored-options.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";

@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { BalancerMetrics } from "../balancer-metrics.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";

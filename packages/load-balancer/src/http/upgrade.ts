@@ -10,8 +10,8 @@ import { type IncomingMessage, type RequestListener, ServerResponse } from "node
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { Server as TlsServer } from "node:tls";
-import { emitWarning } from "@quorate/runtime";
-import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../load-balancer-error.ts";
 import { synchronous } from "../synchronous.ts";
 

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 
 /**
  * A server's behavior over time: speed changes, pauses and failures. The plan is fixed before the

@@ -1,6 +1,6 @@
-import { MinHeap } from "@quorate/runtime/min-heap";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 import { type Random, seededRandom } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { OutlierOptions } from "../core/outlier-detector.ts";
 import type { MakePolicy } from "../core/policy.ts";
 import type { CoreOptions } from "../core/balancer-core.ts";

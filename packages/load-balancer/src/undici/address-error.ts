@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Endpoint } from "../endpoint.ts";
 import { endpointOrigin } from "../endpoint-origin.ts";
 

@@ -1,5 +1,5 @@
 import { AsyncResource } from "node:async_hooks";
-import { inScopeOf } from "@quorate/runtime/tracing";
+import { inScopeOf } from "@quorate/runtime/tracing/internal";
 import type { Dispatcher } from "undici";
 import { type AttemptOperation, endAttempt } from "../attempt-operation.ts";
 import type { Outcome } from "../outcome.ts";

@@ -1,6 +1,6 @@
 import type { EventEmitter } from "node:events";
 import { systemClock } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { Agent, Dispatcher, errors, type Pool } from "undici";
 import type { BalancerMetrics } from "../balancer-metrics.ts";
 import type { Endpoint } from "../endpoint.ts";

@@ -1,7 +1,7 @@
 import type { AsyncResource } from "node:async_hooks";
 import { isIP, type Socket } from "node:net";
 import { type buildConnector, Client, type Dispatcher, Pool } from "undici";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { tlsServer } from "../endpoint-origin.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { AttemptHandler } from "./attempt-handler.ts";

@@ -24,7 +24,7 @@
  *
  * @packageDocumentation
  */
-import { checkPeerVersion } from "@quorate/runtime/peer-version";
+import { checkPeerVersion } from "@quorate/runtime/peer-version/internal";
 
 export {
   type BalancedDispatcher,

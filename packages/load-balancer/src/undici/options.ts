@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { Dispatcher } from "undici";
 import { isServerFailure } from "../evidence.ts";
 import type { PickContext } from "../pick.ts";

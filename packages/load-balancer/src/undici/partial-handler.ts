@@ -1,5 +1,5 @@
-import { emitWarning } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { errors } from "undici";
 import type { RawHandler } from "./raw-handler.ts";
 

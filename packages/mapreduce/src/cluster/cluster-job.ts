@@ -2,8 +2,8 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { isDeepStrictEqual } from "node:util";
-import { emitWarning } from "@quorate/runtime";
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { inDfs } from "../disk/dfs-disk.ts";
 import { planned } from "../executors/job-plan.ts";
 import {

@@ -1,5 +1,6 @@
-import { type Clock, emitFailure, systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { type Clock, systemClock } from "@quorate/runtime";
+import { emitFailure } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { type JobMetrics, jobMetrics } from "../metrics.ts";
 import { warnOfBadRecords } from "../task/bad-records.ts";

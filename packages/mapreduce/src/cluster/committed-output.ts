@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import {
   type CommitterDependencies,
   type CommitterOptions,
@@ -27,10 +27,8 @@ const RULES: OptionRules<CommitterOptions> = {
  *
  * If a task's commit fails in its last step, its part is already in place, and the commit of a
  * later attempt leaves it there. Both attempts wrote the same data if the job is deterministic.
- *
- * @internal
  */
-export function committedOutput(
+function committedOutput(
   options: CommitterOptions,
   dependencies: CommitterDependencies = {},
 ): JobOutput {
@@ -57,8 +55,6 @@ export function committedOutput(
  *
  * Intermediate results are stored in a hidden directory next to the output. Each is removed when
  * the following step finishes, and none remain after the chain finishes or fails.
- *
- * @internal
  */
 export function committedOutputs(
   options: CommitterOptions,

@@ -1,6 +1,7 @@
 import { crc32 } from "node:zlib";
-import { backoffBoundMs, type Clock, FileSystemError, pause } from "@quorate/runtime";
-import { isProgrammingError } from "@quorate/runtime/options";
+import { backoffBoundMs } from "@quorate/runtime/internal";
+import { type Clock, FileSystemError, pause } from "@quorate/runtime";
+import { isProgrammingError } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
 import type { Segment } from "../task/task.ts";

@@ -1,5 +1,5 @@
 import type { FileSystem, Random } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { openWal, type Wal } from "@quorate/wal";
 import { validate } from "../mapreduce-error.ts";
 import type { JobJournal, OpenedJournal } from "./job-journal.ts";

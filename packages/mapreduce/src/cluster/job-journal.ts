@@ -15,11 +15,7 @@ export interface JobJournal {
   close(): Promise<void>;
 }
 
-/**
- * The result of `JobJournal.open`.
- *
- * @internal
- */
+/** The result of `JobJournal.open`. */
 export interface OpenedJournal {
   /** Starts at 1 and increases each time the journal is opened. */
   readonly epoch: number;

@@ -5,8 +5,6 @@ import type { AttemptId } from "../tracker/index.ts";
 /**
  * The tasks of a job, or of one step of a chain. It must be serializable as JSON, because it is
  * journaled and sent to workers.
- *
- * @internal
  */
 export interface JobPlan {
   /** The input splits, one per map task. */
@@ -42,35 +40,24 @@ export interface JobPlan {
   readonly spec: unknown;
 }
 
-/**
- * The step of a chain that has just finished.
- *
- * @internal
- */
+/** The step of a chain that has just finished. */
 export interface FinishedStep {
   readonly plan: JobPlan;
   readonly counters: Readonly<Record<string, number>>;
 }
 
-/** @internal */
 export interface PlannedSplit {
   /** The index of the job's source that the split belongs to. */
   readonly source: number;
   readonly split: Split;
 }
 
-/**
- * Returns the output of one step of a chain. `step` counts from 0, and `steps` is the total.
- *
- * @internal
- */
+/** Returns the output of one step of a chain. `step` counts from 0, and `steps` is the total. */
 export type StepOutputs = (step: number, steps: number) => JobOutput;
 
 /**
  * The master's interface to a job's output, which is in storage that all workers share. Every
  * method must be idempotent, because a new master may repeat its predecessor's calls.
- *
- * @internal
  */
 export interface JobOutput {
   /**

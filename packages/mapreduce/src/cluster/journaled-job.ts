@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { JobTotals, TaskError, TrackerInput } from "../tracker/index.ts";
 import { decode } from "./json-bytes.ts";

@@ -1,4 +1,4 @@
-import type { Rule } from "@quorate/runtime/options";
+import type { Rule } from "@quorate/runtime/options/internal";
 
 /** Encodes a message or journal record. JSON is fast enough for the few thousand of a job. */
 export function encode(value: object): Uint8Array {

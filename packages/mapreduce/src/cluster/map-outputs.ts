@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { TransportStream } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
 import { type AttemptId, attemptName } from "../tracker/index.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { TrackerOptions } from "../tracker/index.ts";
 import { POSITIVE_OR_INFINITY, validated } from "../tracker/tracker-options.ts";

@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/runtime";
-import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { JobMetrics } from "../metrics.ts";

@@ -2,7 +2,7 @@
  * Rules for the JSON that is read from the network or a journal. Unknown fields are ignored, so
  * that a later version can add some.
  */
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 
 type Fields = Readonly<Record<string, Rule>>;
 

@@ -1,7 +1,7 @@
 /** @ts-ignore An app may lack this optional peer. Only a doc comment reaches the declarations. */
 import type { ReplicatedLog } from "@quorate/replication";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { JobJournal, OpenedJournal } from "./job-journal.ts";
 import { decode, encode } from "./json-bytes.ts";

@@ -1,18 +1,10 @@
 import type { MapWork, ReduceWork, Segment, TaskEnvironment, TaskReport } from "../task/task.ts";
 import type { MapSource } from "./map-source.ts";
 
-/**
- * Runs one attempt on a worker. It must not block the event loop, which sends the heartbeats.
- *
- * @internal
- */
+/** Runs one attempt on a worker. It must not block the event loop, which sends the heartbeats. */
 export type RunTask = (request: TaskRequest, environment: WorkerEnvironment) => Promise<TaskResult>;
 
-/**
- * The resources of one attempt. The job's task options are in the request's `spec`.
- *
- * @internal
- */
+/** The resources of one attempt. The job's task options are in the request's `spec`. */
 export type WorkerEnvironment = Pick<
   TaskEnvironment,
   "disk" | "folder" | "memoryBytes" | "signal" | "onProgress"
@@ -21,11 +13,7 @@ export type WorkerEnvironment = Pick<
   readonly stepEnded?: AbortSignal;
 };
 
-/**
- * The attempt that `RunTask` must run.
- *
- * @internal
- */
+/** The attempt that `RunTask` must run. */
 export interface TaskRequest {
   /** The `spec` of the job's plan. */
   readonly spec: unknown;
@@ -34,22 +22,14 @@ export interface TaskRequest {
   readonly sources: readonly MapSource[];
 }
 
-/**
- * The result of a successful attempt.
- *
- * @internal
- */
+/** The result of a successful attempt. */
 export interface TaskResult {
   readonly report: TaskReport;
   /** For a map attempt, its output, stored in the attempt's directory. */
   readonly segments?: readonly CheckedSegment[];
 }
 
-/**
- * A segment with a checksum, so that any worker can detect corruption.
- *
- * @internal
- */
+/** A segment with a checksum, so that any worker can detect corruption. */
 export interface CheckedSegment extends Segment {
   /** The checksum of the segment's bytes, as computed by `crc32` of `node:zlib`. */
   readonly crc32: number;

@@ -1,5 +1,6 @@
-import { type Clock, pause, type Timer, tryToLog } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { type Clock, pause, type Timer } from "@quorate/runtime";
+import { tryToLog } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { tooManyBadRecords } from "../task/bad-records.ts";

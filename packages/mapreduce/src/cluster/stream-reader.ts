@@ -1,5 +1,5 @@
 import { type Clock, type Timer } from "@quorate/runtime";
-import type { Rule } from "@quorate/runtime/options";
+import type { Rule } from "@quorate/runtime/options/internal";
 import type { TransportStream } from "@quorate/transport";
 import { decode, encode } from "./json-bytes.ts";
 

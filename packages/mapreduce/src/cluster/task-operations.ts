@@ -1,4 +1,5 @@
-import { inScopeOf, type Operation, type OperationDetails } from "@quorate/runtime/tracing";
+import { inScopeOf } from "@quorate/runtime/tracing/internal";
+import type { Operation, OperationDetails } from "@quorate/runtime/tracing";
 import { TASK, taskDetails } from "../tracing.ts";
 import {
   type AttemptId,

@@ -1,4 +1,4 @@
-import { ThreadLogs } from "@quorate/runtime/threads";
+import { ThreadLogs } from "@quorate/runtime/threads/internal";
 import type { JobReference } from "../executors/job-reference.ts";
 import { ThreadWorker } from "../executors/thread-worker.ts";
 import type { Worker as Runner } from "../executors/worker.ts";

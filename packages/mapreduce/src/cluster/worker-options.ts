@@ -1,4 +1,4 @@
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
 import { validate } from "../mapreduce-error.ts";
 import { POSITIVE_OR_INFINITY } from "../tracker/tracker-options.ts";
 

@@ -1,6 +1,11 @@
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { CLOCK_AND_RANDOM, is, type OptionRules, required } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import {
+  CLOCK_AND_RANDOM,
+  is,
+  type OptionRules,
+  required,
+} from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";

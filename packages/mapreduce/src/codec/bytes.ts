@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { type OrderedCodec, refuse } from "./codec.ts";
 
 /** A growable buffer that codecs append to. The engine reuses it for every pair. */

@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { ByteSink } from "./bytes.ts";
 

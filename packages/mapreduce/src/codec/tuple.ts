@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { validate } from "../mapreduce-error.ts";
 import { ByteSink } from "./bytes.ts";
 import { type Codec, CODEC, ORDERED_CODEC, type OrderedCodec, refuse } from "./codec.ts";

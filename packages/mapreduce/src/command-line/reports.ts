@@ -1,4 +1,4 @@
-import { printable } from "@quorate/runtime/command-line";
+import { printable } from "@quorate/runtime/command-line/internal";
 import pc from "picocolors";
 import { type InputSummary, inputSummaries } from "../executors/input-summary.ts";
 import { planned } from "../executors/job-plan.ts";

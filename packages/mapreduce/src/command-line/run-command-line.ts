@@ -1,5 +1,5 @@
-import { printable } from "@quorate/runtime/command-line";
-import { messageOf } from "@quorate/runtime/options";
+import { printable } from "@quorate/runtime/command-line/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { addVersionOption } from "@quorate/runtime/version/internal";
 import { Command } from "commander";
 import pc from "picocolors";
@@ -28,8 +28,6 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
 /**
  * The main function of a job that `quorate-mapreduce hadoop` has packaged. The process's first
  * argument is the role.
- *
- * @internal
  */
 export async function runPackagedJob(job: Job, ranges?: readonly string[]): Promise<void> {
   const { runRole } = await import("./run-streaming-command.ts");

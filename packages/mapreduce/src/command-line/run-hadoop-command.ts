@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { dirname, parse, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { planned } from "../executors/job-plan.ts";
 import { currentVersion, releaseUrl, warnIfOtherVersion } from "../executors/job-version.ts";
 import { validated } from "../executors/run-options.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { finished } from "node:stream/promises";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { systemDisk } from "../disk/system-disk.ts";
 import { inputFiles } from "../input/input-files.ts";
 import { MapReduceError } from "../mapreduce-error.ts";

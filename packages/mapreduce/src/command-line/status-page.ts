@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { JobProgress } from "../executors/job-progress.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { describeProgress, phaseName, shareDone } from "./progress-view.ts";

@@ -53,11 +53,7 @@ export interface DiskReader {
   close(): void;
 }
 
-/**
- * Distinguishes a file from another one that takes its path.
- *
- * @internal
- */
+/** Distinguishes a file from another one that takes its path. */
 export interface FileIdentity {
   /** Names the machine and the file system. */
   readonly volume: string;

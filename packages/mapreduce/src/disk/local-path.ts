@@ -1,4 +1,4 @@
-import { urlSchemeOf } from "@quorate/records";
+import { urlSchemeOf } from "@quorate/records/internal";
 import { MapReduceError, type MapReduceErrorCode } from "../mapreduce-error.ts";
 
 /**

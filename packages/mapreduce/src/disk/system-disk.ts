@@ -18,7 +18,8 @@ import {
 } from "node:fs";
 import { devNull, hostname } from "node:os";
 import { dirname, join } from "node:path";
-import { FileSystemError, fileSystemError, makeDirectoriesSync } from "@quorate/runtime";
+import { FileSystemError } from "@quorate/runtime";
+import { fileSystemError, makeDirectoriesSync } from "@quorate/runtime/internal";
 import type { Disk, DiskReader, DiskWriter, FileIdentity } from "./disk.ts";
 
 /** By device number. A plan holds a volume's name for each of its files, so they share the string. */

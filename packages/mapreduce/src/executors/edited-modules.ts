@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { jobFiles } from "./job-files.ts";
 
 /** By URL. Like the module cache of Node.js, it keeps an entry for as long as the thread lives. */

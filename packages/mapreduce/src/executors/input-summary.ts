@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Input, Split } from "../input/input.ts";
 import { STANDARD_INPUT } from "../input/input-files.ts";
 import type { Job } from "../job/job.ts";

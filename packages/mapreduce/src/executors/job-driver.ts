@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";

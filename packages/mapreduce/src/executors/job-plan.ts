@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { checkCsvLayouts } from "../input/csv-layouts.ts";
 import { leavingOut } from "../input/input-files.ts";
 import type { Job } from "../job/job.ts";

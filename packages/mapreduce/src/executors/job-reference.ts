@@ -1,5 +1,5 @@
-import { messageOf } from "@quorate/runtime/options";
-import { KEEP_EXTERNAL } from "@quorate/runtime/package-files";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { KEEP_EXTERNAL } from "@quorate/runtime/package-files/internal";
 import { isChain, type Chain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";

@@ -1,6 +1,6 @@
 /** Keeps a run on the code that it started with, and reports where that is no longer possible. */
 import { fileURLToPath } from "node:url";
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { jobFiles, realUrl } from "./job-files.ts";
 
 /** The code with which a run started. It is journaled, and sent with each task. */

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
-import { importModule } from "@quorate/runtime/command-line";
-import { messageOf } from "@quorate/runtime/options";
+import { importModule } from "@quorate/runtime/command-line/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { withTypeScriptImports } from "./typescript-imports.ts";
 

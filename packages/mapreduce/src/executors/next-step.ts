@@ -1,5 +1,5 @@
 /** Decides which job of a chain runs next. A repeated step runs as many jobs as it has rounds. */
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Chain } from "../job/chain.ts";
 import type { Job } from "../job/job.ts";
 import { type FinishedRound, repetitionOf } from "../job/repeat.ts";

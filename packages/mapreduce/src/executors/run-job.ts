@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { inDfs } from "../disk/dfs-disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { type Chain, isChain } from "../job/chain.ts";

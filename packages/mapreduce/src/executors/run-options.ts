@@ -1,5 +1,11 @@
 import { availableParallelism, tmpdir, totalmem } from "node:os";
-import { is, type OptionRules, renamedTo, required, type Rule } from "@quorate/runtime/options";
+import {
+  is,
+  type OptionRules,
+  renamedTo,
+  required,
+  type Rule,
+} from "@quorate/runtime/options/internal";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { InputSummary } from "./input-summary.ts";
 import type { JobProgress } from "./job-progress.ts";

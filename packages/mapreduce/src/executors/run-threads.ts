@@ -1,4 +1,4 @@
-import { ThreadLogs } from "@quorate/runtime/threads";
+import { ThreadLogs } from "@quorate/runtime/threads/internal";
 import type { ThreadData } from "./thread-messages.ts";
 import { ThreadWorker } from "./thread-worker.ts";
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Disk } from "../disk/disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { leftByKilledRuns, newRunId, removeLeftovers } from "./killed-runs.ts";

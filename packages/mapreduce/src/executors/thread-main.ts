@@ -1,12 +1,11 @@
 /**
  * The program of each worker thread.
  *
- * @internal
  * @packageDocumentation
  */
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "@quorate/runtime";
-import { forwardLogs } from "@quorate/runtime/threads";
+import { forwardLogs } from "@quorate/runtime/threads/internal";
 import { taskError } from "../task/task-error.ts";
 import { TaskMemory } from "../task/task-memory.ts";
 import type { TaskProgress } from "../task/task.ts";

@@ -1,5 +1,5 @@
-import { messageOf } from "@quorate/runtime/options";
-import type { LogLine } from "@quorate/runtime/threads";
+import { messageOf } from "@quorate/runtime/options/internal";
+import type { LogLine } from "@quorate/runtime/threads/internal";
 import {
   MapReduceError,
   type MapReduceErrorCode,

@@ -1,8 +1,8 @@
 import { Worker as Thread } from "node:worker_threads";
-import { messageOf } from "@quorate/runtime/options";
-import { threadProgram, type ThreadLogs } from "@quorate/runtime/threads";
-import { outsideTraces } from "@quorate/runtime/tracing";
-import { hasLogger } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { threadProgram, type ThreadLogs } from "@quorate/runtime/threads/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
+import { hasLogger } from "@quorate/runtime/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { isOutOfMemory } from "../task/task-error.ts";
 import type { MapReport, TaskProgress, TaskReport } from "../task/task.ts";

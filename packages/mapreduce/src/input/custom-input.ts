@@ -1,4 +1,4 @@
-import { is, messageOf } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import { shown } from "../codec/codec.ts";
 import { MapReduceError, type RecordLocation, validate } from "../mapreduce-error.ts";
 import { checkAborted } from "../check-aborted.ts";

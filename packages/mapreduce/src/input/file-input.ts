@@ -1,5 +1,5 @@
 import type { Compression } from "@quorate/records";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { concurrently } from "../concurrently.ts";
 import type { DfsBlock } from "../disk/dfs-disk.ts";

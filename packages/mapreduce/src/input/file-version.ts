@@ -2,7 +2,7 @@
  * Recognizes the file that a split was planned on. A file may grow, so its version describes only
  * the planned bytes. Reading all of them would double the work, so the checksum covers both ends.
  */
-import { crc32c } from "@quorate/runtime/crc32c";
+import { crc32c } from "@quorate/runtime/crc32c/internal";
 import type { DiskReader } from "../disk/disk.ts";
 import { replacedInput, truncatedInput } from "./input-error.ts";
 import type { FileVersion } from "./input.ts";

@@ -1,5 +1,6 @@
-import { type ByteSource, type Compression, TEXT_OPTION_RULES, unpacked } from "@quorate/records";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { type ByteSource, TEXT_OPTION_RULES, unpacked } from "@quorate/records/internal";
+import type { Compression } from "@quorate/records";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import {

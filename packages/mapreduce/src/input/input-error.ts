@@ -1,6 +1,6 @@
 import { RecordsError, type RecordsErrorCode } from "@quorate/records";
 import { FileSystemError } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import {
   MapReduceError,
   type MapReduceErrorCode,

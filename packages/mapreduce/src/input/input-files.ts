@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { sep } from "node:path";
-import { isHiddenFileName } from "@quorate/records";
+import { isHiddenFileName } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
 import picomatch from "picomatch";
 import type { Disk, FileTree } from "../disk/disk.ts";

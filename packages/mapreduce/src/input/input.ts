@@ -1,9 +1,5 @@
-import type {
-  JsonOptions,
-  LargeIntegers,
-  NumberFormat,
-  RecordBatch as Lines,
-} from "@quorate/records";
+import type { JsonOptions, LargeIntegers, NumberFormat } from "@quorate/records";
+import type { RecordBatch as Lines } from "@quorate/records/internal";
 import type { FileIdentity } from "../disk/disk.ts";
 
 /**
@@ -132,7 +128,6 @@ export interface Split {
   readonly version?: FileVersion | ObjectVersion;
 }
 
-/** @internal */
 export interface FileVersion {
   readonly bytes: number;
   /** CRC-32C of the start and the end of the first `bytes` bytes, which were the whole file. */
@@ -140,17 +135,12 @@ export interface FileVersion {
   readonly identity: FileIdentity;
 }
 
-/** @internal */
 export interface ObjectVersion {
   readonly bytes: number;
   readonly etag: string;
 }
 
-/**
- * Describes how the rows of one file become rows of a table of several files.
- *
- * @internal
- */
+/** Describes how the rows of one file become rows of a table of several files. */
 export interface TablePart {
   /** The columns that the file does not store, each with the JSON text of its value. */
   readonly constants: readonly (readonly [name: string, json: string])[];
@@ -202,11 +192,7 @@ export interface RecordBatch {
   readonly addAliases?: ((row: unknown) => void) | undefined;
 }
 
-/**
- * Rows that stand for JSON lines. A method returns undefined if reading the line would throw.
- *
- * @internal
- */
+/** Rows that stand for JSON lines. A method returns undefined if reading the line would throw. */
 export interface ColumnRows {
   text(name: string, index: number): string | undefined;
   number(name: string, index: number, largeIntegers?: LargeIntegers): number | undefined;

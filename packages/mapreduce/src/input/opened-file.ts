@@ -1,4 +1,4 @@
-import { type ByteSource, chunkSource, type RandomAccess } from "@quorate/records";
+import { type ByteSource, chunkSource, type RandomAccess } from "@quorate/records/internal";
 import type { DiskReader } from "../disk/disk.ts";
 import { truncatedInput } from "./input-error.ts";
 

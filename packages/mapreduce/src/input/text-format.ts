@@ -12,9 +12,9 @@ import {
   readBatches,
   type RecordBatch as Records,
   type RecordBorders,
-  RecordsError,
   recordStart,
-} from "@quorate/records";
+} from "@quorate/records/internal";
+import { RecordsError } from "@quorate/records";
 import { checkAborted } from "../check-aborted.ts";
 import { warnOnce } from "../warn-once.ts";
 import { compressionNamed, type FileFormat } from "./file-input.ts";

@@ -2,15 +2,17 @@ import {
   checkCsvOptions,
   checkTextOptions,
   CSV_OPTION_RULES,
-  type CsvOptions as CsvLayoutOptions,
   JSON_OPTION_RULES,
-  type JsonOptions as JsonValueOptions,
   NUMBER_FORMAT_RULES,
+  TEXT_OPTION_RULES,
+} from "@quorate/records/internal";
+import {
+  type CsvOptions as CsvLayoutOptions,
+  type JsonOptions as JsonValueOptions,
   type NumberFormat,
   numberReader,
-  TEXT_OPTION_RULES,
 } from "@quorate/records";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../mapreduce-error.ts";
 import { FileInput, type FileInputDependencies, type FileOptions } from "./file-input.ts";
 import { checkJob } from "./input-error.ts";

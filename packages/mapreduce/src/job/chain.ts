@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { SYNC_FUNCTION } from "./check-job.ts";
 import { isJob, type Job } from "./job.ts";

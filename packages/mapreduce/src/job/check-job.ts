@@ -1,4 +1,4 @@
-import { is, required, type Rule } from "@quorate/runtime/options";
+import { is, required, type Rule } from "@quorate/runtime/options/internal";
 import type { Input } from "../input/input.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { JobSource } from "./job.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { type Codec, CODEC, ORDERED_CODEC, type OrderedCodec } from "../codec/codec.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { Input, RecordBatch } from "../input/input.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { compareBytes } from "../codec/bytes.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { hashBytes, partitionOf } from "../table/hash.ts";

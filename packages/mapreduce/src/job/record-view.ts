@@ -1,14 +1,12 @@
 import {
   checkRowWidth,
   columnIndex,
-  csvFields,
   JsonRecord,
-  type NumberFormat,
-  numberReader,
   parseJson,
   RecordTexts,
-} from "@quorate/records";
-import { messageOf } from "@quorate/runtime/options";
+} from "@quorate/records/internal";
+import { csvFields, type NumberFormat, numberReader } from "@quorate/records";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { utf8Text } from "../codec/text.ts";
 import type { RecordBatch } from "../input/input.ts";
 import { PlainRow, plainSyntaxOf } from "../input/plain-row.ts";

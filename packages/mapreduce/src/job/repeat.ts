@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { validate } from "../mapreduce-error.ts";
 import { SYNC_FUNCTION } from "./check-job.ts";
 import type { Job } from "./job.ts";

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join as joinPath } from "node:path";
-import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { JsonWriter } from "../codec/json-writer.ts";
 import { uint } from "../codec/numbers.ts";
 import { utf8, utf8Text } from "../codec/text.ts";

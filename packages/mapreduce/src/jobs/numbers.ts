@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { shown } from "../codec/codec.ts";
 import { float64, uint } from "../codec/numbers.ts";
 import { tuple } from "../codec/tuple.ts";

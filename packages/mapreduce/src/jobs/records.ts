@@ -1,5 +1,5 @@
 import { isRegExp } from "node:util/types";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { bytes as bytesCodec } from "../codec/bytes.ts";
 import { ORDERED_CODEC, type OrderedCodec } from "../codec/codec.ts";
 import type { Input } from "../input/input.ts";

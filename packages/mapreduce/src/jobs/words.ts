@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { uint } from "../codec/numbers.ts";
 import { utf8 } from "../codec/text.ts";
 import type { Input } from "../input/input.ts";

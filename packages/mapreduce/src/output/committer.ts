@@ -1,5 +1,5 @@
 import { dirname, join, relative, resolve } from "node:path";
-import { isHiddenFileName } from "@quorate/records";
+import { isHiddenFileName } from "@quorate/records/internal";
 import type { Disk } from "../disk/disk.ts";
 import { rejectUrl } from "../disk/local-path.ts";
 import { systemDisk } from "../disk/system-disk.ts";

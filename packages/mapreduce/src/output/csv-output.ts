@@ -1,5 +1,6 @@
-import { BYTE_ORDER_MARK, checkDelimiter, csvRecord, type CsvValue } from "@quorate/records";
-import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { BYTE_ORDER_MARK, csvRecord, type CsvValue } from "@quorate/records";
+import { checkDelimiter } from "@quorate/records/internal";
+import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkJob } from "../input/input-error.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { warnOnce } from "../warn-once.ts";

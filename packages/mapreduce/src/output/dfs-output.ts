@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join, posix } from "node:path";
-import { is, messageOf } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { DFS, dfsFailure, dfsTree, dfsUrl, inDfs } from "../disk/dfs-disk.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";

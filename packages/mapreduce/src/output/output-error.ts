@@ -1,5 +1,5 @@
 import { FileSystemError } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
 
 const ADVICE: Partial<Record<FileSystemError["code"], string>> = {

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { DiskWriter } from "../disk/disk.ts";
 import { writing } from "./output-error.ts";
 import { partName } from "./output-names.ts";

@@ -1,5 +1,5 @@
 import { join, sep } from "node:path";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { rejectNameCollision } from "./name-collisions.ts";
 import { writing } from "./output-error.ts";

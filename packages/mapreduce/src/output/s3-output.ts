@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { ifNotFound, keyOf, startUpload, type Upload } from "@quorate/runtime/s3/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";

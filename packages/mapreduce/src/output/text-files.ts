@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { shown } from "../codec/codec.ts";
 import { JsonWriter } from "../codec/json-writer.ts";
 import { utf8 } from "../codec/text.ts";

@@ -3,7 +3,7 @@
  * is read only for that check. See https://github.com/delta-io/delta/blob/master/PROTOCOL.md.
  */
 import { dirname, posix, resolve, sep } from "node:path";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { TableFiles } from "../input/file-input.ts";
 import type { OpenedFile } from "../input/opened-file.ts";
 import { MapReduceError } from "../mapreduce-error.ts";

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import { checkPeerVersion } from "@quorate/runtime/peer-version";
+import { checkPeerVersion } from "@quorate/runtime/peer-version/internal";
 
 export { parquetFiles, type ParquetFilesOptions } from "./parquet-input.ts";
 export { parquetOutput, type ParquetOutputOptions } from "./parquet-output.ts";

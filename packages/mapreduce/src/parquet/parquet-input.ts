@@ -1,7 +1,9 @@
 import { Readable } from "node:stream";
-import { chunkSource, JSON_OPTION_RULES, type JsonOptions, readBatches } from "@quorate/records";
-import { PARQUET_RULES, ParquetFile, type ParquetOptions } from "@quorate/records/parquet";
-import type { OptionRules } from "@quorate/runtime/options";
+import { chunkSource, JSON_OPTION_RULES, readBatches } from "@quorate/records/internal";
+import type { JsonOptions } from "@quorate/records";
+import { PARQUET_RULES, ParquetFile } from "@quorate/records/parquet/internal";
+import type { ParquetOptions } from "@quorate/records/parquet";
+import type { OptionRules } from "@quorate/runtime/options/internal";
 import { checkAborted } from "../check-aborted.ts";
 import {
   type FileFormat,

@@ -1,4 +1,10 @@
-import { describeValue, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import {
+  describeValue,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+} from "@quorate/runtime/options/internal";
 import { ByteWriter, ParquetWriter } from "hyparquet-writer";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { Output, RecordWriter } from "../output/output.ts";

@@ -3,9 +3,9 @@
  * The table is determined once, when the input is split, so that all tasks agree on it.
  */
 import { dirname, isAbsolute, relative } from "node:path";
-import { columnIndex } from "@quorate/records";
-import { ParquetFile } from "@quorate/records/parquet";
-import { messageOf } from "@quorate/runtime/options";
+import { columnIndex } from "@quorate/records/internal";
+import { ParquetFile } from "@quorate/records/parquet/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { concurrently } from "../concurrently.ts";
 import { inDfs } from "../disk/dfs-disk.ts";
 import type { TableFiles } from "../input/file-input.ts";

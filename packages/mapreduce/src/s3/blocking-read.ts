@@ -6,7 +6,7 @@ import {
   Worker,
 } from "node:worker_threads";
 import type { Environment, ObjectRange } from "@quorate/runtime/s3/internal";
-import { threadProgram } from "@quorate/runtime/threads";
+import { threadProgram } from "@quorate/runtime/threads/internal";
 import { type S3Path, s3Settings } from "./buckets.ts";
 
 /** The request thread signals this often while it works, and once when it has responded. */

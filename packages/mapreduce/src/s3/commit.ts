@@ -11,7 +11,7 @@
  * - File names have their run's ID, so a delayed delete cannot remove a later run's file.
  * - Records are never deleted, because a delayed run could then create one again.
  */
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import {
   abortUpload,
   completeUpload,

@@ -2,10 +2,9 @@
  * The program of the thread that serves `blockingRead`.
  *
  * @packageDocumentation
- * @internal
  */
 import { workerData } from "node:worker_threads";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import {
   HEARTBEAT_MS,
   type RangeRequest,

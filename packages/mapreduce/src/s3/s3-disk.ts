@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { FileTree } from "../disk/disk.ts";
 import type { ObjectVersion } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";

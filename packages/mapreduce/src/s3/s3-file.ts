@@ -1,4 +1,4 @@
-import { chunkSource } from "@quorate/records";
+import { chunkSource } from "@quorate/records/internal";
 import { sharedSignal } from "@quorate/runtime/internal";
 import type { ObjectVersion } from "../input/input.ts";
 import type { ClosableFile } from "../input/opened-file.ts";

@@ -1,4 +1,4 @@
-import { webAssembly } from "@quorate/records";
+import { webAssembly } from "@quorate/records/internal";
 
 /** Memory that JavaScript shares with a WebAssembly program. */
 export interface PagedMemory {

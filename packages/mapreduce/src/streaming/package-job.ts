@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { messageOf } from "@quorate/runtime/options";
-import { moduleUrl } from "@quorate/runtime/package-files";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import type { Plugin } from "esbuild";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { RESERVE_STDOUT_SOURCE } from "./reserve-stdout.ts";

@@ -3,8 +3,9 @@
  * or a shell passes to the mapper. Such CSV has no header, so its columns come from a setting:
  * `quorate.columns`, or `quorate.columns.N` for source N.
  */
-import { chunkSource, csvColumnNames, csvFields, csvSplitter, readBatches } from "@quorate/records";
-import { messageOf } from "@quorate/runtime/options";
+import { chunkSource, csvColumnNames, csvSplitter, readBatches } from "@quorate/records/internal";
+import { csvFields } from "@quorate/records";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { CsvFormat, CsvLines, Input, RecordBatch } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { TaskInput } from "./task-input.ts";

@@ -6,7 +6,7 @@
  */
 import { isAscii } from "node:buffer";
 import { Readable } from "node:stream";
-import { chunkSource, compressionOf, openText } from "@quorate/records";
+import { chunkSource, compressionOf, openText } from "@quorate/records/internal";
 import type { Input, RecordBatch } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { JobConf } from "./job-conf.ts";

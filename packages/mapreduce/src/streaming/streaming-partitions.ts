@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { ReduceJob } from "../job/job.ts";
 import { type Partitioner, partitionerOf } from "../job/partitioner.ts";
 import { MapReduceError } from "../mapreduce-error.ts";

@@ -1,5 +1,5 @@
 import type { Readable, Writable } from "node:stream";
-import { chunkSource, readBatches } from "@quorate/records";
+import { chunkSource, readBatches } from "@quorate/records/internal";
 import type { RecordBatch } from "../input/input.ts";
 import type { TaskContext } from "../job/define-job.ts";
 import type { Job, ReduceJob } from "../job/job.ts";

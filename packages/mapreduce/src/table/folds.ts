@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { ByteSink } from "../codec/bytes.ts";
 import { type Codec, refuse } from "../codec/codec.ts";
 import { MapReduceError } from "../mapreduce-error.ts";

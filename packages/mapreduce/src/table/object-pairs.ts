@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { ByteSink } from "../codec/bytes.ts";
 import { type Codec, shown } from "../codec/codec.ts";
 import { type Copy, CopyReport, NOT_COPIED } from "../codec/value-copy.ts";

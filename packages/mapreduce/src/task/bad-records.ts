@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { RecordView } from "../job/record-view.ts";
 import { MapReduceError, type RecordLocation } from "../mapreduce-error.ts";
 import { mapFailure } from "./task-error.ts";

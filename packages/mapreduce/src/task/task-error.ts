@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import { FileSystemError } from "@quorate/runtime";
-import { isProgrammingError, messageOf } from "@quorate/runtime/options";
+import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
 import { MapReduceError, type RecordLocation } from "../mapreduce-error.ts";
 import type { TaskError } from "../tracker/tracker-input.ts";
 

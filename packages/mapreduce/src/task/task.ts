@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { TaskMemory } from "./task-memory.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { Split } from "../input/input.ts";

@@ -1,5 +1,5 @@
 import { FileSystemError, type FileSystemErrorCode } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { Disk, DiskReader, DiskWriter } from "../disk/disk.ts";
 import { validate } from "../mapreduce-error.ts";
 import {

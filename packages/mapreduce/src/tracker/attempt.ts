@@ -1,15 +1,7 @@
-/**
- * The phase that a task belongs to.
- *
- * @internal
- */
+/** The phase that a task belongs to. */
 export type TaskKind = "map" | "reduce";
 
-/**
- * Identifies one attempt of a task. IDs are never reused within a job, even after a restart.
- *
- * @internal
- */
+/** Identifies one attempt of a task. IDs are never reused within a job, even after a restart. */
 export interface AttemptId {
   readonly kind: TaskKind;
   /** The index of the split or partition, from 0. */

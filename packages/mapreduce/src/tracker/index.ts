@@ -6,7 +6,7 @@
  * `apply` is not reentrant: queue any input that arises while effects are being executed. Report
  * progress with `progressed`, and apply the inputs from `due` about once a second.
  */
-export { type AttemptId, attemptName, type TaskKind } from "./attempt.ts";
+export { type AttemptId, attemptName } from "./attempt.ts";
 export type { JobTotals, PhaseTotals } from "./totals.ts";
 export { type TrackedJob, Tracker } from "./tracker.ts";
 export type * from "./tracker-effect.ts";

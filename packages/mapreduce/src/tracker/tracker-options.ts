@@ -1,4 +1,4 @@
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { validate } from "../mapreduce-error.ts";
 
 /** Options for retries and speculative execution. */

@@ -12,9 +12,9 @@ import {
   type MasterOptions,
   startMaster,
   startWorker,
-  type StepOutputs,
   threadTasks,
 } from "@quorate/mapreduce/cluster";
+import type { StepOutputs } from "@quorate/mapreduce/cluster/internal";
 import { runJob } from "@quorate/mapreduce";
 
 const CHAIN = pathToFileURL(join(import.meta.dirname, "../executors/jobs/three-steps.ts"));

@@ -10,11 +10,11 @@ import {
   type Master,
   type MasterOptions,
   ReplicatedJournal,
-  type RunTask,
   startMaster,
   startWorker,
   type Worker,
 } from "../../src/cluster/index.ts";
+import type { RunTask } from "../../src/cluster/run-task.ts";
 import { encode } from "../../src/cluster/json-bytes.ts";
 import { SEGMENTS_HEADER } from "../../src/cluster/message-rules.ts";
 import {

@@ -1,6 +1,7 @@
 import { seededRandom } from "@quorate/runtime";
 import { describe, expect, test } from "vitest";
-import { committedOutputs, threadTasks } from "../../src/cluster/index.ts";
+import { committedOutputs } from "../../src/cluster/committed-output.ts";
+import { threadTasks } from "../../src/cluster/index.ts";
 import { stepOutput } from "../../src/cluster/step-output.ts";
 import { OutputCommitter } from "../../src/output/committer.ts";
 import { MemoryDisk, type Survival } from "../../src/testing/index.ts";

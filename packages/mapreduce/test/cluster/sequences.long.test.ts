@@ -16,9 +16,9 @@ import {
   fileJournal,
   startMaster,
   startWorker,
-  type StepOutputs,
   threadTasks,
 } from "@quorate/mapreduce/cluster";
+import type { StepOutputs } from "@quorate/mapreduce/cluster/internal";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, onTestFinished, vi } from "vitest";
 

@@ -1,5 +1,7 @@
 import { crc32 } from "node:zlib";
-import type { JobOutput, JobPlan, RunTask } from "../../src/cluster/index.ts";
+import type { JobOutput } from "../../src/cluster/job-plan.ts";
+import type { JobPlan } from "../../src/cluster/index.ts";
+import type { RunTask } from "../../src/cluster/run-task.ts";
 import { type AttemptId, attemptName } from "../../src/tracker/index.ts";
 import { report } from "../tracker/tracked.ts";
 

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 /** Runs without a loader. Prints how often each module ran, and its export or its error's name. */
 const PROGRAM = `
-  import { importModule } from "@quorate/runtime/command-line";
+  import { importModule } from "@quorate/runtime/command-line/internal";
   for (const url of process.argv.slice(1)) {
     globalThis.runs = 0;
     const loading = importModule(url, () => import("jiti"));

@@ -1,6 +1,6 @@
 /** The child process of standard-input.long.test.ts. Arguments: `process|thread [first]`. */
 import { isMainThread, Worker } from "node:worker_threads";
-import { threadProgram } from "@quorate/runtime/threads";
+import { threadProgram } from "@quorate/runtime/threads/internal";
 import { type RecordBatch, textLines } from "@quorate/mapreduce";
 
 const onlyFirst = process.argv[3] === "first";

@@ -1,4 +1,5 @@
-import { ParquetFile, readParquet } from "@quorate/records/parquet";
+import { ParquetFile } from "@quorate/records/parquet/internal";
+import { readParquet } from "@quorate/records/parquet";
 import { parquetWriteBuffer } from "hyparquet-writer";
 import { expect, it } from "vitest";
 

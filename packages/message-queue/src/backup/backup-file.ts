@@ -1,6 +1,7 @@
 /** A backup file is one full part, as in a cluster's backup. */
-import { createFile, type FileSystem } from "@quorate/runtime";
-import { BackupRecordsError } from "@quorate/runtime/backup-records";
+import { createFile } from "@quorate/runtime/internal";
+import type { FileSystem } from "@quorate/runtime";
+import { BackupRecordsError } from "@quorate/runtime/backup-records/internal";
 import { readChunks } from "@quorate/runtime/internal";
 import type { LeaderLink } from "../client/leader-link.ts";
 import { hasCode, QueueError } from "../queue-error.ts";

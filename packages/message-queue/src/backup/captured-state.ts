@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is, required, type Rule, Validator } from "@quorate/runtime/options";
+import { is, required, type Rule, Validator } from "@quorate/runtime/options/internal";
 import { isDeepStrictEqual } from "node:util";
 import { nextOffsetOf } from "../core/positions.ts";
 import {

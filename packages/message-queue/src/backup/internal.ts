@@ -3,5 +3,5 @@
  *
  * @packageDocumentation
  */
-export { markQueue } from "./queue-backup.ts";
+export { markQueue, queueBackup } from "./queue-backup.ts";
 export { type ChainEnd, extendChain, readChainEnd } from "./state-changes.ts";

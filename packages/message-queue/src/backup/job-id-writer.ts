@@ -1,6 +1,6 @@
 // Rebuilds the IDs of unfinished jobs from the headers of their messages. Unlike a copy of the
 // table, these always match the captured instant, and add nothing to an incremental part.
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { isUnknownCall, type LeaderLink } from "../client/leader-link.ts";
 import { headersOf, JOB_ID_HEADER, newJobOf } from "../client/messages.ts";
 import { digestsOf } from "../client/publisher.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
+import { readRecords, writeRecords } from "@quorate/runtime/backup-records/internal";
 import { hash } from "node:crypto";
 import type { PartitionKey } from "../core/state.ts";
 import { captureForPacking, pack, unpack } from "../packing.ts";

@@ -8,11 +8,7 @@ import { writePart } from "./part-records.ts";
 
 type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 
-/**
- * The queue's section of a cluster backup.
- *
- * @internal
- */
+/** The queue's section of a cluster backup. */
 export interface QueueBackup {
   /** Descriptions of the state that a backup does not hold, for printing. */
   readonly notIncluded: readonly string[];
@@ -54,11 +50,7 @@ const NOT_INCLUDED = [
   "Kafka transactions that were open at the time of the backup",
 ];
 
-/**
- * Backs up and restores the queue that `client` is connected to.
- *
- * @internal
- */
+/** Backs up and restores the queue that `client` is connected to. */
 export function queueBackup(client: QueueClient): QueueBackup {
   const link = QueueClient.linkOf(client);
   return {

@@ -3,7 +3,7 @@
  * stores the state of an incremental part as its difference from the previous part's. The program
  * that writes the chain does this, because only it can always read the previous state.
  */
-import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
+import { readRecords, writeRecords } from "@quorate/runtime/backup-records/internal";
 import { hash } from "node:crypto";
 import { pack } from "../packing.ts";
 import { type CapturedState, parseState } from "./captured-state.ts";

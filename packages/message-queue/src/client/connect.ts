@@ -2,7 +2,7 @@ import {
   ADDRESSES_RULE,
   MEMBER_DEPENDENCY_RULES,
   MEMBER_OPTION_RULES,
-} from "@quorate/replication/member";
+} from "@quorate/replication/member/internal";
 import { type FileSystem, systemClock, systemRandom } from "@quorate/runtime";
 import {
   CLOCK_AND_RANDOM,
@@ -10,7 +10,7 @@ import {
   type OptionRules,
   required,
   type Rule,
-} from "@quorate/runtime/options";
+} from "@quorate/runtime/options/internal";
 import { validate } from "../queue-error.ts";
 import {
   ConnectedQueueClient,

@@ -2,11 +2,11 @@ import {
   canonicalAddresses,
   DEFAULT_CLUSTER_NAME,
   MemberList,
-  type MemberTransport,
-} from "@quorate/replication/member";
+} from "@quorate/replication/member/internal";
+import type { MemberTransport } from "@quorate/replication/member";
 import { type Clock, type FileSystem, pause, type Random } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { type Transport, TransportError } from "@quorate/transport";
 import {
   createClientId,

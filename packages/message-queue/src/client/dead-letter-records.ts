@@ -1,6 +1,6 @@
 // The format of a dead letter: the job's record, with headers appended that describe its failure.
 // `quorate-origin` is the first of these. If a job has several such sets, the last one counts.
-import { messageOf as errorMessageOf } from "@quorate/runtime/options";
+import { messageOf as errorMessageOf } from "@quorate/runtime/options/internal";
 import type { NewRecord, StoredRecord } from "../core/record-batch.ts";
 import { asBuffer } from "../packing.ts";
 import { RETRY_GROUP_HEADER } from "../records.ts";

@@ -1,5 +1,5 @@
-import { crc32c } from "@quorate/runtime/crc32c";
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { crc32c } from "@quorate/runtime/crc32c/internal";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
 import { randomId } from "../broker.ts";
 import {
   defaultDeadLetterTopic,

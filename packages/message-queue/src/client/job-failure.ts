@@ -1,4 +1,5 @@
-import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { QuorateError } from "@quorate/runtime/errors";
+import { brandError } from "@quorate/runtime/errors/internal";
 import { inspect, types } from "node:util";
 import { randomId } from "../broker.ts";
 import { encodeBatch, type NewRecord } from "../core/record-batch.ts";

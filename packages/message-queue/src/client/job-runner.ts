@@ -1,6 +1,8 @@
-import { backoffBoundMs, pause } from "@quorate/runtime";
-import { DurationHistogram } from "@quorate/runtime/metrics";
-import { type ContextChange, inScopeOf } from "@quorate/runtime/tracing";
+import { backoffBoundMs } from "@quorate/runtime/internal";
+import { pause } from "@quorate/runtime";
+import { DurationHistogram } from "@quorate/runtime/metrics/internal";
+import type { ContextChange } from "@quorate/runtime/tracing";
+import { inScopeOf } from "@quorate/runtime/tracing/internal";
 import type { JobLocation, JobResult } from "../core/job-leases.ts";
 import {
   attemptsOf,

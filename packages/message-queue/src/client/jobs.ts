@@ -1,4 +1,4 @@
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import type { Result } from "../broker.ts";
 import { attemptsOf, dueAtMsOf, interruptionsOf, NEW_JOB } from "../core/job-state.ts";
 import { splitKey } from "../core/state.ts";

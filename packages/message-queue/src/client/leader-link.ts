@@ -1,5 +1,5 @@
 import { Backoff, pause } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { RequestHandler, Transport } from "@quorate/transport";
 import { wasNotSent } from "@quorate/transport/internal";
 import { setMaxListeners } from "node:events";

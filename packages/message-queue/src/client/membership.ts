@@ -1,6 +1,12 @@
 import { pause } from "@quorate/runtime";
-import { is, messageOf, type OptionRules, required, type Rule } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import {
+  is,
+  messageOf,
+  type OptionRules,
+  required,
+  type Rule,
+} from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { randomId } from "../broker.ts";
 import { orNull } from "../call-rules.ts";
 import { type Assignment, type Heartbeat, JOINS, LEAVES } from "../core/consumer-group.ts";

@@ -5,7 +5,7 @@ import {
   messageOf as errorMessageOf,
   type OptionRules,
   type Rule,
-} from "@quorate/runtime/options";
+} from "@quorate/runtime/options/internal";
 import { NEW_JOB, timedJob } from "../core/job-state.ts";
 import type { NewRecord } from "../core/record-batch.ts";
 import type { JobState } from "../core/state.ts";

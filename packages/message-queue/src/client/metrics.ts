@@ -1,4 +1,5 @@
-import { describeMetrics, type Durations, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
+import type { Durations } from "@quorate/runtime/metrics";
 
 /** The result of `QueueClient.metrics`: the messages that this client has published, in all topics. */
 export interface QueueClientMetrics {

@@ -1,5 +1,5 @@
 import { pause } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { unpack } from "../packing.ts";
 import type { LinkOptions } from "./leader-link.ts";
 

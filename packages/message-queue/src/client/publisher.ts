@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
+import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { DIGEST_BYTES, JOB_FLAGS, MAX_JOB_IDS } from "../core/job-ids.ts";
 import { MAX_REPLACED_RANGES } from "../core/job-owners.ts";
 import { isDeferrable } from "../core/job-reading.ts";

@@ -1,5 +1,5 @@
 import { type Clock, type FileSystem, type Random, systemFileSystem } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import { backUpToFile, restoreFromFile } from "../backup/backup-file.ts";
 import { randomId } from "../broker.ts";

@@ -1,5 +1,5 @@
 import { pause } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { hasCode, isTransient, QueueError, validate } from "../queue-error.ts";
 import type { Claim } from "./claim.ts";
 import type { LeaderLink } from "./leader-link.ts";

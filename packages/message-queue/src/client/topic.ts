@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { types } from "node:util";
 import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { keyOf } from "../core/state.ts";

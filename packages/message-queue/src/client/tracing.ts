@@ -1,5 +1,6 @@
 // The operations that a client publishes, and the headers that carry a trace from one to the other.
-import { type ContextChange, OperationChannel, type TraceHeaders } from "@quorate/runtime/tracing";
+import type { ContextChange, TraceHeaders } from "@quorate/runtime/tracing";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import type { NewRecord } from "../core/record-batch.ts";
 import { splitKey } from "../core/state.ts";
 import { asBuffer } from "../packing.ts";

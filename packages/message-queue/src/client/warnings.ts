@@ -1,4 +1,4 @@
-import { tryToLog } from "@quorate/runtime";
+import { tryToLog } from "@quorate/runtime/internal";
 import { describeFailure } from "./job-failure.ts";
 
 /** The level at which each warning of a worker or subscriber is logged. */

@@ -1,5 +1,5 @@
 import { pause, type Timer } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { randomId } from "../broker.ts";
 import { interruptionsOf } from "../core/job-state.ts";
 import { type ExchangeResponse, MAX_RESULTS, type WorkerIdentity } from "../jobs/dispatcher.ts";

@@ -1,6 +1,6 @@
 import { pause } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { defaultDeadLetterTopic } from "../core/dead-letters.ts";
 import { interruptionsOf } from "../core/job-state.ts";
 import { splitKey } from "../core/state.ts";

@@ -1,6 +1,6 @@
 // The commands `produce` and `consume`, which treat each line as one message.
 import { pause, systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { sharedController } from "../client/leader-link.ts";
 import { bytes, type Message, type NewMessage } from "../client/messages.ts";
 import type { QueueClient } from "../client/queue-client.ts";

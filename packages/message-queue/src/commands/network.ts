@@ -1,5 +1,5 @@
 // How the command reaches a queue: by addresses, or by the names and addresses of named nodes.
-import type { CleanupStack } from "@quorate/runtime";
+import type { CleanupStack } from "@quorate/runtime/internal";
 import {
   createTcpTransport,
   type TcpAddress,

@@ -1,4 +1,4 @@
-import type { MemberList } from "@quorate/replication/member";
+import type { MemberList } from "@quorate/replication/member/internal";
 import type { Command } from "commander";
 import { ConnectedQueueClient } from "../client/connected-client.ts";
 import type { QueueClient } from "../client/queue-client.ts";

@@ -1,11 +1,16 @@
 import { ReplicationError } from "@quorate/replication";
-import { type MemberFlags, memberOptionsOf, serveProbes } from "@quorate/replication/member";
-import { CleanupStack } from "@quorate/runtime";
+import {
+  type MemberFlags,
+  memberOptionsOf,
+  serveProbes,
+} from "@quorate/replication/member/internal";
+import { CleanupStack } from "@quorate/runtime/internal";
 import { leaveRoomForBuffers } from "@quorate/runtime/heap";
 import type { TcpAddress } from "@quorate/transport/tcp";
+import { isLoopback } from "@quorate/transport/tcp/internal";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { isLoopback, serveKafka } from "../kafka/serve-kafka.ts";
+import { serveKafka } from "../kafka/serve-kafka.ts";
 import { createMessageQueue, type MessageQueue } from "../message-queue.ts";
 import { type NetworkFlags, startTransport, tlsOf } from "./network.ts";
 import { printable } from "./output.ts";

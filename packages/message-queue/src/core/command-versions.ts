@@ -1,4 +1,4 @@
-import type { CommandVersions } from "@quorate/replication/driver";
+import type { CommandVersions } from "@quorate/replication/internal";
 import { COMMAND_VERSION } from "./state.ts";
 
 /** A new command must be listed here, with a `COMMAND_VERSION` that no release has used. */

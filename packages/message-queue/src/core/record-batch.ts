@@ -1,4 +1,4 @@
-import { crc32c } from "@quorate/runtime/crc32c";
+import { crc32c } from "@quorate/runtime/crc32c/internal";
 import { QueueError } from "../queue-error.ts";
 
 /** Field positions in a record batch of Kafka's format 2, which is used on the wire and on disk. */

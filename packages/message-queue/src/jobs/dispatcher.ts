@@ -1,5 +1,5 @@
 import { pause, type Timer } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Broker } from "../broker.ts";
 import {
   type GroupJob,

@@ -1,5 +1,5 @@
-import type { MetricTable, MetricWriter } from "@quorate/runtime/metrics";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import type { MetricTable, MetricWriter } from "@quorate/runtime/metrics/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Broker } from "../broker.ts";
 import { hasCode } from "../queue-error.ts";
 import type { Census, Scope } from "./census.ts";

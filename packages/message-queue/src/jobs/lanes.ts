@@ -2,7 +2,7 @@
 // offsets. A job is in the lane of its message key, and in that of its partition if it is pinned,
 // which means that its publisher named the partition.
 import type { Clock } from "@quorate/runtime";
-import { MinHeap } from "@quorate/runtime/min-heap";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 import { leaseId } from "../core/job-leases.ts";
 import type { Leases, PartitionKey } from "../core/state.ts";
 import type { JobReader } from "./job-reader.ts";

@@ -1,4 +1,4 @@
-import { MinHeap } from "@quorate/runtime/min-heap";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 import { leaseId } from "../core/job-leases.ts";
 import type { PartitionKey } from "../core/state.ts";
 import { byLocation, byRank, type Ranked, type WaitingJob } from "./waiting-jobs.ts";

@@ -1,5 +1,5 @@
 import type { Clock, Random } from "@quorate/runtime";
-import { MinHeap } from "@quorate/runtime/min-heap";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 import { delayMsOf, dueAtMsOf, interruptionsOf, isSuspect } from "../core/job-state.ts";
 import type { JobState, PartitionKey } from "../core/state.ts";
 

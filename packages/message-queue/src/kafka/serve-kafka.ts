@@ -3,15 +3,20 @@
  *
  * @packageDocumentation
  */
-import { is, type OptionRules, renamedTo, required, secret } from "@quorate/runtime/options";
+import {
+  is,
+  type OptionRules,
+  renamedTo,
+  required,
+  secret,
+} from "@quorate/runtime/options/internal";
 import {
   ADDRESS,
   isLoopback,
-  type NetworkAddress,
-  type TcpAddress,
   toListenAddress,
   toTcpAddress,
-} from "@quorate/transport/tcp";
+} from "@quorate/transport/tcp/internal";
+import type { NetworkAddress, TcpAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
 import { type AddressInfo, createServer, isIPv6, type Socket } from "node:net";
 import { createServer as createTlsServer, type TlsOptions } from "node:tls";
@@ -99,9 +104,6 @@ const OPTION_RULES: OptionRules<KafkaOptions<AdvertisedAddress>> = {
   onClientError: is.function,
   onRefusal: renamedTo("onClientError"),
 };
-
-/** @internal */
-export { isLoopback };
 
 /**
  * Serves a queue to Kafka clients. Clients are directed to the leader, so call it on every node.

@@ -1,6 +1,6 @@
 import type { RaftNode } from "@quorate/raft";
 import type { StateMachine } from "@quorate/replication";
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import type { QueueClientMetrics } from "../client/metrics.ts";
 import { CENSUS_SOURCES } from "../jobs/census.ts";
 import type { JobMetrics } from "../jobs/job-metrics.ts";

@@ -1,13 +1,10 @@
 import type { RaftOptions } from "@quorate/raft";
-import { NODE_OPTION_RULES } from "@quorate/replication/driver";
-import {
-  MEMBER_DEPENDENCY_RULES,
-  MEMBER_OPTION_RULES,
-  type MemberDependencies,
-  type MemberOptions,
-} from "@quorate/replication/member";
-import { emitWarning, type FileSystem } from "@quorate/runtime";
-import { CLOCK_AND_RANDOM, is, type OptionRules } from "@quorate/runtime/options";
+import { NODE_OPTION_RULES } from "@quorate/replication/internal";
+import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
+import type { MemberDependencies, MemberOptions } from "@quorate/replication/member";
+import { emitWarning } from "@quorate/runtime/internal";
+import type { FileSystem } from "@quorate/runtime";
+import { CLOCK_AND_RANDOM, is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import type { ClientDependencies, ClientOptions } from "../client/queue-client.ts";
 import { QueueError, validate } from "../queue-error.ts";

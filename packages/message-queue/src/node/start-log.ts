@@ -3,22 +3,13 @@
  * the data directory itself. A node with a name runs on a given transport, with its log in `log/`.
  */
 import { createRaftNode, type RaftNode, type RaftOptions, WalStorage } from "@quorate/raft";
-import {
-  type Consensus,
-  type Member,
-  MEMBER_OPTION_RULES,
-  startMember,
-} from "@quorate/replication/member";
+import { type Consensus, type Member, startMember } from "@quorate/replication/member";
+import { MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
 import { ReplicationError } from "@quorate/replication";
-import {
-  type CleanupStack,
-  type Clock,
-  type FileSystem,
-  makeDurableDirectory,
-  type Random,
-} from "@quorate/runtime";
-import { lockDataDirectory } from "@quorate/runtime/directory-lock";
-import { is } from "@quorate/runtime/options";
+import type { CleanupStack } from "@quorate/runtime/internal";
+import { type Clock, type FileSystem, makeDurableDirectory, type Random } from "@quorate/runtime";
+import { lockDataDirectory } from "@quorate/runtime/directory-lock/internal";
+import { is } from "@quorate/runtime/options/internal";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { QueueError, validate } from "../queue-error.ts";
 import { DiskAlarms } from "../storage/disk-alarms.ts";

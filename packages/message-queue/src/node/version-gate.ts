@@ -1,5 +1,5 @@
 import type { RaftNode } from "@quorate/raft";
-import { VersionGate } from "@quorate/replication/driver";
+import { VersionGate } from "@quorate/replication/internal";
 import type { Clock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import { protocolOf } from "../client/leader-link.ts";

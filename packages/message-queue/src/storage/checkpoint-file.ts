@@ -1,4 +1,5 @@
-import { type FileSystem, rejectEncrypted, replaceFile } from "@quorate/runtime";
+import type { FileSystem } from "@quorate/runtime";
+import { rejectEncrypted, replaceFile } from "@quorate/runtime/internal";
 import { crc32 } from "node:zlib";
 import type { PartitionKey } from "../core/state.ts";
 import { packInPieces, type Pieces, unpack } from "../packing.ts";

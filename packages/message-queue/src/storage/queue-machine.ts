@@ -1,5 +1,5 @@
 import type { Committed, DurableState, StateMachine } from "@quorate/replication";
-import { newerVersionError } from "@quorate/replication/driver";
+import { newerVersionError } from "@quorate/replication/internal";
 import { type Clock, type FileSystem, makeDurableDirectory } from "@quorate/runtime";
 import { serialQueue } from "@quorate/runtime/internal";
 import { COMMAND_VERSIONS, LAST_UNAGREED_VERSION } from "../core/command-versions.ts";

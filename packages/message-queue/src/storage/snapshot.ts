@@ -3,7 +3,7 @@
  * a sequence of packed values, each after its 4-byte length: the state, then blocks of messages,
  * then `null`.
  */
-import { ChunkSource } from "@quorate/replication";
+import { ChunkSource } from "@quorate/replication/internal";
 import type { Clock } from "@quorate/runtime";
 import type { PartitionKey, QueueState } from "../core/state.ts";
 import { asBuffer, captureForPacking, pack, unpack, unpackInSteps } from "../packing.ts";

@@ -6,8 +6,6 @@ import type { QuorumSystem } from "./quorum/quorum-system.ts";
  * Counts the distinct acceptors that accepted the proposal of one ballot. A value is chosen when a
  * quorum accepts it *in the same ballot*. Acceptances of equal values in different ballots do not
  * add up.
- *
- * @internal
  */
 export class AcceptCount {
   readonly ballot: Ballot;

@@ -4,8 +4,6 @@ import type { Proposal } from "./proposal.ts";
 /**
  * The complete state of an acceptor, which it must remember "even if it fails and then restarts"
  * (Paxos Made Simple, §2.2). "The Part-Time Parliament" calls these nextBal and prevVote.
- *
- * @internal
  */
 export interface AcceptorState<V> {
   /** The highest ballot promised. Requests with a lower ballot are rejected. */
@@ -14,7 +12,7 @@ export interface AcceptorState<V> {
   readonly accepted: Proposal<V> | undefined;
 }
 
-/** The initial state of an acceptor: nothing promised and nothing accepted. @internal */
+/** The initial state of an acceptor: nothing promised and nothing accepted. */
 export const UNTOUCHED: AcceptorState<never> = { promised: NO_BALLOT, accepted: undefined };
 
 /**
@@ -22,8 +20,6 @@ export const UNTOUCHED: AcceptorState<never> = { promised: NO_BALLOT, accepted: 
  * higher ballot was promised. In that case, report `state.promised` to the proposer.
  *
  * A duplicate prepare succeeds and returns the same `state` object.
- *
- * @internal
  */
 export function promise<V>(state: AcceptorState<V>, ballot: Ballot): AcceptorState<V> | undefined {
   const order = compareBallots(ballot, state.promised);
@@ -37,8 +33,6 @@ export function promise<V>(state: AcceptorState<V>, ballot: Ballot): AcceptorSta
  * Otherwise a lower ballot could later overwrite this proposal.
  *
  * A duplicate accept succeeds and returns the same `state` object.
- *
- * @internal
  */
 export function accept<V>(
   state: AcceptorState<V>,

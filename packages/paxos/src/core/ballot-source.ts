@@ -1,12 +1,10 @@
-import { invariant } from "@quorate/replication/driver";
+import { invariant } from "@quorate/replication/internal";
 import { type Ballot, compareBallots, NO_BALLOT } from "./ballot.ts";
 
 /**
  * Generates unique, increasing ballots for one incarnation of a node. It needs no disk write,
  * because the incarnation is persisted before the first ballot. All proposers of a node share one
  * source.
- *
- * @internal
  */
 export class BallotSource {
   readonly #node: string;

@@ -11,26 +11,20 @@ export interface Ballot {
   readonly incarnation: number;
 }
 
-/** Lower than every real ballot: −∞ in "The Part-Time Parliament". @internal */
+/** Lower than every real ballot: −∞ in "The Part-Time Parliament". */
 export const NO_BALLOT: Ballot = { round: 0, node: "", incarnation: 0 };
 
-/**
- * Returns a negative number if `a` is lower, 0 if both are equal, and a positive one otherwise.
- *
- * @internal
- */
+/** Returns a negative number if `a` is lower, 0 if both are equal, and a positive one otherwise. */
 export function compareBallots(a: Ballot, b: Ballot): number {
   if (a.round !== b.round) return a.round - b.round;
   if (a.node !== b.node) return a.node < b.node ? -1 : 1;
   return a.incarnation - b.incarnation;
 }
 
-/** @internal */
 export function isSameBallot(a: Ballot, b: Ballot): boolean {
   return a.round === b.round && a.node === b.node && a.incarnation === b.incarnation;
 }
 
-/** @internal */
 export function higherBallot(a: Ballot, b: Ballot): Ballot {
   return compareBallots(a, b) >= 0 ? a : b;
 }

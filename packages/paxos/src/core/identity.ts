@@ -1,10 +1,6 @@
 import { integerBetween, type Random } from "@quorate/runtime";
 
-/**
- * The identity of a running node. Persisted at every start, before any ballot or vote.
- *
- * @internal
- */
+/** The identity of a running node. Persisted at every start, before any ballot or vote. */
 export interface Identity {
   readonly node: string;
   /**
@@ -38,11 +34,7 @@ export interface AdmissionRecord {
 /** The largest storage ID. It leaves 2^52 safe integers for later incarnations. */
 const LARGEST_STORAGE_ID = 2 ** 52;
 
-/**
- * Returns the identity for a restart, given the stored one.
- *
- * @internal
- */
+/** Returns the identity for a restart, given the stored one. */
 export function reborn(last: Identity): Identity {
   return { ...last, incarnation: last.incarnation + 1 };
 }
@@ -54,8 +46,6 @@ export function reborn(last: Identity): Identity {
  *
  * Pass a `random` that differs at every start. A `fork` with a fixed label repeats within a
  * process.
- *
- * @internal
  */
 export function born(node: string, isBootstrap: boolean, random: Random): Identity {
   const birth = integerBetween(random, 1, LARGEST_STORAGE_ID);

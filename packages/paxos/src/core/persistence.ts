@@ -1,6 +1,6 @@
-import { Durability, DurableWrite, type Persisted } from "@quorate/replication/driver";
+import { Durability, DurableWrite, type Persisted } from "@quorate/replication/internal";
 
-/** A batch of records that a core needs persisted. @internal */
+/** A batch of records that a core needs persisted. */
 export class Write<R> extends DurableWrite {
   /** In recording order. A later record may supersede an earlier one. */
   readonly records: readonly R[];
@@ -11,11 +11,7 @@ export class Write<R> extends DurableWrite {
   }
 }
 
-/**
- * Collects records `R` for the disk, and holds messages `P` until those records are durable.
- *
- * @internal
- */
+/** Collects records `R` for the disk, and holds messages `P` until those records are durable. */
 export class Persistence<R, P> extends Durability<P> {
   #unwritten: R[] = [];
   #changedFrom = Number.POSITIVE_INFINITY;

@@ -3,7 +3,7 @@ import { higherProposal, type Proposal } from "./proposal.ts";
 import { hasNode, NOBODY, type NodeSet, withNode } from "./quorum/node-set.ts";
 import type { QuorumSystem } from "./quorum/quorum-system.ts";
 
-/** Counts the distinct acceptors that promised one ballot. @internal */
+/** Counts the distinct acceptors that promised one ballot. */
 export class PromiseCount<V> {
   readonly ballot: Ballot;
   readonly #quorums: QuorumSystem;

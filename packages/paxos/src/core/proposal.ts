@@ -10,8 +10,6 @@ export interface Proposal<V> {
  * Returns the proposal with the higher ballot. Undefined means that nothing was accepted. Folded
  * over a quorum, this gives MaxVote of "The Part-Time Parliament". B3 and P2c bind the next ballot
  * to that value, rather than to the first or the most frequent one.
- *
- * @internal
  */
 export function higherProposal<V>(
   a: Proposal<V> | undefined,

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, trySend } from "@quorate/replication/driver";
+import { ByteReader, ByteWriter, trySend } from "@quorate/replication/internal";
 import type { Clock, Timer } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import {

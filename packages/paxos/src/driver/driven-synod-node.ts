@@ -4,10 +4,11 @@ import {
   startTicking,
   trySend,
   warnOfFailure,
-} from "@quorate/replication/driver";
-import { type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
-import { describeMetrics } from "@quorate/runtime/metrics";
+} from "@quorate/replication/internal";
+import type { Clock, Random, Timer } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
+import { is } from "@quorate/runtime/options/internal";
+import { describeMetrics } from "@quorate/runtime/metrics/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { AcceptorState } from "../core/acceptor-state.ts";
 import type { Write } from "../core/persistence.ts";

@@ -14,34 +14,17 @@ export type {
   PaxosLogNode,
   PaxosLogStatus,
 } from "./driver/paxos-log-node.ts";
-export type { Membership, StorageIdentity, Voter } from "./core/configuration.ts";
 export type {
   MembershipChange,
-  ChangeEnd,
   FollowerStatus as PeerStatus,
   ReconfigureOptions,
   RecoverDependencies,
   RecoverOptions,
   Recovery,
 } from "@quorate/replication/driver";
-export type { DecidedConfiguration } from "./core/configurations.ts";
-export type { RecoveredLog } from "./core/acceptor.ts";
-export { LogCore, type LogReady } from "./core/log-core.ts";
-export type { LogCoreOptions } from "./core/log-core-options.ts";
-export type { AcceptedRecord, LogRecord, StateRecord } from "./core/log-record.ts";
-export type {
-  FreeMessage as LogFreeMessage,
-  Message as LogMessage,
-  PromisingMessage as LogPromisingMessage,
-} from "./core/message.ts";
-export {
-  decodeMessage as decodeLogMessage,
-  encodeMessage as encodeLogMessage,
-} from "./core/message-codec.ts";
-export { type AcceptedSlot, SlotLog } from "./core/slot-log.ts";
 export { LogWalStorage, type LogWalStorageOptions } from "./storage/log-wal-storage.ts";
 export { recoverPaxosLog } from "./storage/recover-paxos-log.ts";
-export type { PaxosLogStorage, RecoveredNode } from "./storage/paxos-log-storage.ts";
+export type { PaxosLogStorage } from "./storage/paxos-log-storage.ts";
 export type { Change, Life } from "../deprecated.ts";
 export type {
   Outcome as ProposalOutcome,

@@ -1,14 +1,13 @@
 import type { MemberDependencies } from "@quorate/replication/member";
-import {
-  type Actions,
-  type TestCluster,
-  type TimerContext,
-  type Replicated,
-  replicateInMemoryWith,
-  type ReplicateOptions,
-  replicateWith,
-  type TestClusterOptions,
+import type {
+  Actions,
+  TestCluster,
+  TimerContext,
+  Replicated,
+  ReplicateOptions,
+  TestClusterOptions,
 } from "@quorate/replication/replicate";
+import { replicateInMemoryWith, replicateWith } from "@quorate/replication/replicate/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { paxosConsensus } from "./consensus.ts";
 

@@ -33,7 +33,6 @@ export type {
   RegisterUnknown,
   Versioned,
 } from "./core/outcome.ts";
-export type { KeyState, RegisterRecord } from "./core/register-record.ts";
 export type { Version } from "./core/version.ts";
 export { createRegisterNode } from "./create-register-node.ts";
 export type {
@@ -50,10 +49,5 @@ export {
   LogRegisterStorage,
   type LogRegisterStorageOptions,
 } from "./storage/log-register-storage.ts";
-export type {
-  KeyPage,
-  LoadedRegister,
-  RegisterStorage,
-  RegisterStorageMetrics,
-} from "./storage/register-storage.ts";
+export type { RegisterStorage } from "./storage/register-storage.ts";
 export type { Compared, RegisterUncertainty } from "../deprecated.ts";

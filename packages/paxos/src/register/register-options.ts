@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { requireNodes } from "../core/quorum/quorum-system.ts";
 import { NODE_RULES, POSITIVE_INTEGER, requireConsistent } from "../node-options.ts";
 import { validate } from "../paxos-error.ts";

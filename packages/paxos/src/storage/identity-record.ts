@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter } from "@quorate/replication/driver";
+import type { ByteReader, ByteWriter } from "@quorate/replication/internal";
 import type { AdmissionRecord, Identity } from "../core/identity.ts";
 import { malformed } from "../paxos-error.ts";
 

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter } from "@quorate/replication/driver";
+import { ByteReader, ByteWriter } from "@quorate/replication/internal";
 import type { AcceptorState } from "../core/acceptor-state.ts";
 import {
   readBallot,
@@ -12,7 +12,7 @@ import { readIdentity, writeIdentity } from "./identity-record.ts";
 
 const VERSION = 1;
 
-/** The complete durable state of a Synod node. @internal */
+/** The complete durable state of a Synod node. */
 export interface SynodRecord {
   readonly identity: Identity;
   readonly state: AcceptorState<Uint8Array>;

@@ -1,4 +1,4 @@
-import type { Persisted } from "@quorate/replication/driver";
+import type { Persisted } from "@quorate/replication/internal";
 import type { AcceptorState } from "../core/acceptor-state.ts";
 import type { Write } from "../core/persistence.ts";
 import type { IdentityStorage } from "./identity-record.ts";

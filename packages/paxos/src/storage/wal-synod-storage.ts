@@ -1,4 +1,4 @@
-import type { Persisted } from "@quorate/replication/driver";
+import type { Persisted } from "@quorate/replication/internal";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { openWal, type Wal } from "@quorate/wal";
 import { type AcceptorState, UNTOUCHED } from "../core/acceptor-state.ts";

@@ -1,6 +1,6 @@
-import { decodeMembers } from "@quorate/replication/driver";
+import { decodeMembers } from "@quorate/replication/internal";
 import { textOf } from "@quorate/test-kit/explorer";
-import { type Entry, type Members, payloadOf } from "../../src/index.ts";
+import { type Entry, type Members, payloadOf } from "@quorate/replication/internal";
 import type { Envelope } from "../scripted-raft.ts";
 import type { TlaValue } from "./tla-value.ts";
 import type { Sent, Transition } from "./traced-cluster.ts";

@@ -1,4 +1,4 @@
-import type { Entry } from "../../src/index.ts";
+import type { Entry } from "@quorate/replication/internal";
 import {
   type Delivered,
   deliveredMessages,

@@ -1,5 +1,6 @@
 import type { Input, Output } from "@quorate/test-kit/explorer";
-import type { Entry, Members, RaftCore } from "../../src/index.ts";
+import type { Entry, Members } from "@quorate/replication/internal";
+import type { RaftCore } from "../../src/core/raft-core.ts";
 import { CoreCluster, type Envelope } from "../scripted-raft.ts";
 
 /** The part of a core's state that the published specification models. */

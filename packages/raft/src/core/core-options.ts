@@ -1,10 +1,7 @@
-import type { FlowLimits, LogPosition } from "@quorate/replication/driver";
+import type { FlowLimits } from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 
-/**
- * Options of a `RaftCore`. The caller must validate them, and must not change them later.
- *
- * @internal
- */
+/** Options of a `RaftCore`. The caller must validate them, and must not change them later. */
 export interface CoreOptions extends FlowLimits {
   /** This node's name. */
   readonly id: string;

@@ -1,4 +1,4 @@
-import { ElectionTimer, invariant } from "@quorate/replication/driver";
+import { ElectionTimer, invariant } from "@quorate/replication/internal";
 import type { AppendRequest, Heartbeat, InstallSnapshot, Quiesce, Received } from "./message.ts";
 import type { Role, Server } from "./server.ts";
 

@@ -5,12 +5,12 @@ import {
   type Entry,
   type EntryKind,
   invariant,
-  type LogPosition,
   type Members,
   Progress,
   ReadRounds,
   Reconfiguration,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import { type Delivery, FollowerSet, Transfer } from "@quorate/replication/internal";
 import type { AppendRejected, Received } from "./message.ts";
 import { Quiescence } from "./quiescence.ts";

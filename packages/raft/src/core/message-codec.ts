@@ -1,5 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
-import { ByteReader, ByteWriter, readEntries } from "@quorate/replication/driver";
+import { ByteReader, ByteWriter, readEntries } from "@quorate/replication/internal";
 import type { AppendRequest, Message } from "./message.ts";
 
 /*
@@ -32,7 +32,6 @@ const TYPES = Object.keys(NUMBERS) as WireType[];
 const HEAD_BYTES = 9;
 const ENTRY_HEAD_BYTES = 4;
 
-/** @internal */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = ByteWriter.pooled(bytesOf(message));
   writer.byte(TYPES.indexOf(wireTypeOf(message))).number(message.term);
@@ -88,11 +87,7 @@ function bytesOf(message: Message): number {
   return length;
 }
 
-/**
- * Returns undefined if `bytes` are not a valid message. Entries share the memory of `bytes`.
- *
- * @internal
- */
+/** Returns undefined if `bytes` are not a valid message. Entries share the memory of `bytes`. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const reader = new ByteReader(bytes);
   try {

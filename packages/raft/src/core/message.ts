@@ -1,4 +1,5 @@
-import type { Entry, LogPosition, Members } from "@quorate/replication/driver";
+import type { Entry, Members } from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 
 /*
  * The messages of "In Search of an Understandable Consensus Algorithm" (Ongaro and Ousterhout,
@@ -127,8 +128,6 @@ export interface InstallSnapshot {
 
 /**
  * A message that can be sent immediately, because it guarantees nothing that a crash could undo.
- *
- * @internal
  */
 export type FreeMessage =
   | PreVoteRequest
@@ -143,10 +142,9 @@ export type FreeMessage =
   | Quiesce
   | Quiesced;
 
-/** A message that can be sent only with proof that the state it reports is durable. @internal */
+/** A message that can be sent only with proof that the state it reports is durable. */
 export type PromisingMessage = VoteRequest | VoteGranted | AppendAccepted;
 
-/** @internal */
 export type Message = FreeMessage | PromisingMessage;
 
 /** An input to a core from another node. */

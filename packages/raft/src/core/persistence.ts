@@ -1,23 +1,15 @@
-import {
-  Durability,
-  DurableWrite,
-  type Entry,
-  type LogPosition,
-} from "@quorate/replication/driver";
+import { Durability, DurableWrite, type Entry } from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import type { PromisingMessage } from "./message.ts";
 import type { RaftLog } from "./raft-log.ts";
 
-/** Figure 2, "persistent state on all servers", except for the log. @internal */
+/** Figure 2, "persistent state on all servers", except for the log. */
 export interface HardState {
   readonly term: number;
   readonly votedFor: string | undefined;
 }
 
-/**
- * A change to persist. Writes must take effect completely, in the order of their `sequence`.
- *
- * @internal
- */
+/** A change to persist. Writes must take effect completely, in the order of their `sequence`. */
 export class Write extends DurableWrite {
   /** The term and vote, if they changed. They must be durable no later than the entries. */
   readonly hardState: HardState | undefined;

@@ -12,14 +12,13 @@ import {
   isAtLeastAsUpToDate,
   isOfLaterEra,
   learnersAfter,
-  type LogPosition,
-  type MembershipChange,
   namesAfter,
   type Outgoing as AnyOutgoing,
   outlived,
   type Persisted,
   type Ready as AnyReady,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition, MembershipChange } from "@quorate/replication/driver";
 import { Delivery } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import { Candidate, PreCandidate } from "./candidate.ts";
@@ -38,10 +37,10 @@ import {
 import { isSupersededBy, type Write } from "./persistence.ts";
 import { type RecoveredState, type Role, Server } from "./server.ts";
 
-/** An outgoing message. If it guarantees durability, it carries the proof. @internal */
+/** An outgoing message. If it guarantees durability, it carries the proof. */
 export type Outgoing = AnyOutgoing<FreeMessage, PromisingMessage>;
 
-/** The work that a core has produced since the last call of `ready`. @internal */
+/** The work that a core has produced since the last call of `ready`. */
 export interface Ready extends AnyReady<Message, Write> {
   readonly messages: readonly Outgoing[];
 }
@@ -56,7 +55,6 @@ export interface Ready extends AnyReady<Message, Write> {
  *
  * @throws {ReplicationError} `invariant-broken` from any input, or `wrong-directory` from a
  * message. The node must then stop.
- * @internal
  */
 export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   readonly #server: Server;

@@ -1,4 +1,4 @@
-import { ConfiguredLog } from "@quorate/replication/driver";
+import { ConfiguredLog } from "@quorate/replication/internal";
 
-/** The Raft log. @internal */
+/** The Raft log. */
 export class RaftLog extends ConfiguredLog {}

@@ -3,10 +3,10 @@ import {
   invariant,
   isAtLeastAsUpToDate,
   isOfLaterEra,
-  type LogPosition,
   Outbox,
   Succession,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
 import type { CoreOptions } from "./core-options.ts";
 import type { FreeMessage, PromisingMessage, Received } from "./message.ts";
@@ -30,7 +30,7 @@ export interface Transitions {
   lead(electedBy: Iterable<string>): void;
 }
 
-/** The state read from disk when a node starts. @internal */
+/** The state read from disk when a node starts. */
 export interface RecoveredState {
   readonly hardState: HardState;
   /** Last position covered by the newest snapshot. Everything up to it counts as applied. */

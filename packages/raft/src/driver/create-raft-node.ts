@@ -3,10 +3,10 @@ import {
   ReconfigurableLog,
   STATE_MACHINE_RULE,
   validate,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import type { StateMachine } from "@quorate/replication";
 import { systemClock, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { MAX_VOTERS, type RaftOptions, validated } from "../options.ts";
 import { WalStorage } from "../storage/wal-storage.ts";
 import { raftAlgorithm } from "./raft-algorithm.ts";

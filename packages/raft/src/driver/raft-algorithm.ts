@@ -2,10 +2,10 @@ import {
   type Algorithm,
   EncodeOnceCodec,
   explainMember,
-  type LogPosition,
   type MessageCodec,
   stoppedStatus,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import { followerStatuses } from "@quorate/replication/internal";
 import type { CoreOptions } from "../core/core-options.ts";
 import type { Message } from "../core/message.ts";

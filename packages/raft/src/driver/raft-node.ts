@@ -1,10 +1,6 @@
 import type { StateMachine } from "@quorate/replication";
-import type {
-  FailureDetector,
-  MemberStatus,
-  ReconfigurableNode,
-  SharedTicker,
-} from "@quorate/replication/driver";
+import type { FailureDetector, SharedTicker } from "@quorate/replication/internal";
+import type { MemberStatus, ReconfigurableNode } from "@quorate/replication/driver";
 import type { Clock, Random } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import type { RaftStorage } from "../storage/raft-storage.ts";

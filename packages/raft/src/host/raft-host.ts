@@ -6,7 +6,7 @@ import {
   requireThat,
   SharedTicker,
   validate,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import {
   type Clock,
   type FileSystem,
@@ -15,8 +15,8 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import type { Transport } from "@quorate/transport";
 import { createRaftNode, DEPENDENCY_RULES } from "../driver/create-raft-node.ts";
 import type { RaftNode } from "../driver/raft-node.ts";

@@ -1,10 +1,5 @@
-import {
-  checkSnapshot,
-  type RecoverDependencies,
-  type RecoverOptions,
-  type Recovery,
-  withStoppedNode,
-} from "@quorate/replication/driver";
+import { checkSnapshot, withStoppedNode } from "@quorate/replication/internal";
+import type { RecoverDependencies, RecoverOptions, Recovery } from "@quorate/replication/driver";
 import { makeOnlyVoter } from "../storage/recover-raft.ts";
 import { SharedLog } from "./shared-log.ts";
 import { SharedStorage } from "./shared-storage.ts";

@@ -1,4 +1,4 @@
-import { copiedEntry, type Entry } from "@quorate/replication/driver";
+import { copiedEntry, type Entry } from "@quorate/replication/internal";
 import type { Wal } from "@quorate/wal";
 import type { HardStateRecord } from "../storage/hard-state-record.ts";
 import { GroupPlaces } from "./group-places.ts";

@@ -1,5 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
-import { ByteReader, ByteWriter, type Entry, entryOf } from "@quorate/replication/driver";
+import { ByteReader, ByteWriter, type Entry, entryOf } from "@quorate/replication/internal";
 import { crc32 } from "node:zlib";
 import {
   decodeHardState,

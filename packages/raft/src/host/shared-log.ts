@@ -1,6 +1,7 @@
-import type { Entry } from "@quorate/replication/driver";
+import type { Entry } from "@quorate/replication/internal";
 import type { FileSystem, Random } from "@quorate/runtime";
-import { LogCleaner, openWal, type Wal, WalError } from "@quorate/wal";
+import { LogCleaner } from "@quorate/wal/internal";
+import { openWal, type Wal, WalError } from "@quorate/wal";
 import type { Write } from "../core/persistence.ts";
 import type { HardStateRecord } from "../storage/hard-state-record.ts";
 import type { FoundRecords } from "../storage/recovered-state.ts";

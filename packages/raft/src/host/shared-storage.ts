@@ -2,11 +2,12 @@ import { rmdir } from "node:fs/promises";
 import {
   bytesOnDisk,
   type Entry,
-  type LogPosition,
   type Persisted,
   SnapshotStore,
-} from "@quorate/replication/driver";
-import { type FileSystem, FileSystemError, usesSystemPaths } from "@quorate/runtime";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
+import { type FileSystem, FileSystemError } from "@quorate/runtime";
+import { usesSystemPaths } from "@quorate/runtime/internal";
 import type { Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";
 import { type HardStateRecord, RecordedBirths } from "../storage/hard-state-record.ts";

@@ -3,8 +3,8 @@ import {
   BIRTHS_RULE,
   CLUSTER_ID_KEY,
   parseStoredRecord,
-} from "@quorate/replication/driver";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+} from "@quorate/replication/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { openWal, type Wal, type WalDependencies } from "@quorate/wal";
 import type { HardState } from "../core/persistence.ts";
 import type { RaftLog } from "../core/raft-log.ts";

@@ -1,4 +1,4 @@
-import type { LogStorage, Persisted } from "@quorate/replication/driver";
+import type { LogStorage, Persisted } from "@quorate/replication/internal";
 import type { Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";
 

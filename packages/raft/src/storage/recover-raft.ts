@@ -1,13 +1,6 @@
 import { ReplicationError } from "@quorate/replication";
-import {
-  createEntry,
-  encodeMembers,
-  nextEra,
-  type RecoverDependencies,
-  type RecoverOptions,
-  type Recovery,
-  withSurvivor,
-} from "@quorate/replication/driver";
+import { createEntry, encodeMembers, nextEra, withSurvivor } from "@quorate/replication/internal";
+import type { RecoverDependencies, RecoverOptions, Recovery } from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
 import type { Wal, WalDependencies } from "@quorate/wal";
 import { Write } from "../core/persistence.ts";

@@ -6,7 +6,7 @@ import {
   LOG_START,
   requireOwnSnapshot,
   type SnapshotStore,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import { RaftLog } from "../core/raft-log.ts";
 import type { RecoveredState } from "../core/server.ts";
 import { type HardStateRecord, sinceRecovery } from "./hard-state-record.ts";

@@ -2,16 +2,16 @@ import { ReplicationError } from "@quorate/replication";
 import {
   bytesOnDisk,
   type Entry,
-  type LogPosition,
   namesIn,
   type Persisted,
   SnapshotStore,
   storedEntry,
   validate,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import { diagnoseLog } from "@quorate/replication/internal";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { openWal, type Wal, WalError } from "@quorate/wal";
 import { type HardState, Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { RecordsError } from "../records-error.ts";
 import {
   compactJson,
@@ -20,8 +20,6 @@ const LONG_NUMBER = new RegExp(`${"[\\d.]".repeat(17)}[\\d.]*(?:[eE][+-]?\\d+)?`
 /**
  * One JSON object whose fields are read by name, without losing digits. Every method throws a
  * `RecordsError` with the code `invalid-record`.
- *
- * @internal
  */
 export class JsonRecord {
   readonly #text: string;

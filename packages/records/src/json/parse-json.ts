@@ -1,5 +1,5 @@
 /** `JSON.parse` without its silent rounding of integers beyond 2^53, such as 19-digit IDs. */
-import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { RecordsError } from "../records-error.ts";
 
 /**
@@ -22,7 +22,6 @@ export interface JsonOptions {
   readonly largeIntegers?: LargeIntegers | undefined;
 }
 
-/** @internal */
 export const JSON_OPTION_RULES: OptionRules<JsonOptions> = {
   largeIntegers: is.oneOf("reject", "text", "bigint", "round"),
 };
@@ -40,7 +39,6 @@ const SHOWN_CHARACTERS = 40;
  * Parses one JSON value.
  *
  * @throws {RecordsError} `invalid-record`
- * @internal
  */
 export function parseJson(text: string, largeIntegers: LargeIntegers = "reject"): unknown {
   const value = parseRounding(text);

@@ -1,5 +1,5 @@
 /** Decodes a row group in small parts, so that the heap does not depend on how it was written. */
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { ColumnMetaData, RowGroup, SchemaTree } from "hyparquet";
 import { getTreePath } from "hyparquet/src/schema.js";
 import type { RandomAccess } from "../record-start.ts";

@@ -3,5 +3,5 @@
  *
  * @packageDocumentation
  */
-export { PARQUET_RULES, ParquetFile, type ParquetOptions } from "./parquet-file.ts";
+export type { ParquetOptions } from "./parquet-file.ts";
 export { readParquet, type ReadParquetOptions } from "./read-parquet.ts";

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { RecordsError } from "../records-error.ts";
 
 export function invalid(message: string): RecordsError {

@@ -1,4 +1,4 @@
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
 import {
   type AsyncBuffer,
   type ColumnMetaData,
@@ -42,7 +42,6 @@ export interface ParquetOptions {
   readonly maxRowGroupBytes?: number | undefined;
 }
 
-/** @internal */
 export const PARQUET_RULES: OptionRules<ParquetOptions> = {
   columns: {
     ...is.arrayOf(is.string),
@@ -53,7 +52,6 @@ export const PARQUET_RULES: OptionRules<ParquetOptions> = {
   maxRowGroupBytes: is.integer({ min: 1, max: Infinity }),
 };
 
-/** @internal */
 export interface ParquetRowGroup {
   /** Position of the group's first byte in the file. */
   readonly offset: number;
@@ -78,8 +76,6 @@ const FOOTER_OPTIONS = { initialFetchSize: 64 * 2 ** 10, geoparquet: false };
 /**
  * A Parquet file. Its rows are defined as JSON lines, so that fields, invalid records and size limits
  * work as they do for text. `rows` gives the same results without creating the lines.
- *
- * @internal
  */
 export class ParquetFile {
   readonly rowGroups: readonly ParquetRowGroup[];

@@ -96,8 +96,6 @@ export interface RowsOrigin {
  * A batch of rows, valid until the next. Its methods return what parsing a row's JSON line would,
  * without creating the line. They return undefined if that would be an error; `lines` then provides
  * the line and its place.
- *
- * @internal
  */
 export class ParquetRows {
   readonly count: number;

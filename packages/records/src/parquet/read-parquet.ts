@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { type Fields, parseFields, type RowOf } from "../fields.ts";
 import { amended, jsonLines, type RecordFormat } from "../formats.ts";
 import { JSON_OPTION_RULES, type JsonOptions } from "../json/parse-json.ts";

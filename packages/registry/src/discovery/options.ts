@@ -1,4 +1,4 @@
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { ProtectionOptions } from "../core/service-view.ts";
 import { HEALTH, type Health, isPlainRecord } from "../instance.ts";
 import { validate } from "../registry-error.ts";

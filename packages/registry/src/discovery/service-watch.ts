@@ -1,7 +1,8 @@
 import { KvError, utf8, type WatchBatch, withPrefix } from "@quorate/kv";
-import { Backoff, emitWarning, pause, type Timer } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { Backoff, pause, type Timer } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { ServiceView } from "../core/service-view.ts";
 import { decodeRecord, parseKey } from "../record.ts";
 import { RegistryError } from "../registry-error.ts";

@@ -1,5 +1,5 @@
 import { type Clock, withTimeout, type Random, type Timer } from "@quorate/runtime";
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { CheckResults, type Thresholds } from "../core/check-results.ts";
 import { type CheckReport, checkReport } from "../instance.ts";
 

@@ -1,7 +1,8 @@
 import { KvError, type KvLease } from "@quorate/kv";
-import { Backoff, emitFailure, emitWarning, withTimeout, Listeners, pause } from "@quorate/runtime";
-import { is, messageOf } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { Backoff, withTimeout, pause } from "@quorate/runtime";
+import { emitFailure, emitWarning, Listeners } from "@quorate/runtime/internal";
+import { is, messageOf } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { HEALTH, type Health, INSTANCE_RULES, type ServiceInstance } from "../instance.ts";
 import { checkRecordSize, encodeRecord, formatKey } from "../record.ts";
 import { RegistryError, validate } from "../registry-error.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { isPlainRecord } from "../instance.ts";
 import { RegistryError, validate } from "../registry-error.ts";
 import type { Check } from "./check.ts";

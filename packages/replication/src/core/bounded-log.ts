@@ -6,8 +6,6 @@ import { EntryList } from "./entry-list.ts";
  * memory, but older entries themselves may be only on disk. The *base* is the position before the
  * first entry; only its term is known. Positions may be empty, for algorithms that fill them out of
  * order.
- *
- * @internal
  */
 export class BoundedLog {
   #base: LogPosition;

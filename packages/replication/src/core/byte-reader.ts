@@ -22,8 +22,6 @@ const FLOAT = new DataView(new ArrayBuffer(8));
  * Decodes the fields that a `ByteWriter` wrote. Input is not trusted: for truncated or invalid data
  * it throws the error that `failure` creates, by default a `ReplicationError` with the code
  * `corrupt`.
- *
- * @internal
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;

@@ -14,8 +14,6 @@ const FLOAT = new DataView(new ArrayBuffer(8));
 /**
  * Encodes the fields of messages and records, little-endian, for a `ByteReader`. The buffer grows
  * as needed. Pass `firstBytes` to allocate it once when the size is known.
- *
- * @internal
  */
 export class ByteWriter {
   #bytes: Uint8Array;

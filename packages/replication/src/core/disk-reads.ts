@@ -8,8 +8,6 @@ const READ_BYTES = 1024 * 1024;
 /**
  * Tracks reads of entries that followers need and that are only on disk: one per follower at a
  * time.
- *
- * @internal
  */
 export class DiskReads {
   readonly #inFlight = new Set<string>();
@@ -38,8 +36,6 @@ export class DiskReads {
 
 /**
  * Splits entries into groups of at most `maxBytes`, one per message. A larger entry is sent alone.
- *
- * @internal
  */
 export function* inRuns(entries: readonly Entry[], maxBytes: number): Iterable<readonly Entry[]> {
   let start = 0;

@@ -6,8 +6,6 @@ declare const proof: unique symbol;
  * Proof that a write, and all writes before it, survive a crash. Only a `DurableWrite` creates one.
  * Sending a message that acknowledges persisted state requires it, so the compiler enforces
  * "persist before you respond".
- *
- * @internal
  */
 export interface Persisted {
   readonly [proof]: true;
@@ -16,8 +14,6 @@ export interface Persisted {
 
 /**
  * Data that a core needs on disk. Writes take effect atomically, in the order of their `sequence`.
- *
- * @internal
  */
 export abstract class DurableWrite {
   /** Starts at 1. */
@@ -51,8 +47,6 @@ interface Withheld<P> {
 /**
  * Tracks the writes in flight and the responses that wait for them. `P` is the type of messages
  * that acknowledge persisted state. An algorithm's subclass defines the contents of the writes.
- *
- * @internal
  */
 export abstract class Durability<P> {
   #proof: Persisted = DurableWrite.recovered();
@@ -156,18 +150,12 @@ export abstract class Durability<P> {
 /**
  * An outgoing message. Type `F` may be sent immediately. Type `P` acknowledges persisted state and
  * carries the proof.
- *
- * @internal
  */
 export type Outgoing<F, P> =
   | { readonly to: string; readonly message: F }
   | { readonly to: string; readonly message: P; readonly persisted: Persisted };
 
-/**
- * Collects outgoing messages in order.
- *
- * @internal
- */
+/** Collects outgoing messages in order. */
 export class Outbox<F, P> {
   #messages: Outgoing<F, P>[] = [];
 

@@ -22,8 +22,6 @@ interface Node {
  *
  * The other nodes may start or notice the loss a little later, so the pre-vote is repeated with a
  * doubling delay. This ends with a leader, a new term, or a delay of an election timeout.
- *
- * @internal
  */
 export class EarlyElection {
   readonly #node: Node;

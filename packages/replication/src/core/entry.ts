@@ -4,14 +4,11 @@ import { BufferPool } from "./buffer-pool.ts";
 /** The kinds of entries, with the numbers that are stored on disk. */
 export const ENTRY_KIND = { noop: 0, command: 1, configuration: 2 } as const;
 
-/** @internal */
 export type EntryKind = keyof typeof ENTRY_KIND;
 
 /**
  * A log entry. Its index is implied by its position. `record` encodes the kind, term and payload.
  * It is built once by the proposer and written to disks and sockets unchanged.
- *
- * @internal
  */
 export interface Entry {
   readonly term: number;
@@ -25,7 +22,6 @@ export interface LogPosition {
   readonly term: number;
 }
 
-/** @internal */
 export const LOG_START: LogPosition = { index: 0, term: 0 };
 
 /** One byte for the kind, then the term as a little-endian 48-bit unsigned integer. */
@@ -37,7 +33,6 @@ const NO_PAYLOAD = new Uint8Array(0);
 /** Entries leave the log in order, so those that share a slab release it together. */
 const RECORDS = new BufferPool();
 
-/** @internal */
 export function createEntry(
   term: number,
   kind: EntryKind,
@@ -55,22 +50,14 @@ export function createEntry(
   return { term, kind, record };
 }
 
-/**
- * Copies an entry, so that the buffer it was read from can be released.
- *
- * @internal
- */
+/** Copies an entry, so that the buffer it was read from can be released. */
 export function copiedEntry({ term, kind, record }: Entry): Entry {
   const own = RECORDS.allocate(record.length);
   own.set(record);
   return { term, kind, record: own };
 }
 
-/**
- * Parses a record from `createEntry`. Returns undefined if it is invalid.
- *
- * @internal
- */
+/** Parses a record from `createEntry`. Returns undefined if it is invalid. */
 export function entryOf(record: Uint8Array): Entry | undefined {
   const kind = KINDS[record[0] ?? KINDS.length];
   if (kind === undefined || record.length < HEADER_BYTES) return undefined;
@@ -83,8 +70,6 @@ export function entryOf(record: Uint8Array): Entry | undefined {
  * Parses the stored record at `index`.
  *
  * @throws {ReplicationError} `damaged` if it is not an entry.
- *
- * @internal
  */
 export function storedEntry(index: number, record: Uint8Array): Entry {
   const entry = entryOf(record);
@@ -92,18 +77,13 @@ export function storedEntry(index: number, record: Uint8Array): Entry {
   throw new ReplicationError("damaged", `record ${index} of the log is not an entry`);
 }
 
-/**
- * Estimates the size of entries on disk, including the overhead that dominates small ones.
- *
- * @internal
- */
+/** Estimates the size of entries on disk, including the overhead that dominates small ones. */
 export function bytesOnDisk(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const { record } of entries) bytes += record.length + LOG_OVERHEAD_BYTES;
   return bytes;
 }
 
-/** @internal */
 export function payloadOf(entry: Entry): Uint8Array {
   return entry.record.subarray(HEADER_BYTES);
 }

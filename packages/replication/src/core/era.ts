@@ -12,14 +12,12 @@ const MAX_ERAS_SKIPPED = 2 ** 15;
  * Returns the first term of the era that contains `term` (in Paxos, a round). A cluster starts in
  * era 0, and each recovery from a lost majority moves it to a later era. A message's term therefore
  * shows whether its sender's data predates the last recovery.
- *
- * @internal
  */
 export function eraOf(term: number): number {
   return term - (term % TERMS_PER_ERA);
 }
 
-/** Whether `term` is in a later era than `than`. @internal */
+/** Whether `term` is in a later era than `than`. */
 export function isOfLaterEra(term: number, than: number): boolean {
   return term > than && eraOf(term) > eraOf(than);
 }
@@ -27,18 +25,12 @@ export function isOfLaterEra(term: number, than: number): boolean {
 /**
  * Returns the first term of a new era. The era is random, so two survivors that were recovered
  * separately do not mistake each other for members of one cluster.
- *
- * @internal
  */
 export function nextEra(term: number, random: Random): number {
   return eraOf(term) + integerBetween(random, 1, MAX_ERAS_SKIPPED) * TERMS_PER_ERA;
 }
 
-/**
- * Creates the error that stops a node whose data is from an earlier era.
- *
- * @internal
- */
+/** Creates the error that stops a node whose data is from an earlier era. */
 export function outlived(nodeId: string, witness: string): ReplicationError {
   return recoverableDirectory(
     `${nodeId} has data from before the cluster was recovered without it, according to ${witness}. ` +
@@ -49,8 +41,6 @@ export function outlived(nodeId: string, witness: string): ReplicationError {
 /**
  * The error of a survivor whose durable state has entries that had not reached its log. It would
  * skip the new entries at those indexes.
- *
- * @internal
  */
 export function aheadOfRecovery(nodeId: string, index: number): ReplicationError {
   return new ReplicationError(

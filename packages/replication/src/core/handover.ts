@@ -1,8 +1,4 @@
-/**
- * A voter that could become the next leader.
- *
- * @internal
- */
+/** A voter that could become the next leader. */
 export interface Heir {
   readonly id: string;
   /** Whether the voter has responded recently. */
@@ -11,7 +7,6 @@ export interface Heir {
   readonly reached: number;
 }
 
-/** @internal */
 export interface Successor {
   readonly id: string;
   /** Whether the successor should campaign without waiting until it has the whole log. */
@@ -21,8 +16,6 @@ export interface Successor {
 /**
  * Tracks a leadership transfer (Raft dissertation, §3.10). If the successor does not take over in
  * time, the leader resumes.
- *
- * @internal
  */
 export class Handover {
   #successor: Successor | undefined;

@@ -6,7 +6,7 @@ interface InFlight {
   readonly bytes: number;
 }
 
-/** Limits on the data in flight to one follower. @internal */
+/** Limits on the data in flight to one follower. */
 export interface FlowLimits {
   /** Maximum unacknowledged append messages. */
   readonly maxInflightMessages: number;
@@ -14,7 +14,7 @@ export interface FlowLimits {
   readonly maxInflightBytes: number;
 }
 
-/** Limits on the bytes of entries that a log retains although a snapshot covers them. @internal */
+/** Limits on the bytes of entries that a log retains although a snapshot covers them. */
 export interface CatchUpBytes {
   /** Limit on the entries that are always retained. */
   readonly idle: number;
@@ -26,8 +26,6 @@ export interface CatchUpBytes {
  * Returns the index up to which a log may be compacted when a snapshot covers `snapshotIndex`. It
  * retains `keepEntries` entries, fewer if they exceed `bytes.idle`, or more if a follower needs the
  * entries after `neededAfter`. `bytesAt` returns undefined for an index that is not in the log.
- *
- * @internal
  */
 export function baseBehind(
   snapshotIndex: number,
@@ -61,8 +59,6 @@ export function baseBehind(
  * - `matchIndex` decreases only in `forgetMatch` and `resumeAfter`, never on a rejection.
  * - Appends count against the limits only in `replicate`. Each change of state clears them.
  * - Contact affects only liveness. No entry is committed and no read is confirmed because of it.
- *
- * @internal
  */
 export class Progress {
   /** The follower's log is known to match the leader's up to this index. 0 if nothing is known. */

@@ -14,8 +14,6 @@ const MAX_ROUNDS_IN_FLIGHT = 2;
  * ReadIndex (Raft dissertation, §6.4). A leader serves a read only after a quorum has confirmed its
  * leadership in a round that started *after the read arrived*. All waiting reads share the next
  * round, and never use the index of an earlier one.
- *
- * @internal
  */
 export class ReadRounds {
   #waiting: number[] = [];

@@ -1,6 +1,6 @@
 import type { Entry, LogPosition } from "./entry.ts";
 
-/** The work that a core has produced since the last call of `ready`. @internal */
+/** The work that a core has produced since the last call of `ready`. */
 export interface Ready<Message, Write> {
   /** Messages to send now, in order. They need not wait for `write`. */
   readonly messages: readonly { readonly to: string; readonly message: Message }[];
@@ -31,20 +31,20 @@ export interface Loss {
   readonly retainedIndex: number;
 }
 
-/** An inclusive range of entries to read from disk for another node. @internal */
+/** An inclusive range of entries to read from disk for another node. */
 export interface EntriesToRead {
   readonly to: string;
   readonly first: number;
   readonly last: number;
 }
 
-/** A read that may be served once `index` is applied. @internal */
+/** A read that may be served once `index` is applied. */
 export interface ConfirmedRead {
   readonly id: number;
   readonly index: number;
 }
 
-/** The result of a change that a leader accepted. @internal */
+/** The result of a change that a leader accepted. */
 export interface ChangeEnd {
   readonly id: number;
   /**

@@ -17,8 +17,6 @@ interface Node {
  * The order in which voters campaign: by name and without the leader, starting at a position that
  * depends on the group and the term. Groups with the same voters thus get different leaders, and
  * two failing nodes do not succeed each other forever. Only liveness depends on the order.
- *
- * @internal
  */
 export class Succession {
   readonly #node: Node;

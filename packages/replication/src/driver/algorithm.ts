@@ -9,7 +9,7 @@ import type { LogStorage, StoredLog } from "./log-storage.ts";
 import type { SharedTicker } from "./shared-ticker.ts";
 import type { Stalls } from "./stalls.ts";
 
-/** The collaborators of a `DrivenLog`. @internal */
+/** The collaborators of a `DrivenLog`. */
 export interface DriverDependencies<S extends StateMachine, Recovered, Write, Proof> {
   /** Provides this node's name. Start it before the node, and stop it after the node. */
   readonly transport: Transport;
@@ -23,7 +23,7 @@ export interface DriverDependencies<S extends StateMachine, Recovered, Write, Pr
   readonly ticker?: SharedTicker | undefined;
 }
 
-/** Describes a consensus algorithm to the driver. @internal */
+/** Describes a consensus algorithm to the driver. */
 export interface Algorithm<Recovered, Core, Message, Status> {
   /** Used in the names of transport protocols and diagnostics channels. */
   readonly name: string;

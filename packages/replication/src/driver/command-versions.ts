@@ -1,6 +1,6 @@
 import { ReplicationError } from "../replication-error.ts";
 
-/** The commands that a state machine can apply. @internal */
+/** The commands that a state machine can apply. */
 export interface CommandVersions {
   /** The highest version that this code knows, from 1 to 255. */
   readonly known: number;
@@ -12,7 +12,6 @@ export interface CommandVersions {
  * Returns the error with which a node stops when it meets data from a newer version.
  *
  * @param subject The command, or the stored state that the command produced.
- * @internal
  */
 export function newerVersionError(
   subject: string,

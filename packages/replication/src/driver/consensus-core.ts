@@ -4,7 +4,7 @@ import type { Ready } from "../core/ready.ts";
 
 export type { ConfirmedRead, EntriesToRead, Ready } from "../core/ready.ts";
 
-/** A core's view of its cluster and of its own snapshot. @internal */
+/** A core's view of its cluster and of its own snapshot. */
 export interface Standing {
   readonly id: string;
   readonly leader: string | undefined;
@@ -21,8 +21,6 @@ export interface Standing {
  * proposals, completed writes and elapsed time, and `ready` returns the resulting work.
  *
  * An exception from any input means that an invariant is broken, and the node must stop.
- *
- * @internal
  */
 export interface ConsensusCore<Message, Write, Proof> {
   readonly server: Standing;
@@ -131,7 +129,7 @@ export interface CoreInput {
   input<T>(give: (core: ReadsAndSnapshots) => T, mayWait?: boolean): T | undefined;
 }
 
-/** The wire format of messages. @internal */
+/** The wire format of messages. */
 export interface MessageCodec<Message> {
   encode(message: Message): Uint8Array;
   /** Returns undefined if `bytes` are not a valid message. */

@@ -1,4 +1,4 @@
-import { DurationHistogram } from "@quorate/runtime/metrics";
+import { DurationHistogram } from "@quorate/runtime/metrics/internal";
 
 /** Event counts since the node started. See `NodeMetrics`. */
 export class Counters {

@@ -11,7 +11,6 @@ type Argument = readonly [given: unknown, rules: object];
  * Throws if a field of one argument was passed in the other.
  *
  * @deprecated Use `Validator.withDependencies`.
- * @internal
  */
 export function rejectMisplaced(
   first: Argument,

@@ -1,7 +1,8 @@
-import { Listeners, type Random } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
-import { describeMetrics } from "@quorate/runtime/metrics";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { Listeners } from "@quorate/runtime/internal";
+import type { Random } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options/internal";
+import { describeMetrics } from "@quorate/runtime/metrics/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
 import { eraOf } from "../core/era.ts";
 import { formatClusterId } from "../core/random-id.ts";
@@ -50,8 +51,6 @@ import { LOG_METRICS, POSITION_METRICS } from "./metric-tables.ts";
 /**
  * A cluster member for any consensus algorithm. It connects the algorithm's core to the callers,
  * the state machine, the disk and the network.
- *
- * @internal
  */
 export class DrivenLog<
   S extends StateMachine,

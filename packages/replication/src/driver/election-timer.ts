@@ -1,11 +1,7 @@
 import { Silence } from "../core/silence.ts";
 import type { Succession } from "../core/succession.ts";
 
-/**
- * Measures the time since a follower's last contact with a leader.
- *
- * @internal
- */
+/** Measures the time since a follower's last contact with a leader. */
 export class ElectionTimer {
   readonly #electionTimeoutMs: number;
   readonly #succession: Pick<Succession, "afterTimeoutMs"> | undefined;

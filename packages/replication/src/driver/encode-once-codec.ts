@@ -6,8 +6,6 @@ const MAX_SPARE_BYTES = 256;
 /**
  * Reuses the encoding of the previous message. Followers at the same position are sent the same
  * entries, which are then encoded only once.
- *
- * @internal
  */
 export class EncodeOnceCodec<M> implements MessageCodec<M> {
   readonly #codec: MessageCodec<M>;

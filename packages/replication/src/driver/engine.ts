@@ -1,10 +1,6 @@
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 
-/**
- * The part of a core that an engine uses. Any exception from it counts as a broken invariant.
- *
- * @internal
- */
+/** The part of a core that an engine uses. Any exception from it counts as a broken invariant. */
 export interface DrivenCore<Message, Write, Proof> {
   /** Returns the work that has accumulated since the last call. */
   ready(): {
@@ -17,11 +13,7 @@ export interface DrivenCore<Message, Write, Proof> {
   tick(elapsedMs: number): boolean | void;
 }
 
-/**
- * The core and the I/O that an engine connects.
- *
- * @internal
- */
+/** The core and the I/O that an engine connects. */
 export interface EngineParts<
   Message,
   Write,
@@ -46,8 +38,6 @@ const MAX_WAITING_BYTES = 64 * 1_024;
  * Drives a core. An input schedules a microtask that collects the core's output, so inputs that
  * arrive together are batched. A thousand proposals become one write and one message per follower,
  * while a single proposal is not delayed.
- *
- * @internal
  */
 export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Write, Proof>> {
   readonly core: Core;

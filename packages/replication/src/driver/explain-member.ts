@@ -2,11 +2,7 @@ import { explainLosses } from "./lost-entries.ts";
 import { type MemberStatus, ownTrouble } from "./member-status.ts";
 import type { Stalls } from "./stalls.ts";
 
-/**
- * Describes what blocks the progress of this node or, as far as it knows, of its cluster.
- *
- * @internal
- */
+/** Describes what blocks the progress of this node or, as far as it knows, of its cluster. */
 export function explainMember(
   status: MemberStatus,
   diskPendingMs: number,

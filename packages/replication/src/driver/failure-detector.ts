@@ -31,8 +31,6 @@ interface Watched {
  * Reports when another process has died or is unreachable. All groups that two processes share use
  * one detector, so an idle group needs no heartbeats of its own. Like any failure detector it can
  * be wrong (Chandra and Toueg, 1996), so only liveness may depend on it.
- *
- * @internal
  */
 export class FailureDetector {
   readonly #transport: Transport;

@@ -1,4 +1,4 @@
-import { emitFailure } from "@quorate/runtime";
+import { emitFailure } from "@quorate/runtime/internal";
 import type { QuorateError } from "@quorate/runtime/errors";
 import {
   describeThrown,
@@ -24,11 +24,7 @@ export function failureOf(
   return new ReplicationError(isStorage ? cause.code : code, describeThrown(cause), { cause });
 }
 
-/**
- * Reports a node that failed while it had no `onFailure` listener.
- *
- * @internal
- */
+/** Reports a node that failed while it had no `onFailure` listener. */
 export function warnOfFailure(nodeId: string, error: QuorateError): void {
   emitFailure(
     "QUORATE_NODE_FAILED",

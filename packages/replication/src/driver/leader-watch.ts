@@ -1,4 +1,5 @@
-import { type Clock, Listeners } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
 
 type LeaderListener = (leader: string | undefined, term: number) => void;
 

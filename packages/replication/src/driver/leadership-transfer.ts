@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { ReplicationError, validate } from "../replication-error.ts";
 import type { CoreInput } from "./consensus-core.ts";
 import type { LeaderWatch } from "./leader-watch.ts";

@@ -3,7 +3,7 @@ import type { Births } from "../identity/identity-record.ts";
 import type { NodeOptions } from "./node-options.ts";
 import type { SnapshotStore } from "./snapshot/snapshot-store.ts";
 
-/** The entries that a node has stored after `base`. @internal */
+/** The entries that a node has stored after `base`. */
 export interface StoredLog {
   readonly base: LogPosition;
   readonly lastIndex: number;
@@ -14,8 +14,6 @@ export interface StoredLog {
 /**
  * Returns the effective `maxLogBytesInMemory`. It is unlimited if the storage cannot read entries
  * back.
- *
- * @internal
  */
 export function bytesInMemory(
   storage: Pick<LogStorage<unknown, never, unknown>, "read">,
@@ -27,8 +25,6 @@ export function bytesInMemory(
 /**
  * A node's durable storage. `Recovered` is the state that `load` finds, and `Proof` confirms that a
  * `Write` is durable.
- *
- * @internal
  */
 export interface LogStorage<Recovered, Write, Proof> {
   readonly snapshots: SnapshotStore;

@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Loss } from "../core/ready.ts";
 import type { ReplicationStatus } from "../replicated-log.ts";
 import type { MemberStatus } from "./member-status.ts";

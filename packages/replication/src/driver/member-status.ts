@@ -49,11 +49,7 @@ export function followerStatuses<F extends Tracked>(
   return statuses;
 }
 
-/**
- * Returns the status of a node that is not running.
- *
- * @internal
- */
+/** Returns the status of a node that is not running. */
 export function stoppedStatus(nodeId: string, voters: readonly string[]): MemberStatus {
   return {
     nodeId,
@@ -72,11 +68,7 @@ export function stoppedStatus(nodeId: string, voters: readonly string[]): Member
   };
 }
 
-/**
- * Describes the local reasons why a node has not applied every committed entry.
- *
- * @internal
- */
+/** Describes the local reasons why a node has not applied every committed entry. */
 export function ownTrouble(
   { nodeId, appliedIndex, commitIndex }: MemberStatus,
   diskPendingMs: number,

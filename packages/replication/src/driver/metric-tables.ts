@@ -1,5 +1,6 @@
 /** The names, types and help texts of a log's metrics in Prometheus. */
-import type { Durations, MetricTable } from "@quorate/runtime/metrics";
+import type { Durations } from "@quorate/runtime/metrics";
+import type { MetricTable } from "@quorate/runtime/metrics/internal";
 import type { NodeMetrics } from "./consensus-node.ts";
 
 export const LOG_METRICS: MetricTable<NodeMetrics & { diskWrite: Durations }> = {

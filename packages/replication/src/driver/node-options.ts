@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { ReplicationError, validate } from "../replication-error.ts";
 import type { SessionOptions } from "../session-options.ts";
 
@@ -98,7 +98,7 @@ type WithoutDefault =
   | "maxLogBytesInMemory"
   | "maxSnapshotBytesPerSecond";
 
-/** Node options after validation, with the defaults applied. @internal */
+/** Node options after validation, with the defaults applied. */
 export type ValidatedNodeOptions = Required<Omit<NodeOptions, WithoutDefault>> &
   Pick<NodeOptions, WithoutDefault>;
 
@@ -114,7 +114,7 @@ const MESSAGE_OVERHEAD_BYTES = 1_024;
 const POSITIVE_INTEGER = is.integer({ min: 1 });
 const NON_NEGATIVE_INTEGER = is.integer({ min: 0 });
 
-/** Rules for `NodeOptions`. An algorithm spreads them into the rules for its own options. @internal */
+/** Rules for `NodeOptions`. An algorithm spreads them into the rules for its own options. */
 export const NODE_OPTION_RULES: OptionRules<NodeOptions> = {
   group: {
     expected: '1 to 64 letters, digits, ".", "_" and "-"',
@@ -164,7 +164,6 @@ const DEFAULTS: ValidatedNodeOptions = {
  * ones.
  *
  * @throws {ReplicationError} `invalid-option`.
- * @internal
  */
 export function validatedNodeOptions(
   options: NodeOptions,
@@ -191,8 +190,6 @@ export function validatedNodeOptions(
 /**
  * @throws {ReplicationError} `invalid-option`: if there are no voters or too many, or a name is
  * empty or repeated.
- *
- * @internal
  */
 export function requireVoters(voters: readonly string[], most: number): void {
   requireThat(
@@ -205,32 +202,7 @@ export function requireVoters(voters: readonly string[], most: number): void {
   );
 }
 
-/**
- * @throws {ReplicationError} `invalid-option`.
- *
- * @internal
- */
-export function requireWhole(name: string, value: number, least: number): void {
-  requireThat(
-    Number.isSafeInteger(value) && value >= least,
-    `${name} must be an integer of at least ${least}, not ${value}`,
-  );
-}
-
-/**
- * @throws {ReplicationError} `invalid-option`.
- *
- * @internal
- */
-export function requireAtMost(name: string, value: number, most: number): void {
-  requireThat(value <= most, `${name} must be at most ${most}, not ${value}`);
-}
-
-/**
- * @throws {ReplicationError} `invalid-option`.
- *
- * @internal
- */
+/** @throws {ReplicationError} `invalid-option`. */
 export function requireThat(holds: boolean, message: string): void {
   if (!holds) throw new ReplicationError("invalid-option", message);
 }

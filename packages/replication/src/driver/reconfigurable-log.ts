@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { WAIT_RULES } from "../call-arguments.ts";
 import type { ChangeEnd } from "../core/ready.ts";
 import type { Outcome, UnknownReason } from "../outcome.ts";
@@ -14,7 +14,7 @@ import type { MemberStatus } from "./member-status.ts";
 import { DEFAULT_TIMEOUT_MS, requireVoters, type ValidatedNodeOptions } from "./node-options.ts";
 import { rejected } from "./write/proposals.ts";
 
-/** Maximum number of learners. The leader sends the whole log to each of them. @internal */
+/** Maximum number of learners. The leader sends the whole log to each of them. */
 export const MAX_LEARNERS = 32;
 
 /**
@@ -91,11 +91,7 @@ export interface ReconfigurableNode<
   tolerateRivals?(): void;
 }
 
-/**
- * Returns the voters after `change`.
- *
- * @internal
- */
+/** Returns the voters after `change`. */
 export function namesAfter(change: MembershipChange, voters: readonly string[]): readonly string[] {
   if ("voters" in change) return change.voters;
   if ("addLearner" in change) return voters;
@@ -105,8 +101,6 @@ export function namesAfter(change: MembershipChange, voters: readonly string[]):
 
 /**
  * Returns the learners after `change`, given the voters and learners before it. No node is both.
- *
- * @internal
  */
 export function learnersAfter(
   change: MembershipChange,
@@ -120,11 +114,7 @@ export function learnersAfter(
   return [...after];
 }
 
-/**
- * A core whose membership can change, one change at a time.
- *
- * @internal
- */
+/** A core whose membership can change, one change at a time. */
 export interface ReconfigurableCore<Message, Write, Proof> extends ConsensusCore<
   Message,
   Write,
@@ -161,9 +151,8 @@ const RECONFIGURE_RULES: OptionRules<ReconfigureOptions> = { ...WAIT_RULES, forc
  * Checks the shape of a change and returns a copy that the caller cannot modify.
  *
  * @throws {ReplicationError} `invalid-option`.
- * @internal
  */
-export function validatedChange(change: MembershipChange): MembershipChange {
+function validatedChange(change: MembershipChange): MembershipChange {
   type Fields = Partial<Record<keyof typeof CHANGE_RULES, unknown>>;
   const fields = validate.options<Fields>("reconfigure", change, CHANGE_RULES);
   const keys = Object.keys(fields);
@@ -187,8 +176,6 @@ type Settle = (outcome: Outcome<readonly string[]>) => void;
  *
  * The outcome is `rejected` only if no part of the change has reached the log. Otherwise a later
  * leader may still complete it, so any outcome but `committed` is `unknown`.
- *
- * @internal
  */
 export class ReconfigurableLog<
   S extends StateMachine,

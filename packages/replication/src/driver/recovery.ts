@@ -1,12 +1,8 @@
-import {
-  type FileSystem,
-  type Random,
-  systemFileSystem,
-  systemRandom,
-  usesSystemPaths,
-} from "@quorate/runtime";
-import { lockDataDirectory, lockDirectory } from "@quorate/runtime/directory-lock";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { usesSystemPaths } from "@quorate/runtime/internal";
+import { lockDataDirectory } from "@quorate/runtime/directory-lock/internal";
+import { lockDirectory } from "@quorate/runtime/directory-lock";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
 import { reinstateMember, requireAlgorithm } from "../identity/member-record.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
@@ -68,7 +64,6 @@ export interface Survivor extends Required<RecoverDependencies> {
  * @throws {ReplicationError} `invalid-option`; `wrong-directory` if there is no data, or that of
  * another algorithm; `damaged`.
  * @throws {FileSystemError} `in-use` if the node is running.
- * @internal
  */
 export function withSurvivor(
   options: RecoverOptions,
@@ -87,11 +82,7 @@ export function withSurvivor(
   });
 }
 
-/**
- * Same as `withSurvivor`, but leaves the snapshots to the caller.
- *
- * @internal
- */
+/** Same as `withSurvivor`, but leaves the snapshots to the caller. */
 export async function withStoppedNode<R>(
   options: RecoverOptions,
   dependencies: RecoverDependencies,
@@ -132,7 +123,6 @@ async function requireClosedLog(directory: string): Promise<void> {
  * late to choose another survivor.
  *
  * @throws {ReplicationError} `damaged`.
- * @internal
  */
 export async function checkSnapshot(store: SnapshotStore): Promise<LogPosition> {
   await store.load();

@@ -6,8 +6,6 @@ type Tick = (elapsedMs: number, nowMs: number) => void;
 /**
  * Ticks the groups of a process from one timer per step length. The messages that their ticks
  * produce then also share a write to each socket.
- *
- * @internal
  */
 export class SharedTicker {
   readonly #clock: Clock;

@@ -1,18 +1,10 @@
 import type { ReplicationStatus } from "../replicated-log.ts";
 import type { MemberStatus } from "./member-status.ts";
 
-/**
- * `explain` reports a wait once it has lasted this long. A busy node always has shorter ones.
- *
- * @internal
- */
+/** `explain` reports a wait once it has lasted this long. A busy node always has shorter ones. */
 export const STALL_MS = 1_000;
 
-/**
- * The waits of a node that have lasted for `STALL_MS`.
- *
- * @internal
- */
+/** The waits of a node that have lasted for `STALL_MS`. */
 export interface Stalls {
   /** The leader has uncommitted entries, and has committed none in that time. */
   readonly commit: boolean;

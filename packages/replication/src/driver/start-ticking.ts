@@ -3,8 +3,6 @@ import type { Clock, Timer } from "@quorate/runtime";
 /**
  * Calls `tick` every `stepMs` with the elapsed time, until cancelled. The elapsed time is capped at
  * two steps, so that a pause of this process does not expire every timeout.
- *
- * @internal
  */
 export function startTicking(
   clock: Clock,

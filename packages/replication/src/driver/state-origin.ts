@@ -84,7 +84,6 @@ export function stateWithoutLog(machine: StateMachine): ReplicationError {
  * Checks the newest snapshot against the cluster ID that is stored with the log.
  *
  * @throws {ReplicationError} `wrong-directory`, `damaged`.
- * @internal
  */
 export async function requireOwnSnapshot(
   store: SnapshotStore,

@@ -1,7 +1,7 @@
-import { type OptionRules, type Rule, Validator } from "@quorate/runtime/options";
+import { type OptionRules, type Rule, Validator } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../replication-error.ts";
 
-/** Rule for the stored form of `Births`. @internal */
+/** Rule for the stored form of `Births`. */
 export const BIRTHS_RULE: Rule = {
   expected: "an object whose values are non-negative integers",
   accepts: (value) =>
@@ -16,7 +16,6 @@ export const BIRTHS_RULE: Rule = {
  *
  * @param name Describes the record in messages.
  * @throws {ReplicationError} `damaged`.
- * @internal
  */
 export function parseStoredRecord<T extends object>(
   name: string,

@@ -3,8 +3,6 @@ import { type Transport, TransportError } from "@quorate/transport";
 /**
  * Sends a message, and returns false if the transport rejects it. Cores treat that as a lost
  * message and retransmit when necessary.
- *
- * @internal
  */
 export function trySend(
   transport: Transport,

@@ -13,7 +13,7 @@ import type { ReplicatedLog } from "../replicated-log.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { CommandVersions } from "./command-versions.ts";
 
-/** The part of the replicated state that stores the agreed version. @internal */
+/** The part of the replicated state that stores the agreed version. */
 export interface VersionRecord {
   /** The highest version that this node's state has recorded, or 0. */
   agreed(): number;
@@ -49,7 +49,7 @@ const RETRY_INTERVAL_MS = 500;
 /** This long after the start, a new cluster assumes that its silent members run the same code. */
 const NEW_CLUSTER_WAIT_MS = 1_000;
 
-/** Decides which commands a node may propose. @internal */
+/** Decides which commands a node may propose. */
 export class VersionGate {
   readonly #parts: Parts;
   readonly #startedAtMs: number;

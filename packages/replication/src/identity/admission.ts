@@ -23,7 +23,7 @@ import {
 } from "./core/admission-rules.ts";
 import type { IdentityRecord } from "./identity-record.ts";
 
-/** Describes how an algorithm distinguishes a first start from lost data. @internal */
+/** Describes how an algorithm distinguishes a first start from lost data. */
 export interface FirstStart<Recovered> {
   /** The initial voters. */
   readonly voters: readonly string[];

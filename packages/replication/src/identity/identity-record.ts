@@ -3,11 +3,7 @@ import type { LogPosition } from "../core/entry.ts";
 import { randomId } from "../core/random-id.ts";
 import { NO_STORAGE_ID, type PeerIdentity } from "./core/admission-rules.ts";
 
-/**
- * The stored form of an `IdentityRecord`: a durable map of numbers. A "birth" is a storage ID.
- *
- * @internal
- */
+/** The stored form of an `IdentityRecord`: a durable map of numbers. A "birth" is a storage ID. */
 export interface Births {
   /** Available after the storage is loaded. */
   readonly known: ReadonlyMap<string, number>;
@@ -23,7 +19,7 @@ export interface Births {
   disown?(): Promise<void>;
 }
 
-/** A storage ID is stored under its node's name. No node can have the empty name. @internal */
+/** A storage ID is stored under its node's name. No node can have the empty name. */
 export const CLUSTER_ID_KEY = "";
 const JOIN_TERM_KEY = "\0joined-term";
 const JOIN_INDEX_KEY = "\0joined-index";

@@ -1,12 +1,12 @@
 /** The addresses that name the members of a cluster. */
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import {
   formatAddress,
   type NetworkAddress,
   parseAddress,
   type TcpAddress,
-  toTcpAddress,
 } from "@quorate/transport/tcp";
+import { toTcpAddress } from "@quorate/transport/tcp/internal";
 import { requireThat } from "../driver/node-options.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 
@@ -30,7 +30,7 @@ export function canonicalAddress(option: string, given: NetworkAddress): string 
   return canonical;
 }
 
-/** Applies `canonicalAddress` to one address or several, and drops duplicates. @internal */
+/** Applies `canonicalAddress` to one address or several, and drops duplicates. */
 export function canonicalAddresses(
   option: string,
   given: NetworkAddress | readonly NetworkAddress[],

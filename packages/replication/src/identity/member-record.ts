@@ -1,4 +1,5 @@
-import { type FileSystem, rejectEncrypted, replaceFile } from "@quorate/runtime";
+import type { FileSystem } from "@quorate/runtime";
+import { rejectEncrypted, replaceFile } from "@quorate/runtime/internal";
 import { recoverableDirectory, ReplicationError } from "../replication-error.ts";
 import { isAddress, isAddressList, LOCAL_ADDRESS } from "./member-address.ts";
 import { parseObject } from "../parse-object.ts";

@@ -1,5 +1,5 @@
 import { type Transport, TransportError } from "@quorate/transport";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { type ClusterView, decodeView, VIEW_PROTOCOL } from "./member-protocol.ts";
 
 /**

@@ -1,4 +1,5 @@
-import { emitWarning, Listeners, pause } from "@quorate/runtime";
+import { emitWarning, Listeners } from "@quorate/runtime/internal";
+import { pause } from "@quorate/runtime";
 import { eraOf, isOfLaterEra } from "../core/era.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { KEEP_DIRECTORY } from "../replication-error.ts";

@@ -18,7 +18,7 @@ export interface Consensus {
   ): ReconfigurableNode<S>;
 }
 
-/** Options for `Consensus.createNode`. @internal */
+/** Options for `Consensus.createNode`. */
 export interface ConsensusOptions {
   readonly directory: string;
   /** The voters that created the cluster. The same on every node, at every start. */
@@ -33,7 +33,7 @@ export interface ConsensusOptions {
   readonly log: NodeOptions;
 }
 
-/** Dependencies for `Consensus.createNode`. @internal */
+/** Dependencies for `Consensus.createNode`. */
 export interface ConsensusDependencies<S extends StateMachine> {
   readonly transport: Transport;
   readonly machine: S;

@@ -1,7 +1,7 @@
 import { type Clock, pause, type Timer } from "@quorate/runtime";
 import { TransportError } from "@quorate/transport";
 import { parseAddress } from "@quorate/transport/tcp";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { isAddress, LOCAL_ADDRESS } from "../identity/member-address.ts";
 import {
   allMembers,

@@ -1,5 +1,6 @@
 /** Decides whether an empty node with `peers` creates a cluster or joins one. */
-import { type Listeners, pause } from "@quorate/runtime";
+import type { Listeners } from "@quorate/runtime/internal";
+import { pause } from "@quorate/runtime";
 import { requireThat } from "../driver/node-options.ts";
 import { chooseCluster } from "./choose-cluster.ts";
 import { warn } from "./cluster-watch.ts";

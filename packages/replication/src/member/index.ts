@@ -18,18 +18,6 @@
  */
 export type { Consensus, ConsensusDependencies, ConsensusOptions } from "./consensus.ts";
 export type { Member, MemberHealth, MemberMetrics, Members, RemoveOptions } from "./member.ts";
-export { canonicalAddresses } from "../identity/member-address.ts";
-export {
-  ADDRESSES_RULE,
-  DEFAULT_CLUSTER_NAME,
-  MEMBER_DEPENDENCY_RULES,
-  MEMBER_OPTION_RULES,
-  type MemberDependencies,
-  type MemberOptions,
-} from "./member-options.ts";
-export { addMemberFlags, type MemberFlags, memberOptionsOf } from "./member-flags.ts";
-export { MemberList } from "./member-list.ts";
+export type { MemberDependencies, MemberOptions } from "./member-options.ts";
 export type { MemberTransport } from "./member-transport.ts";
-export { rejectMisplaced } from "../driver/deprecated.ts";
-export { serveProbes } from "./serve-probes.ts";
 export { type MemberParts, startMember } from "./start-member.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { pause } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { requireThat } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { ReplicationError } from "../replication-error.ts";

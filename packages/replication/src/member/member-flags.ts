@@ -2,7 +2,7 @@
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import type { MemberOptions } from "./member-options.ts";
 
-/** The values of the flags that `addMemberFlags` declares. @internal */
+/** The values of the flags that `addMemberFlags` declares. */
 export interface MemberFlags<Address extends NetworkAddress> {
   readonly listen?: Address;
   readonly advertiseNode?: Address;
@@ -20,7 +20,6 @@ interface FlagTarget {
   option(flags: string, description: string, parse: (text: string) => unknown): unknown;
 }
 
-/** @internal */
 export function addMemberFlags(
   command: FlagTarget,
   parseAddress: (text: string) => NetworkAddress,
@@ -46,7 +45,7 @@ export function addMemberFlags(
   );
 }
 
-/** Returns the options that the flags stand for. The command serves `probes` itself. @internal */
+/** Returns the options that the flags stand for. The command serves `probes` itself. */
 export function memberOptionsOf<Address extends NetworkAddress>(
   flags: MemberFlags<Address>,
 ): Omit<MemberOptions<Address>, "directory" | "clusterName" | "tls" | "log"> {

@@ -1,5 +1,5 @@
 import { type Clock, pause } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { requireThat } from "../driver/node-options.ts";
@@ -20,8 +20,6 @@ const CONNECT_RETRY_MS = 200;
 /**
  * A client's list of a cluster's members. It polls for changes and dials the members, so the client
  * outlives the nodes whose addresses it was given.
- *
- * @internal
  */
 export class MemberList {
   /** Sends requests only to nodes of the client's cluster. */

@@ -1,5 +1,6 @@
-import { type Clock, Listeners } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import type { Clock } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
+import { is } from "@quorate/runtime/options/internal";
 import { checkOpenSession, checkPropose, checkRead } from "../call-arguments.ts";
 import type { NodeMetrics } from "../driver/consensus-node.ts";
 import { warnOfFailure } from "../driver/failure.ts";

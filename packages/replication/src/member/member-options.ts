@@ -1,7 +1,13 @@
 import type { Clock, FileSystem, Random } from "@quorate/runtime";
-import { is, type OptionRules, required, type Rule, secret } from "@quorate/runtime/options";
 import {
-  ADDRESS,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  secret,
+} from "@quorate/runtime/options/internal";
+import { ADDRESS } from "@quorate/transport/tcp/internal";
+import {
   formatAddress,
   type NetworkAddress,
   type TcpAddress,
@@ -95,10 +101,9 @@ export interface MemberDependencies {
   readonly createTransport?: ((address: string) => MemberTransport) | undefined;
 }
 
-/** @internal */
 export const DEFAULT_CLUSTER_NAME = "quorate";
 
-/** Rule for one address or several. @internal */
+/** Rule for one address or several. */
 export const ADDRESSES_RULE: Rule = {
   expected: 'an address such as "127.0.0.1:7001", or a non-empty array of addresses',
   accepts: (value) =>
@@ -107,7 +112,6 @@ export const ADDRESSES_RULE: Rule = {
 };
 const PEM = required(is.either(is.nonEmptyString, is.bytes));
 
-/** @internal */
 export const MEMBER_OPTION_RULES: OptionRules<MemberOptions<NetworkAddress>> = {
   directory: required(is.nonEmptyString),
   listen: ADDRESS,
@@ -125,7 +129,6 @@ export const MEMBER_OPTION_RULES: OptionRules<MemberOptions<NetworkAddress>> = {
   }),
 };
 
-/** @internal */
 export const MEMBER_DEPENDENCY_RULES: OptionRules<MemberDependencies> = {
   clock: is.clock(),
   random: is.random("next", "fork"),

@@ -3,11 +3,11 @@ import type { Clock, Random } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import {
   createTcpTransport,
-  describeWrongName,
   formatAddress,
   type TcpAddress,
   type TcpTransport,
 } from "@quorate/transport/tcp";
+import { describeWrongName } from "@quorate/transport/tcp/internal";
 import { ReplicationError } from "../replication-error.ts";
 import type { MemberSettings } from "./member-options.ts";
 

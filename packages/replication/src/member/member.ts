@@ -1,6 +1,7 @@
-import { type CleanupStack, Listeners, pause } from "@quorate/runtime";
-import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
-import { describeMetrics } from "@quorate/runtime/metrics";
+import { type CleanupStack, Listeners } from "@quorate/runtime/internal";
+import { pause } from "@quorate/runtime";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
+import { describeMetrics } from "@quorate/runtime/metrics/internal";
 import type { Transport } from "@quorate/transport";
 import type { NetworkAddress, TcpTransport, TlsOptions } from "@quorate/transport/tcp";
 import { WAIT_RULES } from "../call-arguments.ts";

@@ -1,5 +1,5 @@
 /** The Prometheus metrics that a member adds to those of its log. */
-import type { MetricTable } from "@quorate/runtime/metrics";
+import type { MetricTable } from "@quorate/runtime/metrics/internal";
 import type { NodeMetrics } from "../driver/consensus-node.ts";
 import type { LogPositions } from "../driver/metric-tables.ts";
 import type { MemberMetrics } from "./member.ts";

@@ -1,5 +1,5 @@
 import { type Clock, pause } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { wasNotSent } from "@quorate/transport/internal";
 import { ReplicationError } from "../replication-error.ts";
 import { type Contacts, newestView } from "./contacts.ts";

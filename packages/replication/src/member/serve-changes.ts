@@ -1,5 +1,5 @@
 import type { Unsubscribe } from "@quorate/transport";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { MembershipChange, ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
 import type { Contacts } from "./contacts.ts";

@@ -1,7 +1,7 @@
 import type { TcpAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
 import { renderMetrics } from "@quorate/runtime/metrics";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Member } from "./member.ts";
 
 type Probed = Pick<Member, "health" | "explain" | "metrics">;
@@ -10,11 +10,7 @@ type Response = [status: number, lines: string[]];
 
 const MAX_CONNECTIONS = 100;
 
-/**
- * Serves an orchestrator's probes and Prometheus metrics. Returns a function that stops it.
- *
- * @internal
- */
+/** Serves an orchestrator's probes and Prometheus metrics. Returns a function that stops it. */
 export async function serveProbes(node: Probed, address: TcpAddress): Promise<() => void> {
   // Few programs use this, and the module is slow to load.
   const { createServer } = await import("node:http");

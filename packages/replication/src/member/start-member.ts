@@ -1,15 +1,14 @@
+import { CleanupStack, usesSystemPaths } from "@quorate/runtime/internal";
 import {
-  CleanupStack,
   type FileSystem,
   makeDurableDirectory,
   systemClock,
   systemFileSystem,
   systemRandom,
-  usesSystemPaths,
 } from "@quorate/runtime";
 import { lockDirectory } from "@quorate/runtime/directory-lock";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import { type NetworkAddress, parseAddress } from "@quorate/transport/tcp";
 import { withDirectoryAdvice } from "../driver/directory-advice.ts";

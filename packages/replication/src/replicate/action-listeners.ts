@@ -1,5 +1,5 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { validate } from "../replication-error.ts";
 import {
   type ActionEvent,

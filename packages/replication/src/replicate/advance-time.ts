@@ -1,5 +1,5 @@
 import { pause } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../replication-error.ts";
 import type { Replica } from "./replica.ts";
 import type { Replicated } from "./replicated.ts";

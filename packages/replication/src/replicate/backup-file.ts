@@ -1,5 +1,5 @@
 import { type File, type FileSystem, systemFileSystem } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { SnapshotFile } from "../driver/snapshot/snapshot-file.ts";
 import { MEMBER_DEPENDENCY_RULES } from "../member/member-options.ts";
 import { ReplicationError, validate } from "../replication-error.ts";

@@ -1,6 +1,7 @@
 import { type Clock, pause } from "@quorate/runtime";
-import { DurationHistogram } from "@quorate/runtime/metrics";
-import { type OperationDetails, outsideTraces, type WritePhases } from "@quorate/runtime/tracing";
+import { DurationHistogram } from "@quorate/runtime/metrics/internal";
+import type { OperationDetails, WritePhases } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { WriteTiming } from "../driver/write/write-timing.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { ReplicationError } from "../replication-error.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { type Checkpoint, CODE_NOTICE, encodeEntry } from "./entry.ts";
 import type { Peers } from "./peers.ts";

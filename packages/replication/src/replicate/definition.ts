@@ -1,5 +1,5 @@
 import { types } from "node:util";
-import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { requireThat } from "../driver/node-options.ts";
 import { validate } from "../replication-error.ts";
 import { ValueCopier } from "./state/value-copier.ts";

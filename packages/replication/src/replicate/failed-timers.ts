@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { ScheduledCall } from "./timers.ts";
 
 /** The record of a timer whose action threw. No hash covers it, so `error` may differ by replica. */

@@ -1,5 +1,6 @@
-import { type Clock, emitFailure, emitWarning } from "@quorate/runtime";
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import type { Clock } from "@quorate/runtime";
+import { emitFailure, emitWarning } from "@quorate/runtime/internal";
+import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import type { CallQueue } from "./call-queue.ts";
 import type { Peers } from "./peers.ts";

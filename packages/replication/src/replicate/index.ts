@@ -23,14 +23,10 @@ export {
   type TimerContext,
 } from "./definition.ts";
 export type { CallMetrics } from "./pending-calls.ts";
-export { type ReplicateOptions, replicateWith } from "./replicate.ts";
+export type { ReplicateOptions } from "./replicate.ts";
 export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
 export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";
 export { subscribe } from "./topics/subscribe.ts";
 export type { EventContext, SubscribeOptions, TopicUpdate } from "./topics/topics.ts";
 export { deepCopy } from "./state/value-copier.ts";
-export {
-  replicateInMemoryWith,
-  type TestCluster,
-  type TestClusterOptions,
-} from "./test-cluster.ts";
+export type { TestCluster, TestClusterOptions } from "./test-cluster.ts";

@@ -1,5 +1,6 @@
 /** The Prometheus metrics of `replicate()` and its clients. */
-import type { Durations, MetricTable } from "@quorate/runtime/metrics";
+import type { Durations } from "@quorate/runtime/metrics";
+import type { MetricTable } from "@quorate/runtime/metrics/internal";
 import type { MemberMetrics } from "../member/member.ts";
 import type { CallMetrics } from "./pending-calls.ts";
 import type { ReplicatedMetrics } from "./replicated.ts";

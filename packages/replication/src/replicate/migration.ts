@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../replication-error.ts";
 import { copyState, type Program } from "./definition.ts";
 import { requireSynchronous } from "./run-action.ts";

@@ -1,5 +1,5 @@
 /** The limits and the batching of calls, which are the same on a node and on a client. */
-import { OperationChannel } from "@quorate/runtime/tracing";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import { ReplicationError } from "../replication-error.ts";
 import type { Call } from "./entry.ts";
 import { ValueCopier } from "./state/value-copier.ts";

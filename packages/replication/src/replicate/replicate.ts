@@ -1,6 +1,6 @@
 import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { requireThat } from "../driver/node-options.ts";
 import type { Consensus } from "../member/consensus.ts";
@@ -80,8 +80,6 @@ const MIN_COMMAND_BYTES = 2 * PART_BYTES;
 /**
  * Starts a node of a replicated state on the given algorithm. Applications call `replicate` of
  * `@quorate/raft` or `@quorate/paxos` instead.
- *
- * @internal
  */
 export async function replicateWith<
   State extends object,

@@ -1,15 +1,7 @@
-import {
-  type Clock,
-  createFile,
-  emitFailure,
-  type FileSystem,
-  FileSystemError,
-  Listeners,
-  pause,
-  type Random,
-} from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
-import { describeMetrics } from "@quorate/runtime/metrics";
+import { type Clock, type FileSystem, FileSystemError, pause, type Random } from "@quorate/runtime";
+import { createFile, emitFailure, Listeners } from "@quorate/runtime/internal";
+import { is } from "@quorate/runtime/options/internal";
+import { describeMetrics } from "@quorate/runtime/metrics/internal";
 import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import { WAIT_RULES } from "../call-arguments.ts";
 import { randomName } from "../core/random-id.ts";

@@ -7,7 +7,8 @@
  * suspends calls (`StateSender`). A download goes to one replica, while the others keep serving
  * (`StateStream`).
  */
-import { type Clock, emitFailure, pause } from "@quorate/runtime";
+import { type Clock, pause } from "@quorate/runtime";
+import { emitFailure } from "@quorate/runtime/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { parseObject } from "../parse-object.ts";

@@ -1,4 +1,5 @@
-import { type FileSystem, FileSystemError, replaceFile } from "@quorate/runtime";
+import { type FileSystem, FileSystemError } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
 import { parseObject } from "../parse-object.ts";
 
 /**

@@ -1,6 +1,6 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { serialQueue } from "@quorate/runtime/internal";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import type { Consensus } from "../member/consensus.ts";
@@ -78,8 +78,6 @@ const CATCH_UP_MS = 500;
 /**
  * Starts a test cluster on the given algorithm, and resolves when its nodes are ready. Applications
  * call `replicateInMemory` of `@quorate/raft` or `@quorate/paxos` instead.
- *
- * @internal
  */
 export async function replicateInMemoryWith<
   State extends object,

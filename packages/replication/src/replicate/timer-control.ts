@@ -1,5 +1,5 @@
 /** Access to timers from outside an action: by an operator, for a new state and in a migration. */
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../replication-error.ts";
 import type { Program, TimerContext } from "./definition.ts";
 import { requireSynchronous, runQuery } from "./run-action.ts";

@@ -1,6 +1,6 @@
 import { types } from "node:util";
-import { MinHeap } from "@quorate/runtime/min-heap";
-import { describeValue, is } from "@quorate/runtime/options";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import { requireThat } from "../driver/node-options.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import type { Program } from "./definition.ts";

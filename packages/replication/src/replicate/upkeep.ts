@@ -1,4 +1,5 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { Checkpoints } from "./checkpoints.ts";

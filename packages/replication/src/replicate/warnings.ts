@@ -1,6 +1,6 @@
 /** Warnings about this node's code, and about a replica that does not fit it. */
-import { emitWarning } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { Program } from "./definition.ts";
 import { describeDivergence } from "./divergence.ts";
 import { missingKeys } from "./migration.ts";

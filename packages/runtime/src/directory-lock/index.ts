@@ -3,5 +3,4 @@
  *
  * @packageDocumentation
  */
-export { type DirectoryLock, lockDataDirectory, lockDirectory } from "./lock-directory.ts";
-export { isLockName } from "./lock-name.ts";
+export { type DirectoryLock, lockDirectory } from "./lock-directory.ts";

@@ -83,7 +83,6 @@ async function tryLock(directory: string, scope: string): Promise<Attempt> {
  * on the system's, directly or through wrappers.
  *
  * @throws {FileSystemError} `in-use`. On `systemFileSystem`, also the other errors of `lockDirectory`.
- * @internal
  */
 export async function lockDataDirectory(
   fileSystem: FileSystem,

@@ -12,11 +12,7 @@ export interface Durations {
   readonly buckets: readonly { readonly upToMs: number; readonly count: number }[];
 }
 
-/**
- * Counts durations in fixed buckets.
- *
- * @internal
- */
+/** Counts durations in fixed buckets. */
 export class DurationHistogram {
   /** The last one counts the durations above all bounds. */
   readonly #counts = new Float64Array(BOUNDS_MS.length + 1);

@@ -1,9 +1,7 @@
 import type { Durations } from "./duration-histogram.ts";
 
-/** @internal */
 export type Labels = Readonly<Record<string, string>>;
 
-/** @internal */
 export type MetricType = "counter" | "gauge" | "histogram";
 
 interface Family {
@@ -12,11 +10,7 @@ interface Family {
   readonly series: Map<string, string>;
 }
 
-/**
- * Collects series, and writes them in the Prometheus text format, grouped by name.
- *
- * @internal
- */
+/** Collects series, and writes them in the Prometheus text format, grouped by name. */
 export class Exposition {
   readonly #families = new Map<string, Family>();
 

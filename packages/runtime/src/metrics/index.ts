@@ -12,7 +12,5 @@
  *
  * @packageDocumentation
  */
-export { DurationHistogram, type Durations } from "./duration-histogram.ts";
-export { Exposition, type Labels } from "./exposition.ts";
-export { describeMetrics, type MetricTable, MetricWriter } from "./metric-writer.ts";
+export type { Durations } from "./duration-histogram.ts";
 export { type MetricsSource, renderMetrics, type RenderMetricsOptions } from "./render-metrics.ts";

@@ -5,8 +5,6 @@ type Value = number | boolean | Durations | undefined;
 
 /**
  * The type and the help text of each field of `Metrics` that is a number, a boolean or `Durations`.
- *
- * @internal
  */
 export type MetricTable<Metrics> = {
   readonly [
@@ -24,8 +22,6 @@ interface Described {
 /**
  * Attaches to the result of a `metrics()` method the function that writes it for Prometheus. The
  * property is not enumerable, so the result stays a plain snapshot, and a copy of it has none.
- *
- * @internal
  */
 export function describeMetrics<Metrics extends object>(
   metrics: Metrics,
@@ -35,11 +31,7 @@ export function describeMetrics<Metrics extends object>(
   return Object.defineProperty(metrics, DESCRIPTION, { value });
 }
 
-/**
- * Names the fields of snapshots by the conventions of Prometheus.
- *
- * @internal
- */
+/** Names the fields of snapshots by the conventions of Prometheus. */
 export class MetricWriter {
   readonly #exposition: Exposition;
   readonly #labels: Labels;

@@ -3,8 +3,6 @@ const MAX_PRINTED_CHARACTERS = 60;
 /**
  * Formats any value for an error message, and never throws. Long values are truncated. Objects are
  * described by kind only, because their contents may include secrets.
- *
- * @internal
  */
 export function describeValue(value: unknown): string {
   if (typeof value === "object" || typeof value === "function") return describeKind(value);
@@ -15,11 +13,7 @@ export function describeValue(value: unknown): string {
   return start === text ? printed : `${printed}... (${text.length} characters)`;
 }
 
-/**
- * Names the type of a value without revealing the value. Never throws.
- *
- * @internal
- */
+/** Names the type of a value without revealing the value. Never throws. */
 export function describeKind(value: unknown): string {
   if (value === undefined || value === null) return String(value);
   if (typeof value !== "object") return `a ${typeof value}`;
@@ -35,11 +29,7 @@ export function describeKind(value: unknown): string {
   }
 }
 
-/**
- * Returns the message of a thrown value, whatever was thrown. Never throws.
- *
- * @internal
- */
+/** Returns the message of a thrown value, whatever was thrown. Never throws. */
 export function messageOf(thrown: unknown): string {
   try {
     // Errors from another realm, such as a Jest sandbox, are not instances of `Error`.

@@ -3,7 +3,7 @@
  *
  * @example
  * ```ts
- * import { is, type OptionRules, Validator } from "@quorate/runtime/options";
+ * import { is, type OptionRules, Validator } from "@quorate/runtime/options/internal";
  *
  * interface StoreOptions {
  *   readonly directory?: string;

@@ -3,8 +3,6 @@ import { describeValue } from "./describe-value.ts";
 /**
  * The values that an option or argument accepts. For a check that `is` does not offer, write
  * `{ expected, accepts }` directly.
- *
- * @internal
  */
 export interface Rule {
   /** Completes the sentence "x must be ...", for example "an integer of at least 1". */
@@ -25,8 +23,6 @@ export interface Rule {
 /**
  * One rule for each key of `Options`. The compiler rejects a missing key, an extra key, and a
  * mandatory option whose rule is not wrapped in `required`.
- *
- * @internal
  */
 export type OptionRules<Options> = {
   readonly [Key in keyof Options]-?: undefined extends Options[Key]
@@ -77,11 +73,7 @@ interface CommonRules {
   options<Options>(fields: OptionRules<Options>): Rule;
 }
 
-/**
- * The common rules. On a hot path, build a rule once and store it in a constant.
- *
- * @internal
- */
+/** The common rules. On a hot path, build a rule once and store it in a constant. */
 export const is: CommonRules = {
   boolean: { expected: "true or false", accepts: (value) => typeof value === "boolean" },
   string: { expected: "a string", accepts: (value) => typeof value === "string" },
@@ -133,11 +125,7 @@ export const is: CommonRules = {
   options: (fields) => ({ expected: "an object", accepts: isOptionsObject, fields }),
 };
 
-/**
- * The rules for the two dependencies that most functions take.
- *
- * @internal
- */
+/** The rules for the two dependencies that most functions take. */
 export const CLOCK_AND_RANDOM: { readonly clock: Rule; readonly random: Rule } = {
   clock: is.clock(),
   random: is.random(),
@@ -146,27 +134,17 @@ export const CLOCK_AND_RANDOM: { readonly clock: Rule; readonly random: Rule } =
 /**
  * The rule for the deprecated name of the top-level option `name`. Its value is validated by the
  * rule for `name`, and returned under that name. Both names must be optional in the options' type.
- *
- * @internal
  */
 export function renamedTo(name: string): Rule {
   return { ...is.anything, renamedTo: name };
 }
 
-/**
- * Marks an option that has no default.
- *
- * @internal
- */
+/** Marks an option that has no default. */
 export function required(rule: Rule): Rule & { readonly required: true } {
   return { ...rule, required: true };
 }
 
-/**
- * Marks a value that must never appear in a message, such as a key or a password.
- *
- * @internal
- */
+/** Marks a value that must never appear in a message, such as a key or a password. */
 export function secret<R extends Rule>(rule: R): R {
   return { ...rule, secret: true };
 }

@@ -3,11 +3,7 @@ import { isOptionsObject, type OptionRules, type Rule } from "./rules.ts";
 
 type Rules = Readonly<Record<string, Rule>>;
 
-/**
- * Validates options and arguments. Each package creates one, with its own error class and code.
- *
- * @internal
- */
+/** Validates options and arguments. Each package creates one, with its own error class and code. */
 export class Validator {
   readonly #createError: (message: string) => Error;
 

@@ -3,7 +3,6 @@
  * change it.
  *
  * @packageDocumentation
- * @internal
  */
 export { OPTION_ADVICE } from "./advice.ts";
 export { type BucketOptions, type Payload, payloadOf, S3Bucket } from "./bucket.ts";

@@ -1,4 +1,5 @@
-import { brandError, QuorateError } from "../errors.ts";
+import { brandError } from "../error-brand.ts";
+import { QuorateError } from "../errors.ts";
 import { Validator } from "../options/validator.ts";
 
 /** `unavailable` means that a retry may succeed, and that a write may have taken effect. */

@@ -16,4 +16,3 @@
  */
 export { VirtualClock } from "./virtual-clock.ts";
 export { type Fault, MemoryFileSystem } from "./memory-file-system.ts";
-export { SparseContent } from "./sparse-content.ts";

@@ -1,10 +1,6 @@
 const PAGE_BYTES = 4_096;
 
-/**
- * A sparse byte array. Pages that were never written use no memory and read as zeros.
- *
- * @internal
- */
+/** A sparse byte array. Pages that were never written use no memory and read as zeros. */
 export class SparseContent {
   readonly #pages = new Map<number, Uint8Array>();
   #size = 0;

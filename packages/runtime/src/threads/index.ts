@@ -2,7 +2,6 @@
  * Starts worker threads whose program is a module of the calling package, and forwards their logs.
  *
  * @packageDocumentation
- * @internal
  */
 export { type ThreadModule, type ThreadProgram, threadProgram } from "./thread-program.ts";
 export { forwardLogs, type LogLine, ThreadLogs } from "./thread-logs.ts";

@@ -4,7 +4,6 @@ import { emitFailure, emitWarning, type LogFields, type Logger } from "../emit-w
 import { setLogger } from "../logger.ts";
 import { systemClock } from "../system-clock.ts";
 
-/** @internal */
 export interface LogLine {
   readonly level: keyof Logger;
   readonly fields: LogFields;
@@ -16,7 +15,7 @@ const MAX_REMEMBERED_LINES = 1_000;
 /** The same line is logged again after this time, because it then reports a new event. */
 const COPY_WINDOW_MS = 60_000;
 
-/** Makes `send` this thread's logger. Use it only if the parent has a logger. @internal */
+/** Makes `send` this thread's logger. Use it only if the parent has a logger. */
 export function forwardLogs(send: (line: LogLine) => void): void {
   const forward = (level: keyof Logger) => (fields: LogFields, message: string) => {
     try {
@@ -28,7 +27,7 @@ export function forwardLogs(send: (line: LogLine) => void): void {
   setLogger({ warn: forward("warn"), error: forward("error") });
 }
 
-/** Logs the lines of one run's threads. They all run the same code, so copies are dropped. @internal */
+/** Logs the lines of one run's threads. They all run the same code, so copies are dropped. */
 export class ThreadLogs {
   readonly #clock: Clock;
   readonly #loggedAtMs = new Map<string, number>();

@@ -6,11 +6,7 @@ import { checkPackageFile, moduleUrl } from "../package-files.ts";
 /** Not written as a literal in the call, where webpack would try to bundle it. */
 const LOADER = "@oxc-node/core";
 
-/**
- * The location of a thread's main module, relative to the calling module.
- *
- * @internal
- */
+/** The location of a thread's main module, relative to the calling module. */
 export interface ThreadModule {
   /** Path in the sources, such as `./thread-main.ts`. */
   readonly source: string;
@@ -20,11 +16,7 @@ export interface ThreadModule {
   readonly createError?: (message: string) => Error;
 }
 
-/**
- * Arguments for `new Worker(program, options)`.
- *
- * @internal
- */
+/** Arguments for `new Worker(program, options)`. */
 export interface ThreadProgram {
   readonly program: URL | string;
   readonly options: WorkerOptions;
@@ -47,7 +39,6 @@ export interface ThreadProgram {
  * });
  * const thread = new Worker(program, { ...options, workerData });
  * ```
- * @internal
  */
 export function threadProgram(
   importMetaUrl: string | undefined,

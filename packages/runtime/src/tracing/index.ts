@@ -15,7 +15,6 @@
  *
  * @packageDocumentation
  */
-export { inScopeOf, OperationChannel } from "./operation-channel.ts";
 export type {
   ContextChange,
   Operation,
@@ -23,4 +22,3 @@ export type {
   TraceHeaders,
   WritePhases,
 } from "./operations.ts";
-export { inTrace, outsideTraces } from "./trace-context.ts";

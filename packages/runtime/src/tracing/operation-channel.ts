@@ -5,8 +5,6 @@ import type { Operation, OperationDetails, TraceHeaders } from "./operations.ts"
 /**
  * Publishes one kind of operation, with the events of `TracingChannel.tracePromise`. On a hot path,
  * check `hasSubscribers` first, so that an unobserved operation allocates nothing.
- *
- * @internal
  */
 export class OperationChannel<Name extends keyof OperationDetails> {
   readonly #channel: TracingChannel<unknown, object> | undefined;
@@ -88,11 +86,7 @@ export class OperationChannel<Name extends keyof OperationDetails> {
   }
 }
 
-/**
- * Runs `work` as a part of `operation`, or unchanged if there is none.
- *
- * @internal
- */
+/** Runs `work` as a part of `operation`, or unchanged if there is none. */
 export function inScopeOf<T>(
   operation: Pick<Operation<unknown>, "scope"> | undefined,
   work: () => T,

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { validate } from "./checker-error.ts";
 
 /** The outcomes that clients saw for their requests, and the effects found afterward. */

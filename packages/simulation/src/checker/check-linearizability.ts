@@ -1,5 +1,5 @@
-import { emitWarning } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { checkedOperations } from "../history/check-operations.ts";
 import type { Invocation, Operation } from "../history/operation.ts";
 import { byKey, type Model } from "../models/model.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "./checker-error.ts";
 
 /** Options for `checkLinearizability`. A check that reaches a limit returns `undecided`. */

@@ -1,5 +1,5 @@
 import type { Random } from "@quorate/runtime";
-import { SparseContent } from "@quorate/runtime/testing";
+import { SparseContent } from "@quorate/runtime/testing/internal";
 
 /** A change to a file that is not yet durable. */
 export type Change =

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkRange, DURATION, PROBABILITY, validate } from "../validation.ts";
 
 /** Steady-state behavior of a disk. Other faults are injected with `rot`, `wipe` and `fill`. */
@@ -42,7 +42,7 @@ export interface DiskOptions {
   readonly atPowerLoss?: "random" | "vanish";
 }
 
-export const DISK_RULES: OptionRules<DiskOptions> = {
+const DISK_RULES: OptionRules<DiskOptions> = {
   latencyMs: is.options({ min: required(DURATION), max: required(DURATION) }),
   slowProbability: PROBABILITY,
   slowMs: DURATION,

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { validate } from "../validation.ts";
 
 /**
@@ -9,8 +9,6 @@ import { validate } from "../validation.ts";
  * every correct program must tolerate: delays, I/O errors and the loss of unsynced data.
  *
  * Modeled on TigerBeetle's `ClusterFaultAtlas`, which applies the same idea per sector.
- *
- * @internal
  */
 export class FaultAtlas {
   readonly #maxNodes: number;

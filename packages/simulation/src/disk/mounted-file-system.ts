@@ -1,5 +1,5 @@
 import { type File, type FileSystem, FileSystemError, type OpenOptions } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { validate } from "../validation.ts";
 import type { Incarnation } from "../world/incarnation.ts";
 import type { Change, DiskFile } from "./disk-file.ts";

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import { FileSystemError, integerBetween, pick, type Random } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { Trace } from "../trace/trace.ts";
 import { validate } from "../validation.ts";
 import type { Scheduler } from "../world/scheduler.ts";

@@ -1,5 +1,5 @@
 import { systemRandom } from "@quorate/runtime";
-import { moduleUrl } from "@quorate/runtime/package-files";
+import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import { createRequire } from "node:module";
 
 /** A nondeterministic function to intercept, and the replacement to suggest. */

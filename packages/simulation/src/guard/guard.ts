@@ -1,5 +1,5 @@
 import { syncBuiltinESMExports } from "node:module";
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { SimulationError } from "../simulation-error.ts";
 import { CLOCK, type GuardedFunction, rejectedFunctions, warnedFunctions } from "./functions.ts";
 

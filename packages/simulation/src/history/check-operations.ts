@@ -1,4 +1,4 @@
-import { is, describeValue, type Rule } from "@quorate/runtime/options";
+import { is, describeValue, type Rule } from "@quorate/runtime/options/internal";
 import { CheckerError, validate } from "../checker/checker-error.ts";
 import type { Invocation, Operation } from "./operation.ts";
 

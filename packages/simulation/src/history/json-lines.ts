@@ -1,5 +1,5 @@
-import { emitWarning } from "@quorate/runtime";
-import { describeValue, is } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { describeValue, is } from "@quorate/runtime/options/internal";
 import { CheckerError, validate } from "../checker/checker-error.ts";
 import { OPERATIONS } from "./check-operations.ts";
 import type { Invocation, Operation } from "./operation.ts";

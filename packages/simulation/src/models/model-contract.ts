@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { CheckerError, validate } from "../checker/checker-error.ts";
 import type { Invocation } from "../history/operation.ts";
 import type { Model } from "./model.ts";

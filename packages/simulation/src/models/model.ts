@@ -1,4 +1,4 @@
-import { describeValue, type Rule } from "@quorate/runtime/options";
+import { describeValue, type Rule } from "@quorate/runtime/options/internal";
 import { CheckerError } from "../checker/checker-error.ts";
 import type { Invocation } from "../history/operation.ts";
 

@@ -1,4 +1,4 @@
-import type { Rule } from "@quorate/runtime/options";
+import type { Rule } from "@quorate/runtime/options/internal";
 import { CheckerError } from "../checker/checker-error.ts";
 import { byKey, checkValue, type Model, type Scalar, unknownOperation } from "./model.ts";
 

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { LimitOptions } from "@quorate/transport";
 import { checkRange, DURATION, PROBABILITY, validate } from "../validation.ts";
 
@@ -67,7 +67,7 @@ export type CheckedNetworkOptions = Required<Omit<NetworkOptions, keyof LimitOpt
 
 const BOUND = required(DURATION);
 
-export const NETWORK_RULES: OptionRules<NetworkOptions> = {
+const NETWORK_RULES: OptionRules<NetworkOptions> = {
   latencyMs: is.options<LatencyOptions>({ min: BOUND, mean: BOUND, max: BOUND }),
   bytesPerSecond: is.number({ min: 1, max: Infinity }),
   lossProbability: PROBABILITY,

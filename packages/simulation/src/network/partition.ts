@@ -1,5 +1,5 @@
 import { integerBetween, type Random, shuffled } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { validate } from "../validation.ts";
 
 /**
@@ -13,11 +13,7 @@ import { validate } from "../validation.ts";
  */
 export type PartitionShape = "one-node" | "minority" | "bridge" | "majorities-ring";
 
-/**
- * All partition shapes.
- *
- * @internal
- */
+/** All partition shapes. */
 export const PARTITION_SHAPES: readonly PartitionShape[] = [
   "one-node",
   "minority",

@@ -1,5 +1,6 @@
-import { type Clock, emitWarning, type Random, seededRandom, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { type Clock, type Random, seededRandom, systemClock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { type Transport, TransportError } from "@quorate/transport";
 import { checkedLimits, type Route, type SessionLimits } from "@quorate/transport/session";
 import { Trace } from "../trace/trace.ts";

@@ -7,8 +7,6 @@ const LANE_WIDTH = 22;
  * Renders the last `last` events as a text diagram with one column per name in `lanes`. Time runs
  * downward. A delivered message is an arrow from the sender's column, and any other event is a
  * label in its node's column. Sends and syncs are omitted.
- *
- * @internal
  */
 export function sequenceDiagram(
   events: readonly TraceEvent[],

@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import type { DiskOptions } from "../disk/disk-options.ts";
 import type { PartitionShape, DirectedLink } from "../network/partition.ts";
 
@@ -82,11 +82,7 @@ export interface PlannedFault {
   readonly fault: Fault;
 }
 
-/**
- * Formats a planned fault as one human-readable line.
- *
- * @internal
- */
+/** Formats a planned fault as one human-readable line. */
 export function describeFault({ number, atMs, fault }: PlannedFault): string {
   return `#${number} at ${(atMs / 1_000).toFixed(3)} s: ${formatFault(fault)}`;
 }

@@ -1,5 +1,5 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { DiskOptions } from "../disk/disk-options.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { generatePartition, PARTITION_SHAPES, type DirectedLink } from "../network/partition.ts";
@@ -49,7 +49,6 @@ export const BOUNDS_RULES: OptionRules<SwarmBounds> = {
  * plan has at most 200 faults.
  *
  * @throws {SimulationError} `invalid-option`.
- * @internal
  */
 export function generateSwarm(random: Random, bounds: SwarmBounds): Swarm {
   validate.argument("random", random, is.random("next", "fork"));

@@ -1,5 +1,5 @@
 import type { Timer } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { DiskOptions } from "../disk/disk-options.ts";
 import type { DirectedLink } from "../network/partition.ts";
 import { SimulationError } from "../simulation-error.ts";
@@ -8,11 +8,7 @@ import type { SimulatedNode } from "../world/simulated-node.ts";
 import type { Simulation } from "../world/simulation.ts";
 import { type Fault, FAULT_KIND, type FaultKind, type PlannedFault } from "./fault.ts";
 
-/**
- * Information about the program under test that a `Nemesis` needs.
- *
- * @internal
- */
+/** Information about the program under test that a `Nemesis` needs. */
 export interface NemesisOptions {
   /** The normal disk options, which are restored after a `disk-errors` fault. */
   readonly disk: DiskOptions;
@@ -44,11 +40,7 @@ const INSTANT_FAULTS: ReadonlySet<FaultKind> = new Set([
   "wipe",
 ]);
 
-/**
- * Injects the faults of a plan, and reverts each one when its duration has elapsed.
- *
- * @internal
- */
+/** Injects the faults of a plan, and reverts each one when its duration has elapsed. */
 export class Nemesis implements AsyncDisposable {
   readonly #world: Simulation;
   readonly #options: NemesisOptions;

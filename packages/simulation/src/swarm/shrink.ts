@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { validate } from "../validation.ts";
 
 /**
@@ -7,8 +7,6 @@ import { validate } from "../validation.ts";
  *
  * Source: A. Zeller, R. Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE
  * 28(2), 2002 (ddmin).
- *
- * @internal
  */
 export async function shrink<T>(
   items: readonly T[],

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { shrink } from "../swarm/shrink.ts";
 import { validate } from "../validation.ts";
 import type { SimulationTarget, TargetOptions, TargetResult } from "./simulation-target.ts";

@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
-import { emitWarning, seededRandom, shuffled } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { seededRandom, shuffled } from "@quorate/runtime";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { createSimulation } from "../create-simulation.ts";
 import { sequenceDiagram } from "../report/sequence-diagram.ts";
 import { SimulationError, toFailure } from "../simulation-error.ts";

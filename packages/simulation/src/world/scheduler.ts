@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { is, type Rule } from "@quorate/runtime/options";
-import { MinHeap } from "@quorate/runtime/min-heap";
+import { is, type Rule } from "@quorate/runtime/options/internal";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 import { validate } from "../validation.ts";
 
 /** A scheduled callback. Events with equal times run in the order in which they were scheduled. */

@@ -1,5 +1,5 @@
 import type { Clock, FileSystem, Random } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import { MountedFileSystem } from "../disk/mounted-file-system.ts";
 import type { SimulatedDisk } from "../disk/simulated-disk.ts";

@@ -1,6 +1,6 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
-import { checkedDiskOptions, DISK_RULES, type DiskOptions } from "../disk/disk-options.ts";
-import { NETWORK_RULES, type NetworkOptions } from "../network/network-options.ts";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
+import { checkedDiskOptions, type DiskOptions } from "../disk/disk-options.ts";
+import type { NetworkOptions } from "../network/network-options.ts";
 import { DURATION, SEED, validate } from "../validation.ts";
 
 /** Options for `createSimulation`. By default no faults are injected. */

@@ -1,5 +1,5 @@
 import { type Clock, type Random, seededRandom } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { FaultAtlas } from "../disk/fault-atlas.ts";
 import { SimulatedDisk } from "../disk/simulated-disk.ts";
 import { guard } from "../guard/guard.ts";

@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Channel } from "../core/channel.ts";
 import type { Deferral, Deferred } from "../core/deferred.ts";
 import type { OperatorContext } from "../core/operator-context.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkFunction } from "../check-function.ts";
 import { POSITIVE_OR_INFINITY } from "../check-values.ts";
 import type { Channel } from "../core/channel.ts";

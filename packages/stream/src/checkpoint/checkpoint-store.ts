@@ -1,11 +1,7 @@
 import type { StoredLayer } from "../core/state/layer.ts";
 import type { Checkpoint, StoredCheckpoint } from "./checkpoint.ts";
 
-/**
- * A checkpoint to store, as the changes since the checkpoint that it builds on.
- *
- * @internal
- */
+/** A checkpoint to store, as the changes since the checkpoint that it builds on. */
 export interface NewCheckpoint {
   readonly id: number;
   /** ID of the stored checkpoint whose layers precede these, or `undefined` if there is none. */
@@ -57,7 +53,6 @@ export interface CheckpointStore {
   committing(id: number): Promise<void>;
 }
 
-/** @internal */
 export interface SavedCheckpoint {
   /** Number of bytes that the checkpoint added. */
   readonly bytes: number;

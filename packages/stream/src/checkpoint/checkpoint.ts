@@ -1,10 +1,6 @@
 import type { CheckpointLayer, StoredLayer } from "../core/state/layer.ts";
 
-/**
- * A stored checkpoint, from which a run resumes after a crash.
- *
- * @internal
- */
+/** A stored checkpoint, from which a run resumes after a crash. */
 export interface Checkpoint {
   readonly id: number;
   /** The layers of this checkpoint and of the earlier ones, oldest first. */

@@ -1,12 +1,8 @@
 import { setImmediate } from "node:timers/promises";
-import {
-  type FileSystem,
-  FileSystemError,
-  rejectEncrypted,
-  systemFileSystem,
-} from "@quorate/runtime";
-import { lockDataDirectory } from "@quorate/runtime/directory-lock";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
+import { rejectEncrypted } from "@quorate/runtime/internal";
+import { lockDataDirectory } from "@quorate/runtime/directory-lock/internal";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
 import { StreamError, validate } from "../stream-error.ts";
 import { v8Codec } from "../v8-codec.ts";

@@ -1,11 +1,7 @@
 import { setImmediate } from "node:timers/promises";
-import {
-  ENCRYPTED_HEAD_BYTES,
-  type FileSystem,
-  rejectEncrypted,
-  systemFileSystem,
-} from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { ENCRYPTED_HEAD_BYTES, rejectEncrypted } from "@quorate/runtime/internal";
+import { type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
 import { StreamError, validate } from "../stream-error.ts";
 import { v8Codec } from "../v8-codec.ts";

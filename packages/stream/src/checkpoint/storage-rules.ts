@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 
 /** Accepts the `codec` option of runs, checkpoint stores and savepoints. */
 export const CODEC: Rule = is.object("an object with encode and decode", ["encode", "decode"]);

@@ -1,5 +1,6 @@
-import { RecordsError, type TextReading, type TextReadingOptions } from "@quorate/records";
-import { emitWarning } from "@quorate/runtime";
+import { RecordsError } from "@quorate/records";
+import type { TextReading, TextReadingOptions } from "@quorate/records/internal";
+import { emitWarning } from "@quorate/runtime/internal";
 import { SLOW_CALL_MS } from "../async/async-map.ts";
 import { isPromiseLike } from "../async/is-promise-like.ts";
 import type { DroppedInput } from "../connector.ts";

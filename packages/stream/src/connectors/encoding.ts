@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { isPromiseLike } from "../async/is-promise-like.ts";
 import { StreamError } from "../stream-error.ts";
 import { describeRecord, isOutage, outageError, reasonOf } from "./failures.ts";

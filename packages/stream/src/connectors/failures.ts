@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { MAX_CAUSES } from "../run/permanent-failure.ts";
 import { StreamError } from "../stream-error.ts";
 

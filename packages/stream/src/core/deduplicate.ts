@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { TTL_OPTION } from "../check-values.ts";
 import { validate } from "../stream-error.ts";
 import type { ProcessFactory } from "./process.ts";

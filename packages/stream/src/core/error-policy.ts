@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { formatValue } from "../check-values.ts";
 import { StreamError } from "../stream-error.ts";
 import type { Channel } from "./channel.ts";

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { StreamError } from "../stream-error.ts";
 import { warnDiscardedState, warnIfNotMilliseconds } from "../warnings.ts";
 import type { Channel } from "./channel.ts";

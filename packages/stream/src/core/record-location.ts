@@ -1,4 +1,4 @@
-import type { Rule } from "@quorate/runtime/options";
+import type { Rule } from "@quorate/runtime/options/internal";
 import { validate } from "../stream-error.ts";
 import { OUTPUT_TAG, type OutputTag } from "./output-tag.ts";
 

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { ProcessFactory } from "./process.ts";
 import type { Key } from "./state/key-groups.ts";
 import type { TimeToLive } from "./state/time-to-live.ts";

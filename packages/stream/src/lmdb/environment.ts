@@ -1,6 +1,6 @@
-import { makeDirectoriesSync } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
-import { moduleUrl } from "@quorate/runtime/package-files";
+import { makeDirectoriesSync } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import {
   closeSync,
   existsSync,

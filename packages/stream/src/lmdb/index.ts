@@ -14,8 +14,8 @@
  *
  * @packageDocumentation
  */
-import { moduleUrl } from "@quorate/runtime/package-files";
-import { checkPeerVersion } from "@quorate/runtime/peer-version";
+import { moduleUrl } from "@quorate/runtime/package-files/internal";
+import { checkPeerVersion } from "@quorate/runtime/peer-version/internal";
 import type { StateBackend } from "../core/state/state-backend.ts";
 import { lmdbBackend, type LmdbStateOptions } from "./lmdb-state.ts";
 

@@ -1,5 +1,5 @@
-import { makeDirectoriesSync } from "@quorate/runtime";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { makeDirectoriesSync } from "@quorate/runtime/internal";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
 import { createHash } from "node:crypto";
 import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { changesIn } from "../core/state/changelog.ts";
 import {
   type Form,

@@ -1,5 +1,5 @@
 import type { Abortable } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { Sink } from "../connector.ts";
 import type { StoredLayer } from "../core/state/layer.ts";

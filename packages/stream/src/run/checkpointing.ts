@@ -1,11 +1,8 @@
-import { type Abortable, type Clock, emitWarning, pause, type Timer } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
-import {
-  inScopeOf,
-  type Operation,
-  OperationChannel,
-  type OperationDetails,
-} from "@quorate/runtime/tracing";
+import { type Abortable, type Clock, pause, type Timer } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { inScopeOf, OperationChannel } from "@quorate/runtime/tracing/internal";
+import type { Operation, OperationDetails } from "@quorate/runtime/tracing";
 import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { bytesById } from "../checkpoint/layer-bytes.ts";
 import { layerOfSubtasks } from "../checkpoint/merge-layers.ts";

@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { type DroppedRecords, sumDropped } from "../core/operator-counts.ts";
 import { describeTime } from "../warnings.ts";
 

@@ -1,4 +1,4 @@
-import { isProgrammingError } from "@quorate/runtime/options";
+import { isProgrammingError } from "@quorate/runtime/options/internal";
 
 /** The fields of an error that are inspected. Errors from worker threads are copies of these. */
 interface ErrorFields {

@@ -1,7 +1,7 @@
 import { type Abortable, pause, type Timer } from "@quorate/runtime";
-import { describeMetrics } from "@quorate/runtime/metrics";
-import { is, messageOf } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { describeMetrics } from "@quorate/runtime/metrics/internal";
+import { is, messageOf } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
 import { bytesById } from "../checkpoint/layer-bytes.ts";
 import type { SavepointDirectory } from "../checkpoint/savepoint-directory.ts";

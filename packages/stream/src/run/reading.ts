@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Batch, SourceReader } from "../connector.ts";
 import type { SourceInput } from "../core/source-input.ts";
 import { StreamError } from "../stream-error.ts";

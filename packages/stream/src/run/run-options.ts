@@ -1,5 +1,6 @@
-import { type Clock, systemClock, tryToLog } from "@quorate/runtime";
-import { is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { type Clock, systemClock } from "@quorate/runtime";
+import { tryToLog } from "@quorate/runtime/internal";
+import { is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { memoryCheckpoints } from "../checkpoint/memory-checkpoints.ts";
 import type { Savepoint } from "../checkpoint/savepoint.ts";

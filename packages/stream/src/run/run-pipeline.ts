@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { isDurable } from "../checkpoint/memory-checkpoints.ts";
 import type { Graph } from "../graph.ts";
 import type { Pipeline } from "../pipeline.ts";

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { SinkWriter } from "../connector.ts";
 import type { SinkBuffer } from "../core/sink-buffer.ts";
 import { StreamError, type StreamErrorCode } from "../stream-error.ts";

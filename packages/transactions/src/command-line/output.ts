@@ -1,5 +1,5 @@
 /** Terminal output. Names and error messages come from users, so control characters are escaped. */
-import { printable } from "@quorate/runtime/command-line";
+import { printable } from "@quorate/runtime/command-line/internal";
 
 /** Resolves when the lines are written, so that the process can exit without truncating them. */
 export function writeLines(stream: NodeJS.WriteStream, lines: readonly string[]): Promise<void> {

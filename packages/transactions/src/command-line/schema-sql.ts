@@ -1,5 +1,5 @@
 /** The SQL that `quorate-transactions schema` prints. */
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { MYSQL_ACTIONS_TABLE } from "../mysql/mysql-actions.ts";
 import { MYSQL_DECISIONS_TABLE } from "../mysql/mysql-decisions.ts";
 import type { MysqlUndo } from "../mysql/mysql-undo.ts";

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { importModule } from "@quorate/runtime/command-line";
-import { is, messageOf } from "@quorate/runtime/options";
+import { importModule } from "@quorate/runtime/command-line/internal";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import { TransactionsError } from "../transactions-error.ts";
 
 /**

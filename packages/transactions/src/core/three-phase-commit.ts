@@ -6,7 +6,7 @@
  * adopts the verdict that was prepared in the highest ballot, or else abort, and has a quorum
  * prepare that verdict. Any two majorities overlap, so no later ballot changes a final verdict.
  */
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { validate } from "../transactions-error.ts";
 import type { Verdict } from "./coordinator.ts";
 

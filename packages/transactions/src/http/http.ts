@@ -1,5 +1,11 @@
 import { systemClock, withTimeout } from "@quorate/runtime";
-import { describeValue, is, messageOf, type OptionRules, secret } from "@quorate/runtime/options";
+import {
+  describeValue,
+  is,
+  messageOf,
+  type OptionRules,
+  secret,
+} from "@quorate/runtime/options/internal";
 import { type ActionHandle, type Actions, actionsIn, CallBranch } from "../calls.ts";
 import type { Verdict } from "../core/coordinator.ts";
 import { isCall, type Participant, type PreparedBranch } from "../participant.ts";

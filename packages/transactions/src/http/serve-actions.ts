@@ -1,5 +1,5 @@
 import type { IncomingMessage, RequestListener } from "node:http";
-import { describeValue, is, messageOf } from "@quorate/runtime/options";
+import { describeValue, is, messageOf } from "@quorate/runtime/options/internal";
 import { reasonOf } from "../failure-reason.ts";
 import type { Verdict } from "../core/coordinator.ts";
 import { isCall, isConflict, type Participant, type PreparedBranch } from "../participant.ts";

@@ -9,7 +9,7 @@ import {
   type WriteOutcome,
 } from "@quorate/kv";
 import type { Clock } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { TransactionsError, validate } from "../transactions-error.ts";
 
 /** The methods of a `@quorate/kv` client that this package calls. */

@@ -18,7 +18,7 @@ import {
   utf8,
 } from "@quorate/kv";
 import type { Clock } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { Branch } from "../participant.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { getEntry, LOCKS, PREPARED, resultOf, type TransactionKv } from "./kv-access.ts";

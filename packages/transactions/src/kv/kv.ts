@@ -10,7 +10,7 @@ import {
   withPrefix,
 } from "@quorate/kv";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import type { Verdict } from "../core/coordinator.ts";
 import type { Participant, PreparedBranch, WithBranch } from "../participant.ts";
 import { validate } from "../transactions-error.ts";

@@ -1,6 +1,6 @@
 /** Verifies that a server's settings keep committed and prepared transactions through a crash. */
-import { emitWarning } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { TransactionsError } from "../transactions-error.ts";
 import { errorNumberOf, type MysqlConnection, rowsOf } from "./mysql-client.ts";
 

@@ -1,5 +1,5 @@
 /** The parts of `mysql2/promise` that this package uses, and helpers for its own queries. */
-import { describeKind } from "@quorate/runtime/options";
+import { describeKind } from "@quorate/runtime/options/internal";
 import { TransactionsError } from "../transactions-error.ts";
 
 type Run = (...args: readonly unknown[]) => Promise<readonly [unknown, unknown]>;

@@ -1,5 +1,5 @@
 /** Creates and prunes the tables of this package. */
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { prefixMatcher } from "../prefix-matcher.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { quoted } from "./catalog.ts";

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { Participant } from "../participant.ts";
 import { TransactionsError, validate } from "../transactions-error.ts";
 import { Catalog, type Db, definitionOf, printed, type Written, writtenTables } from "./catalog.ts";

@@ -1,5 +1,5 @@
 /** The tables and procedures that `mysqlUndo` needs once per database. */
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { TransactionsError } from "../transactions-error.ts";
 import { type Catalog, CATALOG_PROCEDURES, writtenTables } from "./catalog.ts";
 import { startActions } from "./mysql-actions.ts";

@@ -2,7 +2,7 @@
  * Undoes single writes to one table. Values move from the image table to the table inside the
  * server, so no driver or time zone converts them.
  */
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import {
   type Column,
   columnNamed,

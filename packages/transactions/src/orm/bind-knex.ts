@@ -2,11 +2,7 @@ import type { PostgresHandle, PostgresPool } from "../postgres/postgres-client.t
 import { type BeforeSend, bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
 import { TransactionsError } from "../transactions-error.ts";
 
-/**
- * The members of a Knex instance that `bindKnex` uses.
- *
- * @internal
- */
+/** The members of a Knex instance that `bindKnex` uses. */
 export interface BindableKnex {
   readonly client: any;
   readonly userParams?: object;

@@ -4,11 +4,7 @@ import { bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { enableRoutes, type EntityMetadata, setRoute } from "./typeorm-active-record.ts";
 
-/**
- * The members of a TypeORM `DataSource` that `bindTypeorm` uses.
- *
- * @internal
- */
+/** The members of a TypeORM `DataSource` that `bindTypeorm` uses. */
 export interface BindableDataSource {
   readonly isInitialized: boolean;
   readonly options: { readonly type: string };

@@ -3,18 +3,14 @@
  * transactions cannot share one. Creating one takes tens of milliseconds, so each client is lent
  * to one branch at a time and then reused.
  */
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { WithBranch } from "../participant.ts";
 import type { PostgresBranch } from "../postgres/postgres-branch.ts";
 import type { PostgresHandle, PostgresPool } from "../postgres/postgres-client.ts";
 import { bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
 import { TransactionsError } from "../transactions-error.ts";
 
-/**
- * The members of a `PrismaClient` that `prismaClients` uses.
- *
- * @internal
- */
+/** The members of a `PrismaClient` that `prismaClients` uses. */
 export interface BindablePrismaClient {
   readonly $extends: unknown;
   readonly $transaction: unknown;

@@ -1,4 +1,4 @@
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 
 /** The deliveries of one outbox in this process, since it was created. */
 export interface OutboxMetrics {

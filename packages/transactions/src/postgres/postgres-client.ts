@@ -1,5 +1,5 @@
 /** The types that this package needs from `pg`, and the quoting of SQL text. */
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { TransactionsError } from "../transactions-error.ts";
 
 /** A connection on which statements run. */

@@ -1,5 +1,6 @@
 /** The connections of a pool, and the role and schema that the library uses on them. */
-import { emitWarning, systemClock, withTimeout } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { systemClock, withTimeout } from "@quorate/runtime";
 import { ConnectionSource, type Lease } from "../sql/connection-source.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { isServerError, type PostgresClient, type PostgresPool } from "./postgres-client.ts";

@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { Decisions } from "../decisions.ts";
 import { insertDecision } from "../sql/insert-decision.ts";
 import { TransactionsError } from "../transactions-error.ts";

@@ -1,6 +1,6 @@
 /** Everything that depends on how `pg` implements its pools and clients. */
 import { connect, type Socket } from "node:net";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { Lease } from "../sql/connection-source.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import type { PostgresClient, PostgresPool } from "./postgres-client.ts";

@@ -4,7 +4,7 @@
  * separate sessions (see `InnerTransactions`) on the branch's one connection.
  */
 import { EventEmitter } from "node:events";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { WithBranch } from "../participant.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import type { PostgresBranch } from "./postgres-branch.ts";

@@ -1,6 +1,13 @@
-import { Backoff, type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
-import { describeValue, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { Backoff, type Clock, pause, systemClock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import {
+  describeValue,
+  is,
+  messageOf,
+  type OptionRules,
+  required,
+} from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { failureReporter } from "../failure-reporter.ts";
 import { decodeValue, encodeValue } from "../stored-value.ts";
 import { TransactionsError, validate } from "../transactions-error.ts";

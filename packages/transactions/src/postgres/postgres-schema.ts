@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { TransactionsError } from "../transactions-error.ts";
 import { codeOf, type PostgresClient, type PostgresPool } from "./postgres-client.ts";
 import { locateTables, withClient } from "./postgres-connections.ts";

@@ -1,5 +1,5 @@
 import { pause, systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Participant } from "../participant.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { actionsInDoubt, lockAction, startActions } from "./postgres-actions.ts";

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { validate } from "../transactions-error.ts";
 import { ACTIONS_TABLE } from "./postgres-actions.ts";
 import { quoted } from "./postgres-client.ts";

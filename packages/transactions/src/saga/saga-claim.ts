@@ -1,5 +1,5 @@
 import type { Timer } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { TransactionsError } from "../transactions-error.ts";
 import type { SagaEnvironment } from "./saga-environment.ts";
 import { describeSaga, type OpenRecord, SagaJournal, type SagaRef } from "./saga-journal.ts";

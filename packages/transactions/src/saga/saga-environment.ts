@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { Backoff, type Clock, pause, type Random, systemRandom } from "@quorate/runtime";
 import { unlessAborted } from "@quorate/runtime/internal";
-import { isProgrammingError, messageOf } from "@quorate/runtime/options";
+import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
 import type { Decisions } from "../decisions.ts";
 import { InFlight } from "../in-flight.ts";
 import { TransactionsError } from "../transactions-error.ts";

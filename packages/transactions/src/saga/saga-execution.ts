@@ -6,7 +6,7 @@
  * its step may have had its effect after the winner compensated it, so it compensates it again.
  */
 import { unlessAborted } from "@quorate/runtime/internal";
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { codeField, reasonOf } from "../failure-reason.ts";
 import { decodeValue, encodeValue, hashValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";

@@ -13,7 +13,7 @@
  * | `saga/error/NAME/ID`       | The last error of a step or compensation that is retried.     |
  * | `saga/over/NAME/ID`        | The end.                                                      |
  */
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { codeField } from "../failure-reason.ts";
 import { decodeValue, encodeValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";

@@ -2,10 +2,11 @@ import type { Clock } from "@quorate/runtime";
 import {
   describeMetrics,
   DurationHistogram,
-  type Durations,
   type MetricTable,
-} from "@quorate/runtime/metrics";
-import { OperationChannel, type OperationDetails } from "@quorate/runtime/tracing";
+} from "@quorate/runtime/metrics/internal";
+import type { Durations } from "@quorate/runtime/metrics";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
+import type { OperationDetails } from "@quorate/runtime/tracing";
 import type { EndRecord } from "./saga-journal.ts";
 
 /** The executions of one saga definition in this process, including those that it resumed. */

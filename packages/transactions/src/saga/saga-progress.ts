@@ -1,5 +1,5 @@
 /** Pure functions over a saga's recorded state: which step is next, and whether the code fits. */
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { NamedStep } from "./saga-steps.ts";
 
 /** A step's result in its stored form, or the reason why it could not be stored. */

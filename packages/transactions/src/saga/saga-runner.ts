@@ -1,5 +1,5 @@
 import { pause } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { decodeValue, encodeValue, hashValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { SagaClaim } from "./saga-claim.ts";

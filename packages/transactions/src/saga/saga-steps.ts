@@ -1,4 +1,10 @@
-import { describeValue, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import {
+  describeValue,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+} from "@quorate/runtime/options/internal";
 import { TransactionsError, validate } from "../transactions-error.ts";
 
 /** The argument of a step's `run`. Each call gets its own copy of `input` and `results`. */

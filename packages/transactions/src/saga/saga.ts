@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { encodeValue } from "../stored-value.ts";
 import { TransactionsError, validate } from "../transactions-error.ts";
 import type { SagaEnvironment } from "./saga-environment.ts";

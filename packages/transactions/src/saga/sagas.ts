@@ -1,5 +1,5 @@
-import { describeValue, is, messageOf, type Rule } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { describeValue, is, messageOf, type Rule } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { TransactionsError, validate } from "../transactions-error.ts";
 import type { TransactionsMetrics } from "../transactions-metrics.ts";
 import {

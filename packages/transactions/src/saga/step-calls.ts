@@ -1,7 +1,7 @@
 /** Calls the application's steps and compensations, and converts values on the way in and out. */
 import { isDeepStrictEqual } from "node:util";
 import { withTimeout } from "@quorate/runtime";
-import { describeValue, messageOf } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { decodeValue, encodeValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import type { LazySignal, SagaEnvironment } from "./saga-environment.ts";

@@ -7,7 +7,8 @@
  * urgent: it takes the next connection that the pool grants to any request made here, and if the
  * pool stalls, it gets an extra connection outside the pool.
  */
-import { backoffBoundMs, type Clock, type Timer } from "@quorate/runtime";
+import { backoffBoundMs } from "@quorate/runtime/internal";
+import type { Clock, Timer } from "@quorate/runtime";
 import { TransactionsError } from "../transactions-error.ts";
 
 /**

@@ -1,5 +1,5 @@
 /** After a query has failed, a branch accepts only a rollback to a savepoint. */
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 
 /** Matches a query that is one rollback to a savepoint. */
 export const ROLLBACK_TO: RegExp = /^\s*rollback\s+(?:(?:work|transaction)\s+)?to\s[^;]*;?\s*$/i;

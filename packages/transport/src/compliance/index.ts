@@ -19,7 +19,7 @@
  *
  * @packageDocumentation
  */
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { describe } from "vitest";
 import { validate } from "../validate.ts";
 import { lifecycleCases } from "./lifecycle-cases.ts";
@@ -28,11 +28,7 @@ import { requestCases } from "./request-cases.ts";
 import { streamCases } from "./stream-cases.ts";
 import type { TransportClusterFactory } from "./transport-cluster.ts";
 
-export {
-  COMPLIANCE_LIMITS,
-  type TransportCluster,
-  type TransportClusterFactory,
-} from "./transport-cluster.ts";
+export type { TransportCluster, TransportClusterFactory } from "./transport-cluster.ts";
 
 /** Declares the compliance tests. `factory` is called before each test to create a cluster. */
 export function transportCompliance(name: string, factory: TransportClusterFactory): void {

@@ -2,7 +2,7 @@ import { afterEach, beforeEach } from "vitest";
 import type { LimitOptions } from "../session/limit-options.ts";
 import type { NodeId, Transport } from "../transport.ts";
 
-/** The limits that the suite uses. They are small so that the tests can reach them. @internal */
+/** The limits that the suite uses. They are small so that the tests can reach them. */
 export const COMPLIANCE_LIMITS: Required<LimitOptions> = {
   maxMessageBytes: 256 * 1_024,
   maxQueuedBytesPerPeer: 1_024 * 1_024,

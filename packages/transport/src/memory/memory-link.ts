@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { FRAME, FRAME_OVERHEAD_BYTES, type FrameKind, type Link } from "../session/frame.ts";
 import type { Session } from "../session/session.ts";
 

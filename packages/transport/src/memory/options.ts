@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkedLimits, LIMIT_RULES, type LimitOptions } from "../session/limit-options.ts";
 import type { SessionLimits } from "../session/session-context.ts";
 import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";

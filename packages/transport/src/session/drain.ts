@@ -1,5 +1,6 @@
-import { type Clock, emitFailure, emitWarning } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import type { Clock } from "@quorate/runtime";
+import { emitFailure, emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 
 const POLL_INTERVAL_MS = 10;
 /** The kinds of work that a report lists. */

@@ -40,7 +40,6 @@ export const EMPTY_REPLY = 1;
 /** Added to the size of each frame, so that the number of small frames is bounded too. */
 export const FRAME_OVERHEAD_BYTES = 12;
 
-/** @internal */
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /**

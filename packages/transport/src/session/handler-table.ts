@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { PeerEvent, PeerListener } from "../peer-event.ts";
 import { TransportError } from "../transport-error.ts";
 import type {

@@ -1,6 +1,6 @@
 import { renewed } from "@quorate/runtime/internal";
-import { is, messageOf } from "@quorate/runtime/options";
-import { inScopeOf, outsideTraces } from "@quorate/runtime/tracing";
+import { is, messageOf } from "@quorate/runtime/options/internal";
+import { inScopeOf, outsideTraces } from "@quorate/runtime/tracing/internal";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId, RequestHandler } from "../transport.ts";
 import { Backlog } from "./backlog.ts";

@@ -18,7 +18,7 @@
  *
  * @packageDocumentation
  */
-export { FRAME, type FrameKind, type Link, NO_BYTES } from "./frame.ts";
+export { FRAME, type FrameKind, type Link } from "./frame.ts";
 export { checkedLimits } from "./limit-options.ts";
 export type { Route } from "./route.ts";
 export { Session } from "./session.ts";

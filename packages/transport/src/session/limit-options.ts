@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../validate.ts";
 import type { SessionLimits } from "./session-context.ts";
 

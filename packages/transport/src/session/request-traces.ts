@@ -1,8 +1,9 @@
 /** Publishes requests as operations, and carries their trace context in `TRACE` frames. */
-import { OperationChannel, type TraceHeaders } from "@quorate/runtime/tracing";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
+import type { TraceHeaders } from "@quorate/runtime/tracing";
 import type { RequestOptions } from "../transport.ts";
 
-/** For each call in a batch, the context of its caller if it has one. @internal */
+/** For each call in a batch, the context of its caller if it has one. */
 export type BatchTraces = readonly (TraceHeaders | undefined)[];
 
 /** The payload of a `TRACE` frame, as JSON. */
@@ -31,11 +32,7 @@ const decoder = new TextDecoder();
 
 let handledBatch: BatchTraces | undefined;
 
-/**
- * Returns options with which a request also carries `traces`.
- *
- * @internal
- */
+/** Returns options with which a request also carries `traces`. */
 export function withTraces(options: RequestOptions, traces: RequestTraces): RequestOptions {
   const {
     signal,
@@ -57,8 +54,6 @@ export function withTraces(options: RequestOptions, traces: RequestTraces): Requ
 /**
  * Returns the contexts that the request being handled has for its calls. Call it in the handler,
  * before the first `await`.
- *
- * @internal
  */
 export function batchTraces(): BatchTraces | undefined {
   return handledBatch;

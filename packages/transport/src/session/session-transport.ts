@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { PeerListener } from "../peer-event.ts";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";

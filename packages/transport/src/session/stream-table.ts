@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import type { NodeId, StreamHandler } from "../transport.ts";

@@ -1,5 +1,11 @@
 import { isIPv4, isIPv6 } from "node:net";
-import { describeValue, is, required, type Rule, type Validator } from "@quorate/runtime/options";
+import {
+  describeValue,
+  is,
+  required,
+  type Rule,
+  type Validator,
+} from "@quorate/runtime/options/internal";
 import { TransportError } from "../transport-error.ts";
 import { validate } from "../validate.ts";
 
@@ -21,11 +27,7 @@ const MAX_PORT = 65_535;
 const MAX_HOST_CHARACTERS = 253;
 const HOST_NAME = /^[a-z0-9_-]+(\.[a-z0-9_-]+)*\.?$/i;
 
-/**
- * The rule for an option of the type `NetworkAddress`. `toTcpAddress` validates the contents.
- *
- * @internal
- */
+/** The rule for an option of the type `NetworkAddress`. `toTcpAddress` validates the contents. */
 export const ADDRESS: Rule = {
   ...is.either(is.string, is.options({})),
   expected: '"host:port" or { host, port }',
@@ -35,7 +37,6 @@ export const ADDRESS: Rule = {
  * Validates the option or argument `name`, and converts it. Port 0 is valid only for listening.
  *
  * @param validator The calling package's validator, which determines the class of the error.
- * @internal
  */
 export function toTcpAddress(
   validator: Validator,
@@ -60,8 +61,6 @@ export function toTcpAddress(
 /**
  * Returns the address of a server that takes either `listen`, or `host` and `port`. `listen` is
  * ignored if one of the others is set.
- *
- * @internal
  */
 export function toListenAddress(
   validator: Validator,
@@ -139,7 +138,7 @@ function canonicalIPv6(ip: string): string {
   return ip.replace(/^[^%]+/, (address) => new URL(`tcp://[${address}]`).hostname.slice(1, -1));
 }
 
-/** Whether only this machine can connect to `host`. @internal */
+/** Whether only this machine can connect to `host`. */
 export function isLoopback(host: string): boolean {
   return /^(localhost|127(\.\d+){3}|::1)$/.test(host);
 }

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Timer } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { FRAME, NO_BYTES } from "../session/frame.ts";
 import { Session } from "../session/session.ts";
 import type { SessionContext } from "../session/session-context.ts";

@@ -1,6 +1,6 @@
 import { constants, createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
-import { is, required, type Rule, secret } from "@quorate/runtime/options";
+import { is, required, type Rule, secret } from "@quorate/runtime/options/internal";
 import { TransportError } from "../transport-error.ts";
 import { expiryMs, isSignedBy, nameProblem, subjectOf, validityProblem } from "./certificate.ts";
 
@@ -96,7 +96,6 @@ export class Credentials {
  * Explains why `tls.cert` is not valid for a node ID, or returns undefined if it is.
  *
  * @throws {TransportError} `invalid-option` if the credentials are unusable.
- * @internal
  */
 export function describeWrongName(tls: TlsOptions, nodeId: string): string | undefined {
   return nameProblem(new Credentials(tls).certificate, nodeId);

@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
-import { emitWarning, systemClock, type Timer } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { systemClock, type Timer } from "@quorate/runtime";
 import { expiryMs, subjectOf } from "./certificate.ts";
 
 const DAY_MS = 86_400_000;

@@ -1,4 +1,5 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import type { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";

@@ -26,18 +26,9 @@ export {
   type TcpTransport,
   type TcpTransportDependencies,
 } from "./tcp-transport.ts";
-export {
-  ADDRESS,
-  formatAddress,
-  isLoopback,
-  type NetworkAddress,
-  parseAddress,
-  type TcpAddress,
-  toListenAddress,
-  toTcpAddress,
-} from "./address.ts";
+export { formatAddress, type NetworkAddress, parseAddress, type TcpAddress } from "./address.ts";
 export { createClientId } from "./client-id.ts";
-export { describeWrongName, type TlsOptions } from "./credentials.ts";
+export type { TlsOptions } from "./credentials.ts";
 export { toDuplex } from "./to-duplex.ts";
 export type { IdentifyOptions } from "./identify.ts";
 export type { TcpTransportOptions } from "./options.ts";

@@ -1,4 +1,4 @@
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import type { Counters } from "../session/counters.ts";
 import type { NodeId } from "../transport.ts";
 import { expiryMs } from "./certificate.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { checkedLimits, LIMIT_RULES, type LimitOptions } from "../session/limit-options.ts";
 import type { SessionLimits } from "../session/session-context.ts";
 import { TransportError } from "../transport-error.ts";

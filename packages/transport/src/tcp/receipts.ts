@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { EMPTY_REPLY, FRAME, type FrameKind, type Link, NO_BYTES } from "../session/frame.ts";
 
 /** A receipt is requested after a pause of this length. Heartbeats are more frequent. */

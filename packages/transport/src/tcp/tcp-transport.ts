@@ -1,6 +1,7 @@
-import { type Clock, emitWarning, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { MemoryConnection } from "../memory/memory-connection.ts";
 import type { LinkClock } from "../memory/memory-link.ts";
 import type { Route } from "../session/route.ts";

@@ -1,6 +1,6 @@
 import { Duplex, finished } from "node:stream";
-import { emitWarning } from "@quorate/runtime";
-import { is, messageOf } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import { WindowedStream } from "../session/windowed-stream.ts";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";

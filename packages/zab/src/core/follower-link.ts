@@ -1,4 +1,4 @@
-import { LOG_START, Progress } from "@quorate/replication/driver";
+import { LOG_START, Progress } from "@quorate/replication/internal";
 import type { FollowerSet } from "@quorate/replication/internal";
 import type { AckEpoch, Zxid } from "./message.ts";
 import type { Peer } from "./peer.ts";

@@ -1,4 +1,4 @@
-import { invariant } from "@quorate/replication/driver";
+import { invariant } from "@quorate/replication/internal";
 import { Silence } from "@quorate/replication/internal";
 import type { LeaderMessage, NewLeader, Proposal, TakeOver, Truncate, Zxid } from "./message.ts";
 import type { Peer } from "./peer.ts";

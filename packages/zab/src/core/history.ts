@@ -5,7 +5,7 @@ import {
   type Entry,
   invariant,
   type Members,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import type { PromisingMessage, Recency, Zxid } from "./message.ts";
 
 /** A node's persistent variables, as it finds them on disk. */

@@ -8,7 +8,7 @@ import {
   type Members,
   ReadRounds,
   Reconfiguration,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import { FollowerSet, Transfer } from "@quorate/replication/internal";
 import { FollowerLink, type Leadership } from "./follower-link.ts";
 import type { Ack, AckEpoch, Pong, Zxid } from "./message.ts";

@@ -1,5 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
-import { ByteReader, ByteWriter, type Entry, readEntries } from "@quorate/replication/driver";
+import { ByteReader, ByteWriter, type Entry, readEntries } from "@quorate/replication/internal";
 import type { Message, Zxid } from "./message.ts";
 
 type Field = "number" | "flag" | "zxid" | "entries";

@@ -1,4 +1,5 @@
-import { type Entry, isAtLeastAsUpToDate, type LogPosition } from "@quorate/replication/driver";
+import { type Entry, isAtLeastAsUpToDate } from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 
 /*
  * Every message has the sender's accepted epoch. None relies on the order of messages or on a
@@ -127,5 +128,4 @@ export type FreeMessage = LeaderMessage | Notification | Pong | Outdated;
 /** A message that can be sent only once the state that it reports is durable. */
 export type PromisingMessage = NewEpoch | AckEpoch | Ack;
 
-/** @internal */
 export type Message = FreeMessage | PromisingMessage;

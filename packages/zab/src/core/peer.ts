@@ -5,7 +5,7 @@ import {
   isAtLeastAsUpToDate,
   isOfLaterEra,
   Outbox,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import { History, type StoredHistory } from "./history.ts";
 import type { FreeMessage, PromisingMessage, Zxid } from "./message.ts";

@@ -9,14 +9,14 @@ import {
   invariant,
   isOfLaterEra,
   learnersAfter,
-  type MembershipChange,
   namesAfter,
   type Outgoing,
   outlived,
   type Persisted,
   type Ready,
   type ReconfigurableCore,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { MembershipChange } from "@quorate/replication/driver";
 import { Delivery } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import { Discovery } from "./discovery.ts";
@@ -45,8 +45,6 @@ type Phase = Election | Discovery | Leader | Follower;
  *
  * Source: Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup
  * systems", 2011.
- *
- * @internal
  */
 export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
   readonly server: Peer;

@@ -5,15 +5,13 @@ import {
   type DriverDependencies,
   EncodeOnceCodec,
   explainMember,
-  type MemberStatus,
-  type NodeOptions,
   type Persisted,
   ReconfigurableLog,
-  type ReconfigurableNode,
   requireVoters,
   stoppedStatus,
   validatedNodeOptions,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { MemberStatus, NodeOptions, ReconfigurableNode } from "@quorate/replication/driver";
 import { followerStatuses } from "@quorate/replication/internal";
 import type { StoredHistory, Write } from "../core/history.ts";
 import type { Message } from "../core/message.ts";

@@ -1,5 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
-import { namesIn } from "@quorate/replication/driver";
+import { namesIn } from "@quorate/replication/internal";
 import { type FileSystem, makeDurableDirectory } from "@quorate/runtime";
 
 const PREFIX = "log-";

@@ -1,5 +1,5 @@
-import { BIRTHS_RULE, parseStoredRecord } from "@quorate/replication/driver";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { BIRTHS_RULE, parseStoredRecord } from "@quorate/replication/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Zxid } from "../core/message.ts";
 
 /** A record among the entries of the write-ahead log. It holds all of a node's other state. */

@@ -1,13 +1,6 @@
 import { ReplicationError } from "@quorate/replication";
-import {
-  createEntry,
-  encodeMembers,
-  nextEra,
-  type RecoverDependencies,
-  type RecoverOptions,
-  type Recovery,
-  withSurvivor,
-} from "@quorate/replication/driver";
+import { createEntry, encodeMembers, nextEra, withSurvivor } from "@quorate/replication/internal";
+import type { RecoverDependencies, RecoverOptions, Recovery } from "@quorate/replication/driver";
 import { Write } from "../core/history.ts";
 import { ZabStorage } from "./zab-storage.ts";
 

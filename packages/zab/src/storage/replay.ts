@@ -1,5 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
-import { ConfiguredLog, type Entry, storedEntry } from "@quorate/replication/driver";
+import { ConfiguredLog, type Entry, storedEntry } from "@quorate/replication/internal";
 import { openWal, type Wal, type WalDependencies, WalError, type WalOptions } from "@quorate/wal";
 import { decodeMarker, type Marker } from "./marker.ts";
 

@@ -12,7 +12,7 @@ import {
   requireOwnSnapshot,
   SnapshotStore,
   storedEntry,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import type { FileSystem, Random } from "@quorate/runtime";
 import { type openWal, type Wal, WalError } from "@quorate/wal";
 import type { StoredHistory, Write } from "../core/history.ts";

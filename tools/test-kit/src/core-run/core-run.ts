@@ -1,6 +1,6 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
+import { sequenceDiagram } from "@quorate/simulation/internal";
 import {
-  sequenceDiagram,
   type SimulationTarget,
   type TargetFailure,
   type TargetOptions,

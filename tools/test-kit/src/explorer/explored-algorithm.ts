@@ -1,9 +1,5 @@
-import type {
-  LogPosition,
-  MessageCodec,
-  Persisted,
-  ReconfigurableCore,
-} from "@quorate/replication/driver";
+import type { LogPosition } from "@quorate/replication/driver";
+import type { MessageCodec, Persisted, ReconfigurableCore } from "@quorate/replication/internal";
 import type { ExploredDisk } from "./storage/explored-disk.ts";
 
 /** The cluster in which a schedule runs. */

@@ -3,9 +3,8 @@ import {
   type EntriesToRead,
   type Entry,
   LOG_START,
-  type LogPosition,
-  type MembershipChange,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition, MembershipChange } from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
 import {
   type ExploredAlgorithm,

@@ -1,4 +1,4 @@
-import { shrink } from "@quorate/simulation";
+import { shrink } from "@quorate/simulation/internal";
 import { type ExploredAlgorithm, type Setup, TIMING } from "./explored-algorithm.ts";
 import { ExploredCluster, type Sent } from "./explored-cluster.ts";
 

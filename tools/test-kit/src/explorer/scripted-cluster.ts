@@ -2,9 +2,9 @@ import {
   type ChangeEnd,
   type ConfirmedRead,
   type Entry,
-  type MembershipChange,
   payloadOf,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { MembershipChange } from "@quorate/replication/driver";
 import { type Random, seededRandom } from "@quorate/runtime";
 import type { ClusterHistory } from "./conditions/cluster-history.ts";
 import {

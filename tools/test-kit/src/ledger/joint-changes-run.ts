@@ -1,12 +1,6 @@
 import type { Outcome } from "@quorate/replication";
-import {
-  decodeMembers,
-  type Entry,
-  learnersAfter,
-  type MembershipChange,
-  payloadOf,
-  type ReconfigurableNode,
-} from "@quorate/replication/driver";
+import { decodeMembers, type Entry, learnersAfter, payloadOf } from "@quorate/replication/internal";
+import type { MembershipChange, ReconfigurableNode } from "@quorate/replication/driver";
 import { type FileSystem, pick, type Random } from "@quorate/runtime";
 import {
   FAULT_KINDS,

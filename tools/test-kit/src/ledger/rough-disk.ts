@@ -1,4 +1,4 @@
-import type { Entry, LogStorage } from "@quorate/replication/driver";
+import type { Entry, LogStorage } from "@quorate/replication/internal";
 import { type Clock, type File, type FileSystem, FileSystemError } from "@quorate/runtime";
 
 /** Disk faults that the simulator's own fault model does not cover. */

@@ -1,6 +1,7 @@
 import type { Outcome, ReplicationError } from "@quorate/replication";
 import type { Ledger } from "@quorate/replication/compliance";
-import { ByteWriter, type ReconfigurableNode } from "@quorate/replication/driver";
+import { ByteWriter } from "@quorate/replication/internal";
+import type { ReconfigurableNode } from "@quorate/replication/driver";
 import { describe, expect, it } from "vitest";
 import type { Member as AnyMember, VirtualCluster } from "../virtual-cluster.ts";
 

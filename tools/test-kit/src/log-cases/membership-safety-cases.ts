@@ -1,9 +1,6 @@
 import type { Ledger } from "@quorate/replication/compliance";
-import {
-  type MembershipChange,
-  MAX_LEARNERS,
-  type ReconfigurableNode,
-} from "@quorate/replication/driver";
+import type { MembershipChange, ReconfigurableNode } from "@quorate/replication/driver";
+import { MAX_LEARNERS } from "@quorate/replication/internal";
 import { describe, expect, it } from "vitest";
 import type { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -1,11 +1,7 @@
 import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
-import {
-  eraOf,
-  type RecoverDependencies,
-  type RecoverOptions,
-  type Recovery,
-} from "@quorate/replication/driver";
+import { eraOf } from "@quorate/replication/internal";
+import type { RecoverDependencies, RecoverOptions, Recovery } from "@quorate/replication/driver";
 import { FileSystemError, integerBetween, pick, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";

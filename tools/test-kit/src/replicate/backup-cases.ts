@@ -1,6 +1,7 @@
 import type { Consensus } from "@quorate/replication/member";
 import { openBackup } from "@quorate/replication/replicate";
-import { type FileSystem, FileSystemError, replaceFile } from "@quorate/runtime";
+import { type FileSystem, FileSystemError } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
 import { expect, test } from "vitest";
 import { booking } from "./booking.ts";
 import { A, B, createLab, D, type Options, second, soupOf } from "./lab.ts";

@@ -7,7 +7,8 @@
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import { type Replicated, replicateWith } from "@quorate/replication/replicate";
+import type { Replicated } from "@quorate/replication/replicate";
+import { replicateWith } from "@quorate/replication/replicate/internal";
 import { pause, pick, shuffled } from "@quorate/runtime";
 import {
   type NodeEnvironment,

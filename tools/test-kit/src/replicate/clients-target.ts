@@ -5,12 +5,8 @@
  */
 import { ReplicationError, type StateMachine } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import {
-  connect,
-  type Replicated,
-  type ReplicatedClient,
-  replicateWith,
-} from "@quorate/replication/replicate";
+import { connect, type Replicated, type ReplicatedClient } from "@quorate/replication/replicate";
+import { replicateWith } from "@quorate/replication/replicate/internal";
 import { pause, pick } from "@quorate/runtime";
 import {
   type NodeEnvironment,

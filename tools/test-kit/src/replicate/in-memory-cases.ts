@@ -1,6 +1,7 @@
 import { mock } from "node:test";
 import type { Consensus } from "@quorate/replication/member";
-import { defineState, replicateInMemoryWith } from "@quorate/replication/replicate";
+import { defineState } from "@quorate/replication/replicate";
+import { replicateInMemoryWith } from "@quorate/replication/replicate/internal";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 const HOUR_MS = 3_600_000;

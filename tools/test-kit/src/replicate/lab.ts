@@ -4,9 +4,9 @@ import {
   connect,
   type Replicated,
   type ReplicateOptions,
-  replicateWith,
   type ReplicatedClient,
 } from "@quorate/replication/replicate";
+import { replicateWith } from "@quorate/replication/replicate/internal";
 import { FileSystemError, pause, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";

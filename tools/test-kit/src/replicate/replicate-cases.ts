@@ -1,5 +1,5 @@
 import type { Consensus } from "@quorate/replication/member";
-import { replicateInMemoryWith } from "@quorate/replication/replicate";
+import { replicateInMemoryWith } from "@quorate/replication/replicate/internal";
 import { FileSystemError } from "@quorate/runtime";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { backupCases } from "./backup-cases.ts";

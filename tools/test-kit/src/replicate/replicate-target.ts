@@ -6,7 +6,8 @@
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import { type Replicated, type TimerContext, replicateWith } from "@quorate/replication/replicate";
+import type { Replicated, TimerContext } from "@quorate/replication/replicate";
+import { replicateWith } from "@quorate/replication/replicate/internal";
 import { type Clock, pause, pick } from "@quorate/runtime";
 import {
   type NodeEnvironment,

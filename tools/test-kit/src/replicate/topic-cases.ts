@@ -1,5 +1,6 @@
 import type { Consensus } from "@quorate/replication/member";
-import { defineState, replicateInMemoryWith, subscribe } from "@quorate/replication/replicate";
+import { defineState, subscribe } from "@quorate/replication/replicate";
+import { replicateInMemoryWith } from "@quorate/replication/replicate/internal";
 import { describe, expect, test } from "vitest";
 import { A, B, C, createLab, type Options } from "./lab.ts";
 

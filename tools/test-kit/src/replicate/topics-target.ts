@@ -5,7 +5,8 @@
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import { connect, type Replicated, replicateWith } from "@quorate/replication/replicate";
+import { connect, type Replicated } from "@quorate/replication/replicate";
+import { replicateWith } from "@quorate/replication/replicate/internal";
 import { pause, pick } from "@quorate/runtime";
 import {
   type NodeEnvironment,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { born, formatBallot, majorityQuorums, type Message, SynodCore } from "@quorate/paxos";
+import { born, SynodCore } from "@quorate/paxos/internal";
+import { formatBallot, majorityQuorums, type Message } from "@quorate/paxos";
 import { seededRandom } from "@quorate/runtime";
 import { type Envelope, exchange } from "../core-network.ts";
 import { Sequence } from "../sequence.ts";

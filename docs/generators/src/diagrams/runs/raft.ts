@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { type Entry, LOG_START, type Message, payloadOf, RaftCore, RaftLog } from "@quorate/raft";
+import { type Entry, LOG_START, payloadOf } from "@quorate/replication/internal";
+import { type Message, RaftCore, RaftLog } from "@quorate/raft/internal";
 import type { Random } from "@quorate/runtime";
 import { CORE_OPTIONS, type Envelope, exchange } from "../core-network.ts";
 import { Sequence } from "../sequence.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { ConfiguredLog, createEntry, LOG_START, payloadOf } from "@quorate/replication/driver";
+import { ConfiguredLog, createEntry, LOG_START, payloadOf } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
-import { ZabCore, type ZabMessage as Message } from "@quorate/zab";
+import { ZabCore, type ZabMessage as Message } from "@quorate/zab/internal";
 import { CORE_OPTIONS, exchange } from "../core-network.ts";
 import { Sequence } from "../sequence.ts";
 

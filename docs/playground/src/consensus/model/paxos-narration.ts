@@ -1,6 +1,6 @@
 import { formatBallot } from "@quorate/paxos";
-import type { LogMessage } from "@quorate/paxos/log";
-import type { Entry } from "@quorate/replication/driver";
+import type { LogMessage } from "@quorate/paxos/log/internal";
+import type { Entry } from "@quorate/replication/internal";
 import { shownSlot } from "./paxos-slots.ts";
 import { type MessageLabel, type NodeState, type Note, type Receipt, valueOf } from "./replica.ts";
 import { listOf, nameOfRange, nameOfValue } from "./wording.ts";

@@ -1,4 +1,5 @@
-import { type Ballot, formatBallot, higherBallot, NO_BALLOT, type Write } from "@quorate/paxos";
+import { type Ballot, formatBallot } from "@quorate/paxos";
+import { higherBallot, NO_BALLOT, type Write } from "@quorate/paxos/internal";
 import {
   type AcceptedSlot,
   LogCore,
@@ -6,7 +7,7 @@ import {
   type LogRecord,
   type RecoveredLog,
   SlotLog,
-} from "@quorate/paxos/log";
+} from "@quorate/paxos/log/internal";
 import {
   explainPaxosPromotion,
   explainPaxosReceipt,

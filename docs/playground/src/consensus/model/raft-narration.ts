@@ -1,4 +1,5 @@
-import type { LogPosition, Message } from "@quorate/raft";
+import type { LogPosition } from "@quorate/raft";
+import type { Message } from "@quorate/raft/internal";
 import { type MessageLabel, type NodeState, type Note, type Receipt, valueOf } from "./replica.ts";
 import { nameOfValue } from "./wording.ts";
 

@@ -1,11 +1,11 @@
 import {
   type HardState,
-  LOG_START,
   type Message,
   RaftCore,
   RaftLog,
   type Write,
-} from "@quorate/raft";
+} from "@quorate/raft/internal";
+import { LOG_START } from "@quorate/replication/internal";
 import { explainRaftPromotion, explainRaftReceipt, labelRaftMessage } from "./raft-narration.ts";
 import { CORE_OPTIONS, flushCore, type Protocol, stateOf } from "./replica.ts";
 

@@ -4,7 +4,7 @@ import {
   type Entry,
   payloadOf,
   type Persisted,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 
 export const NODES = ["A", "B", "C", "D", "E"] as const;

@@ -1,4 +1,4 @@
-import type { ZabMessage as Message } from "@quorate/zab";
+import type { ZabMessage as Message } from "@quorate/zab/internal";
 import { type MessageLabel, type NodeState, type Note, type Receipt, valueOf } from "./replica.ts";
 import { nameOfRange, nameOfValue } from "./wording.ts";
 

@@ -1,5 +1,5 @@
-import { ConfiguredLog, LOG_START } from "@quorate/replication/driver";
-import { ZabCore, type ZabMessage as Message } from "@quorate/zab";
+import { ConfiguredLog, LOG_START } from "@quorate/replication/internal";
+import { ZabCore, type ZabMessage as Message } from "@quorate/zab/internal";
 import { CORE_OPTIONS, flushCore, type Protocol, stateOf } from "./replica.ts";
 import { explainZabPromotion, explainZabReceipt, labelZabMessage } from "./zab-narration.ts";
 

@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import type { FastifyInstance } from "fastify";
 import { validate } from "../../cluster-error.ts";
 import { Access, type KnownToken, type Role } from "../../nodes/machines/access.ts";

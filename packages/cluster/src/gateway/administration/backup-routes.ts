@@ -1,7 +1,7 @@
 import { encryptedObjects, secretKey } from "@quorate/encryption";
 import { type BackupPart, type KvClient, KvError } from "@quorate/kv";
 import { directoryObjects } from "@quorate/kv/archive";
-import { BackupRecordsError } from "@quorate/runtime/backup-records";
+import { BackupRecordsError } from "@quorate/runtime/backup-records/internal";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import { randomBytes } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";

@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { Access, Role } from "../../nodes/machines/access.ts";
 import { DEAD_JOBS_PATH, withoutAdminPath } from "../http/service-protocol.ts";

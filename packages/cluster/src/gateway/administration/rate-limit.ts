@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { FastifyInstance } from "fastify";
 import type { Access } from "../../nodes/machines/access.ts";
 import { withoutAdminPath } from "../http/service-protocol.ts";

@@ -1,4 +1,4 @@
-import { Exposition, type Labels } from "@quorate/runtime/metrics";
+import { Exposition, type Labels } from "@quorate/runtime/metrics/internal";
 
 const NAME = "quorate_http_request_duration_seconds";
 const HELP = "Time from receiving a request to finishing its response";

@@ -1,4 +1,4 @@
-import type { Rule } from "@quorate/runtime/options";
+import type { Rule } from "@quorate/runtime/options/internal";
 import type { Role } from "../../nodes/machines/access.ts";
 import { isReadMethod } from "../http/route-name.ts";
 

@@ -1,5 +1,5 @@
 /** The HTTP client that the commands use to call a gateway. */
-import { failureReason } from "@quorate/load-balancer";
+import { failureReason } from "@quorate/load-balancer/internal";
 import { type Command, InvalidArgumentError } from "commander";
 import { type IncomingMessage, request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";

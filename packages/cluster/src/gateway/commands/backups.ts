@@ -1,7 +1,7 @@
 /** The actions of `backup`. This module is loaded only when one of them runs. */
 import { Archive, type BackupKind, type CreatedBackup } from "@quorate/kv/archive";
 import { pause, systemClock } from "@quorate/runtime";
-import { isProgrammingError, messageOf } from "@quorate/runtime/options";
+import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
 import {
   type AddedBackup,
   type AddedSection,

@@ -1,5 +1,5 @@
 import { type BackupPart, KvError, type KvErrorCode, KvStateMachine } from "@quorate/kv";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { BackupStore } from "../../nodes/backup/backup-cluster.ts";
 import { HEADERS } from "../../nodes/backup/wire-format.ts";
 import { ClusterError } from "../../cluster-error.ts";

@@ -14,7 +14,7 @@
  * @packageDocumentation
  * @internal
  */
-import { is, messageOf, required } from "@quorate/runtime/options";
+import { is, messageOf, required } from "@quorate/runtime/options/internal";
 import { addVersionOption } from "@quorate/runtime/version/internal";
 import type { Command } from "commander";
 import pc from "picocolors";

@@ -1,4 +1,4 @@
-import { printable } from "@quorate/runtime/command-line";
+import { printable } from "@quorate/runtime/command-line/internal";
 import type { Command } from "commander";
 import { ClusterError } from "../../cluster-error.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { type Command, Option } from "commander";
 import { type Role, ROLES } from "../../nodes/machines/access.ts";
 import { ClusterError, validate } from "../../cluster-error.ts";

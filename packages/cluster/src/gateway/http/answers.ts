@@ -1,7 +1,7 @@
 import { KvError } from "@quorate/kv";
 import type { QueueErrorCode } from "@quorate/message-queue";
 import { QuorateError } from "@quorate/runtime/errors";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { FastifyReply } from "fastify";
 import { ClusterError } from "../../cluster-error.ts";
 import { tryApplicationLogger } from "../../supervisor/application-logger.ts";

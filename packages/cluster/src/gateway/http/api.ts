@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { describeKind, is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { describeKind, is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import type { RequestOptions, Transport, Unsubscribe } from "@quorate/transport";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { isUtf8 } from "node:buffer";

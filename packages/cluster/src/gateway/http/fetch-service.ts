@@ -4,8 +4,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { type Clock, systemClock, type Timer } from "@quorate/runtime";
-import { describeKind, messageOf } from "@quorate/runtime/options";
-import { inScopeOf } from "@quorate/runtime/tracing";
+import { describeKind, messageOf } from "@quorate/runtime/options/internal";
+import { inScopeOf } from "@quorate/runtime/tracing/internal";
 import { createRequest, sendResponse } from "@remix-run/node-fetch-server";
 import type { TlsFiles } from "../../nodes/machines/certificates.ts";
 import { asRequest } from "../../supervisor/spared-work.ts";

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { AddressInfo } from "node:net";
 import { validate } from "../../cluster-error.ts";
 import type { JoinedCluster } from "../../nodes/parts.ts";

@@ -1,11 +1,7 @@
 /** Publishes the application requests that a gateway or a service receives as `http:request`. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import {
-  type Operation,
-  OperationChannel,
-  type OperationDetails,
-  type TraceHeaders,
-} from "@quorate/runtime/tracing";
+import type { Operation, OperationDetails, TraceHeaders } from "@quorate/runtime/tracing";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { ApiResponse } from "./answers.ts";
 import { ADMIN_PATH } from "./service-protocol.ts";

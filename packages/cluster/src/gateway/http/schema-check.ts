@@ -3,7 +3,7 @@
  * rejected: conversion applies only to invalid values, and a default only if it is valid.
  */
 import { isDeepStrictEqual } from "node:util";
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Ajv, ErrorObject, Options, ValidateFunction } from "ajv";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { parseRouteName } from "./route-name.ts";

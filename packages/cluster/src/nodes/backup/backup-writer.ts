@@ -9,7 +9,7 @@ import {
 } from "@quorate/kv/archive";
 import type { ChainEnd } from "@quorate/message-queue/backup/internal";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { isProgrammingError, messageOf } from "@quorate/runtime/options";
+import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../cluster-error.ts";
 import type { BackupCluster, ClusterLayout, Cut, SectionLayout } from "./backup-cluster.ts";

@@ -1,5 +1,10 @@
 import { ALL_KEYS, consistentCut, type ExtendedKvClient, type KvClient } from "@quorate/kv";
-import { is, isProgrammingError, messageOf, type OptionRules } from "@quorate/runtime/options";
+import {
+  is,
+  isProgrammingError,
+  messageOf,
+  type OptionRules,
+} from "@quorate/runtime/options/internal";
 import { ClusterError, validate } from "../../cluster-error.ts";
 import { COORDINATION } from "../coordination.ts";
 import type {

@@ -1,4 +1,4 @@
-import { FILES_KEY_PREFIX } from "@quorate/file-system";
+import { FILES_KEY_PREFIX } from "@quorate/file-system/internal";
 import {
   ALL_KEYS,
   decodeResult,

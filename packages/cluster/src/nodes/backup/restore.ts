@@ -1,7 +1,12 @@
 import { KvStateMachine } from "@quorate/kv";
 import type { PointInTime } from "@quorate/kv/archive";
 import { systemClock } from "@quorate/runtime";
-import { is, isProgrammingError, messageOf, type OptionRules } from "@quorate/runtime/options";
+import {
+  is,
+  isProgrammingError,
+  messageOf,
+  type OptionRules,
+} from "@quorate/runtime/options/internal";
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError, validate } from "../../cluster-error.ts";
 import { Progress } from "../../supervisor/progress.ts";

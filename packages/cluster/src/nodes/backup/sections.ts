@@ -1,7 +1,8 @@
-import { filesBackup } from "@quorate/file-system";
+import { filesBackup } from "@quorate/file-system/internal";
 import type { KvClient } from "@quorate/kv";
-import { createLeaderlessClient, leaderlessBackup } from "@quorate/leaderless-store";
-import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
+import { createLeaderlessClient } from "@quorate/leaderless-store";
+import { leaderlessBackup } from "@quorate/leaderless-store/internal";
+import { readRecords, writeRecords } from "@quorate/runtime/backup-records/internal";
 import { createHash } from "node:crypto";
 import type { KnownNodes } from "../known-nodes.ts";
 import type { OptionalParts } from "../optional-parts.ts";
@@ -54,9 +55,9 @@ export async function sectionsOf(
   const { transport, ids: nodes } = known;
   const sections = [settingsSection(config)];
   if (queue) {
-    const { connectMessageQueue, queueBackup } = await import("@quorate/message-queue");
+    const { connectMessageQueue } = await import("@quorate/message-queue");
     const client = connectMessageQueue({ nodes, timeoutMs: TIMEOUT_MS }, { transport });
-    const { markQueue } = await import("@quorate/message-queue/backup/internal");
+    const { markQueue, queueBackup } = await import("@quorate/message-queue/backup/internal");
     sections.push({
       name: QUEUE,
       section: queueBackup(client),

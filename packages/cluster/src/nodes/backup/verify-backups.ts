@@ -1,6 +1,6 @@
 import type { ObjectStore, Position } from "@quorate/kv/archive";
 import { FileSystemError } from "@quorate/runtime";
-import { BackupRecordsError, readRecords } from "@quorate/runtime/backup-records";
+import { BackupRecordsError, readRecords } from "@quorate/runtime/backup-records/internal";
 import { ClusterError } from "../../cluster-error.ts";
 import { Catalog, type StoredManifest } from "./catalog.ts";
 import type { Place } from "./place.ts";

@@ -1,5 +1,5 @@
 /** The formats that the backup routes and the commands share. */
-import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
+import { readRecords, writeRecords } from "@quorate/runtime/backup-records/internal";
 import type { SectionParts } from "./backup-cluster.ts";
 
 /** The response headers that describe an exported part. */

@@ -1,5 +1,6 @@
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
-import { makeDirectories, replaceFile, systemFileSystem } from "@quorate/runtime";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { makeDirectories, replaceFile } from "@quorate/runtime/internal";
+import { systemFileSystem } from "@quorate/runtime";
 import { type webcrypto, X509Certificate } from "node:crypto";
 import { appendFile, chmod, readFile, stat } from "node:fs/promises";
 import { isIP } from "node:net";

@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { isIP, isIPv4, isIPv6 } from "node:net";
 import { dirname, resolve } from "node:path";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { parse } from "smol-toml";
-import { isLoopback } from "@quorate/transport/tcp";
+import { isLoopback } from "@quorate/transport/tcp/internal";
 import { ClusterError } from "../../cluster-error.ts";
 import type { LogLevel } from "../../supervisor/log.ts";
 import type { HealthLimits } from "../cluster-health.ts";

@@ -1,13 +1,8 @@
 import { join } from "node:path";
-import {
-  makeDurableDirectory,
-  type Clock,
-  pause,
-  replaceFile,
-  type FileSystem,
-} from "@quorate/runtime";
+import { makeDurableDirectory, type Clock, pause, type FileSystem } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
 import type { Transport } from "@quorate/transport";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { ClusterError } from "../../cluster-error.ts";
 import type { AddedStores } from "../cluster-directory.ts";
 import { type Founding, type Introduction, type Origin, originOf } from "../core/founding.ts";

@@ -1,6 +1,7 @@
 import { type KeyValue, type KvClient, KvError, modRevision, put, utf8 } from "@quorate/kv";
-import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { Listeners } from "@quorate/runtime/internal";
+import { is } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../../cluster-error.ts";
 import type { AddedStores, MemberChange } from "../cluster-directory.ts";

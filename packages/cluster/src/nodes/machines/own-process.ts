@@ -1,8 +1,9 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
-import { messageOf } from "@quorate/runtime/options";
-import { isLoopback, type TcpAddress, type TcpTransportOptions } from "@quorate/transport/tcp";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { isLoopback } from "@quorate/transport/tcp/internal";
+import type { TcpAddress, TcpTransportOptions } from "@quorate/transport/tcp";
 import { ClusterError } from "../../cluster-error.ts";
 import type { Log } from "../../supervisor/log.ts";
 import {

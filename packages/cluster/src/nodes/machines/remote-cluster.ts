@@ -1,4 +1,4 @@
-import { CleanupStack } from "@quorate/runtime";
+import { CleanupStack } from "@quorate/runtime/internal";
 import type { OwnProcess } from "./own-process.ts";
 import type { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { createRegistry, type ServiceSnapshot } from "@quorate/registry";

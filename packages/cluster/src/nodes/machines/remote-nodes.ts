@@ -1,8 +1,9 @@
 import { statfs } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { type Clock, Listeners, pause, systemClock, usesSystemPaths } from "@quorate/runtime";
+import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { Listeners, usesSystemPaths } from "@quorate/runtime/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
-import { is, messageOf } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options/internal";
 import { ClusterError } from "../../cluster-error.ts";
 import { REPORT_TIMEOUT_MS } from "../node-status.ts";
 import type { ClusterHealth } from "../cluster-health.ts";

@@ -1,15 +1,8 @@
 import { setMaxListeners } from "node:events";
-import {
-  Backoff,
-  type Clock,
-  emitWarning,
-  Listeners,
-  pause,
-  type Random,
-  type Timer,
-} from "@quorate/runtime";
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { Backoff, type Clock, pause, type Random, type Timer } from "@quorate/runtime";
+import { emitWarning, Listeners } from "@quorate/runtime/internal";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import {
   BYTES_LIKE_RULE,
   type ByteString,

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { KvError, validate } from "../../kv-error.ts";
 import type { Lease } from "../../lease/lease-table.ts";
 import type { GrantLeaseResult, RevokeLeaseResult } from "../../operation-result.ts";
@@ -35,7 +35,7 @@ export interface GrantLeaseOptions extends CallOptions {
 
 const GRANT_RULES: OptionRules<GrantLeaseOptions> = {
   ...CALL_RULES,
-  ttlSeconds: required({ ...NATURAL, aliases: ["ttl", "ttlMs"] }),
+  ttlSeconds: required(NATURAL),
   id: NATURAL,
   keepAlive: is.boolean,
 };

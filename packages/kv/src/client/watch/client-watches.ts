@@ -1,8 +1,8 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { BytesLike } from "../../byte-string.ts";
 import type { KeyRange } from "../../prefix.ts";
 import { targetOf } from "../../watch/watch-request.ts";
-import { checkKeys, checkOptions, RANGE_AS_OPTION, REVISION } from "../call-arguments.ts";
+import { checkKeys, checkOptions, NATURAL, RANGE_AS_OPTION } from "../call-arguments.ts";
 import type { ValidatedClientOptions } from "../client-options.ts";
 import { ClientWatch } from "./client-watch.ts";
 import type { ExtendedKvWatch, WatchOptions } from "./kv-watch.ts";
@@ -13,7 +13,7 @@ const RULES: OptionRules<WatchOptions> = {
   signal: is.abortSignal,
   timeoutMs: is.either(is.positiveNumber, is.oneOf(Infinity)),
   // Ignoring a misspelled start revision would silently skip events.
-  startRevision: { ...REVISION, aliases: ["revision", "fromRevision"] },
+  startRevision: NATURAL,
   progress: is.boolean,
   prevKv: is.boolean,
   noPuts: is.boolean,

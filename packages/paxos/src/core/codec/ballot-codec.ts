@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter } from "@quorate/replication/driver";
+import type { ByteReader, ByteWriter } from "@quorate/replication/internal";
 import { malformed } from "../../paxos-error.ts";
 import { type Ballot, NO_BALLOT } from "../ballot.ts";
 import type { Proposal } from "../proposal.ts";

@@ -1,4 +1,4 @@
-import { is, required } from "@quorate/runtime/options";
+import { is, required } from "@quorate/runtime/options/internal";
 import { PaxosError, validate } from "../../paxos-error.ts";
 import { type NodeSet, sizeOf } from "./node-set.ts";
 import { type QuorumSystem, requireNodes } from "./quorum-system.ts";

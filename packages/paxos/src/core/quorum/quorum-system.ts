@@ -1,4 +1,4 @@
-import { describeValue, is, type Rule } from "@quorate/runtime/options";
+import { describeValue, is, type Rule } from "@quorate/runtime/options/internal";
 import { PaxosError, validate } from "../../paxos-error.ts";
 import { MAX_NODES, NOBODY, type NodeSet } from "./node-set.ts";
 
@@ -38,7 +38,6 @@ export const MAX_NODES_CHECKED = 15;
  * up to 15 nodes. Use it for custom quorum systems; the built-in ones check their own arguments.
  *
  * @throws {PaxosError} `invalid-option`, naming two quorums that do not intersect.
- * @internal
  */
 export function requireIntersection(quorums: QuorumSystem): void {
   validate.argument("quorums", quorums, QUORUM_SYSTEM);

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { PaxosError, validate } from "../../paxos-error.ts";
 import { type NodeSet, NOBODY } from "./node-set.ts";
 import { type QuorumSystem, requireNodes } from "./quorum-system.ts";

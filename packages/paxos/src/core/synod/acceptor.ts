@@ -1,20 +1,16 @@
-import type { Outbox } from "@quorate/replication/driver";
+import type { Outbox } from "@quorate/replication/internal";
 import { accept, type AcceptorState, promise } from "../acceptor-state.ts";
 import type { Ballot } from "../ballot.ts";
 import type { Persistence } from "../persistence.ts";
 import type { Accept, FreeMessage, Prepare, PromisingMessage } from "./message.ts";
 
-/**
- * The outputs of an acceptor. Promises and acceptances wait in `persistence` until durable.
- *
- * @internal
- */
+/** The outputs of an acceptor. Promises and acceptances wait in `persistence` until durable. */
 export interface AcceptorEffects<V> {
   readonly outbox: Outbox<FreeMessage<V>, PromisingMessage<V>>;
   readonly persistence: Persistence<AcceptorState<V>, PromisingMessage<V>>;
 }
 
-/** The acceptor of a single value (a "priest" in "The Part-Time Parliament"). @internal */
+/** The acceptor of a single value (a "priest" in "The Part-Time Parliament"). */
 export class Acceptor<V> {
   readonly #effects: AcceptorEffects<V>;
   #state: AcceptorState<V>;

@@ -1,4 +1,4 @@
-import type { Outbox } from "@quorate/replication/driver";
+import type { Outbox } from "@quorate/replication/internal";
 import { AcceptCount } from "../accept-count.ts";
 import { compareBallots, isSameBallot } from "../ballot.ts";
 import type { Proposal } from "../proposal.ts";
@@ -11,7 +11,7 @@ interface BallotTally<V> {
   readonly count: AcceptCount;
 }
 
-/** The dependencies of a learner. @internal */
+/** The dependencies of a learner. */
 export interface LearnerParts<V> {
   readonly quorums: QuorumSystem;
   readonly outbox: Outbox<FreeMessage<V>, PromisingMessage<V>>;
@@ -32,8 +32,6 @@ const MAX_PAUSE_FACTOR = 16;
  * Learns the chosen value by counting acceptances. It polls the acceptors, because any message may
  * be lost. If too many acceptors are unreachable, only a new proposal may reveal the value (Paxos
  * Made Simple, §2.3).
- *
- * @internal
  */
 export class Learner<V> {
   readonly #parts: LearnerParts<V>;

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter } from "@quorate/replication/driver";
+import { ByteReader, ByteWriter } from "@quorate/replication/internal";
 import { malformed } from "../../paxos-error.ts";
 import {
   readBallot,
@@ -24,7 +24,6 @@ const TYPES = [
   "chosen",
 ] as const satisfies readonly Message<Uint8Array>["type"][];
 
-/** @internal */
 export function encodeMessage(message: Message<Uint8Array>): Uint8Array {
   const writer = new ByteWriter().byte(VERSION).byte(TYPES.indexOf(message.type));
   switch (message.type) {
@@ -52,7 +51,7 @@ export function encodeMessage(message: Message<Uint8Array>): Uint8Array {
   return writer.finish();
 }
 
-/** Values share memory with `bytes`. @throws {PaxosError} `malformed`. @internal */
+/** Values share memory with `bytes`. @throws {PaxosError} `malformed`. */
 export function decodeMessage(bytes: Uint8Array): Message<Uint8Array> {
   const reader = new ByteReader(bytes, malformed);
   const version = reader.byte();

@@ -54,14 +54,10 @@ export interface Chosen<V> {
   readonly value: V;
 }
 
-/**
- * A message that can be sent immediately, because it promises nothing that a crash could undo.
- *
- * @internal
- */
+/** A message that can be sent immediately, because it promises nothing that a crash could undo. */
 export type FreeMessage<V> = Prepare | Accept<V> | Nack | Learn | Chosen<V>;
 
-/** A message that can be sent only with proof that the state it reports is durable. @internal */
+/** A message that can be sent only with proof that the state it reports is durable. */
 export type PromisingMessage<V> = Promised<V> | Accepted<V>;
 
 export type Message<V> = FreeMessage<V> | PromisingMessage<V>;

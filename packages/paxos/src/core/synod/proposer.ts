@@ -1,4 +1,4 @@
-import type { Outbox } from "@quorate/replication/driver";
+import type { Outbox } from "@quorate/replication/internal";
 import type { Backoff } from "@quorate/runtime";
 import { AcceptCount } from "../accept-count.ts";
 import { type Ballot, compareBallots, isSameBallot } from "../ballot.ts";
@@ -8,7 +8,7 @@ import type { Proposal } from "../proposal.ts";
 import type { QuorumSystem } from "../quorum/quorum-system.ts";
 import type { Accepted, FreeMessage, Nack, Promised, PromisingMessage } from "./message.ts";
 
-/** The dependencies of a proposer. @internal */
+/** The dependencies of a proposer. */
 export interface ProposerParts<V> {
   readonly quorums: QuorumSystem;
   readonly ballots: BallotSource;
@@ -31,8 +31,6 @@ const IDLE = { name: "idle" } as const;
  * The proposer of a single value (the "president"). It starts ballots until one succeeds. Two
  * proposers can preempt each other forever (Paxos Made Simple, §2.4), so a preempted proposer waits
  * with randomized exponential backoff. One of them then soon completes both phases undisturbed.
- *
- * @internal
  */
 export class Proposer<V> {
   readonly #parts: ProposerParts<V>;

@@ -1,4 +1,4 @@
-import { Outbox, type Outgoing, type Persisted } from "@quorate/replication/driver";
+import { Outbox, type Outgoing, type Persisted } from "@quorate/replication/internal";
 import { Backoff, type BackoffOptions, type Random } from "@quorate/runtime";
 import { type AcceptorState, UNTOUCHED } from "../acceptor-state.ts";
 import { isPending, MAX_HELD_REQUESTS, mayVote } from "../admission-rules.ts";
@@ -19,14 +19,14 @@ import type {
 } from "./message.ts";
 import { Proposer } from "./proposer.ts";
 
-/** Options for `SynodCore`. The caller validates them. @internal */
+/** Options for `SynodCore`. The caller validates them. */
 export interface SynodCoreOptions extends BackoffOptions {
   readonly quorums: QuorumSystem;
   /** Delay before an unanswered message is resent, in ms. */
   readonly retransmitMs: number;
 }
 
-/** The effects that a core has produced since the last call of `ready`. @internal */
+/** The effects that a core has produced since the last call of `ready`. */
 export interface SynodReady<V> {
   /** Send these now, in order, without waiting for `write`. Messages to this node are excluded. */
   readonly messages: readonly Outgoing<FreeMessage<V>, PromisingMessage<V>>[];
@@ -43,7 +43,6 @@ export interface SynodReady<V> {
  * §2.
  *
  * @throws {PaxosError} `invariant-broken` from any input. The node must then stop.
- * @internal
  */
 export class SynodCore<V> {
   readonly #id: string;

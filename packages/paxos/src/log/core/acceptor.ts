@@ -3,9 +3,9 @@ import {
   type Entry,
   invariant,
   isOfLaterEra,
-  type LogPosition,
   payloadOf,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import { type AcceptorState, promise, UNTOUCHED } from "../../core/acceptor-state.ts";
 import { type Ballot, higherBallot, isSameBallot } from "../../core/ballot.ts";
 import type { Persistence } from "../../core/persistence.ts";
@@ -16,7 +16,7 @@ import type { LogRecord } from "./log-record.ts";
 import type { KnownConfigurations, Withheld } from "./message.ts";
 import type { AcceptedSlot, SlotLog } from "./slot-log.ts";
 
-/** The state that a node loads from disk at startup. @internal */
+/** The state that a node loads from disk at startup. */
 export interface RecoveredLog {
   readonly promised: Ballot;
   /** The last slot known to be decided. At least the snapshot's index. */

@@ -1,4 +1,4 @@
-import { type Entry, inRuns } from "@quorate/replication/driver";
+import { type Entry, inRuns } from "@quorate/replication/internal";
 import type { Member } from "./member.ts";
 import type { AcceptedSlot } from "./slot-log.ts";
 

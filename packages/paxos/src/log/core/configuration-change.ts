@@ -1,4 +1,5 @@
-import { type MembershipChange, learnersAfter, namesAfter } from "@quorate/replication/driver";
+import type { MembershipChange } from "@quorate/replication/driver";
+import { learnersAfter, namesAfter } from "@quorate/replication/internal";
 import type { Configuration, Membership, StorageIdentity, Voter } from "./configuration.ts";
 
 /** Returns undefined for a node that has not responded to this leader. */

@@ -6,12 +6,10 @@ import { malformed } from "../../paxos-error.ts";
 /**
  * Identifies the data of the node that sent a response. `birth` is its random storage ID, and
  * `votes` is whether it may vote in a configuration that does not pin a storage ID for it.
- *
- * @internal
  */
 export type StorageIdentity = Pick<Identity, "birth" | "votes">;
 
-/** A voter in a configuration. @internal */
+/** A voter in a configuration. */
 export interface Voter {
   readonly node: string;
   /**
@@ -21,7 +19,7 @@ export interface Voter {
   readonly birth: number | undefined;
 }
 
-/** The members that a configuration entry lists. @internal */
+/** The members that a configuration entry lists. */
 export interface Membership {
   readonly voters: readonly Voter[];
   /** The non-voting replicas. Absent if there are none. */

@@ -1,7 +1,7 @@
-import { eraOf, invariant } from "@quorate/replication/driver";
+import { eraOf, invariant } from "@quorate/replication/internal";
 import { Configuration, type Membership, membershipOf, type Voter } from "./configuration.ts";
 
-/** A decided configuration and the slot of its entry. @internal */
+/** A decided configuration and the slot of its entry. */
 export interface DecidedConfiguration extends Membership {
   readonly index: number;
 }

@@ -1,4 +1,4 @@
-import { ElectionTimer, invariant } from "@quorate/replication/driver";
+import { ElectionTimer, invariant } from "@quorate/replication/internal";
 import type { Accept, Heartbeat, Message } from "./message.ts";
 import type { Member, Role } from "./member.ts";
 

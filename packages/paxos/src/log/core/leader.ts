@@ -1,11 +1,11 @@
+import type { MembershipChange } from "@quorate/replication/driver";
 import {
-  type MembershipChange,
   createEntry,
   type Entry,
   type EntryKind,
   invariant,
   ReadRounds,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import { type Delivery, type FollowerSet, Transfer } from "@quorate/replication/internal";
 import { compareBallots, isSameBallot } from "../../core/ballot.ts";
 import type { Configuration } from "./configuration.ts";

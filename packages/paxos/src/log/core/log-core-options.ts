@@ -1,10 +1,6 @@
-import type { FlowLimits } from "@quorate/replication/driver";
+import type { FlowLimits } from "@quorate/replication/internal";
 
-/**
- * Options of a `LogCore`. The caller validates them, and they cannot change afterwards.
- *
- * @internal
- */
+/** Options of a `LogCore`. The caller validates them, and they cannot change afterwards. */
 export interface LogCoreOptions extends FlowLimits {
   /** This node's name. */
   readonly id: string;

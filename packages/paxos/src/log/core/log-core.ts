@@ -1,17 +1,16 @@
 import {
   baseBehind,
   type CatchUpBytes,
-  type MembershipChange,
   type ChangeEnd,
   type ConsensusCore,
   EarlyElection,
   type Entry,
   isOfLaterEra,
-  type LogPosition,
   type Outgoing,
   type Persisted,
   type Ready as AnyReady,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { MembershipChange, LogPosition } from "@quorate/replication/driver";
 import { Delivery } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import { compareBallots, isSameBallot } from "../../core/ballot.ts";
@@ -40,7 +39,7 @@ import {
 import { Phase1 } from "./phase1.ts";
 import { PreCandidate } from "./pre-candidate.ts";
 
-/** The work that a core has produced since the last call to `ready`. @internal */
+/** The work that a core has produced since the last call to `ready`. */
 export interface LogReady extends AnyReady<Message, Write<LogRecord>> {
   readonly messages: readonly Outgoing<FreeMessage, PromisingMessage>[];
 }
@@ -55,7 +54,6 @@ export interface LogReady extends AnyReady<Message, Write<LogRecord>> {
  *
  * @throws {PaxosError} `invariant-broken` from any input, or a `ReplicationError` `wrong-directory`
  * from a message. The node must then stop.
- * @internal
  */
 export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persisted> {
   readonly #member: Member;

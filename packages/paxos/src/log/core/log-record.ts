@@ -1,12 +1,8 @@
-import type { Entry } from "@quorate/replication/driver";
+import type { Entry } from "@quorate/replication/internal";
 import type { Ballot } from "../../core/ballot.ts";
 import type { DecidedConfiguration } from "./configurations.ts";
 
-/**
- * The promise and other small state that rarely changes. Each record replaces the previous one.
- *
- * @internal
- */
+/** The promise and other small state that rarely changes. Each record replaces the previous one. */
 export interface StateRecord {
   readonly kind: "state";
   /** Only a snapshot has decided the slots up to this one. Their stored entries may not be chosen. */
@@ -24,8 +20,6 @@ export interface StateRecord {
 
 /**
  * Consecutive slots accepted in one ballot. They replace anything accepted in those slots before.
- *
- * @internal
  */
 export interface AcceptedRecord {
   readonly kind: "accepted";
@@ -36,5 +30,5 @@ export interface AcceptedRecord {
   readonly decided: number;
 }
 
-/** A record that the core needs persisted. @internal */
+/** A record that the core needs persisted. */
 export type LogRecord = StateRecord | AcceptedRecord;

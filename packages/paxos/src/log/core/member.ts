@@ -1,11 +1,5 @@
-import {
-  DiskReads,
-  eraOf,
-  type LogPosition,
-  Outbox,
-  outlived,
-  Succession,
-} from "@quorate/replication/driver";
+import { DiskReads, eraOf, Outbox, outlived, Succession } from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
 import { type Ballot, higherBallot, NO_BALLOT } from "../../core/ballot.ts";
 import { BallotSource } from "../../core/ballot-source.ts";

@@ -4,7 +4,7 @@ import {
   type Entry,
   entryOf,
   payloadOf,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import { readBallot, writeBallot } from "../../core/codec/ballot-codec.ts";
 import { malformed, PaxosError } from "../../paxos-error.ts";
 import { decodeMembership, encodeMembership, type StorageIdentity } from "./configuration.ts";
@@ -40,7 +40,6 @@ const TYPES = [
 const HEADER_BYTES = 128;
 const LENGTH_PREFIX_BYTES = 4;
 
-/** @internal */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = ByteWriter.pooled(initialCapacity(message)).byte(TYPES.indexOf(message.type));
   if ("ballot" in message) writeBallot(writer, message.ballot);
@@ -100,8 +99,6 @@ export function encodeMessage(message: Message): Uint8Array {
 /**
  * Decodes the output of `encodeMessage`. Returns undefined for any other input, including an
  * invalid configuration. Entries share memory with `bytes`.
- *
- * @internal
  */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const reader = new ByteReader(bytes, malformed);

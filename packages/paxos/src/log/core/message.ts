@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/replication/driver";
+import type { Entry } from "@quorate/replication/internal";
 import type { Ballot } from "../../core/ballot.ts";
 import type { StorageIdentity } from "./configuration.ts";
 import type { DecidedConfiguration } from "./configurations.ts";
@@ -149,11 +149,7 @@ export interface DecidedRecorded {
 
 export type LeaderMessage = Accept | Heartbeat;
 
-/**
- * A message that can be sent immediately, because it promises nothing that a crash could undo.
- *
- * @internal
- */
+/** A message that can be sent immediately, because it promises nothing that a crash could undo. */
 export type FreeMessage =
   | Canvass
   | CanvassReply
@@ -167,10 +163,9 @@ export type FreeMessage =
   | Missing
   | HeartbeatReply;
 
-/** A message that can be sent only after the state that it reports is persisted. @internal */
+/** A message that can be sent only after the state that it reports is persisted. */
 export type PromisingMessage = Promised | Accepted;
 
-/** @internal */
 export type Message = FreeMessage | PromisingMessage;
 
 /** Tells the node itself that a promise of `round` is on its disk. */

@@ -1,4 +1,4 @@
-import { type FlowLimits, Progress } from "@quorate/replication/driver";
+import { type FlowLimits, Progress } from "@quorate/replication/internal";
 import type { StorageIdentity } from "./configuration.ts";
 
 /** A leader's view of one other node. */

@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/replication/driver";
+import type { Entry } from "@quorate/replication/internal";
 import { FollowerSet } from "@quorate/replication/internal";
 import type { StorageIdentity } from "./configuration.ts";
 import type { Member } from "./member.ts";

@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/replication/driver";
+import type { Entry } from "@quorate/replication/internal";
 import { type Ballot, isSameBallot } from "../../core/ballot.ts";
 import { PromiseCount } from "../../core/promise-count.ts";
 import { higherProposal, type Proposal } from "../../core/proposal.ts";

@@ -1,4 +1,4 @@
-import { createEntry, type Entry } from "@quorate/replication/driver";
+import { createEntry, type Entry } from "@quorate/replication/internal";
 
 interface Queued {
   readonly entry: Entry;

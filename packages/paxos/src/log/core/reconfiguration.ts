@@ -1,4 +1,5 @@
-import type { MembershipChange, ChangeEnd } from "@quorate/replication/driver";
+import type { MembershipChange } from "@quorate/replication/driver";
+import type { ChangeEnd } from "@quorate/replication/internal";
 import { Configuration, encodeMembership, type Membership } from "./configuration.ts";
 import { ConfigurationChange, pinnedMembership } from "./configuration-change.ts";
 import type { Member } from "./member.ts";

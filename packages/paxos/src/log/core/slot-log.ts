@@ -1,13 +1,8 @@
-import {
-  BoundedLog,
-  type Entry,
-  invariant,
-  LOG_START,
-  type LogPosition,
-} from "@quorate/replication/driver";
+import { BoundedLog, type Entry, invariant, LOG_START } from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import type { Ballot } from "../../core/ballot.ts";
 
-/** The entry accepted in one slot, and the ballot in which it was accepted. @internal */
+/** The entry accepted in one slot, and the ballot in which it was accepted. */
 export interface AcceptedSlot {
   readonly slot: number;
   readonly ballot: Ballot;
@@ -17,8 +12,6 @@ export interface AcceptedSlot {
 /**
  * The entries that an acceptor has accepted since its last snapshot. Slots may be empty. The slots
  * up to `base` are decided and compacted.
- *
- * @internal
  */
 export class SlotLog extends BoundedLog {
   #ballots: (Ballot | undefined)[] = [];

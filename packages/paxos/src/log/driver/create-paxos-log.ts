@@ -1,5 +1,5 @@
 import type { StateMachine } from "@quorate/replication";
-import { bytesInMemory, ReconfigurableLog } from "@quorate/replication/driver";
+import { bytesInMemory, ReconfigurableLog } from "@quorate/replication/internal";
 import { systemClock, systemRandom } from "@quorate/runtime";
 import { LogWalStorage } from "../storage/log-wal-storage.ts";
 import { MAX_VOTERS, type PaxosLogOptions, validated, validatedDependencies } from "./options.ts";

@@ -1,14 +1,14 @@
 import {
   NODE_OPTION_RULES,
-  type NodeOptions,
   requireVoters,
   STATE_MACHINE_RULE,
   validate,
   type ValidatedNodeOptions,
   validatedNodeOptions,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { NodeOptions } from "@quorate/replication/driver";
 import type { StateMachine } from "@quorate/replication";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { PaxosLogDependencies } from "./paxos-log-node.ts";
 
 /**

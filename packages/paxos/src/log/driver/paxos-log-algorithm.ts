@@ -5,7 +5,7 @@ import {
   ownTrouble,
   type Stalls,
   stoppedStatus,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
 import { explainLosses, followerStatuses } from "@quorate/replication/internal";
 import { formatBallot, isSameBallot } from "../../core/ballot.ts";
 import { LogCore } from "../core/log-core.ts";

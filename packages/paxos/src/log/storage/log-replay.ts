@@ -1,5 +1,6 @@
 import { ReplicationError } from "@quorate/replication";
-import { entryOf, isOfLaterEra, type LogPosition } from "@quorate/replication/driver";
+import { entryOf, isOfLaterEra } from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import { diagnoseLog } from "@quorate/replication/internal";
 import { openWal, type Wal, type WalDependencies, WalError, type WalOptions } from "@quorate/wal";
 import { type Ballot, higherBallot, NO_BALLOT } from "../../core/ballot.ts";

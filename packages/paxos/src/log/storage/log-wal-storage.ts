@@ -5,16 +5,16 @@ import {
   CLUSTER_ID_KEY,
   type Entry,
   LOG_START,
-  type LogPosition,
   type Persisted,
   requireOwnSnapshot,
   SnapshotStore,
   storedEntry,
   validate,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import { algorithmMismatch } from "@quorate/replication/internal";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { type openWal, type Wal, WalError } from "@quorate/wal";
 import { born, type Identity, reborn } from "../../core/identity.ts";
 import type { Write } from "../../core/persistence.ts";

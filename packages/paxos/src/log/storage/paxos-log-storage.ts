@@ -1,4 +1,4 @@
-import type { LogStorage, Persisted } from "@quorate/replication/driver";
+import type { LogStorage, Persisted } from "@quorate/replication/internal";
 import type { Identity } from "../../core/identity.ts";
 import type { Write } from "../../core/persistence.ts";
 import type { RecoveredLog } from "../core/acceptor.ts";
@@ -7,8 +7,6 @@ import type { LogRecord } from "../core/log-record.ts";
 /**
  * The state that a node loads at startup: its identity for this incarnation, and its acceptor's
  * state.
- *
- * @internal
  */
 export interface RecoveredNode extends RecoveredLog {
   readonly identity: Identity;

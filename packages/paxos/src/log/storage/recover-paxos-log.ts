@@ -1,12 +1,11 @@
 import { ReplicationError } from "@quorate/replication";
-import {
-  type LogPosition,
-  nextEra,
-  type RecoverDependencies,
-  type RecoverOptions,
-  type Recovery,
-  withSurvivor,
+import type {
+  LogPosition,
+  RecoverDependencies,
+  RecoverOptions,
+  Recovery,
 } from "@quorate/replication/driver";
+import { nextEra, withSurvivor } from "@quorate/replication/internal";
 import { Configurations, firstVoters } from "../core/configurations.ts";
 import { openLog, type Replayed } from "./log-replay.ts";
 import { encodeState, type StoredState } from "./state-record.ts";

@@ -1,5 +1,5 @@
-import { BIRTHS_RULE, parseStoredRecord } from "@quorate/replication/driver";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { BIRTHS_RULE, parseStoredRecord } from "@quorate/replication/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Identity } from "../../core/identity.ts";
 import type { Voter } from "../core/configuration.ts";
 import type { StateRecord } from "../core/log-record.ts";

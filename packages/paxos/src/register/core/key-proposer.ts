@@ -1,4 +1,5 @@
-import { Backoff, backoffBoundMs, type BackoffOptions, type Random } from "@quorate/runtime";
+import { Backoff, type BackoffOptions, type Random } from "@quorate/runtime";
+import { backoffBoundMs } from "@quorate/runtime/internal";
 import { AcceptCount } from "../../core/accept-count.ts";
 import { type Ballot, compareBallots, isSameBallot } from "../../core/ballot.ts";
 import type { AcceptorState } from "../../core/acceptor-state.ts";

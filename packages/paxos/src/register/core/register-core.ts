@@ -1,4 +1,4 @@
-import type { Persisted } from "@quorate/replication/driver";
+import type { Persisted } from "@quorate/replication/internal";
 import type { BackoffOptions, Random } from "@quorate/runtime";
 import { isPending, MAX_HELD_REQUESTS } from "../../core/admission-rules.ts";
 import type { Ballot } from "../../core/ballot.ts";

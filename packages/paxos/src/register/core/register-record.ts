@@ -3,10 +3,10 @@ import type { Ballot } from "../../core/ballot.ts";
 import type { Cell } from "./cell.ts";
 import type { RegisterConfig } from "./register-config.ts";
 
-/** An acceptor's stored state for a key, or undefined if it has none. @internal */
+/** An acceptor's stored state for a key, or undefined if it has none. */
 export type KeyState = AcceptorState<Cell> | undefined;
 
-/** A unit of durable state. A later record of the same kind and key replaces it. @internal */
+/** A unit of durable state. A later record of the same kind and key replaces it. */
 export type RegisterRecord =
   | { readonly kind: "key"; readonly key: string; readonly state: KeyState }
   /** Removes all keys. */

@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { PaxosError } from "../../paxos-error.ts";
 import type { Mark } from "./cell.ts";
 

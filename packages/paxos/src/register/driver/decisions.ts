@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { is, type Rule } from "@quorate/runtime/options";
+import { is, type Rule } from "@quorate/runtime/options/internal";
 import { validate } from "../../paxos-error.ts";
 import type { Mark } from "../core/cell.ts";
 import { ValueSlab } from "../core/codec/value-slab.ts";

@@ -1,8 +1,9 @@
 import { setMaxListeners } from "node:events";
-import { Engine, type Persisted, startTicking, warnOfFailure } from "@quorate/replication/driver";
-import { type Clock, emitWarning, Listeners, type Random, type Timer } from "@quorate/runtime";
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
-import { describeMetrics } from "@quorate/runtime/metrics";
+import { Engine, type Persisted, startTicking, warnOfFailure } from "@quorate/replication/internal";
+import type { Clock, Random, Timer } from "@quorate/runtime";
+import { emitWarning, Listeners } from "@quorate/runtime/internal";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
+import { describeMetrics } from "@quorate/runtime/metrics/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { Write } from "../../core/persistence.ts";
 import { requireNodes } from "../../core/quorum/quorum-system.ts";

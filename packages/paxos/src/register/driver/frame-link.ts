@@ -1,4 +1,4 @@
-import { ByteWriter, trySend } from "@quorate/replication/driver";
+import { ByteWriter, trySend } from "@quorate/replication/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { PaxosError } from "../../paxos-error.ts";
 import { decodeFrame, encodeFrame } from "../core/codec/frame-codec.ts";

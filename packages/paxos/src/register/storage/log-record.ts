@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter } from "@quorate/replication/driver";
+import { ByteReader, ByteWriter } from "@quorate/replication/internal";
 import { crc32 } from "node:zlib";
 import type { AcceptorState } from "../../core/acceptor-state.ts";
 import type { Ballot } from "../../core/ballot.ts";

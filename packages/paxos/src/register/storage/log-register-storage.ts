@@ -1,4 +1,4 @@
-import { ByteWriter, type Persisted } from "@quorate/replication/driver";
+import { ByteWriter, type Persisted } from "@quorate/replication/internal";
 import {
   type FileSystem,
   integerBetween,
@@ -6,8 +6,9 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
-import { LogCleaner, openWal, type Wal, WalError } from "@quorate/wal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
+import { LogCleaner } from "@quorate/wal/internal";
+import { openWal, type Wal, WalError } from "@quorate/wal";
 import { NO_BALLOT } from "../../core/ballot.ts";
 import { type Identity, identityAtStart } from "../../core/identity.ts";
 import type { Write } from "../../core/persistence.ts";

@@ -1,16 +1,16 @@
-import type { Persisted } from "@quorate/replication/driver";
+import type { Persisted } from "@quorate/replication/internal";
 import type { Write } from "../../core/persistence.ts";
 import type { IdentityStorage } from "../../storage/identity-record.ts";
 import type { KeyState, RegisterRecord } from "../core/register-record.ts";
 import type { RegisterMeta } from "./log-record.ts";
 
-/** The state that a node loads at startup. @internal */
+/** The state that a node loads at startup. */
 export interface LoadedRegister extends RegisterMeta {
   /** Keys without a value, which must be garbage-collected. At most about 10,000. */
   readonly empty: readonly string[];
 }
 
-/** One page of a node's keys. @internal */
+/** One page of a node's keys. */
 export interface KeyPage {
   readonly keys: readonly string[];
   /** The cursor of the next page, or undefined after the last page. */
@@ -46,7 +46,6 @@ export interface RegisterStorage extends IdentityStorage {
   close(): Promise<void>;
 }
 
-/** @internal */
 export interface RegisterStorageMetrics {
   /** The number of keys that have a stored state. */
   readonly keys: number;

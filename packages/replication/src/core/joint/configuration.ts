@@ -1,6 +1,6 @@
 import { ReplicationError } from "../../replication-error.ts";
 
-/** The membership of a cluster, as stored in a configuration entry. @internal */
+/** The membership of a cluster, as stored in a configuration entry. */
 export interface Members {
   readonly voters: readonly string[];
   /** The previous voters. Set only in the joint configuration, the first entry of a change. */
@@ -39,8 +39,6 @@ class Voters {
  * The voters and learners of a cluster. During a change it is the joint configuration C_old,new,
  * where "agreement (for elections and entry commitment) requires separate majorities from both the
  * old and new configurations" (Raft paper, §6).
- *
- * @internal
  */
 export class Configuration {
   readonly members: Members;
@@ -85,16 +83,13 @@ export class Configuration {
   }
 }
 
-/** Encodes a configuration entry's payload as JSON, because it is rare and useful to read. @internal */
+/** Encodes a configuration entry's payload as JSON, because it is rare and useful to read. */
 export function encodeMembers({ voters, outgoing, learners = [] }: Members): Uint8Array {
   const members = { voters, outgoing, ...(learners.length > 0 && { learners }) };
   return new TextEncoder().encode(JSON.stringify(members));
 }
 
-/**
- * @throws {ReplicationError} `corrupt` if `bytes` are not a valid configuration.
- * @internal
- */
+/** @throws {ReplicationError} `corrupt` if `bytes` are not a valid configuration. */
 export function decodeMembers(bytes: Uint8Array): Members {
   let members: unknown;
   try {

@@ -14,8 +14,6 @@ interface Configured {
 /**
  * A log without gaps, whose terms never decrease. It tracks its configuration entries, and can
  * search for a match with another log.
- *
- * @internal
  */
 export class ConfiguredLog extends BoundedLog {
   /** In log order. Empty while the initial voters apply. */
@@ -110,7 +108,6 @@ export class ConfiguredLog extends BoundedLog {
  * reject one halfway through appending them.
  *
  * @throws {ReplicationError} `corrupt`.
- * @internal
  */
 export function readEntries(reader: ByteReader): Entry[] {
   const entries: Entry[] = [];

@@ -40,8 +40,6 @@ interface PendingChange {
  * 4. The new configuration is committed by the new voters alone.
  *
  * A change of learners affects no quorum, so it needs only the last step.
- *
- * @internal
  */
 export class Reconfiguration {
   readonly #server: Server;

@@ -1,5 +1,5 @@
 import { renewed } from "@quorate/runtime/internal";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { ByteReader } from "../../core/byte-reader.ts";
 import { ByteWriter } from "../../core/byte-writer.ts";

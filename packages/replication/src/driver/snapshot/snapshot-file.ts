@@ -1,10 +1,6 @@
 import { crc32 } from "node:zlib";
-import {
-  ENCRYPTED_HEAD_BYTES,
-  type File,
-  FileSystemError,
-  rejectEncrypted,
-} from "@quorate/runtime";
+import { ENCRYPTED_HEAD_BYTES, rejectEncrypted } from "@quorate/runtime/internal";
+import { type File, FileSystemError } from "@quorate/runtime";
 import { ReplicationError } from "../../replication-error.ts";
 
 const MAGIC = new TextEncoder().encode("QRSNAP01");

@@ -1,4 +1,5 @@
-import { type Clock, emitWarning, FileSystemError } from "@quorate/runtime";
+import { type Clock, FileSystemError } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { QuorateError } from "@quorate/runtime/errors";
 import type { Transport } from "@quorate/transport";
 import type { LogPosition } from "../../core/entry.ts";

@@ -1,4 +1,5 @@
-import { backoffBoundMs, type Clock, pause } from "@quorate/runtime";
+import { backoffBoundMs } from "@quorate/runtime/internal";
+import { type Clock, pause } from "@quorate/runtime";
 import type { LogPosition } from "../../core/entry.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import type { SessionedStateMachine } from "../../sessioned-state-machine.ts";

@@ -43,8 +43,6 @@ interface Unfinished {
 /**
  * Stores a node's snapshots, one per file. It retains only the newest, and the partial file of an
  * interrupted transfer that is newer still.
- *
- * @internal
  */
 export class SnapshotStore {
   readonly #directory: string;

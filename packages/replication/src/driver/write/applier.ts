@@ -1,4 +1,5 @@
-import { type Clock, emitWarning, type Timer } from "@quorate/runtime";
+import type { Clock, Timer } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { ByteWriter } from "../../core/byte-writer.ts";
 import { type Entry, HEADER_BYTES, type LogPosition } from "../../core/entry.ts";
 import { ReplicationError } from "../../replication-error.ts";

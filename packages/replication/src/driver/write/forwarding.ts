@@ -1,5 +1,5 @@
 import { type Clock, pause } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { type Transport, TransportError, type Unsubscribe } from "@quorate/transport";
 import { ByteReader } from "../../core/byte-reader.ts";
 import { ByteWriter } from "../../core/byte-writer.ts";

@@ -1,5 +1,6 @@
 import { type Clock, pause, type Random } from "@quorate/runtime";
-import { OperationChannel, type OperationDetails } from "@quorate/runtime/tracing";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
+import type { OperationDetails } from "@quorate/runtime/tracing";
 import { checkOpenSession, checkPropose } from "../../call-arguments.ts";
 import { resultOf, sessionOf } from "../../caller-outcome.ts";
 import { ByteWriter } from "../../core/byte-writer.ts";

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { type ActionEvent, defer, deliver, isChosen } from "../action-history.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import type { NodeLink } from "./node-link.ts";

@@ -1,7 +1,8 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { type Cancellation, renewed, sharedSignal } from "@quorate/runtime/internal";
-import { DurationHistogram } from "@quorate/runtime/metrics";
-import { OperationChannel, outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
+import { DurationHistogram } from "@quorate/runtime/metrics/internal";
+import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing/internal";
+import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import { type CallMetrics, CALLS, copyCall, requireRoom, takeBatch } from "../pending-calls.ts";

@@ -1,5 +1,5 @@
 import { LruMap } from "@quorate/runtime/internal";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../../replication-error.ts";
 import type { CallResult } from "../run-action.ts";
 import { encodeDetailed, encodeResult } from "./protocol.ts";

@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/runtime";
-import { describeValue, is, type Rule } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { describeValue, is, type Rule } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";

@@ -1,14 +1,8 @@
 import { setMaxListeners } from "node:events";
-import {
-  CleanupStack,
-  type Clock,
-  pause,
-  type Random,
-  systemClock,
-  systemRandom,
-} from "@quorate/runtime";
-import { describeMetrics } from "@quorate/runtime/metrics";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { CleanupStack } from "@quorate/runtime/internal";
+import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { describeMetrics } from "@quorate/runtime/metrics/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import {
   createClientId,
   createTcpTransport,

@@ -1,7 +1,8 @@
 import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { TraceHeaders } from "@quorate/runtime/tracing";
-import { type RequestOptions, TransportError, withTraces } from "@quorate/transport";
+import { type RequestOptions, TransportError } from "@quorate/transport";
+import { withTraces } from "@quorate/transport/internal";
 import { wasNotSent } from "@quorate/transport/internal";
 import type { MemberList } from "../../member/member-list.ts";
 import { decodeValue } from "../state/state-codec.ts";

@@ -1,6 +1,6 @@
 /** Converts the error of an action or a query to storable values, and back. */
 import { types } from "node:util";
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 

@@ -1,6 +1,7 @@
 import type { Clock } from "@quorate/runtime";
-import { OperationChannel, type WritePhases } from "@quorate/runtime/tracing";
-import { batchTraces } from "@quorate/transport";
+import { OperationChannel } from "@quorate/runtime/tracing/internal";
+import type { WritePhases } from "@quorate/runtime/tracing";
+import { batchTraces } from "@quorate/transport/internal";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
 import type { CallsRequest, Reply } from "./protocol.ts";
 

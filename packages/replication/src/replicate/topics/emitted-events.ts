@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 

@@ -8,8 +8,8 @@
  * - None is repeated. Events are buffered while the query runs, and those up to the index of its
  *   result are dropped, because the result includes their effects.
  */
-import { emitFailure } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
+import { emitFailure } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { Call } from "../entry.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import type { TopicEvent } from "./emitted-events.ts";

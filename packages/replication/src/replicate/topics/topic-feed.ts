@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { requireThat } from "../../driver/node-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import { defer, deliver } from "../action-history.ts";

@@ -1,6 +1,6 @@
 /** Connects a `TopicFeed` to the nodes of a client, or to the node that it runs on. */
 import { type Clock, pause } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import type { Checkpoints } from "../checkpoints.ts";

@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { Invocation, Operation } from "../../history/operation.ts";
 import type { Model } from "../../models/model.ts";
 import { checkModel } from "../../models/model-contract.ts";

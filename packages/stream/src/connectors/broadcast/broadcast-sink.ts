@@ -6,7 +6,7 @@ import {
   systemRandom,
   type Timer,
 } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { Sink, SinkWriter } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
 import { encodeAll, unlessStringOrBytes } from "../encoding.ts";

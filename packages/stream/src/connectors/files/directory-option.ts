@@ -1,5 +1,5 @@
-import { urlSchemeOf } from "@quorate/records";
-import { is, required, type Rule } from "@quorate/runtime/options";
+import { urlSchemeOf } from "@quorate/records/internal";
+import { is, required, type Rule } from "@quorate/runtime/options/internal";
 import { StreamError } from "../../stream-error.ts";
 import { describeUrl } from "../failures.ts";
 

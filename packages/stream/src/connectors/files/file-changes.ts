@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../stream-error.ts";
 import { type FilePosition, Fingerprint } from "./file-identity.ts";
 import { type FileListing, logOf } from "./file-listing.ts";

@@ -2,17 +2,13 @@ import { crc32 } from "node:zlib";
 import {
   type ByteSource,
   compressionOf,
-  RecordsError,
   type TextPosition,
   unpacked,
-} from "@quorate/records";
+} from "@quorate/records/internal";
+import { RecordsError } from "@quorate/records";
 import type { InputFile } from "./input-disk.ts";
 
-/**
- * Where to resume reading a file, and how to recognize that file. Stored in checkpoints.
- *
- * @internal
- */
+/** Where to resume reading a file, and how to recognize that file. Stored in checkpoints. */
 export interface FilePosition {
   /** Byte offset. For a compressed or non-UTF-8 file, it is the offset in the decoded text. */
   readonly at: number;

@@ -1,6 +1,6 @@
 import { basename, dirname, isAbsolute, posix, relative, resolve, sep } from "node:path";
-import { isHiddenFileName } from "@quorate/records";
-import { emitWarning } from "@quorate/runtime";
+import { isHiddenFileName } from "@quorate/records/internal";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { SourceContext } from "../../connector.ts";
 import { keyGroup } from "../../core/state/key-groups.ts";
 import { StreamError } from "../../stream-error.ts";

@@ -1,4 +1,5 @@
-import { type ByteSource, RecordsError, type TextPosition, TextReading } from "@quorate/records";
+import { type ByteSource, type TextPosition, TextReading } from "@quorate/records/internal";
+import { RecordsError } from "@quorate/records";
 import type { Batch } from "../../connector.ts";
 import { InvalidRecords, onInvalidOf, sourceError } from "../decoding.ts";
 import {

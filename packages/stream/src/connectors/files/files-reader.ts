@@ -1,5 +1,6 @@
 import { basename } from "node:path";
-import { type Clock, emitWarning, pause } from "@quorate/runtime";
+import { type Clock, pause } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Batch, SourceContext } from "../../connector.ts";
 import { foreignPosition } from "../failures.ts";
 import { type Comparison, FileChanges, type FoundFile } from "./file-changes.ts";

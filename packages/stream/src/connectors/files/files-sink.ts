@@ -1,13 +1,13 @@
 import {
   type Clock,
-  emitWarning,
   type FileSystem,
   type Random,
   systemClock,
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
 import type { Sink } from "../../connector.ts";
 import { EXAMPLE_FILE, type WritesFiles } from "../../file-loops.ts";
 import { validate } from "../../stream-error.ts";

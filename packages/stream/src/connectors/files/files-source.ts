@@ -1,6 +1,7 @@
-import { RECORD_FORMAT, type RecordFormat } from "@quorate/records";
+import { RECORD_FORMAT } from "@quorate/records/internal";
+import type { RecordFormat } from "@quorate/records";
 import { type Clock, type FileSystem, systemClock, systemFileSystem } from "@quorate/runtime";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
 import type { Source } from "../../connector.ts";
 import { READS_FILE, type ReadsFiles } from "../../file-loops.ts";
 import { validate } from "../../stream-error.ts";

@@ -10,7 +10,6 @@ export {
   type FilesSourceDependencies,
   type FilesSourceOptions,
 } from "./files-source.ts";
-export type { FilePosition } from "./file-identity.ts";
 export {
   csvRecord,
   csvRows,

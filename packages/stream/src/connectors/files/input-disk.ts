@@ -1,13 +1,8 @@
 import { lstat, open, readdir, realpath, stat } from "node:fs/promises";
 import { dirname, relative, sep } from "node:path";
 import { crc32 } from "node:zlib";
-import {
-  type File,
-  type FileSystem,
-  FileSystemError,
-  fileSystemError,
-  systemFileSystem,
-} from "@quorate/runtime";
+import { type File, type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
+import { fileSystemError } from "@quorate/runtime/internal";
 import { decodeName, encodePath } from "./file-names.ts";
 
 export type InputFile = Pick<File, "read" | "size" | "close">;

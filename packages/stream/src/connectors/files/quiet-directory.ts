@@ -1,4 +1,5 @@
-import { type Clock, emitFailure, emitWarning } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { emitFailure, emitWarning } from "@quorate/runtime/internal";
 import type { JoinedSources, PauseHistory, SourceContext } from "../../connector.ts";
 import { isIdlenessUnset } from "../../core/time/watermarks.ts";
 

@@ -1,6 +1,6 @@
 import { BYTE_ORDER_MARK } from "@quorate/records";
 import type { Clock, File, FileSystem } from "@quorate/runtime";
-import type { Rule } from "@quorate/runtime/options";
+import type { Rule } from "@quorate/runtime/options/internal";
 import type { SinkWriter } from "../../connector.ts";
 import { validate } from "../../stream-error.ts";
 import { encodeAll, unlessStringOrBytes } from "../encoding.ts";

@@ -1,4 +1,5 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Batch } from "../../connector.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import { LATEST, offsetAt, type TopicPartition } from "./offsets.ts";

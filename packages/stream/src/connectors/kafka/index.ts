@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-import { checkPeerVersion } from "@quorate/runtime/peer-version";
+import { checkPeerVersion } from "@quorate/runtime/peer-version/internal";
 
 export type { OnInvalid } from "../decoding.ts";
 export type { KafkaOptions } from "./kafka-options.ts";

@@ -5,7 +5,8 @@ import {
   FindCoordinatorKeyTypes,
   findCoordinatorV4,
 } from "@platformatic/kafka";
-import { Backoff, type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
+import { Backoff, type Clock, pause, systemClock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../stream-error.ts";
 import { isRetriable, isTimeout, kafkaError } from "./kafka-errors.ts";
 import { type BrokerAddress, clientOptions, type KafkaOptions } from "./kafka-options.ts";

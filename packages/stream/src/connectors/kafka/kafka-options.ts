@@ -1,6 +1,12 @@
 import type { BaseOptions } from "@platformatic/kafka";
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules, required, type Rule, secret } from "@quorate/runtime/options";
+import {
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  secret,
+} from "@quorate/runtime/options/internal";
 import { validate } from "../../stream-error.ts";
 
 /** The address of a broker: `"host:port"` or `{ host, port }`. */

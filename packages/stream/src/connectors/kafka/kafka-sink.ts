@@ -1,6 +1,6 @@
 import type { CompressionAlgorithmValue } from "@platformatic/kafka";
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import { KafkaClient } from "./kafka-client.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
+import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
 import type { Source, SourceContext, SourceReader } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import type { OnInvalid } from "../decoding.ts";

@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { encodeAll } from "../encoding.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import { partitionOf } from "./partitioner.ts";

@@ -1,5 +1,6 @@
 import { ResponseError } from "@platformatic/kafka";
-import { type Clock, emitWarning } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { DroppedInput } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
 import { fetchApi, type FetchResponse } from "./fetch-api.ts";

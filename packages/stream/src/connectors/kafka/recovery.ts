@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import {

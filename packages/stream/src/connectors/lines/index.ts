@@ -4,14 +4,9 @@
  * @packageDocumentation
  */
 import type { Writable } from "node:stream";
-import {
-  chunkSource,
-  RECORD_FORMAT,
-  type RecordFormat,
-  textLines,
-  TextReading,
-} from "@quorate/records";
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { chunkSource, RECORD_FORMAT, TextReading } from "@quorate/records/internal";
+import { type RecordFormat, textLines } from "@quorate/records";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { andThen } from "../../async/and-then.ts";
 import type { Sink, Source } from "../../connector.ts";
 import { validate } from "../../stream-error.ts";

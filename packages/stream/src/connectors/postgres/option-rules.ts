@@ -1,4 +1,4 @@
-import { is, type Rule, secret } from "@quorate/runtime/options";
+import { is, type Rule, secret } from "@quorate/runtime/options/internal";
 
 /** Marked as secret because a connection string is often passed by mistake. */
 export const POOL: Rule = secret(is.object("a pg.Pool", ["connect"]));

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Pool } from "pg";
 import type { Checkpoint, StoredCheckpoint } from "../../checkpoint/checkpoint.ts";
 import type {

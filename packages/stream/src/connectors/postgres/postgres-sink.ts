@@ -1,5 +1,5 @@
 import { type Random, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Pool, PoolClient } from "pg";
 import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";

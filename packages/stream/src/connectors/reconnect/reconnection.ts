@@ -1,5 +1,6 @@
-import { Backoff, type Clock, emitWarning, pause, systemRandom } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { Backoff, type Clock, pause, systemRandom } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { StreamError } from "../../stream-error.ts";
 import { reasonOf } from "../failures.ts";
 

@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { SourceContext } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
 import { foreignPosition } from "../failures.ts";

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
 import { andThen } from "../../async/and-then.ts";
 import { validate } from "../../stream-error.ts";
 import {

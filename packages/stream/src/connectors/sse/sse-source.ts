@@ -1,6 +1,6 @@
 import type { Agent, OutgoingHttpHeaders } from "node:http";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import type { Batch, Source, SourceContext } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import { decodeAll, InvalidRecords, type OnInvalid } from "../decoding.ts";

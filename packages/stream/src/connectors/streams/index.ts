@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import type { Rule } from "@quorate/runtime/options";
+import type { Rule } from "@quorate/runtime/options/internal";
 import type { Source } from "../../connector.ts";
 import { validate } from "../../stream-error.ts";
 import { STREAM_SOURCE_RULES, streamSource, type StreamSourceOptions } from "./stream-source.ts";

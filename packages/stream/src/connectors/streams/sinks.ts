@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import { describeValue, is, messageOf } from "@quorate/runtime/options";
+import { describeValue, is, messageOf } from "@quorate/runtime/options/internal";
 import type { Sink, SinkWriter } from "../../connector.ts";
 import { brokenStream } from "../../run/permanent-failure.ts";
 import { StreamError, validate } from "../../stream-error.ts";

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import { checkPeerVersion } from "@quorate/runtime/peer-version";
+import { checkPeerVersion } from "@quorate/runtime/peer-version/internal";
 
 export type { BroadcastCounts } from "../broadcast/broadcaster.ts";
 export type {

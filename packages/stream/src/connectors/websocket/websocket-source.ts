@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import { type ClientOptions, createWebSocketStream, WebSocket } from "ws";
 import { isPromiseLike } from "../../async/is-promise-like.ts";
 import type { Batch, Source, SourceContext } from "../../connector.ts";

@@ -1,4 +1,4 @@
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkFunction } from "../../check-function.ts";
 import { validate } from "../../stream-error.ts";
 import { checkingFirstResult } from "../../warnings.ts";

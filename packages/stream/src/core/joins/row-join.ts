@@ -1,4 +1,4 @@
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { validate } from "../../stream-error.ts";
 import { shallowCopy } from "../aggregate.ts";
 import type { CoProcessFactory } from "../co-process.ts";

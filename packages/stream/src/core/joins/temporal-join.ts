@@ -1,4 +1,4 @@
-import type { OptionRules } from "@quorate/runtime/options";
+import type { OptionRules } from "@quorate/runtime/options/internal";
 import { checkFunction } from "../../check-function.ts";
 import { TTL_OPTION } from "../../check-values.ts";
 import { validate } from "../../stream-error.ts";

@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { addTimer, type EncodedTimer, type KeyTimers } from "../time/key-timers.ts";
 import { loggedRows } from "./changelog.ts";
 import { rowsOfGroup } from "./group-chunks.ts";

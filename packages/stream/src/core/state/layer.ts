@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { StreamError } from "../../stream-error.ts";
 
 /**
@@ -37,8 +37,6 @@ export function encodeState(codec: StateCodec, value: unknown, what: () => strin
  * One checkpoint's increment to an operator's state: the rows that changed since the previous
  * checkpoint. The full state is the sequence of layers, oldest first, in which a later row replaces
  * an earlier one with the same key.
- *
- * @internal
  */
 export interface OperatorLayer {
   /** Encoded rows by key group, which is the unit in which state moves between subtasks. */
@@ -90,11 +88,7 @@ export interface PieceLimits {
  */
 export type LayerPieces = Generator<undefined, OperatorLayer>;
 
-/**
- * One checkpoint of a pipeline: a layer for each stateful operator, by operator ID.
- *
- * @internal
- */
+/** One checkpoint of a pipeline: a layer for each stateful operator, by operator ID. */
 export interface CheckpointLayer {
   readonly id: number;
   readonly operators: ReadonlyMap<string, OperatorLayer>;

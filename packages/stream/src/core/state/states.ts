@@ -1,5 +1,5 @@
-import { emitWarning } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is } from "@quorate/runtime/options/internal";
 import { isMap } from "node:util/types";
 import { formatValue } from "../../check-values.ts";
 import { StreamError, validate } from "../../stream-error.ts";

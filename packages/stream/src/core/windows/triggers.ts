@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { TIME_DOMAIN } from "../../check-values.ts";
 import { validate } from "../../stream-error.ts";
 import type { TimeDomain } from "../time/key-timer.ts";

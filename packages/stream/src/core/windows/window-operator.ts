@@ -1,4 +1,4 @@
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import { StreamError, validate } from "../../stream-error.ts";
 import { warnIncompleteCounts, warnOpenWindows } from "../../warnings.ts";
 import { accumulate, type Aggregate, missingReturn, shallowCopy } from "../aggregate.ts";

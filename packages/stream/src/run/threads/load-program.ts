@@ -1,5 +1,5 @@
-import { importModule } from "@quorate/runtime/command-line";
-import { messageOf } from "@quorate/runtime/options";
+import { importModule } from "@quorate/runtime/command-line/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { StateCodec } from "../../core/state/layer.ts";
 import type { StateBackend } from "../../core/state/state-backend.ts";
 import { Pipeline } from "../../pipeline.ts";

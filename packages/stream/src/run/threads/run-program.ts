@@ -1,9 +1,9 @@
 import { existsSync, statSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
-import { hasLogger } from "@quorate/runtime";
-import { ThreadLogs } from "@quorate/runtime/threads";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
+import { hasLogger } from "@quorate/runtime/internal";
+import { ThreadLogs } from "@quorate/runtime/threads/internal";
 import type { StoredLayer } from "../../core/state/layer.ts";
 import { layerOfSubtask } from "../../core/state/restored-layers.ts";
 import { validate } from "../../stream-error.ts";

@@ -1,7 +1,7 @@
 import type { MessagePort } from "node:worker_threads";
 import { Worker as Thread } from "node:worker_threads";
 import { type Clock, pause } from "@quorate/runtime";
-import type { ThreadLogs } from "@quorate/runtime/threads";
+import type { ThreadLogs } from "@quorate/runtime/threads/internal";
 import { readBytes } from "../../checkpoint/read-layers.ts";
 import type { StoredLayer } from "../../core/state/layer.ts";
 import { StreamError } from "../../stream-error.ts";

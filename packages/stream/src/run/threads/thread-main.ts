@@ -1,12 +1,11 @@
 /**
  * The program of each worker thread.
  *
- * @internal
  * @packageDocumentation
  */
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "@quorate/runtime";
-import { forwardLogs } from "@quorate/runtime/threads";
+import { forwardLogs } from "@quorate/runtime/threads/internal";
 import type { ExchangeBatch } from "../../core/exchange/exchange-batch.ts";
 import type { StoredLayer } from "../../core/state/layer.ts";
 import { SubtaskLoop } from "../subtask-loop.ts";

@@ -1,6 +1,6 @@
 import type { MessagePort } from "node:worker_threads";
-import { messageOf } from "@quorate/runtime/options";
-import type { LogLine } from "@quorate/runtime/threads";
+import { messageOf } from "@quorate/runtime/options/internal";
+import type { LogLine } from "@quorate/runtime/threads/internal";
 import type { ExchangeBatch } from "../../core/exchange/exchange-batch.ts";
 import type { ErrorPolicy, RecordLocation } from "../../core/record-location.ts";
 import type { StateBackend } from "../../core/state/state-backend.ts";

@@ -1,4 +1,4 @@
-import { type ThreadProgram, threadProgram as programOf } from "@quorate/runtime/threads";
+import { type ThreadProgram, threadProgram as programOf } from "@quorate/runtime/threads/internal";
 import { StreamError } from "../../stream-error.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { createPipeline, fromArray, MemorySink, type Pipeline } from "../../../src/index.ts";
 
 /** Causes one warning while it is built, and another in each thread while it runs. */

@@ -1,10 +1,10 @@
 import {
   type Configuration,
   type ConfiguredLog,
-  type LogPosition,
   type Members,
   payloadOf,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import {
   type ExploredCore,
   type InForce,

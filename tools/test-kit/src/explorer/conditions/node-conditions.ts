@@ -1,10 +1,5 @@
-import {
-  type ChangeEnd,
-  type Entry,
-  type LogPosition,
-  type MembershipChange,
-  payloadOf,
-} from "@quorate/replication/driver";
+import { type ChangeEnd, type Entry, payloadOf } from "@quorate/replication/internal";
+import type { LogPosition, MembershipChange } from "@quorate/replication/driver";
 import type { ExploredMessage, ExploredReady, InForce } from "../explored-algorithm.ts";
 import type { ExploredNode } from "../explored-node.ts";
 import { isSame } from "../is-same.ts";

@@ -1,5 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
-import type { ConfiguredLog } from "@quorate/replication/driver";
+import type { ConfiguredLog } from "@quorate/replication/internal";
 import type { ExploredDisk, RealStorage } from "./explored-disk.ts";
 import { HARD_STATE, LOG, type MemoryDirectory, SNAPSHOTS } from "./memory-directory.ts";
 

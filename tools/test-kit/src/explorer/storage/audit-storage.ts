@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
-import type { Entry, LogPosition } from "@quorate/replication/driver";
+import type { Entry } from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import type { ExploredWrite } from "../explored-algorithm.ts";
 import { isSame } from "../is-same.ts";
 import type { ExploredDisk, RealStorage } from "./explored-disk.ts";

@@ -1,10 +1,10 @@
 import {
   type Entry,
   LOG_START,
-  type LogPosition,
   type LogStorage,
   type Persisted,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import type { FileSystem, Random } from "@quorate/runtime";
 import type { ExploredCore, ExploredMessage, ExploredWrite } from "../explored-algorithm.ts";
 

@@ -3,10 +3,10 @@ import {
   decodeMembers,
   type Entry,
   LOG_START,
-  type LogPosition,
   type Members,
   payloadOf,
-} from "@quorate/replication/driver";
+} from "@quorate/replication/internal";
+import type { LogPosition } from "@quorate/replication/driver";
 import type { ExploredWrite } from "../explored-algorithm.ts";
 import { isSame } from "../is-same.ts";
 import { ExploredDisk } from "./explored-disk.ts";

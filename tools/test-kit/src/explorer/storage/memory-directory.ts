@@ -1,4 +1,4 @@
-import { namesIn, SnapshotStore } from "@quorate/replication/driver";
+import { namesIn, SnapshotStore } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import type { ExploredDisk, RealStorage } from "./explored-disk.ts";

@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter } from "@quorate/replication/driver";
+import type { ByteReader, ByteWriter } from "@quorate/replication/internal";
 import { readBallot, writeBallot } from "../../../core/codec/ballot-codec.ts";
 import { NO_BALLOT } from "../../../core/ballot.ts";
 import type { Proposal } from "../../../core/proposal.ts";

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter } from "@quorate/replication/driver";
+import { ByteReader, ByteWriter } from "@quorate/replication/internal";
 import { readBallot, writeBallot } from "../../../core/codec/ballot-codec.ts";
 import { MAX_NODES } from "../../../core/quorum/node-set.ts";
 import { malformed } from "../../../paxos-error.ts";

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter } from "@quorate/replication/driver";
+import { ByteReader, ByteWriter } from "@quorate/replication/internal";
 import type { Ballot } from "../../../core/ballot.ts";
 import { readBallot, writeBallot } from "../../../core/codec/ballot-codec.ts";
 import { malformed } from "../../../paxos-error.ts";

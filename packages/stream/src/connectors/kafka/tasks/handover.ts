@@ -1,5 +1,6 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { type Change, changesOf, parseChangeKey, parseKey } from "../../../core/state/changelog.ts";
 import { NO_GROUPS } from "../../../core/state/layer.ts";
 import { gateId } from "../../../core/state/restored-layers.ts";

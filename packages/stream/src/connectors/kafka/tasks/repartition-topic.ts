@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { deleteRecordsV2 } from "@platformatic/kafka";
-import { type Clock, emitWarning } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Batch, Sink, Source, SourceContext, SourceReader } from "../../../connector.ts";
 import { v8Codec } from "../../../v8-codec.ts";
 import type { KafkaClient } from "../kafka-client.ts";

@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Sink, Source } from "../../../connector.ts";
 import type { StoredLayer } from "../../../core/state/layer.ts";
 import type { Exchange } from "../../../core/exchange/exchange-output.ts";

@@ -1,5 +1,6 @@
-import { type Clock, emitWarning, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { type Clock, systemClock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { StateBackend } from "../../../core/state/state-backend.ts";
 import type { Graph } from "../../../graph.ts";
 import type { Pipeline } from "../../../pipeline.ts";

@@ -1,7 +1,8 @@
-import { emitFailure, emitWarning, pause } from "@quorate/runtime";
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
-import { messageOf } from "@quorate/runtime/options";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { emitFailure, emitWarning } from "@quorate/runtime/internal";
+import { pause } from "@quorate/runtime";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { DropReporter } from "../../../run/drop-reporter.ts";
 import {
   type DroppedByOperator,

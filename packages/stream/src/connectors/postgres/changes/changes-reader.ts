@@ -1,4 +1,5 @@
-import { type Clock, emitWarning, type Timer } from "@quorate/runtime";
+import type { Clock, Timer } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Pool } from "pg";
 import type { SourceContext } from "../../../connector.ts";
 import { StreamError } from "../../../stream-error.ts";

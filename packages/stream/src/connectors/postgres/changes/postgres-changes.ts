@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Pool } from "pg";
 import type { Source, SourceContext } from "../../../connector.ts";
 import { StreamError, validate } from "../../../stream-error.ts";

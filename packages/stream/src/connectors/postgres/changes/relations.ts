@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { PostgresChange } from "./change.ts";
 import type { Relation, RowMessage, Tuple } from "./pgoutput.ts";
 import { type ChangesPosition, positionLost, START_OVER, type TrackedTable } from "./position.ts";

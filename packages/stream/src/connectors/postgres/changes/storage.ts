@@ -1,6 +1,6 @@
 // Finds commands that change rows without a replication message, by their traces in the catalog.
 // The catalog does not show whether any row was affected, so these are warnings.
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { START_OVER, type TableStorage, type TrackedTable } from "./position.ts";
 import { quoteText, type Session } from "./session.ts";
 

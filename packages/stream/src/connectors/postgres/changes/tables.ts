@@ -1,5 +1,5 @@
 // Checks that the server, the user and the tables are fit for logical replication.
-import { emitWarning } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../../stream-error.ts";
 import { INSUFFICIENT_PRIVILEGE, quoteText, type Session, sqlStateOf } from "./session.ts";
 

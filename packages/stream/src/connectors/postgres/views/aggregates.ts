@@ -1,4 +1,4 @@
-import { is, required, type Rule } from "@quorate/runtime/options";
+import { is, required, type Rule } from "@quorate/runtime/options/internal";
 import { validate } from "../../../stream-error.ts";
 import type { TimeText } from "./columns.ts";
 import { Average, Count, DistinctCount, Extreme, Sum } from "./core/accumulators.ts";

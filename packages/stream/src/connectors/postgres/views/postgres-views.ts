@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options/internal";
 import type { Pool } from "pg";
 import { StreamError, validate } from "../../../stream-error.ts";
 import { POOL } from "../option-rules.ts";

@@ -1,6 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Pool } from "pg";
 import { exponentialDelay, type RestartStrategy } from "../../../run/restart-strategy.ts";
 import { validate } from "../../../stream-error.ts";

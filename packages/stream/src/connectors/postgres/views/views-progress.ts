@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import type { StateSize } from "./core/state-size.ts";
 
 /** The result of `ViewsRun.metrics`. */

@@ -1,4 +1,5 @@
-import { emitWarning, pause } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import { pause } from "@quorate/runtime";
 import { exponentialDelay } from "../../../run/restart-strategy.ts";
 import { StreamError } from "../../../stream-error.ts";
 import { reasonOf } from "../../failures.ts";

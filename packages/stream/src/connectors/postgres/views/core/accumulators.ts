@@ -1,4 +1,4 @@
-import { MinHeap } from "@quorate/runtime/min-heap";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 import { Decimal } from "./decimal.ts";
 import {
   comparable,

@@ -1,4 +1,4 @@
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { StreamError } from "../../../../stream-error.ts";
 
 type Operand = Decimal | bigint | number | string;

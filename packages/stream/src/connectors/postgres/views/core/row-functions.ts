@@ -1,5 +1,5 @@
 // Calls the functions that define a view, and checks what they return.
-import { describeKind, messageOf } from "@quorate/runtime/options";
+import { describeKind, messageOf } from "@quorate/runtime/options/internal";
 import { isPromiseLike } from "../../../../async/is-promise-like.ts";
 import { Decimal } from "./decimal.ts";
 import { JsonText, Opaque } from "./opaque.ts";

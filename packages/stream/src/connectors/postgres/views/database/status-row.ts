@@ -1,4 +1,5 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../../../stream-error.ts";
 import { formatLsn, parseLsn } from "../../changes/position.ts";
 import {

@@ -1,0 +1,3 @@
+/** Shared with sibling packages only. Any release can change it. */
+export type { Entry } from "./history/entry.ts";
+export { QUOTA_EXEMPT } from "./store/quota.ts";

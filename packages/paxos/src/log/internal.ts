@@ -1,0 +1,6 @@
+/** Shared with sibling packages only. Any release can change it. */
+export type { RecoveredLog } from "./core/acceptor.ts";
+export { LogCore } from "./core/log-core.ts";
+export type { LogRecord } from "./core/log-record.ts";
+export type { Message as LogMessage } from "./core/message.ts";
+export { type AcceptedSlot, SlotLog } from "./core/slot-log.ts";

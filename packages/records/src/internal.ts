@@ -1,0 +1,33 @@
+/** Shared with sibling packages only. Any release can change it. */
+export { type ByteSource, chunkSource } from "./byte-source.ts";
+export {
+  checkCsvOptions,
+  columnIndex,
+  CSV_OPTION_RULES,
+  csvColumnNames,
+  type CsvHead,
+} from "./csv-head.ts";
+export { checkRowWidth } from "./csv-rows.ts";
+export { checkDelimiter, csvSplitter } from "./csv.ts";
+export { RECORD_FORMAT } from "./formats.ts";
+export { isHiddenFileName } from "./hidden-file.ts";
+export { JsonRecord } from "./json/json-record.ts";
+export { JSON_OPTION_RULES, parseJson } from "./json/parse-json.ts";
+export { NUMBER_FORMAT_RULES } from "./number.ts";
+export { openCsv } from "./open-csv.ts";
+export {
+  checkTextOptions,
+  isPlainText,
+  type OpenedText,
+  openText,
+  type OpenTextOptions,
+  TEXT_OPTION_RULES,
+} from "./open-text.ts";
+export { readBatches } from "./read-batches.ts";
+export { lineOf, type RecordBatch } from "./record-cutter.ts";
+export { type RandomAccess, type RecordBorders, recordStart } from "./record-start.ts";
+export { type TextPosition, TextReading, type TextReadingOptions } from "./text-reading.ts";
+export { RecordTexts } from "./text.ts";
+export { compressionOf, unpacked } from "./unpack.ts";
+export { urlSchemeOf } from "./url-scheme.ts";
+export { webAssembly } from "./web-assembly.ts";
