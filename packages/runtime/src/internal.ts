@@ -14,3 +14,4 @@ export { createFile, replaceFile } from "./replace-file.ts";
 export { makeDirectories, makeDirectoriesSync } from "./system-directories.ts";
 export { fileSystemError } from "./system-error.ts";
 export { timeOrderedId } from "./time-ordered-id.ts";
+export { unsupportedRelease } from "./unsupported-release.ts";
