@@ -1,19 +1,17 @@
 /**
  * `node --conditions=@quorate/source --import @oxc-node/core/register e2e/package-tests/src/keep-release.ts
- * CHECKOUT FOLDER`: writes to FOLDER what the release in CHECKOUT promises: its READMEs' examples, and
- * what programs can import, which flags the commands have, and the gateway's routes.
+ * CHECKOUT DIRECTORY`: records the release in CHECKOUT in DIRECTORY: the examples of its READMEs,
+ * the flags of its commands, and the routes of its gateway.
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { examplesIn, withScopedNames } from "./code-blocks.ts";
 import { commandFlags } from "./command-flags.ts";
 import { gatewayRoutes } from "./gateway-routes.ts";
-import { publicSurface } from "@quorate/documents/public-surface";
-import { isPermanent } from "@quorate/packaging/entry-points";
 import { publicPackages } from "@quorate/packaging/workspace";
 
 const [checkout, directory] = process.argv.slice(2);
-if (checkout === undefined || directory === undefined) throw new Error("usage: CHECKOUT FOLDER");
+if (checkout === undefined || directory === undefined) throw new Error("usage: CHECKOUT DIRECTORY");
 const root = resolve(checkout);
 
 const examples = join(directory, "examples");
@@ -36,9 +34,5 @@ const surface = join(directory, "surface");
 mkdirSync(surface, { recursive: true });
 const write = (name: string, lines: readonly string[]) =>
   writeFileSync(join(surface, `${name}.txt`), `${lines.join("\n")}\n`);
-for (const [name, lines] of publicSurface(root)) {
-  const permanent = lines.filter((line) => isPermanent(line.split(" ")[0]!));
-  write(name, permanent);
-}
 write("commands", await commandFlags(root));
 write("routes", await gatewayRoutes(root));

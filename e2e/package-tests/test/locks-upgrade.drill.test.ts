@@ -8,8 +8,6 @@ const noRedis = hasProgram("redis-server")
   ? undefined
   : "no redis-server (apt-get install redis-server)";
 
-const RELEASES = ["2b3ba1d", "8824a718", "63be3c9d", "2fda61ce"];
-
 const SERVERS = [
   { server: "Redis", missing: noRedis, start: () => startRedis([]) },
   { server: "PostgreSQL", missing: noPostgres, start: () => startPostgres() },
@@ -23,10 +21,10 @@ const CONFLICTS = [
   { held: ["semaphore", "semaphore"], blocked: "semaphore" },
 ];
 
-describe.each(RELEASES)("locks of %s and of the current code", (release) => {
+describe("locks of the previous release and of the current code", () => {
   let scratch;
   beforeAll(async () => {
-    scratch = await bundleBoth("upgrade-locks.mjs", release);
+    scratch = await bundleBoth("upgrade-locks.mjs");
   });
   afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 

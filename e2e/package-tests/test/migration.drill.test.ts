@@ -1,10 +1,9 @@
 import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { ROOT } from "@quorate/packaging/workspace";
 import { freePort } from "@quorate/servers";
 import { expect, onTestFinished, test } from "vitest";
-import { AGAINST } from "./restarts/deployment.ts";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
 /** At least 100, the number of rooms that the client posts to. */
@@ -73,7 +72,7 @@ test(
     const { nodes, directoryOf, expectStatus, onAll, connect, start, stop } =
       await createCluster(scratch);
     cpSync(join(import.meta.dirname, "programs", program), join(scratch, program));
-    const modules = resolve(ROOT, AGAINST ?? ".", "e2e/package-tests/node_modules");
+    const modules = join(ROOT, "e2e/package-tests/node_modules");
     symlinkSync(modules, join(scratch, "node_modules"));
 
     await Promise.all(ALL.map((at) => start(at, program, 1)));
@@ -135,11 +134,11 @@ test.for([
   ["old", "new"],
   ["new", "old"],
 ])(
-  "beside release 0.1.0, a migration and a repair by %s nodes reach the %s node",
+  "beside the previous release, a migration and a repair by %s nodes reach the %s node",
   { timeout: 600_000 },
   async ([source, receiver]) => {
     const { nodes, expectStatus, onAll, connect, start, stop } = await createCluster(
-      await bundleBoth("migration.mjs", "2fda61ce"),
+      await bundleBoth("migration.mjs"),
     );
     const programs = [source, source, receiver].map((release) => `${release}.mjs`);
     const upgrade = async (at: number) => {

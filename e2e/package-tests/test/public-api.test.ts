@@ -5,17 +5,12 @@ import { expect, it } from "vitest";
 import { withScopedNames } from "../src/code-blocks.ts";
 import { documents } from "@quorate/documents";
 import { withOptionTables } from "@quorate/documents/option-tables";
-import {
-  documentedExports,
-  permanentInternals,
-  withProject,
-} from "@quorate/documents/public-surface";
-import { linesOf, listNames } from "./released/releases.ts";
+import { documentedExports, hiddenExports, withProject } from "@quorate/documents/public-surface";
 
 const texts = new Map(documents().map((path) => [path, readFileSync(path, "utf8")]));
 
 // Loading the packages takes seconds, so all tests that need the compiler share one load.
-const { documented, internals, regenerated } = withProject(ROOT, (project) => {
+const { documented, hiddenNames, regenerated } = withProject(ROOT, (project) => {
   const all = documentedExports(ROOT, project);
   const { checker } = project;
   return {
@@ -24,7 +19,7 @@ const { documented, internals, regenerated } = withProject(ROOT, (project) => {
       line: `${importPath} ${name}`,
       declaration: `${symbol.declarations[0].path} ${name}`.toLowerCase(),
     })),
-    internals: permanentInternals(ROOT, project),
+    hiddenNames: hiddenExports(ROOT, project),
     regenerated: [...texts].map(([path, text]) => [path, withOptionTables(text, all, checker)]),
   };
 });
@@ -38,14 +33,8 @@ it.each([...new Set(documented.map(({ directory }) => directory))])(
   },
 );
 
-it("a new internal name is exported only from `/internal`", () => {
-  const released = new Set([...listNames()].flatMap(linesOf).flatMap(({ lines }) => lines));
-  // One name with a tag of its own, and one of an internal entry point.
-  expect(internals).toContain("@quorate/raft RaftLog");
-  expect(internals).toContainEqual(
-    expect.stringContaining("@quorate/runtime/peer-version/internal "),
-  );
-  expect(internals.filter((line) => !released.has(line))).toEqual([]);
+it("no `@internal` or `@deprecated` name is exported outside `/internal`", () => {
+  expect(hiddenNames).toEqual([]);
 });
 
 it("the tables of options match the doc comments; `pnpm docs:options` regenerates them", () => {

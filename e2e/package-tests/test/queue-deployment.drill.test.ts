@@ -10,7 +10,7 @@ const ascending = (ids) => ids.toSorted((a, b) => a - b);
 
 let scratch;
 beforeAll(async () => {
-  scratch = await bundleBoth("queue-process.mjs", "2b3ba1d");
+  scratch = await bundleBoth("queue-process.mjs");
 });
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
@@ -119,7 +119,7 @@ test(
 );
 
 test(
-  "waiting, delayed, retrying and dead jobs carry over a rolling upgrade from 2b3ba1d",
+  "waiting, delayed, retrying and dead jobs carry over a rolling upgrade from the previous release",
   { timeout: 240_000 },
   async () => {
     const names = ["n1", "n2", "n3"];
@@ -132,7 +132,6 @@ test(
     await publish([{ value: { id: 0, fails: 2 } }]);
     await until(async () => expect(await client.call("deadLetters")).toEqual([0]));
     await publish([{ value: { id: -1 }, delayMs: 86_400_000 }]);
-    // It waits until the nodes are upgraded and the old worker has left.
     const newWorker = await startWorker("new", "new", options);
     let published = 1;
     const add = (fields = {}) =>

@@ -4,12 +4,11 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
-const RELEASES = ["8824a718", "63be3c9d", "2fda61ce"];
 const NAMES = ["n1", "n2", "n3"];
 const until = (check) => vi.waitFor(check, { timeout: 60_000, interval: 100 });
 
-test.each(RELEASES)("replicas of %s stay equal in an upgrade, then replace jobs", async (from) => {
-  const scratch = await bundleBoth("queue-process.mjs", from);
+test("replicas stay equal in an upgrade from the previous release, then replace jobs", async () => {
+  const scratch = await bundleBoth("queue-process.mjs");
   onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
   const events = join(scratch, "events");
   const peers = {};
@@ -52,9 +51,6 @@ test.each(RELEASES)("replicas of %s stay equal in an upgrade, then replace jobs"
     await nodes[index].stop();
     nodes[index] = await start("new", name);
     await useAndCompare(name);
-    // The last old node cannot replace a job.
-    if (index === 1 && from === "8824a718")
-      expect(await current.call("publish", [replacement])).toBe(false);
   }
   expect(await current.call("publish", [replacement])).toBe(true);
   delayed--;

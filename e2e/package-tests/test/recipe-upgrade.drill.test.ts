@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "@quorate/servers";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { run } from "../src/command.ts";
-import { PREVIOUS_RELEASE } from "../src/previous-release/changed-expectations.ts";
+import { PREVIOUS_RELEASE } from "../src/previous-release.ts";
 import { WorkspaceCopy } from "../src/workspace-copy.ts";
 import { compileRecipe, withJob } from "./recipe-project.ts";
 

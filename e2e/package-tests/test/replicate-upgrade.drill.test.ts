@@ -4,13 +4,12 @@ import { freePort } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
-const RELEASES = ["2b3ba1d", "63be3c9d", "2fda61ce"];
 const NAMES = ["n1", "n2", "n3"];
 
-describe.each(RELEASES)("a rolling upgrade of replicate() from %s", (release) => {
+describe("a rolling upgrade of replicate() from the previous release", () => {
   let scratch;
   beforeAll(async () => {
-    scratch = await bundleBoth("upgrade-replica.mjs", release);
+    scratch = await bundleBoth("upgrade-replica.mjs");
   });
   afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
@@ -57,7 +56,7 @@ describe.each(RELEASES)("a rolling upgrade of replicate() from %s", (release) =>
 });
 
 describe.each(["raft", "paxos"])(
-  "%s: an upgrade from 0d45091",
+  "%s: an upgrade from the previous release",
   { timeout: 240_000 },
   (algorithm) => {
     const SOON = { timeout: 30_000, interval: 100 };
@@ -65,7 +64,7 @@ describe.each(["raft", "paxos"])(
     const AFTER_REST = { ...SOON, timeout: 180_000 };
     let scratch;
     beforeAll(async () => {
-      scratch = await bundleBoth("upgrade-timers.mjs", "0d45091");
+      scratch = await bundleBoth("upgrade-timers.mjs");
     });
     afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
@@ -150,44 +149,15 @@ describe.each(["raft", "paxos"])(
       await expectState([client, ...nodes], ["tea"]);
       for (const at of nodes.keys()) expect(await inspect(at)).toMatchObject({ problems: [] });
     });
-
-    test.each([1, 2])(
-      "a timer in the same rollout, with version %i, fails with the remedy until the last node is upgraded",
-      async (version) => {
-        const { nodes, add, connect, restart, restartFromSnapshot, expectState } =
-          await startOldCluster();
-        const upgraded = { serveClients: true, hasReminders: true, version };
-        await restart(0, "new", upgraded);
-        await restart(1, "new", upgraded);
-        const client = await connect();
-        await add(client);
-        for (const [caller, remedy] of [
-          [nodes[0], /has no timers; upgrade it/],
-          [client, version === 1 ? /deploy an action to all members/ : /has no timers; upgrade it/],
-        ]) {
-          const [result] = await caller.call("act", [["remind", "early", 3_600_000]]);
-          expect
-            .soft(result)
-            .toEqual({ code: "unavailable", message: expect.stringMatching(remedy) });
-          await add(caller);
-        }
-        // An old node would reject a snapshot that has timers.
-        await restartFromSnapshot(2, "old");
-
-        await restart(2, "new", upgraded);
-        expect(await client.call("act", [["remind", "tea", 100]])).toEqual([{ value: undefined }]);
-        await expectState([client, ...nodes], ["tea"]);
-      },
-    );
   },
 );
 
-test.each(["8824a718", "63be3c9d", "2fda61ce"])(
-  "nodes and clients of %s work through failed timers and a version without migrate",
+test(
+  "nodes and clients of the previous release work through failed timers and a version without migrate",
   { timeout: 240_000 },
-  async (oldRelease) => {
+  async () => {
     const SOON = { timeout: 30_000, interval: 100 };
-    const scratch = await bundleBoth("upgrade-timers.mjs", oldRelease);
+    const scratch = await bundleBoth("upgrade-timers.mjs");
     onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
     const peers = await Promise.all(NAMES.map(async () => `127.0.0.1:${await freePort()}`));
     const launch = (release, options) =>
@@ -218,7 +188,6 @@ test.each(["8824a718", "63be3c9d", "2fda61ce"])(
       ["remind", "egg", 0],
     ]);
     await expectStatus(0, { failedTimers: 2 });
-    // The old nodes receive the state, and store the other failed timer without running it.
     expect(await nodes[0].call("timers", ["discard", "egg"])).toBe(true);
     await start(2, "old", { hasBug: true });
 

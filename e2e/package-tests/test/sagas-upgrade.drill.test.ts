@@ -4,8 +4,6 @@ import { noPostgres, startPostgres } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
-const RELEASES = ["2fda61ce"];
-
 /** An hour exceeds the test timeout, so that only a release can hand the saga over. */
 const HANDOVERS = [
   { from: "old", to: "new", overdueMs: 2_000 },
@@ -13,10 +11,10 @@ const HANDOVERS = [
   { from: "new", to: "new", overdueMs: 3_600_000 },
 ];
 
-describe.each(RELEASES)("processes of %s and of the current code", (release) => {
+describe("processes of the previous release and of the current code", () => {
   let scratch;
   beforeAll(async () => {
-    scratch = await bundleBoth("upgrade-sagas.mjs", release);
+    scratch = await bundleBoth("upgrade-sagas.mjs");
   });
   afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 

@@ -4,11 +4,10 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { bundleBoth } from "./two-releases.ts";
 
-const RELEASE = "2fda61ce";
 const SEEDS = 500;
 
-test(`replicate() encodes, decodes, sizes and hashes values as ${RELEASE} does`, async () => {
-  const scratch = await bundleBoth("stored-values.mjs", RELEASE);
+test("replicate() encodes, decodes, sizes and hashes values as the previous release does", async () => {
+  const scratch = await bundleBoth("stored-values.mjs");
   onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
   const [released, current] = ["old.mjs", "new.mjs"].map((file) => {
     const options = { encoding: "utf8", maxBuffer: Infinity } as const;

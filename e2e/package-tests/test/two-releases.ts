@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { ROOT } from "@quorate/packaging/workspace";
 import { build } from "esbuild";
 import { onTestFinished } from "vitest";
+import { PREVIOUS_RELEASE } from "../src/previous-release.ts";
 
 const PACKAGES = [
   "runtime",
@@ -45,10 +46,10 @@ async function bundle(program, root, outfile) {
 }
 
 /**
- * Returns a new directory with `old.mjs` and `new.mjs`. Needs the history: in a shallow clone, run
- * `git fetch --unshallow`.
+ * Returns a new directory with `old.mjs`, bundled with the sources of `release`, and `new.mjs`. The
+ * program may use only names, paths and options that both have.
  */
-export async function bundleBoth(program: string, release: string): Promise<string> {
+export async function bundleBoth(program: string, release = PREVIOUS_RELEASE): Promise<string> {
   const scratch = mkdtempSync(join(tmpdir(), "upgrade-"));
   const paths = PACKAGES.flatMap((name) => [
     `packages/${name}/src`,

@@ -1,5 +1,5 @@
-// A queue node or client, either of which can run a worker. It uses only the API of commit 2b3ba1d,
-// except for the commands that need `broker`.
+// A queue node or client, either of which can run a worker. The queue's drills bundle it with the
+// sources of two releases.
 import { connectMessageQueue, createMessageQueue } from "@quorate/message-queue";
 import { createTcpTransport } from "@quorate/transport/tcp";
 import { appendFileSync } from "node:fs";

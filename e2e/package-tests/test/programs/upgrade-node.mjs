@@ -1,4 +1,4 @@
-// A kv node or client for the rolling-upgrade test. It uses only the API of commit b963372.
+// A kv node or client. rolling-upgrade.drill.test.ts bundles it with the sources of two releases.
 import { createKvClient, KvStateMachine, serveKv } from "@quorate/kv";
 import { createPaxosLog } from "@quorate/paxos/log";
 import { createRaftNode } from "@quorate/raft";

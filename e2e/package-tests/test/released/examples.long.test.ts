@@ -1,5 +1,5 @@
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "vitest";
 import { ownPort, run, withOwnPorts } from "../../src/command.ts";
@@ -11,11 +11,9 @@ const TIMEOUT_MS = 120_000;
 /** Examples write modules to their working directory, and these must resolve the packages. */
 const PARENT = join(ROOT, "e2e/package-tests/dist");
 
-const recorded = releases("examples").flatMap(({ release, folder }) =>
+const examples = releases("examples").flatMap(({ release, folder }) =>
   readdirSync(folder).map((name) => [release, name, join(folder, name)] as const),
 );
-/** An example that several releases share runs once. */
-const examples = [...new Map(recorded.map((one) => [readFileSync(one[2], "utf8"), one])).values()];
 
 describe.concurrent("the README examples of earlier releases run unchanged", () => {
   it.for(examples)(

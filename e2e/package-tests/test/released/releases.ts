@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { run } from "../../src/command.ts";
 
@@ -23,28 +23,14 @@ export function releases(part: string): readonly Recording[] {
   return found;
 }
 
-/** Returns the names of the lists in `surface/`: one per package, plus `commands` and `routes`. */
-export function listNames(): ReadonlySet<string> {
-  const files = releases("surface").flatMap(({ folder }) => readdirSync(folder));
-  return new Set(files.map((file) => basename(file, ".txt")));
-}
-
-/** Returns the lines of a list for every release that recorded it. */
-export function linesOf(
-  list: string,
-): readonly { readonly release: string; readonly lines: readonly string[] }[] {
-  return releases("surface").flatMap(({ release, folder }) => {
-    const file = join(folder, `${list}.txt`);
-    if (!existsSync(file)) return [];
-    return [{ release, lines: readFileSync(file, "utf8").trimEnd().split("\n") }];
-  });
-}
-
-/** Returns the recorded lines of a list that `today` is missing, each with its release. */
-export function missing(list: string, today: readonly string[] = []): readonly string[] {
-  const present = new Set(today);
-  return linesOf(list).flatMap(({ release, lines }) =>
-    lines.filter((line) => !present.has(line)).map((line) => `${line} (in ${release})`),
+/** Returns the recorded commands or routes that `today` is missing, each with its release. */
+export function missing(list: "commands" | "routes", today: readonly string[]): readonly string[] {
+  return releases("surface").flatMap(({ release, folder }) =>
+    readFileSync(join(folder, `${list}.txt`), "utf8")
+      .trimEnd()
+      .split("\n")
+      .filter((line) => !today.includes(line))
+      .map((line) => `${line} (in ${release})`),
   );
 }
 

@@ -11,12 +11,10 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ROOT } from "@quorate/packaging/workspace";
 
-/** A built checkout of release 0.1.0, whose packages replace those of this one. */
-export const AGAINST = process.env["QUORATE_AGAINST"];
 /** Kubernetes' default time between SIGTERM and SIGKILL. */
 const GRACE_PERIOD_MS = 30_000;
 /** Longer than the default leases and claims, and shorter than those of `programs/drill.mjs`. */
@@ -98,13 +96,9 @@ export class Deployment implements AsyncDisposable {
   #partialLine = "";
 
   constructor() {
-    const copy = (name: string) =>
-      cpSync(join(import.meta.dirname, name), this.#directory, { recursive: true });
-    copy("programs");
+    cpSync(join(import.meta.dirname, "programs"), this.#directory, { recursive: true });
     writeFileSync(join(this.#directory, "service.mts"), SERVICE);
-    // These replace the programs whose shutdown the documents of that release taught differently.
-    if (AGAINST) copy("programs-0.1.0");
-    const modules = resolve(ROOT, AGAINST ?? ".", "e2e/package-tests/node_modules");
+    const modules = join(ROOT, "e2e/package-tests/node_modules");
     symlinkSync(modules, join(this.#root, "node_modules"));
   }
 

@@ -26,15 +26,15 @@ export function sourceEntryPoints(directory: string): readonly SourceEntryPoint[
   });
 }
 
-/** Whether the compatibility promise covers an import path, which is true except for `/internal`. */
-export function isPermanent(importPath: string): boolean {
-  return !importPath.endsWith("/internal");
+/** Whether an import path is only for sibling packages, and can change in any release. */
+export function isInternal(importPath: string): boolean {
+  return importPath.endsWith("/internal");
 }
 
-/** The permanent entry points whose `@packageDocumentation` comment does not mark them as internal. */
+/** The entry points that neither their path nor their `@packageDocumentation` marks as internal. */
 export function documentedEntryPoints(directory: string): readonly SourceEntryPoint[] {
   return sourceEntryPoints(directory).filter(({ importPath, source }) => {
-    if (!isPermanent(importPath)) return false;
+    if (isInternal(importPath)) return false;
     const comment = /^\/\*\*.*?\*\//s.exec(readFileSync(source, "utf8"))?.[0] ?? "";
     return !(comment.includes("@packageDocumentation") && comment.includes("@internal"));
   });

@@ -23,7 +23,6 @@ const LONG_IN_GATE = [
   "records",
 ].map((name) => `long:packages/${name}`);
 const OTHER_PARTS = [
-  "previous-release",
   "packages",
   "site",
   "node-20",

@@ -1,4 +1,0 @@
-import { textLines } from "@quorate/mapreduce";
-import { wordCount } from "@quorate/mapreduce/jobs";
-
-export default wordCount({ input: textLines("books") });
