@@ -1,15 +1,14 @@
-// Programs as users of 2b3ba1d wrote them, which rely on its defaults.
 import { createMessageQueue } from "@quorate/message-queue";
 import { serveKafka } from "@quorate/message-queue/kafka";
+import { expect, it } from "vitest";
 import {
   boundedDisorder,
   createPipeline,
   MemorySink,
   runPipeline,
   tumbling,
-} from "@quorate/stream";
-import { kafkaSink, kafkaSource, runOnKafka } from "@quorate/stream/kafka";
-import { expect, it } from "vitest";
+} from "../../../src/index.ts";
+import { kafkaSink, kafkaSource, runOnKafka } from "../../../src/connectors/kafka/index.ts";
 
 interface Order {
   readonly shop: string;

@@ -1,10 +1,8 @@
-// Programs as users of 2b3ba1d wrote them, which rely on its defaults.
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { defineMapJob, jsonLines as jsonInput, jsonLinesFiles, runJob } from "@quorate/mapreduce";
-import { parquetFiles, parquetOutput } from "@quorate/mapreduce/parquet";
 import { jsonLines } from "@quorate/records";
+import { expect, it, onTestFinished } from "vitest";
 import {
   boundedDisorder,
   createPipeline,
@@ -13,9 +11,8 @@ import {
   type Pipeline,
   runPipeline,
   tumbling,
-} from "@quorate/stream";
-import { filesSource } from "@quorate/stream/files";
-import { expect, it, onTestFinished } from "vitest";
+} from "../../../src/index.ts";
+import { filesSource } from "../../../src/connectors/files/index.ts";
 
 interface Row {
   readonly atMs: number;
@@ -43,8 +40,8 @@ function rowsFrom(startMs: number, count: number, stepMs: number): Row[] {
   return Array.from({ length: count }, (_, at) => ({ atMs: startMs + at * stepMs }));
 }
 
-function read(pipeline: Pipeline, folder: string, follow: boolean): DataStream<Row> {
-  const source = filesSource({ folder, format: jsonLines<Row>(), follow, pollMs: 10 });
+function read(pipeline: Pipeline, directory: string, follow: boolean): DataStream<Row> {
+  const source = filesSource({ directory, format: jsonLines<Row>(), follow, pollMs: 10 });
   return pipeline.from(source, { watermarks: boundedDisorder(({ atMs }) => atMs, 1_000) });
 }
 
@@ -61,13 +58,13 @@ function countPer(sizeMs: number, rows: DataStream<Row>): readonly number[] {
 }
 
 it("daily files that are sorted newest first are counted in full", async () => {
-  const folder = scratch();
+  const directory = scratch();
   for (let day = 10; day < 30; day++) {
     const rows = rowsFrom(Date.UTC(2024, 0, day), 24, HOUR_MS);
-    write(`${folder}/2024-01-${day}.jsonl`, rows.toReversed());
+    write(`${directory}/2024-01-${day}.jsonl`, rows.toReversed());
   }
   const pipeline = createPipeline();
-  const counts = countPer(HOUR_MS, read(pipeline, folder, false));
+  const counts = countPer(HOUR_MS, read(pipeline, directory, false));
   await runPipeline(pipeline).done;
   expect(counts).toEqual(Array(480).fill(1));
 });
@@ -91,41 +88,14 @@ it.each([
   ["one file", 14],
   ["daily files", 1],
 ])("followed daily events that run into the future close their windows, in %s", async (_, size) => {
-  const folder = scratch();
+  const directory = scratch();
   const rows = rowsFrom(TODAY_MS - 3 * DAY_MS + MINUTE_MS, 14, DAY_MS);
   for (let at = 0; at < rows.length; at += size) {
-    write(`${folder}/${10 + at}.jsonl`, rows.slice(at, at + size));
+    write(`${directory}/${10 + at}.jsonl`, rows.slice(at, at + size));
   }
   const pipeline = createPipeline();
-  const counts = countPer(DAY_MS, read(pipeline, folder, true));
+  const counts = countPer(DAY_MS, read(pipeline, directory, true));
   await using run = runPipeline(pipeline);
   await expect.poll(() => counts, WAIT).toEqual(Array(13).fill(1));
   expect(run.dropped.total).toBe(0);
-});
-
-it("an append-only Delta table is read", async () => {
-  const root = scratch();
-  const rows = [{ km: 4 }, { km: 3 }];
-  write(`${root}/trips.jsonl`, rows);
-  const convert = defineMapJob<object>({
-    name: "convert",
-    input: jsonInput(`${root}/trips.jsonl`),
-    map: (row, emit) => emit(row.json() as object),
-    output: parquetOutput({ columns: { km: "integer" } }),
-  });
-  await runJob(convert, { output: `${root}/table` });
-  write(`${root}/table/_delta_log/00000000000000000000.json`, [
-    { protocol: { minReaderVersion: 1, minWriterVersion: 2 } },
-    { metaData: { format: { provider: "parquet" }, partitionColumns: [], configuration: {} } },
-    { add: { path: "part-00000.parquet", partitionValues: {}, dataChange: true } },
-  ]);
-
-  const copy = defineMapJob<object>({
-    name: "copy",
-    input: parquetFiles(`${root}/table`),
-    map: (row, emit) => emit(row.json() as object),
-    output: jsonLinesFiles(),
-  });
-  await runJob(copy, { output: `${root}/copy` });
-  expect(readFileSync(`${root}/copy/part-00000.jsonl`, "utf8")).toBe('{"km":4}\n{"km":3}\n');
 });

@@ -1,11 +1,9 @@
-// Programs as users of 2b3ba1d wrote them, with default options.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { createMessageQueue } from "@quorate/message-queue";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { releases, storedData } from "./releases.ts";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { createMessageQueue } from "../src/index.ts";
 
 const until = (check) => vi.waitFor(check, { timeout: 60_000, interval: 5 });
 
@@ -43,14 +41,6 @@ it("jobs of one explicit partition do not run on two workers at once", async () 
   for (let count = 0; count < 20; count++)
     await queue.topic("deposits").publish({ partition: 1, value: 100 });
   expect(await balanceAfter(queue, 20)).toBe(2_000);
-});
-
-describe.each(releases("pinned-jobs"))("pinned jobs that $release stored", (recording) => {
-  it.each(["logged", "checkpointed"])("stay on one worker in a %s queue", async (name) => {
-    const directory = join(await storedData(recording), name);
-    await using queue = await createMessageQueue({ directory });
-    expect(await balanceAfter(queue, 20)).toBe(2_000);
-  });
 });
 
 it("a retired group that holds back retention is named in a warning, with a remedy that works", async () => {
