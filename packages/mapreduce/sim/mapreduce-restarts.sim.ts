@@ -146,7 +146,7 @@ class RestartsRun implements SwarmRun<object> {
       );
       await pause(clock, integerBetween(random, 0, 6_000), []);
       if (this.#context.core) return;
-      if (worker.metrics!().runningAttempts > 0) this.#cover("stops during an attempt");
+      if (worker.metrics().runningAttempts > 0) this.#cover("stops during an attempt");
       await worker.stop();
     }
   }

@@ -140,7 +140,7 @@ async function map(
   { job, step }: Step,
   task: number,
   name: string,
-  { disk, folder }: WorkerEnvironment,
+  { disk, directory }: WorkerEnvironment,
   { output, clock, random, mayFail, onCorruption }: SimulatedTasks,
 ): Promise<TaskResult> {
   const partitions = job.partitions[step]!;
@@ -154,7 +154,7 @@ async function map(
   }
   const combined = combineWords(words);
   const origin = `job-${job.number}/${step}`;
-  const file = `${folder}/out`;
+  const file = `${directory}/out`;
   const writer = disk.create(file);
   let position = 0;
   const segments = Array.from({ length: partitions }, (_, partition) => {

@@ -88,4 +88,3 @@ export {
 export type { Disk, DiskReader, DiskWriter } from "./disk/disk.ts";
 export { systemDisk } from "./disk/system-disk.ts";
 export { MapReduceError, type MapReduceErrorCode, type RecordLocation } from "./mapreduce-error.ts";
-export { partitionedFolders, type Place } from "./deprecated.ts";

@@ -97,7 +97,7 @@ const PATHS: Readonly<Record<string, (sample: Sample) => Promise<unknown[]>>> = 
     const middle = Math.ceil(length / 2);
     return [...(await split(0, middle)), ...(middle < length ? await split(middle, length) : [])];
   },
-  "stream, file": ({ bytes, format }) => collect(filesSource({ folder: save(bytes), format })),
+  "stream, file": ({ bytes, format }) => collect(filesSource({ directory: save(bytes), format })),
   "stream, standard input": ({ bytes, format }) => collect(linesSource(pipe(bytes), { format })),
 };
 
@@ -242,6 +242,6 @@ function follow({ bytes, format }: Sample, count: number): Promise<unknown[]> {
     setImmediate(() => void clock.advance(delayMs));
     return setTimer(delayMs, callback);
   };
-  const options = { folder: dirname(path), format, follow: true, pollMs: 500 };
+  const options = { directory: dirname(path), format, follow: true, pollMs: 500 };
   return collect(filesSource(options, { clock }), count);
 }

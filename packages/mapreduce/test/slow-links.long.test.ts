@@ -28,10 +28,10 @@ async function master(lab: Lab, name, { maps = 1, partitions = 0, spec = "", ...
 /** Each task takes 3 s, and a map writes `bytes` for every partition. */
 async function worker(lab: Lab, name, options, bytes = 0) {
   const { transport, clock } = await lab.process(name);
-  const runTask = async ({ work }, { disk, folder }) => {
+  const runTask = async ({ work }, { disk, directory }) => {
     await pause(clock, 3_000);
     if (work.kind !== "map") return { report: report({}) };
-    const [file, data] = [`${folder}/out`, Buffer.alloc(bytes)];
+    const [file, data] = [`${directory}/out`, Buffer.alloc(bytes)];
     const writer = disk.create(file);
     writer.append(data);
     writer.close();

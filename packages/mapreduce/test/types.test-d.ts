@@ -1,6 +1,6 @@
 import { expectTypeOf } from "vitest";
 import { defineJob, runJob, sum, textFiles, textLines, uint, utf8 } from "../src/index.ts";
-import { defineMapJob, type Output, typedRecords } from "../src/index.ts";
+import { defineMapJob, type Output, type TypedRecords, typedRecords } from "../src/index.ts";
 import {
   type Average,
   averageByKey,
@@ -72,6 +72,29 @@ averageByKey({ ...averaged, output: totals.output });
 
 type Tree = string | Tree[] | { [name: string]: Tree };
 expectTypeOf(typedRecords<{ tree: Tree }>().read).returns.toHaveProperty("tree");
+
+// @ts-expect-error: JSON cannot store a bigint.
+typedRecords<{ id: bigint }>().output satisfies Output<{ id: bigint }>;
+expectTypeOf(typedRecords<bigint>().output).toBeString();
+expectTypeOf(typedRecords<{ lines: { id: bigint | null }[] }>().output).toBeString();
+expectTypeOf(typedRecords<{ pair: [string, bigint] } | { at: Date }>().output).toBeString();
+interface Directory {
+  parent?: Directory;
+  children: Directory[];
+  rowId: number | bigint;
+  size?: bigint;
+  price: { cents: bigint; toJSON(): string };
+  seen: Map<string, bigint>;
+  nothing: null;
+  parsed: ReturnType<typeof JSON.parse>;
+}
+expectTypeOf(typedRecords<Directory>()).toEqualTypeOf<TypedRecords<Directory>>();
+expectTypeOf(typedRecords()).toEqualTypeOf<TypedRecords<unknown>>();
+expectTypeOf<ReturnType<typeof typedRecords<Total>>>().toEqualTypeOf<TypedRecords<Total>>();
+export const generic = <R>(): TypedRecords<R> => typedRecords<R>();
+export const boxed = <R extends object>(): TypedRecords<{ box: R; all: R[] }> =>
+  typedRecords<{ box: R; all: R[] }>();
+export const inferred: TypedRecords<Total> = typedRecords();
 
 const sides = {
   left: { input: base.input, key: () => "", value: () => "name" },

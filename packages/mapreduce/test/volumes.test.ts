@@ -12,7 +12,7 @@ describe("a mounted volume", () => {
     "is rejected as the output before any work (overwrite: %s)",
     (overwrite) => {
       const disk = Object.assign(new MemoryDisk(), { isMountPoint: () => true });
-      disk.makeFolder("/out");
+      disk.makeDirectory("/out");
       const committer = new OutputCommitter({ output: "/out", job: "a", overwrite }, { disk });
       expect(() => committer.begin()).toThrow(/mounted volume.*out.result/);
       expect(disk.list("/")).toEqual(["out"]);
@@ -33,11 +33,11 @@ describe("a mounted volume", () => {
     "is read as %s without lost+found, and errors name their path",
     (input) => {
       const disk = new MemoryDisk();
-      disk.makeFolder("/in/lost+found");
+      disk.makeDirectory("/in/lost+found");
       disk.create("/in/words").close();
       disk.fail(({ kind, path }) => kind === "list" && basename(path) !== "in", "not-permitted");
       expect(inputFiles(disk, [input]).map((file) => basename(file))).toEqual(["words"]);
-      disk.makeFolder("/in/private");
+      disk.makeDirectory("/in/private");
       expect(() => inputFiles(disk, [input])).toThrow("in/private: permission denied");
     },
   );
@@ -45,7 +45,7 @@ describe("a mounted volume", () => {
 
 class CaseInsensitiveDisk extends MemoryDisk {
   override exists(path: string): boolean {
-    const names = this.isFolder(dirname(path)) ? this.list(dirname(path)) : [];
+    const names = this.isDirectory(dirname(path)) ? this.list(dirname(path)) : [];
     return names.some((name) => name.toLowerCase() === basename(path).toLowerCase());
   }
 }
@@ -56,7 +56,7 @@ function writePartitions(disk: MemoryDisk, tasks: readonly (readonly string[])[]
   committer.begin();
   for (const [task, cities] of tasks.entries()) {
     const id = { task, attempt: 0 };
-    const writer = output.open({ disk, folder: committer.makeAttemptFolder(id), part: task });
+    const writer = output.open({ disk, directory: committer.makeAttemptDirectory(id), part: task });
     for (const city of cities) writer.write(city);
     writer.close();
     committer.commitTask(id);

@@ -30,4 +30,3 @@ export type { TextOptions } from "./open-text.ts";
 export type { CsvOptions } from "./csv-head.ts";
 export { JsonFields } from "./json/json-fields.ts";
 export type { JsonOptions, LargeIntegers } from "./json/parse-json.ts";
-export type { RecordPlace } from "./deprecated.ts";

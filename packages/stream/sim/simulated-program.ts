@@ -15,7 +15,7 @@ import {
 } from "./simulated-events.ts";
 import type { Line } from "./transactional-log.ts";
 
-/** The inputs from which each life builds its pipeline. */
+/** The inputs from which each incarnation builds its pipeline. */
 export interface ProgramSite extends Site {
   readonly sources: readonly Source<SimulatedEvent>[];
   readonly sinks: readonly Sink<Line>[];
@@ -30,9 +30,9 @@ export class SimulatedProgram {
   readonly branches: readonly Branch[];
   /** The sink number of each branch. */
   readonly sinkOf: readonly number[];
-  /** Whether each run has a life with slow calls. The last branch then fills its queue. */
+  /** Whether each run has an incarnation with slow calls. The last branch then fills its queue. */
   readonly hasSlowCalls: boolean;
-  /** Whether the first run finishes in one subtask, while all other lives have two. */
+  /** Whether the first run finishes in one subtask, while all other incarnations have two. */
   readonly scalesDownAndUp: boolean;
   /** Whether a window gets late records while no rescaling can reopen it. */
   readonly checksLateRecords: boolean;

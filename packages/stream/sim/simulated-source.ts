@@ -3,7 +3,7 @@ import type { Batch, Source, SourceContext, SourceReader } from "../src/connecto
 import type { SimulatedEvent, SimulatedSplit } from "./simulated-events.ts";
 import type { Cover } from "./stream-coverage.ts";
 
-/** The clock, randomness and faults that a source sees in one life. */
+/** The clock, randomness and faults that a source sees in one incarnation. */
 export interface SourceWorld {
   readonly clock: Clock;
   readonly random: Random;

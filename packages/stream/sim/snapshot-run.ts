@@ -103,7 +103,7 @@ export async function checkSnapshot(random: Random): Promise<void> {
     sinkRecords: SINK_RECORDS,
     maxDriftMs: pick(random, [5, Infinity]),
   };
-  for (let life = 0; life < 4; life++) {
+  for (let incarnation = 0; incarnation < 4; incarnation++) {
     const run = scenario.start(
       pipeline,
       { ...options, checkpointIntervalMs: pick(random, [60, 500]) },
@@ -111,8 +111,8 @@ export async function checkSnapshot(random: Random): Promise<void> {
     );
     let isDone = false;
     void Promise.allSettled([run.done]).then(() => (isDone = true));
-    const limit = life === 3 ? Infinity : deletions + upTo(5);
-    if (life === 0) await scenario.wait(upTo(200));
+    const limit = incarnation === 3 ? Infinity : deletions + upTo(5);
+    if (incarnation === 0) await scenario.wait(upTo(200));
     else await scenario.runUntil(() => isDone || deletions > limit);
     await scenario.until(random.next() < 0.8 ? run.stop() : run.cancel());
   }

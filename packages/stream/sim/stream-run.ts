@@ -17,19 +17,19 @@ import { checkSnapshot } from "./snapshot-run.ts";
 import { checkDowntime, DOWNTIME_SHAPES } from "./downtime-run.ts";
 import { ModelledCheckpoints } from "./modelled-checkpoints.ts";
 import {
-  describeLife,
-  generateLives,
-  lastLife,
-  type PlannedLife,
-  slowLife,
-  slowStoreLife,
-} from "./planned-life.ts";
+  describeIncarnation,
+  generateIncarnations,
+  lastIncarnation,
+  type PlannedIncarnation,
+  slowIncarnation,
+  slowStoreIncarnation,
+} from "./planned-incarnation.ts";
 import { SimulatedProgram } from "./simulated-program.ts";
 import { SimulatedSource } from "./simulated-source.ts";
 import { SPLITS } from "./split-limits.ts";
 import { stateLeft } from "./state-left.ts";
 import { type Cover, STREAM_COVERAGE, type StreamCoverage } from "./stream-coverage.ts";
-import { StreamLife, type StreamWorld } from "./stream-life.ts";
+import { StreamIncarnation, type StreamWorld } from "./stream-incarnation.ts";
 import { textCodec } from "./text-codec.ts";
 import { type Line, TransactionalLog } from "./transactional-log.ts";
 
@@ -39,16 +39,16 @@ const DEADLINE_MS = 600_000;
 const TODAY_MS = 1.7e12;
 
 /**
- * One seed of the simulation. A series of processes ("lives") runs the pipeline on one machine
+ * One seed of the simulation. A series of processes ("incarnations") runs the pipeline on one machine
  * until it finishes; the last of them has no faults.
  */
 export class StreamRun {
   readonly #seed: string | number;
   readonly #random: Random;
   readonly #world: Simulation;
-  readonly #node: SimulatedNode<StreamLife>;
-  /** The lives of all runs so far, without the fault-free one that ends each run. */
-  readonly #lives: PlannedLife[] = [];
+  readonly #node: SimulatedNode<StreamIncarnation>;
+  /** The incarnations of all runs so far, without the fault-free one that ends each run. */
+  readonly #incarnations: PlannedIncarnation[] = [];
   readonly #only: readonly number[] | undefined;
   readonly #coverage = Object.fromEntries(STREAM_COVERAGE.map((name) => [name, 0]));
   #program: SimulatedProgram;
@@ -58,7 +58,7 @@ export class StreamRun {
   #stores = 0;
   readonly #isOnDisk: boolean;
   #from: StreamWorld["from"];
-  #planned: PlannedLife;
+  #planned: PlannedIncarnation;
   #subtasksBefore = 0;
   #wasRescaled = false;
   #end: RunOutcome | undefined;
@@ -69,12 +69,17 @@ export class StreamRun {
     this.#random = seededRandom(seed).fork("stream");
     this.#program = new SimulatedProgram(this.#random.fork("program"));
     this.#isOnDisk = this.#random.fork("store").next() < 0.5;
-    this.#planned = lastLife(this.#random, 0);
+    this.#planned = lastIncarnation(this.#random, 0);
     this.#logs = Array.from({ length: this.#program.sinks }, () => new TransactionalLog());
     this.#sources = this.#program.splits.map((splits) => new SimulatedSource(splits));
     this.#world = createSimulation({ seed, disk: { latencyMs: { min: 0.05, max: 2 } } });
     this.#node = this.#world.node("machine", (environment) => {
-      return new StreamLife(this.#planned, this.#environment(), environment, this.#isRestored);
+      return new StreamIncarnation(
+        this.#planned,
+        this.#environment(),
+        environment,
+        this.#isRestored,
+      );
     });
     if (this.#program.hasFutureEvent) this.#node.jumpWallClock(TODAY_MS);
   }
@@ -97,21 +102,24 @@ export class StreamRun {
       events: this.#world.events,
       simulatedMs: this.#world.clock.now(),
       traceHash: this.#world.trace.hash,
-      plan: this.#lives
+      plan: this.#incarnations
         .filter(({ number }) => this.#isEnabled(number))
-        .map((life) => ({ number: life.number, text: describeLife(life) })),
+        .map((incarnation) => ({
+          number: incarnation.number,
+          text: describeIncarnation(incarnation),
+        })),
     };
     await this.#world[Symbol.asyncDispose]();
     return failure ? { ...result, failure } : result;
   }
 
-  /** Runs the program through its planned lives until it finishes, and checks the new output. */
+  /** Runs the program through its planned incarnations until it finishes, and checks the new output. */
   async #runToEnd(random: Random, firstNumber: number): Promise<void> {
     const linesBefore = this.#logs.map(({ lines }) => lines.length);
-    const { lives, last } = this.#plan(random, firstNumber);
-    this.#lives.push(...lives);
-    for (const life of [...lives, last]) {
-      if (this.#end !== "finished") await this.#runLife(life);
+    const { incarnations, last } = this.#plan(random, firstNumber);
+    this.#incarnations.push(...incarnations);
+    for (const incarnation of [...incarnations, last]) {
+      if (this.#end !== "finished") await this.#runIncarnation(incarnation);
     }
     this.#checkEnd(this.#logs.map(({ lines }, at) => lines.slice(linesBefore[at])));
   }
@@ -119,29 +127,42 @@ export class StreamRun {
   #plan(
     random: Random,
     firstNumber: number,
-  ): { readonly lives: readonly PlannedLife[]; readonly last: PlannedLife } {
-    let lives = [...generateLives(random.fork("lives"), firstNumber)];
+  ): { readonly incarnations: readonly PlannedIncarnation[]; readonly last: PlannedIncarnation } {
+    let incarnations = [...generateIncarnations(random.fork("lives"), firstNumber)];
     if (this.#program.hasSlowCalls) {
       const own = random.fork("slow life");
-      lives.splice(integerBetween(own, 0, 1), 0, slowLife(own, firstNumber + lives.length));
+      incarnations.splice(
+        integerBetween(own, 0, 1),
+        0,
+        slowIncarnation(own, firstNumber + incarnations.length),
+      );
     }
     const store = random.fork("slow store");
     if (!this.#isOnDisk && store.next() < 0.2)
-      lives.unshift(slowStoreLife(store, firstNumber + lives.length));
-    let last = lastLife(random, firstNumber + lives.length);
+      incarnations.unshift(slowStoreIncarnation(store, firstNumber + incarnations.length));
+    let last = lastIncarnation(random, firstNumber + incarnations.length);
     if (this.#program.scalesDownAndUp) {
       // An early stop stores the gates' watermarks in the middle of the input.
       if (firstNumber === 0) {
-        lives = [{ ...last, number: 0, afterMs: integerBetween(random.fork("stop"), 10, 60) }];
+        incarnations = [
+          { ...last, number: 0, afterMs: integerBetween(random.fork("stop"), 10, 60) },
+        ];
       }
-      lives = lives.map((life) => ({ ...life, subtasks: 2 }));
-      last = { ...last, number: firstNumber + lives.length, subtasks: firstNumber === 0 ? 1 : 2 };
+      incarnations = incarnations.map((incarnation) => ({ ...incarnation, subtasks: 2 }));
+      last = {
+        ...last,
+        number: firstNumber + incarnations.length,
+        subtasks: firstNumber === 0 ? 1 : 2,
+      };
       if (this.#subtasksBefore === 1)
         this.#cover("parallel runs after a finished run in one subtask");
     }
     if (this.#program.checksLateRecords)
-      lives = lives.map((life) => ({ ...life, subtasks: last.subtasks }));
-    return { lives, last };
+      incarnations = incarnations.map((incarnation) => ({
+        ...incarnation,
+        subtasks: last.subtasks,
+      }));
+    return { incarnations, last };
   }
 
   /** In most seeds, the sources receive new records and the program is run again. */
@@ -151,7 +172,7 @@ export class StreamRun {
     this.#program.splits.forEach((splits, at) => this.#sources[at]?.extend(splits, random));
     if (random.next() < 0.3) this.#switchToSavepoint();
     this.#end = undefined;
-    await this.#runToEnd(random, this.#lives.length + 1);
+    await this.#runToEnd(random, this.#incarnations.length + 1);
     this.#cover("runs with new input after a finished run");
   }
 
@@ -217,7 +238,7 @@ export class StreamRun {
     return this.#only?.includes(number) ?? true;
   }
 
-  async #runLife(planned: PlannedLife): Promise<void> {
+  async #runIncarnation(planned: PlannedIncarnation): Promise<void> {
     const isLast = planned.afterMs === Infinity;
     this.#planned = this.#isEnabled(planned.number) ? planned : { ...planned, faults: [] };
     if (this.#isRestored) this.#cover("restores");
@@ -226,12 +247,12 @@ export class StreamRun {
       this.#wasRescaled = true;
     }
     this.#subtasksBefore = planned.subtasks;
-    this.#world.trace.record("machine", "life", describeLife(planned));
+    this.#world.trace.record("machine", "incarnation", describeIncarnation(planned));
     this.#setDisk(this.#planned.faults.includes("disk"));
-    const life = await this.#node.start();
+    const incarnation = await this.#node.start();
     const disturbance = this.#disturb(this.#planned);
     let failure: unknown;
-    life.run.done.then(
+    incarnation.run.done.then(
       (end) => (this.#end = end),
       (error: unknown) => (failure = error),
     );
@@ -242,26 +263,30 @@ export class StreamRun {
       () => hasEnded() || (!isLast && this.#world.clock.now() >= atMs),
       wait,
     );
-    if (!hasEnded() && !isLast) await this.#endLife(life, this.#planned, hasEnded);
+    if (!hasEnded() && !isLast) await this.#endIncarnation(incarnation, this.#planned, hasEnded);
     disturbance.cancel();
     if (failure !== undefined && (isLast || !needsProcessRestart(failure))) throw failure;
-    if (failure !== undefined) this.#cover("lives ended by a slow store");
+    if (failure !== undefined) this.#cover("incarnations ended by a slow store");
     if (this.#end !== "finished") this.#end = undefined;
     this.#node.kill();
   }
 
-  async #endLife(life: StreamLife, { end }: PlannedLife, hasEnded: () => boolean): Promise<void> {
+  async #endIncarnation(
+    incarnation: StreamIncarnation,
+    { end }: PlannedIncarnation,
+    hasEnded: () => boolean,
+  ): Promise<void> {
     if (end !== "stop" && end !== "savepoint") return this.#crash(end, hasEnded);
-    life.isCalm = true;
+    incarnation.isCalm = true;
     this.#setDisk(false);
     this.#node.resume();
-    void life.run.stop().catch(() => {});
+    void incarnation.run.stop().catch(() => {});
     await this.#world.runUntil(hasEnded, { withinMs: DEADLINE_MS });
     this.#cover("stops");
     if (end === "savepoint" && this.#end === "stopped") this.#switchToSavepoint();
   }
 
-  /** The next life starts from a savepoint of the last checkpoint, with an empty store. */
+  /** The next incarnation starts from a savepoint of the last checkpoint, with an empty store. */
   #switchToSavepoint(): void {
     this.#cover("savepoints");
     const layers = this.#checkpoints.latest?.layers ?? [];
@@ -297,7 +322,7 @@ export class StreamRun {
   }
 
   /** Pauses the process and moves its wall clock at random times. */
-  #disturb({ number, faults }: PlannedLife): { cancel(): void } {
+  #disturb({ number, faults }: PlannedIncarnation): { cancel(): void } {
     const random = this.#random.fork(`disturbance ${number}`);
     const node = this.#node;
     let timer: { cancel(): void } | undefined;
@@ -318,7 +343,7 @@ export class StreamRun {
   }
 
   #checkEnd(linesOfSinks: readonly (readonly Line[])[]): void {
-    if (this.#end !== "finished") throw new Error(`the last life ended ${this.#end}`);
+    if (this.#end !== "finished") throw new Error(`the last incarnation ended ${this.#end}`);
     if (this.#program.hasFutureEvent) this.#cover("runs with a timestamp in the future");
     for (const { key } of linesOfSinks.flat()) {
       if (key.startsWith("late ")) this.#cover("late records");

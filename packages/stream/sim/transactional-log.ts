@@ -12,7 +12,7 @@ export interface Line {
 
 export type SinkStep = "write" | "prepare" | "commit" | "recover";
 
-/** The clock, randomness and faults that a sink sees in one life. */
+/** The clock, randomness and faults that a sink sees in one incarnation. */
 export interface SinkWorld {
   readonly clock: Clock;
   readonly random: Random;
@@ -20,8 +20,8 @@ export interface SinkWorld {
   readonly delayMs: number;
   /** Maximum number of records in one write. */
   readonly maxRecords: number;
-  /** Identifies the life, so that transaction names are unique across lives. */
-  readonly life: string;
+  /** Identifies the incarnation, so that transaction names are unique across incarnations. */
+  readonly incarnation: string;
   /** Decides whether a call fails, and whether before or after it takes effect. */
   readonly fails: (step: SinkStep) => "before" | "after" | undefined;
   readonly cover: Cover;
@@ -67,7 +67,7 @@ export class TransactionalLog {
   }
 
   #open({ subtask }: SinkContext, world: SinkWorld): SinkWriter<Line> {
-    const writer = `${world.life}/${this.#opened++}/${subtask}`;
+    const writer = `${world.incarnation}/${this.#opened++}/${subtask}`;
     let open: Line[] = [];
     return {
       write: (records) => {

@@ -147,12 +147,6 @@ export interface SourceContext {
    */
   readonly joined?: JoinedSources | undefined;
   /**
-   * Whether `joined` is set.
-   *
-   * @internal
-   */
-  readonly isAwaited?: boolean;
-  /**
    * Whether a split without `hasMore` can become idle.
    *
    * @internal

@@ -156,11 +156,3 @@ export { type ProgramOptions, runProgram } from "./run/threads/run-program.ts";
 export { type Crash, runForTest, type TestRunOptions, type TestRunResult } from "./run-for-test.ts";
 export { StreamError, type StreamErrorCode } from "./stream-error.ts";
 export type { WindowedStream, WindowFunction } from "./windowed-stream.ts";
-export {
-  savepointFolder,
-  type SavepointFolder,
-  type SavepointFolderOptions,
-  type RecordPlace,
-  type WindowOf,
-  type RunEnd,
-} from "./deprecated.ts";

@@ -8,15 +8,11 @@ import {
   fromArray,
   MemorySink,
   runPipeline,
-  savepointDirectory,
-  savepointFolder,
 } from "../src/index.ts";
 import { lmdbState } from "../src/lmdb/index.ts";
 
-it.each([
-  [{ directory: "/files" }, { directory: "/checkpoints" }],
-  [{ folder: "/files" }, { dir: "/checkpoints" }],
-])("files, state and checkpoints use the directories in %o and %o", async (files, store) => {
+it("files, state and checkpoints use their directories", async () => {
+  const [files, store] = [{ directory: "/files" }, { directory: "/checkpoints" }];
   const fileSystem = new MemoryFileSystem();
   const writing = createPipeline();
   writing
@@ -39,10 +35,4 @@ it.each(["kafka:9092", { host: "kafka", port: 9092 }])("a broker can be given as
   expect(() =>
     kafkaSink({ brokers, topic: "a", transactionalIdPrefix: "a", encode: () => ({ value: "" }) }),
   ).not.toThrow();
-});
-
-it("deprecated names are still recognized", () => {
-  expect(savepointFolder).toBe(savepointDirectory);
-  const options = { brokers: ["kafka:9092"], topics: ["a"], decode: String, maxAnswerBytes: -1 };
-  expect(() => kafkaSource(options)).toThrow("maxAnswerBytes must be");
 });

@@ -100,7 +100,7 @@ const steps = fc.array(
 );
 
 /** One program through checkpoints, restarts and upgrades. */
-class Life {
+class Incarnation {
   job!: Job;
   layers: CheckpointLayer[] = [];
   readonly #options: Partial<JobOptions>;
@@ -169,25 +169,28 @@ describe.each(backends)("split rows $name", ({ withState, runs }) => {
     ["a changelog", true],
   ])("behave like whole rows through %s, merges and new program versions", async (_, isLogged) => {
     const check = async (all: ReturnType<typeof steps.generate>["value"], state?: StateBackend) => {
-      const lives = [new Life({ isLogged }), new Life({ isLogged, pieces: SMALL, state })];
+      const incarnations = [
+        new Incarnation({ isLogged }),
+        new Incarnation({ isLogged, pieces: SMALL, state }),
+      ];
       const expectSame = (read: (job: Job) => unknown): void =>
-        expect(read(lives[1]!.job)).toEqual(read(lives[0]!.job));
+        expect(read(incarnations[1]!.job)).toEqual(read(incarnations[0]!.job));
       let version = 1;
-      for (const life of lives) await life.start(version);
+      for (const incarnation of incarnations) await incarnation.start(version);
       for (const { before, during, next } of all) {
         if (next === "upgrade") version = Math.min(version + 1, 4);
-        for (const life of lives) {
-          push(life.job, before);
-          life.checkpoint(during);
-          if (next === "merge") await life.merge();
-          if (next !== "continue") await life.start(version);
+        for (const incarnation of incarnations) {
+          push(incarnation.job, before);
+          incarnation.checkpoint(during);
+          if (next === "merge") await incarnation.merge();
+          if (next !== "continue") await incarnation.start(version);
         }
         if (next === "continue") continue;
         expectSame((job) => job.counts().get("state")?.state?.rows);
         if (before.length % 2 === 0) expectSame((job) => push(job, SHOW));
       }
       expectSame((job) => (job.tick(10), push(job, SHOW)));
-      const { job } = lives[1]!;
+      const { job } = incarnations[1]!;
       push(
         job,
         KEYS.flatMap((key) => [
@@ -195,9 +198,9 @@ describe.each(backends)("split rows $name", ({ withState, runs }) => {
           { key, verb: "clear" },
         ]),
       );
-      lives[1]!.checkpoint([]);
+      incarnations[1]!.checkpoint([]);
       await job.close();
-      const left = new Map(lives[1]!.log.map(({ key, value }) => [key, value]));
+      const left = new Map(incarnations[1]!.log.map(({ key, value }) => [key, value]));
       expect([...left].filter(([key, value]) => value && key.includes("/part/"))).toEqual([]);
     };
     await fc.assert(
@@ -208,15 +211,15 @@ describe.each(backends)("split rows $name", ({ withState, runs }) => {
 
   it.each([{}, { pieces: SMALL }])("stay deleted after a migration and a merge", (options) =>
     withState(async ({ state }) => {
-      const life = new Life({ ...options, state });
-      await life.start(2);
-      push(life.job, [{ key: "a", verb: "add", n: 5 }]);
-      life.checkpoint([]);
-      await life.start(3);
-      life.checkpoint([]);
-      await life.merge();
-      await life.job.close();
-      const restored = life.layers;
+      const incarnation = new Incarnation({ ...options, state });
+      await incarnation.start(2);
+      push(incarnation.job, [{ key: "a", verb: "add", n: 5 }]);
+      incarnation.checkpoint([]);
+      await incarnation.start(3);
+      incarnation.checkpoint([]);
+      await incarnation.merge();
+      await incarnation.job.close();
+      const restored = incarnation.layers;
       const job = jobOf(programOf(3), ({ key }) => key, { restored }, true);
       expect(push(job, SHOW.slice(0, 1))).toEqual(['["a",[],[]]']);
     }),

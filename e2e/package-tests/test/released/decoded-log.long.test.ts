@@ -16,10 +16,10 @@ describe.each(releases("decoded-log"))("a UTF-16 log that $release has read", (r
     const sink = webSink(new WritableStream<string>({ write: (line) => void lines.push(line) }));
     const pipeline = createPipeline();
     pipeline
-      .from(filesSource({ folder, format: textLines() }))
+      .from(filesSource({ directory: folder, format: textLines() }))
       .named("log")
       .to(sink, "lines");
-    const checkpoints = fileCheckpoints({ dir: join(directory, "checkpoints") });
+    const checkpoints = fileCheckpoints({ directory: join(directory, "checkpoints") });
     await runPipeline(pipeline, { checkpoints }).done;
     expect(lines).toEqual(["上海 7"]);
   });

@@ -26,7 +26,7 @@ import {
   fromArray,
   MemorySink,
   runPipeline,
-  savepointFolder,
+  savepointDirectory,
   tumbling,
 } from "@quorate/stream";
 import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
@@ -167,7 +167,7 @@ describe.each(releases("data"))(
         skipped: 0,
       };
       const worker = await startWorker(
-        { masters: ["master"], folder: join(folder, "worker"), heartbeatMs: 20 },
+        { masters: ["master"], directory: join(folder, "worker"), heartbeatMs: 20 },
         {
           transport: await transport("worker", network),
           runTask: async ({ spec, work }) => {
@@ -207,7 +207,7 @@ describe.each(releases("data"))(
         readonly cents: number;
       };
       const { pipeline, totals, windows } = countedOrders(20_000);
-      await runPipeline(pipeline, { from: savepointFolder(join(folder, "savepoint")) }).done;
+      await runPipeline(pipeline, { from: savepointDirectory(join(folder, "savepoint")) }).done;
       expect(before.totals + totals.committed.length).toBe(20_000);
       const cents = 20_000 * 100 + (20_000 * 19_999) / 2;
       expect(totals.committed.slice(-3).reduce((sum, one) => sum + one.cents, 0n)).toBe(
@@ -222,7 +222,7 @@ describe.each(releases("data"))(
       const dir = join(parent, "stream/checkpoints");
       const run = async (upTo: number) => {
         const { pipeline, totals, windows } = countedOrders(upTo);
-        await runPipeline(pipeline, { checkpoints: fileCheckpoints({ dir }) }).done;
+        await runPipeline(pipeline, { checkpoints: fileCheckpoints({ directory: dir }) }).done;
         const windowCents = windows.committed.reduce((sum, one) => sum + one, 0);
         return [totals.committed.length, totals.committed.slice(-3), windowCents];
       };

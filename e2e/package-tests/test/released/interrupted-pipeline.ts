@@ -21,10 +21,10 @@ export async function resumePipeline(
   const folder = join(directory, "input");
   await appendFile(join(folder, "orders.csv"), "7,dish 7\n");
   for (let run = 0; run < 2; run++) {
-    const checkpoints = fileCheckpoints({ dir: join(directory, "checkpoints") });
+    const checkpoints = fileCheckpoints({ directory: join(directory, "checkpoints") });
     const format = csvRows({ fields: { id: "number", dish: "text" } });
     const pipeline = createPipeline();
-    const orders = pipeline.from(filesSource({ folder, format })).named("orders");
+    const orders = pipeline.from(filesSource({ directory: folder, format })).named("orders");
     for (const [id, sink] of Object.entries(createSinks(checkpoints))) orders.to(sink, id);
     await runPipeline(pipeline, { checkpoints }).done;
   }

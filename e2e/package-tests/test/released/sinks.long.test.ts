@@ -15,7 +15,7 @@ describe.each(releases("sinks"))("a pipeline checkpointed by $release", (recordi
     expect(Object.keys(await contents(store, "out/order/"))).toHaveLength(3);
 
     await resumePipeline(directory, (checkpoints) => ({
-      files: filesSink({ folder, encode: JSON.stringify }),
+      files: filesSink({ directory: folder, encode: JSON.stringify }),
       kv: kvSink({ store, prefix: "out/", keyOf: ({ id }) => `order/${id}`, checkpoints }),
     }));
     const expected = ORDERS.map((order) => JSON.stringify(order));

@@ -160,7 +160,7 @@ export function runJobWorker({ workerId, folder, ...run }: JobWorkerStart): Prom
     const transport = createTransport(workerId, run);
     await transport.start();
     const tasks = threadTasks();
-    const options = { masters: [MASTER], folder, heartbeatMs: HEARTBEAT_MS };
+    const options = { masters: [MASTER], directory: folder, heartbeatMs: HEARTBEAT_MS };
     const worker = await startWorker(options, { transport, runTask: tasks.runTask });
     return {
       stop: async () => {

@@ -57,7 +57,7 @@ if (nodeId === "master") {
     return threads.runTask(task, ...rest);
   };
   await startWorker(
-    { masters: ["master"], folder: nodeId, slots: 1, heartbeatMs: 100 },
+    { masters: ["master"], directory: nodeId, slots: 1, heartbeatMs: 100 },
     { transport, runTask },
   );
   process.on("disconnect", () => process.exit()).send("ready");

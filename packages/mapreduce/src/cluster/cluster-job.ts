@@ -37,7 +37,6 @@ export interface ClusterJobOptions extends Omit<
   | "workers"
   | "memoryBytes"
   | "scratchDirectory"
-  | "scratchFolder"
   | "maxAttempts"
   | "reuseThreads"
   | "signal"
@@ -110,16 +109,16 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
   // Workers have their own memory limits. This value is large enough not to lower any default.
   const memoryBytes = slots * 2 ** 30;
   const settings = validated({ ...run, workers: slots, memoryBytes }, false);
-  const { input, args, output: folder, overwrite } = settings;
-  if (inDfs(folder) !== undefined || s3PathOf(folder)) {
-    const [place, copy] = s3PathOf(folder) ? ["S3", "copyToS3"] : [folder, "copyToDfs"];
+  const { input, args, output: directory, overwrite } = settings;
+  if (inDfs(directory) !== undefined || s3PathOf(directory)) {
+    const [place, copy] = s3PathOf(directory) ? ["S3", "copyToS3"] : [directory, "copyToDfs"];
     throw new MapReduceError(
       "invalid-job",
       `a cluster job cannot write to ${place}; write to a directory that the workers share, ` +
         `and then call ${copy}`,
     );
   }
-  const output = { output: folder, job, overwrite };
+  const output = { output: directory, job, overwrite };
   // The code with which the run started. Step 0 determines it, and later steps reuse it. A
   // restarted master recovers it from a journaled plan: `finished.plan`, or that of `onResume`.
   let version: JobVersion | undefined;

@@ -12,7 +12,7 @@ import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { writing } from "../output/output-error.ts";
 import { commitBadRecords } from "../task/bad-records.ts";
 import type { JobOutput, StepOutputs } from "./job-plan.ts";
-import { stepOutput, stepsFolder } from "./step-output.ts";
+import { stepOutput, stepsDirectory } from "./step-output.ts";
 
 const RULES: OptionRules<CommitterOptions> = {
   output: required(is.nonEmptyString),
@@ -72,16 +72,16 @@ export function committedOutputs(
         await last.begin(); // Reports an existing output before the first step runs.
         if (own === last) return;
         await own.begin();
-        syncDirectory(disk, dirname(stepsFolder(options)));
+        syncDirectory(disk, dirname(stepsDirectory(options)));
       },
       finish: async (tasks, badRecords) => {
         await own.finish(tasks, badRecords);
-        if (own === last) remove(disk, stepsFolder(options));
+        if (own === last) remove(disk, stepsDirectory(options));
         else if (step > 0) remove(disk, stepOutput(options, step - 1, steps).output);
       },
       abort: async () => {
         await last.abort();
-        remove(disk, stepsFolder(options));
+        remove(disk, stepsDirectory(options));
       },
     };
   };
@@ -110,18 +110,18 @@ export function rejectFinishedId(options: CommitterOptions): void {
  */
 function removeEarlierRun(disk: Disk, options: CommitterOptions, runId: string): void {
   const committer = new OutputCommitter(options, { disk });
-  const marker = join(stepsFolder(options), `run-${runId}`);
+  const marker = join(stepsDirectory(options), `run-${runId}`);
   writing(`cannot prepare the output ${options.output}`, () => {
     if (disk.exists(marker) || committer.isCommitted()) return;
     committer.abort();
-    disk.remove(stepsFolder(options));
+    disk.remove(stepsDirectory(options));
     committer.begin(); // Syncs the removals, and rejects an existing output before it gets a marker.
-    disk.makeFolder(marker);
+    disk.makeDirectory(marker);
   });
 }
 
 function syncDirectory(disk: Disk, directory: string): void {
-  writing(`cannot write ${directory}`, () => disk.syncFolder(directory));
+  writing(`cannot write ${directory}`, () => disk.syncDirectory(directory));
 }
 
 /** Ignores disk errors: a leftover directory wastes space but must not fail the job. */

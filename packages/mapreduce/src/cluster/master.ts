@@ -55,7 +55,7 @@ export interface Master {
   /** Stops this master and closes its journal. Another master can resume an unfinished job. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
-  metrics?(): JobMetrics;
+  metrics(): JobMetrics;
 }
 
 /**

@@ -13,7 +13,7 @@ export interface AttemptDependencies extends FetchDependencies {
 /** The directory, signal and progress callback of one attempt. */
 export interface AttemptContext extends Pick<
   WorkerEnvironment,
-  "folder" | "onProgress" | "stepEnded"
+  "directory" | "onProgress" | "stepEnded"
 > {
   readonly signal: AbortSignal;
 }
@@ -60,9 +60,9 @@ async function resultOf(
   dependencies: AttemptDependencies,
 ): Promise<TaskResult> {
   const { attempt, spec } = assignment;
-  const { folder, signal } = place;
+  const { directory, signal } = place;
   const { disk, runTask, settings } = dependencies;
-  disk.makeFolder(folder);
+  disk.makeDirectory(directory);
   const environment = { ...place, disk, memoryBytes: settings.memoryBytes };
   if (assignment.kind === "map") {
     const { source, split, partitions, ranges } = assignment;
@@ -70,6 +70,6 @@ async function resultOf(
     return runTask({ spec, work: { ...attempt, kind: "map", ...input }, sources: [] }, environment);
   }
   const { sources } = assignment;
-  const segments = await fetchSegments(attempt.task, sources, folder, signal, dependencies);
+  const segments = await fetchSegments(attempt.task, sources, directory, signal, dependencies);
   return runTask({ spec, work: { ...attempt, kind: "reduce", segments }, sources }, environment);
 }

@@ -7,7 +7,7 @@ export type RunTask = (request: TaskRequest, environment: WorkerEnvironment) => 
 /** The resources of one attempt. The job's task options are in the request's `spec`. */
 export type WorkerEnvironment = Pick<
   TaskEnvironment,
-  "disk" | "folder" | "memoryBytes" | "signal" | "onProgress"
+  "disk" | "directory" | "memoryBytes" | "signal" | "onProgress"
 > & {
   /** Aborted when the worker leaves the job or step. Nothing loaded for it may be used afterward. */
   readonly stepEnded?: AbortSignal;

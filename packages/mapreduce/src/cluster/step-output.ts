@@ -9,10 +9,10 @@ export function stepOutput(
   steps: number,
 ): CommitterOptions {
   if (step + 1 >= steps) return options;
-  return { job: options.job, output: join(stepsFolder(options), String(step)) };
+  return { job: options.job, output: join(stepsDirectory(options), String(step)) };
 }
 
 /** Returns the directory for intermediate results. It is next to the output, on the same disk. */
-export function stepsFolder({ output, job }: CommitterOptions): string {
+export function stepsDirectory({ output, job }: CommitterOptions): string {
   return outputNames(output).steps(job);
 }

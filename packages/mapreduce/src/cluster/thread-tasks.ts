@@ -57,7 +57,7 @@ class TaskThreads implements ThreadTasks {
 
   async #run({ spec, work }: TaskRequest, environment: WorkerEnvironment): ReturnType<RunTask> {
     const { job, options, output } = spec as ClusterJobSpec;
-    const { disk, folder, memoryBytes, signal, onProgress = () => {} } = environment;
+    const { disk, directory, memoryBytes, signal, onProgress = () => {} } = environment;
     const committer = new OutputCommitter(output, { disk });
     const writesOutput = work.kind === "reduce" || work.partitions === 0;
     // A backup attempt can arrive after the job has finished. It would recreate the staging
@@ -74,8 +74,8 @@ class TaskThreads implements ThreadTasks {
     signal?.addEventListener("abort", abort, { once: true });
     try {
       if (signal?.aborted) throw new MapReduceError("aborted", "the attempt was aborted");
-      const outputFolder = writesOutput ? committer.makeAttemptFolder(work) : folder;
-      const report = await runner.run({ work, folder, outputFolder }, onProgress);
+      const outputDirectory = writesOutput ? committer.makeAttemptDirectory(work) : directory;
+      const report = await runner.run({ work, directory, outputDirectory }, onProgress);
       const result = withChecksums(disk, work, report as MapReport);
       // Release the thread last: an error above stops it, and it must then not be reused.
       if (step === this.#step && !signal?.aborted) step.idle.push(runner);

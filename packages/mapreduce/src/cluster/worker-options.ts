@@ -1,4 +1,4 @@
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { validate } from "../mapreduce-error.ts";
 import { POSITIVE_OR_INFINITY } from "../tracker/tracker-options.ts";
 
@@ -8,11 +8,9 @@ export interface WorkerOptions {
   readonly masters: readonly string[];
   /**
    * A directory for map output and temporary files. Each worker needs its own, because it deletes
-   * all attempt directories (such as `map-0-0`) in it when it starts and stops. Required.
+   * all attempt directories (such as `map-0-0`) in it when it starts and stops.
    */
-  readonly directory?: string;
-  /** @deprecated Use `directory`. Typed `any`, so that it can be both omitted and read. */
-  readonly folder?: any;
+  readonly directory: string;
   /**
    * The host name to match against the `hosts` of splits, so that tasks run near their data.
    *
@@ -64,8 +62,6 @@ export interface WorkerOptions {
    * @default 200
    */
   readonly fetchRetryDelayMs?: number;
-  /** @deprecated Use `fetchRetryDelayMs`. */
-  readonly fetchPauseMs?: number;
   /**
    * A fetch is interrupted after this long without any data being transferred, in ms.
    *
@@ -74,7 +70,7 @@ export interface WorkerOptions {
   readonly fetchTimeoutMs?: number;
 }
 
-export type WorkerSettings = Required<Omit<WorkerOptions, "folder" | "fetchPauseMs">>;
+export type WorkerSettings = Required<WorkerOptions>;
 
 const RULES: OptionRules<WorkerOptions> = {
   masters: required({
@@ -83,7 +79,6 @@ const RULES: OptionRules<WorkerOptions> = {
     items: is.nonEmptyString,
   }),
   directory: required(is.nonEmptyString),
-  folder: renamedTo("directory"),
   host: is.string,
   slots: is.integer({ min: 1 }),
   memoryBytes: is.integer({ min: 1 }),
@@ -92,7 +87,6 @@ const RULES: OptionRules<WorkerOptions> = {
   maxServed: is.integer({ min: 1 }),
   fetchAttempts: is.integer({ min: 1 }),
   fetchRetryDelayMs: is.positiveNumber,
-  fetchPauseMs: renamedTo("fetchRetryDelayMs"),
   fetchTimeoutMs: POSITIVE_OR_INFINITY,
 };
 
@@ -110,6 +104,5 @@ export function validatedWorker(options: WorkerOptions, node: string): WorkerSet
     fetchRetryDelayMs: 200,
     fetchTimeoutMs: 10_000,
     ...checked,
-    directory: checked.directory!,
   };
 }

@@ -3,7 +3,7 @@ import type { NodeId } from "@quorate/transport";
 import { nodeOf } from "./protocol.ts";
 
 interface Entry {
-  heardAtMs: number;
+  lastContactMs: number;
   readonly hasJoined: boolean;
 }
 
@@ -21,15 +21,15 @@ export class WorkerRoster {
 
   /** Adds a worker of an earlier master, which has the usual timeout to make contact. */
   expect(worker: string): void {
-    this.#entries.set(worker, { heardAtMs: this.#clock.now(), hasJoined: false });
+    this.#entries.set(worker, { lastContactMs: this.#clock.now(), hasJoined: false });
   }
 
   join(worker: string): void {
-    this.#entries.set(worker, { heardAtMs: this.#clock.now(), hasJoined: true });
+    this.#entries.set(worker, { lastContactMs: this.#clock.now(), hasJoined: true });
   }
 
   recordContact(worker: string): void {
-    this.#entries.get(worker)!.heardAtMs = this.#clock.now();
+    this.#entries.get(worker)!.lastContactMs = this.#clock.now();
   }
 
   remove(worker: string): void {
@@ -52,8 +52,8 @@ export class WorkerRoster {
 
   silentFor(ms: number): readonly string[] {
     const nowMs = this.#clock.now();
-    return [...this.#entries].flatMap(([worker, { heardAtMs }]) =>
-      nowMs - heardAtMs >= ms ? [worker] : [],
+    return [...this.#entries].flatMap(([worker, { lastContactMs }]) =>
+      nowMs - lastContactMs >= ms ? [worker] : [],
     );
   }
 

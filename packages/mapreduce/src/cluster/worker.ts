@@ -69,7 +69,7 @@ export interface Worker {
    */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
-  metrics?(): WorkerMetrics;
+  metrics(): WorkerMetrics;
 }
 
 /**
@@ -190,7 +190,7 @@ class ClusterWorker implements Worker {
   }
 
   begin(): void {
-    this.#disk.makeFolder(this.#settings.directory);
+    this.#disk.makeDirectory(this.#settings.directory);
     this.#removeAll(); // Left by an earlier run.
     this.#unsubscribes = [
       this.#transport.onMessage(NUDGE, () => this.#requestSync()),
@@ -377,7 +377,7 @@ class ClusterWorker implements Worker {
       if (run) run.hasProgressed = true;
     };
     const place = {
-      folder: this.#directoryOf(attempt),
+      directory: this.#directoryOf(attempt),
       signal: controller.signal,
       stepEnded: this.#stepEnded.signal,
       onProgress,

@@ -103,7 +103,7 @@ async function sampleRanges(
   }));
   try {
     const settings = validated({ output: "unused", partitions }, true);
-    const { maps } = await planned({ ...job, sources }, { ...settings, ownFolders: [] });
+    const { maps } = await planned({ ...job, sources }, { ...settings, ownDirectories: [] });
     return maps[0]?.ranges ?? [];
   } catch (cause) {
     if (sample) throw cause;

@@ -98,7 +98,7 @@ export function dfsTree(): FileTree {
   };
   return {
     exists: (path) => typeOf(path) !== undefined,
-    isFolder: (path) => typeOf(path) === "DIRECTORY",
+    isDirectory: (path) => typeOf(path) === "DIRECTORY",
     list(path) {
       const entries = query(
         inDfs(path)!,

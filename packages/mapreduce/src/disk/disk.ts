@@ -4,7 +4,7 @@
  * however much the job emits. This is why tasks run on their own threads.
  *
  * Every failure is a `FileSystemError` from `@quorate/runtime`. As in that package's `FileSystem`,
- * file contents are durable after `sync`, and directory entries after `syncFolder`.
+ * file contents are durable after `sync`, and directory entries after `syncDirectory`.
  */
 export interface Disk {
   /** Creates a file for writing. Fails with `already-exists` if the path exists. */
@@ -16,22 +16,22 @@ export interface Disk {
   /** Removes a file, or a directory recursively. A missing path is not an error. */
   remove(path: string): void;
   /** Creates a directory and any missing parents. An existing directory is not an error. */
-  makeFolder(path: string): void;
+  makeDirectory(path: string): void;
   /** Returns the sorted entry names of a directory. Fails with `not-found` if it is missing. */
   list(directory: string): string[];
   exists(path: string): boolean;
   /** Returns false for a file or a missing path. */
-  isFolder(path: string): boolean;
+  isDirectory(path: string): boolean;
   /** Resolves the symbolic links in an existing path. Omit it if the disk has no links. */
   realPath?(path: string): string;
   /** Whether a volume is mounted at an existing path. Omit it if the disk has no volumes. */
   isMountPoint?(path: string): boolean;
   /** Makes a directory's entries durable. */
-  syncFolder(path: string): void;
+  syncDirectory(path: string): void;
 }
 
 /** The operations that find input files. */
-export type FileTree = Pick<Disk, "list" | "exists" | "isFolder" | "realPath">;
+export type FileTree = Pick<Disk, "list" | "exists" | "isDirectory" | "realPath">;
 
 export interface DiskWriter {
   /** Appends all the bytes. The caller may reuse the array afterwards. */

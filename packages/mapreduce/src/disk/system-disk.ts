@@ -31,14 +31,14 @@ export const systemDisk: Disk = {
   open: (path) => new SystemReader(path),
   rename: (from, to) => attempt("rename", from, () => renameSync(from, to)),
   remove: (path) => attempt("remove", path, () => rmSync(path, { recursive: true, force: true })),
-  makeFolder: (path) => attempt("create directory", path, () => makeDirectoriesSync(path)),
+  makeDirectory: (path) => attempt("create directory", path, () => makeDirectoriesSync(path)),
   list: (directory) => attempt("list", directory, () => readdirSync(directory).sort()),
   exists: (path) => existsSync(path),
-  isFolder: (path) =>
+  isDirectory: (path) =>
     attempt("stat", path, () => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false),
   realPath: (path) => attempt("stat", path, () => realpathSync.native(path)),
   isMountPoint: (path) => attempt("stat", path, () => isMountPoint(path)),
-  syncFolder: (path) => attempt("sync directory", path, () => syncDirectory(path)),
+  syncDirectory: (path) => attempt("sync directory", path, () => syncDirectory(path)),
 };
 
 /** An open file; every call after `close` fails with `closed`. */

@@ -15,7 +15,7 @@ import type { Assignment } from "./worker.ts";
 /** Runs one assignment. Calls must not overlap. */
 export type RunAssignment = (
   assignment: Assignment,
-  environment: Omit<TaskEnvironment, "disk" | "folder" | "memory">,
+  environment: Omit<TaskEnvironment, "disk" | "directory" | "memory">,
 ) => Promise<MapReport | TaskReport>;
 
 /**
@@ -24,11 +24,11 @@ export type RunAssignment = (
  */
 export function assignmentRunner(job: Job, memory: TaskMemory = new TaskMemory()): RunAssignment {
   let loaded: LoadedJob | undefined;
-  return async ({ work, folder, outputFolder }, given) => {
+  return async ({ work, directory, outputDirectory }, given) => {
     loaded ??= await setUp(job);
-    const environment = { ...given, disk: systemDisk, folder, memory };
+    const environment = { ...given, disk: systemDisk, directory, memory };
     return work.kind === "map"
-      ? runMapTask(loaded, work, environment, outputFolder)
-      : runReduceTask(loaded as LoadedJob<ReduceJob>, work, environment, outputFolder);
+      ? runMapTask(loaded, work, environment, outputDirectory)
+      : runReduceTask(loaded as LoadedJob<ReduceJob>, work, environment, outputDirectory);
   };
 }

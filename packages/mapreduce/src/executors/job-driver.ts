@@ -151,13 +151,13 @@ export class JobDriver {
 
   async #run(worker: string, attempt: AttemptId): ReturnType<Worker["run"]> {
     const { workers, inThisThread, scratchDirectory, committer } = this.#options;
-    const folder = `${scratchDirectory}/${attemptName(attempt)}`;
-    systemDisk.makeFolder(folder);
-    const outputFolder = this.#writesOutput(attempt)
-      ? committer.makeAttemptFolder(attempt)
-      : folder;
+    const directory = `${scratchDirectory}/${attemptName(attempt)}`;
+    systemDisk.makeDirectory(directory);
+    const outputDirectory = this.#writesOutput(attempt)
+      ? committer.makeAttemptDirectory(attempt)
+      : directory;
     const runner = this.#isReadOnce(attempt) ? inThisThread : workers[Number(worker)]!;
-    return runner.run({ work: this.#work(attempt), folder, outputFolder }, (done) => {
+    return runner.run({ work: this.#work(attempt), directory, outputDirectory }, (done) => {
       this.tracker.progressed(worker, attempt, this.#options.clock.now());
       this.#reportProgress(done);
     });

@@ -33,7 +33,9 @@ const SINGLE_TASK_BYTES = 64 * 2 ** 20;
  * @throws {MapReduceError} `invalid-input`.
  */
 export async function planned(job: Job, settings: RunSettings): Promise<JobPlan> {
-  const { splits, tasks } = await leavingOut(settings.ownFolders, () => splitInput(job, settings));
+  const { splits, tasks } = await leavingOut(settings.ownDirectories, () =>
+    splitInput(job, settings),
+  );
   if (job.copiesRecords) {
     const all = splits.map(({ split }) => split);
     await checkCsvLayouts(job.sources[0]!.input, all, settings);

@@ -169,7 +169,11 @@ async function runToOutput(
 }
 
 function withScratch(settings: RunSettings, scratchDirectory: string): RunSettings {
-  return { ...settings, scratchDirectory, ownFolders: [...settings.ownFolders, scratchDirectory] };
+  return {
+    ...settings,
+    scratchDirectory,
+    ownDirectories: [...settings.ownDirectories, scratchDirectory],
+  };
 }
 
 function moduleUrl(path: URL | string): string {

@@ -1,11 +1,5 @@
 import { availableParallelism, tmpdir, totalmem } from "node:os";
-import {
-  is,
-  type OptionRules,
-  renamedTo,
-  required,
-  type Rule,
-} from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { InputSummary } from "./input-summary.ts";
 import type { JobProgress } from "./job-progress.ts";
@@ -99,8 +93,6 @@ export interface RunOptions {
    * @default os.tmpdir()
    */
   readonly scratchDirectory?: string;
-  /** @deprecated Use `scratchDirectory`. */
-  readonly scratchFolder?: string;
   /**
    * The maximum number of attempts per task, from 1 to 1,000. A task is not retried after a bad
    * record, a programming error or running out of memory.
@@ -130,7 +122,7 @@ export interface RunOptions {
 export interface RunSettings {
   readonly output: string;
   /** The directories that the run writes in any step. Inputs skip them; see `leavingOut`. */
-  readonly ownFolders: readonly string[];
+  readonly ownDirectories: readonly string[];
   readonly input: readonly string[] | undefined;
   readonly args: object | undefined;
   readonly workers: number;
@@ -201,7 +193,6 @@ export const RUN_RULES: OptionRules<RunOptions> = {
   maxRecordBytes: is.integer({ min: 1, max: 2 ** 31 - 1 }),
   compressSpills: is.boolean,
   scratchDirectory: is.nonEmptyString,
-  scratchFolder: renamedTo("scratchDirectory"),
   maxAttempts: is.integer({ min: 1, max: 1_000 }),
   reuseThreads: is.boolean,
   signal: is.abortSignal,
@@ -242,7 +233,7 @@ export function validated(
   const taskBytes = Math.floor((memoryBytes - PROCESS_BYTES) / workers) - THREAD_BYTES;
   return {
     output,
-    ownFolders: [output],
+    ownDirectories: [output],
     input: typeof input === "string" ? [input] : input,
     args: checked.args && (JSON.parse(JSON.stringify(checked.args)) as object),
     workers,

@@ -14,7 +14,7 @@ export function makeScratchDirectory(disk: Disk, parent: string): string {
   const directoryOf = (run: string): string => join(parent, `quorate-mapreduce-${run}`);
   const directory = directoryOf(newRunId());
   try {
-    disk.makeFolder(directory);
+    disk.makeDirectory(directory);
   } catch (error) {
     const message = `scratchDirectory ${parent} cannot be used: ${messageOf(error)}`;
     throw new MapReduceError("invalid-job", `${message}; choose another directory`, {

@@ -4,9 +4,9 @@ import type { MapReport, MapWork, ReduceWork, TaskProgress, TaskReport } from ".
 export interface Assignment {
   readonly work: MapWork | ReduceWork;
   /** An existing directory for the attempt's runs. */
-  readonly folder: string;
+  readonly directory: string;
   /** An existing directory for the attempt's part of the output. */
-  readonly outputFolder: string;
+  readonly outputDirectory: string;
 }
 
 /** Runs one attempt at a time. */

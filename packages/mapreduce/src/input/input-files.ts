@@ -64,7 +64,7 @@ function filesOf(storage: Storage, path: string, own: readonly string[]): string
   const disk = storage.tree;
   const absolute = storage.resolve(path);
   // An existing path is taken literally, even if it contains glob characters.
-  if (disk.isFolder(absolute)) {
+  if (disk.isDirectory(absolute)) {
     const search = new FileSearch(disk, absolute, own);
     if (search.files.length > 0) return search.files;
     // A job that wrote no records may leave only the marker. Its result is empty, not missing.
@@ -85,7 +85,7 @@ function filesOf(storage: Storage, path: string, own: readonly string[]): string
   // Existing leading directories, such as `orders (1)`, are taken literally too.
   const segments = glob.split("/");
   let directory = storage.resolve(base && `${base}/`); // `C:` alone is not the root of the drive
-  while (segments.length > 1 && disk.isFolder(storage.resolve(`${directory}/${segments[0]}`))) {
+  while (segments.length > 1 && disk.isDirectory(storage.resolve(`${directory}/${segments[0]}`))) {
     directory = storage.resolve(`${directory}/${segments.shift()}`);
   }
   const search = new FileSearch(disk, directory, own, new Glob(segments.join("/")));
@@ -151,7 +151,7 @@ class FileSearch {
     const isWanted = this.#glob?.matches(path.slice(this.#start)) ?? true;
     // Do not access entries that the pattern cannot match.
     if (!isWanted && next?.length === 0) return;
-    if (this.#disk.isFolder(path)) {
+    if (this.#disk.isDirectory(path)) {
       if (next?.length !== 0) this.#enter(path, next ?? []);
       return;
     }

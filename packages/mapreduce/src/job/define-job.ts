@@ -182,5 +182,5 @@ export interface TaskContext<S> {
    *
    * @internal
    */
-  readonly scratch?: { readonly disk: Disk; readonly folder: string };
+  readonly scratch?: { readonly disk: Disk; readonly directory: string };
 }

@@ -34,6 +34,35 @@ type Parsed<T> = T extends Json
         ? { [Key in keyof T]: Parsed<T[Key]> }
         : T;
 
+/** The number of nested objects and arrays that are searched, which ends a recursive type. */
+type MaxDepth = 5;
+
+/** Includes `true` if a `T` has a bigint in a place where it can have nothing else but `null`. */
+type HasBigint<T, Path extends unknown[] = []> = 0 extends 1 & T
+  ? false
+  : [T] extends [bigint | null]
+    ? T extends null | { toJSON(): unknown }
+      ? false
+      : true
+    : Path["length"] extends MaxDepth
+      ? false
+      : T extends Json | Function | { toJSON(): unknown } | ArrayBufferView
+        ? false
+        : T extends readonly unknown[]
+          ? { [Key in keyof T]: HasBigint<T[Key], [...Path, Key]> }[number]
+          : T extends object
+            ? { [Key in keyof T]: HasBigint<T[Key], [...Path, Key]> }[Exclude<keyof T, symbol>]
+            : false;
+
+/** The compiler shows this `output` when a job uses it. */
+interface UnwritableRecords<R> extends Omit<TypedRecords<R>, "output"> {
+  readonly output: "JSON cannot store a bigint: declare and write a string or a number";
+}
+
+/** Records with a `bigint` cannot be written. A constraint on `R` would reject generic callers. */
+export function typedRecords<R>(
+  ...none: true extends HasBigint<R> ? [] : [never]
+): UnwritableRecords<R>;
 /**
  * Declares the type of the records between two jobs, so that a field which they name differently is
  * a compile error. The jobs can be steps of a chain, or separate modules, as on Hadoop.
@@ -46,7 +75,8 @@ type Parsed<T> = T extends Json
  * );
  * ```
  */
-export function typedRecords<R>(): TypedRecords<R> {
+export function typedRecords<R>(): TypedRecords<R>;
+export function typedRecords<R>(): TypedRecords<R> | UnwritableRecords<R> {
   return {
     output: jsonLinesFiles(),
     input: (paths) => jsonLines(paths),

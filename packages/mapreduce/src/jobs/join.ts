@@ -186,10 +186,10 @@ class LeftValues<L> {
   }
 
   #createSpool(): GroupSpool {
-    const { disk, folder } = this.#scratch ?? { disk: systemDisk, folder: tmpdir() };
+    const { disk, directory } = this.#scratch ?? { disk: systemDisk, directory: tmpdir() };
     return new GroupSpool(
       disk,
-      joinPath(folder, `quorate-join-${randomUUID()}`),
+      joinPath(directory, `quorate-join-${randomUUID()}`),
       MAX_BUFFERED_BYTES,
     );
   }

@@ -104,23 +104,23 @@ export class OutputCommitter {
   begin(): void {
     writing(`cannot prepare the output ${this.#names.output}`, () => {
       const { output, parent } = this.#names;
-      this.#disk.makeFolder(parent);
+      this.#disk.makeDirectory(parent);
       recoverOutput(this.#disk, output);
       this.#checkAvailable();
       if (isOutputOf(this.#disk, output, this.#job)) return;
-      this.#disk.makeFolder(this.#attempts);
-      this.#disk.makeFolder(this.#committed);
-      this.#disk.syncFolder(this.#staging);
-      this.#disk.syncFolder(parent);
+      this.#disk.makeDirectory(this.#attempts);
+      this.#disk.makeDirectory(this.#committed);
+      this.#disk.syncDirectory(this.#staging);
+      this.#disk.syncDirectory(parent);
     });
   }
 
   /** Creates an empty directory for an attempt, replacing any earlier one with the same number. */
-  makeAttemptFolder(id: AttemptId): string {
+  makeAttemptDirectory(id: AttemptId): string {
     const directory = this.#attemptDirectory(id);
     writing(`cannot create ${directory}`, () => {
       this.#disk.remove(directory);
-      this.#disk.makeFolder(directory);
+      this.#disk.makeDirectory(directory);
     });
     return directory;
   }
@@ -145,7 +145,7 @@ export class OutputCommitter {
       const attempt = this.#attemptDirectory(id);
       this.#syncDirectories(attempt);
       this.#disk.rename(attempt, committed);
-      this.#disk.syncFolder(this.#committed);
+      this.#disk.syncDirectory(this.#committed);
       return true;
     });
   }
@@ -159,7 +159,7 @@ export class OutputCommitter {
   commitJob(tasks: number): void {
     writing(`cannot commit the output ${this.#names.output}`, () => {
       const { output, parent } = this.#names;
-      if (this.isCommitted()) return this.#disk.syncFolder(parent);
+      if (this.isCommitted()) return this.#disk.syncDirectory(parent);
       this.#checkAvailable();
       this.#gather(tasks);
       if (this.#disk.exists(output)) {
@@ -167,7 +167,7 @@ export class OutputCommitter {
         finishReplacement(this.#disk, this.#names, this.#job);
       } else {
         this.#disk.rename(this.#staging, output);
-        this.#disk.syncFolder(parent);
+        this.#disk.syncDirectory(parent);
       }
     });
   }
@@ -203,7 +203,7 @@ export class OutputCommitter {
         `${output} already exists; choose another directory, or set overwrite`,
       );
     }
-    const isEmpty = this.#disk.isFolder(output) && this.#disk.list(output).length === 0;
+    const isEmpty = this.#disk.isDirectory(output) && this.#disk.list(output).length === 0;
     if (isEmpty || this.#disk.exists(join(output, SUCCESS_NAME))) return;
     throw new MapReduceError(
       "output-exists",
@@ -229,7 +229,7 @@ export class OutputCommitter {
     }
     this.#disk.remove(this.#attempts);
     this.#disk.remove(this.#committed);
-    this.#disk.syncFolder(this.#staging);
+    this.#disk.syncDirectory(this.#staging);
   }
 
   #moveParts(task: number, directories: Set<string>): void {
@@ -240,7 +240,7 @@ export class OutputCommitter {
     for (const file of filesBelow(this.#disk, directory)) {
       const part = join(this.#staging, relative(directory, file));
       rejectNameCollision(this.#disk, dirname(part), directories);
-      this.#disk.makeFolder(dirname(part));
+      this.#disk.makeDirectory(dirname(part));
       this.#disk.rename(file, part);
     }
   }
@@ -259,16 +259,16 @@ export class OutputCommitter {
       file.close();
     }
     this.#disk.rename(temporary, join(this.#staging, name));
-    this.#disk.syncFolder(this.#staging);
+    this.#disk.syncDirectory(this.#staging);
   }
 
   #syncDirectories(directory: string): void {
     for (const name of this.#disk.list(directory)) {
       const path = join(directory, name);
       if (path === this.#attempts || path === this.#committed) continue;
-      if (this.#disk.isFolder(path)) this.#syncDirectories(path);
+      if (this.#disk.isDirectory(path)) this.#syncDirectories(path);
     }
-    this.#disk.syncFolder(directory);
+    this.#disk.syncDirectory(directory);
   }
 }
 
@@ -276,7 +276,7 @@ function hasParquetFiles(disk: Disk, directory: string): boolean {
   return disk.list(directory).some((name) => {
     if (isHiddenFileName(name)) return false;
     const path = join(directory, name);
-    return name.includes("=") && disk.isFolder(path)
+    return name.includes("=") && disk.isDirectory(path)
       ? hasParquetFiles(disk, path)
       : name.endsWith(".parquet");
   });
@@ -285,6 +285,6 @@ function hasParquetFiles(disk: Disk, directory: string): boolean {
 function filesBelow(disk: Disk, directory: string): string[] {
   return disk.list(directory).flatMap((name) => {
     const path = join(directory, name);
-    return disk.isFolder(path) ? filesBelow(disk, path) : [path];
+    return disk.isDirectory(path) ? filesBelow(disk, path) : [path];
   });
 }

@@ -28,7 +28,7 @@ export function requireDfsOutput(path: string, overwrite: boolean): boolean {
     const tree = dfsTree();
     if (!tree.exists(DFS + path)) return false;
     const success = DFS + posix.join(path, SUCCESS_NAME);
-    if (overwrite && tree.isFolder(DFS + path) && tree.exists(success)) return true;
+    if (overwrite && tree.isDirectory(DFS + path) && tree.exists(success)) return true;
   } catch (cause) {
     throw uploadError(path, cause);
   }
@@ -49,7 +49,7 @@ export async function copyToDfs(
   output: string,
   options: DfsOutputOptions = {},
 ): Promise<void> {
-  validate.argument("folder", directory, is.nonEmptyString);
+  validate.argument("directory", directory, is.nonEmptyString);
   validate.argument("output", output, is.string);
   // Unknown keys are allowed, because callers pass their `runJob` options.
   validate.argument("options", options, is.object());

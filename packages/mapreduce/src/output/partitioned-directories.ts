@@ -71,7 +71,7 @@ class PartitionsWriter<R> implements RecordWriter<R> {
     this.#by = by;
     this.#output = output;
     this.#target = target;
-    this.#directories = new Set([join(target.folder, ".")]);
+    this.#directories = new Set([join(target.directory, ".")]);
     this.#maxOpenFiles = maxOpenFiles;
   }
 
@@ -114,16 +114,16 @@ class PartitionsWriter<R> implements RecordWriter<R> {
 
   #openFile(name: string): RecordWriter<R> {
     const { disk } = this.#target;
-    const folder = join(this.#target.folder, name);
+    const directory = join(this.#target.directory, name);
     const piece = this.#pieces.get(name) ?? 0;
     if (piece === 0) {
-      writing(`cannot create ${folder}`, () => {
-        rejectNameCollision(disk, folder, this.#directories);
-        disk.makeFolder(folder);
+      writing(`cannot create ${directory}`, () => {
+        rejectNameCollision(disk, directory, this.#directories);
+        disk.makeDirectory(directory);
       });
     }
     this.#pieces.set(name, piece + 1);
-    return this.#output.open({ ...this.#target, folder, piece });
+    return this.#output.open({ ...this.#target, directory, piece });
   }
 
   /** Removes the writer only after it has closed, so that `abandon` still finds one that failed. */

@@ -39,7 +39,7 @@ export function writeIntent(disk: Disk, names: OutputNames, job: string): void {
     file.close();
   }
   disk.rename(draft, names.intent);
-  disk.syncFolder(names.parent);
+  disk.syncDirectory(names.parent);
 }
 
 /** Performs the remaining steps of a replacement, then removes the intent file. */
@@ -54,11 +54,11 @@ export function finishReplacement(disk: Disk, names: OutputNames, job: string): 
   if (!disk.exists(names.output)) renameIfExists(disk, replaced, names.output);
   // Sync before removing, so that programs that ignore the intent file never see a partly deleted
   // old output after a crash.
-  disk.syncFolder(names.parent);
+  disk.syncDirectory(names.parent);
   removeReplaced(disk, names, job);
-  disk.syncFolder(names.parent); // without the intent file, nothing would remove the leftovers
+  disk.syncDirectory(names.parent); // without the intent file, nothing would remove the leftovers
   disk.remove(names.intent);
-  disk.syncFolder(names.parent);
+  disk.syncDirectory(names.parent);
 }
 
 function moveAside(disk: Disk, output: string, replaced: string): void {

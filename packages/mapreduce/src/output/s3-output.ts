@@ -120,14 +120,14 @@ function destinationOf(
   { overwrite = false, signal }: S3OutputOptions,
 ): Destination {
   const { bucket: name, key } = s3PathOf(output) ?? { bucket: "", key: "" };
-  const folder = key.replace(/\/+$/, "");
+  const path = key.replace(/\/+$/, "");
   try {
-    if (folder === "")
+    if (path === "")
       throw new Error("it must be a directory in a bucket, as in s3://results/daily");
     const bucket = bucketNamed(name, signal);
     // Called only to validate the key.
-    keyOf(`${folder}/`, SUCCESS_NAME);
-    return { bucket, url: `s3://${name}/${folder}`, prefix: `${folder}/`, overwrite };
+    keyOf(`${path}/`, SUCCESS_NAME);
+    return { bucket, url: `s3://${name}/${path}`, prefix: `${path}/`, overwrite };
   } catch (cause) {
     // The message omits the URL, which may hold a secret.
     throw new MapReduceError("invalid-job", `cannot use the output: ${messageOf(cause)}`, {

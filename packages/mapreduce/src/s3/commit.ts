@@ -31,7 +31,7 @@ import { SUCCESS_NAME } from "../output/output-names.ts";
 import { MAX_REQUESTS } from "./buckets.ts";
 import {
   type CommitRecord,
-  isFolderMarker,
+  isDirectoryMarker,
   lastRecords,
   RECORD_PREFIX,
   recordOf,
@@ -88,9 +88,9 @@ export async function planCommit(
   const pending = last?.bytes ? await readRecord(bucket, last.key) : undefined;
   const expired = pending && !(await finishCommit(to, pending)) ? pending : undefined;
   if (expired) await abortUploads(bucket, expired.files);
-  const objects = (await listObjects(bucket, prefix)).filter((each) => !isFolderMarker(each));
+  const objects = (await listObjects(bucket, prefix)).filter((each) => !isDirectoryMarker(each));
   checkReplaceable(to, objects);
-  const files = objects.filter((object) => recordOf(object)?.folder !== prefix);
+  const files = objects.filter((object) => recordOf(object)?.directory !== prefix);
   const stale = new Set([...files, ...(expired?.files ?? [])].map(({ key }) => key));
   stale.delete(prefix + SUCCESS_NAME);
   return {

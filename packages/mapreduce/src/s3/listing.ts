@@ -2,7 +2,7 @@ import { FileSystemError } from "@quorate/runtime";
 import { type ListedObject, listObjects, type S3Bucket } from "@quorate/runtime/s3/internal";
 import { concurrently } from "../concurrently.ts";
 import { MAX_REQUESTS } from "./buckets.ts";
-import { hasRunId, isFolderMarker, lastRecords } from "./object-names.ts";
+import { hasRunId, isDirectoryMarker, lastRecords } from "./object-names.ts";
 
 /** A result that changes between each two of this many listings is being replaced. */
 const MAX_LISTINGS = 4;
@@ -18,7 +18,7 @@ type Objects = ReadonlyMap<string, ListedObject>;
  */
 export class BucketListing {
   readonly #objects: Objects;
-  readonly #folders = new Map<string, Set<string>>([["", new Set()]]);
+  readonly #directories = new Map<string, Set<string>>([["", new Set()]]);
   /** The prefixes of the results whose files may belong to two commits. */
   readonly #unsettled: readonly string[];
   readonly #name: string;
@@ -27,7 +27,7 @@ export class BucketListing {
     this.#name = name;
     this.#objects = objects;
     this.#unsettled = unsettled;
-    for (const object of objects.values()) if (!isFolderMarker(object)) this.#add(object.key);
+    for (const object of objects.values()) if (!isDirectoryMarker(object)) this.#add(object.key);
   }
 
   /**
@@ -52,30 +52,30 @@ export class BucketListing {
     const unfinished = [...lastRecords(objects.values()).values()].filter(({ bytes }) => bytes > 0);
     return new BucketListing(name, objects, [
       ...changed,
-      ...unfinished.map(({ folder }) => folder),
+      ...unfinished.map(({ directory }) => directory),
     ]);
   }
 
   exists(key: string): boolean {
-    return this.#folders.has(key) || this.#objects.has(key);
+    return this.#directories.has(key) || this.#objects.has(key);
   }
 
   /** An empty object with the name of a directory is its marker. */
-  isFolder(key: string): boolean {
-    if (!this.#folders.has(key)) return false;
+  isDirectory(key: string): boolean {
+    if (!this.#directories.has(key)) return false;
     if (!this.#objects.get(key)?.bytes) return true;
     throw new Error(`${this.#url(key)} is both an object and a directory; rename one of them`);
   }
 
-  list(folder: string): string[] {
-    const result = this.#unsettled.find((prefix) => `${folder}/`.startsWith(prefix));
+  list(directory: string): string[] {
+    const result = this.#unsettled.find((prefix) => `${directory}/`.startsWith(prefix));
     if (result !== undefined) {
       throw new Error(
         `the commit of ${this.#url(result)} is unfinished; wait for the job that writes it, or ` +
           "run that job again if it has crashed",
       );
     }
-    return [...(this.#folders.get(folder) ?? this.#missing(folder))].sort();
+    return [...(this.#directories.get(directory) ?? this.#missing(directory))].sort();
   }
 
   object(key: string): ListedObject {
@@ -86,10 +86,10 @@ export class BucketListing {
     const slash = key.lastIndexOf("/");
     // The directory above a key that starts with a slash would have the root's name.
     if (slash === 0) return;
-    const folder = key.slice(0, Math.max(0, slash));
-    const names = this.#folders.get(folder) ?? new Set();
-    if (!this.#folders.has(folder)) this.#add(folder);
-    this.#folders.set(folder, names.add(key.slice(slash + 1)));
+    const directory = key.slice(0, Math.max(0, slash));
+    const names = this.#directories.get(directory) ?? new Set();
+    if (!this.#directories.has(directory)) this.#add(directory);
+    this.#directories.set(directory, names.add(key.slice(slash + 1)));
   }
 
   #missing(key: string): never {
@@ -145,7 +145,7 @@ function changedResults(earlier: Objects, later: Objects): string[] {
   const differing = [...earlier.keys(), ...later.keys()].filter(
     (key) => earlier.get(key)?.etag !== later.get(key)?.etag,
   );
-  return [...lastRecords(later.values()).keys()].filter((folder) =>
-    differing.some((key) => key.startsWith(folder)),
+  return [...lastRecords(later.values()).keys()].filter((directory) =>
+    differing.some((key) => key.startsWith(directory)),
   );
 }

@@ -9,22 +9,22 @@ const RUN_IN_NAME = /-r[\da-f]{16}(\.[^/]*)?$/;
 /** The record of one commit. It is empty once the commit is finished. */
 export interface CommitRecord extends ListedObject {
   /** The result's prefix, which ends with a slash. */
-  readonly folder: string;
+  readonly directory: string;
   readonly number: number;
 }
 
 export function recordOf(object: ListedObject): CommitRecord | undefined {
-  const [, folder, number] = RECORD.exec(object.key) ?? [];
-  return folder === undefined ? undefined : { ...object, folder, number: Number(number) };
+  const [, directory, number] = RECORD.exec(object.key) ?? [];
+  return directory === undefined ? undefined : { ...object, directory, number: Number(number) };
 }
 
-/** Returns the record with the highest number in each folder. */
+/** Returns the record with the highest number in each directory. */
 export function lastRecords(objects: Iterable<ListedObject>): Map<string, CommitRecord> {
   const last = new Map<string, CommitRecord>();
   for (const object of objects) {
     const record = recordOf(object);
-    if (record && record.number > (last.get(record.folder)?.number ?? 0)) {
-      last.set(record.folder, record);
+    if (record && record.number > (last.get(record.directory)?.number ?? 0)) {
+      last.set(record.directory, record);
     }
   }
   return last;
@@ -45,6 +45,6 @@ export function hasRunId(key: string): boolean {
 }
 
 /** Consoles create `dir/` for a directory, and Hadoop's older file systems `dir_$folder$`. */
-export function isFolderMarker({ key, bytes }: ListedObject): boolean {
+export function isDirectoryMarker({ key, bytes }: ListedObject): boolean {
   return key.endsWith("/") || (bytes === 0 && key.endsWith("_$folder$"));
 }

@@ -33,8 +33,8 @@ export class S3Disk implements FileTree {
     return this.#ask(url, (listing, key) => listing.exists(key)) ?? false;
   }
 
-  isFolder(url: string): boolean {
-    return this.#ask(url, (listing, key) => listing.isFolder(key)) ?? false;
+  isDirectory(url: string): boolean {
+    return this.#ask(url, (listing, key) => listing.isDirectory(key)) ?? false;
   }
 
   list(url: string): string[] {

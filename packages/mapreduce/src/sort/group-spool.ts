@@ -65,7 +65,7 @@ export class GroupSpool {
 
   #spill(): void {
     if (!this.#writer) {
-      this.#disk.makeFolder(this.#directory);
+      this.#disk.makeDirectory(this.#directory);
       this.#writer = this.#disk.create(this.#file);
     }
     this.#writer.append(this.#memory.bytes.subarray(0, this.#memory.length));

@@ -14,7 +14,7 @@ const MAX_BLOCKS_BYTES = 2 ** 31;
 export interface MergeOptions {
   readonly disk: Disk;
   /** The directory for intermediate runs. */
-  readonly folder: string;
+  readonly directory: string;
   readonly memory: TaskMemory;
   /** The memory for the blocks of the open segments. Two segments are opened regardless. */
   readonly memoryBytes: number;
@@ -37,7 +37,7 @@ export function mergeRuns(segments: readonly Segment[], options: MergeOptions): 
     const count = Math.min(limit, remaining.length - limit + 1);
     const from = smallestAdjacent(remaining, count);
     const chosen = remaining.slice(from, from + count);
-    const merged = mergeToRun(chosen, `${options.folder}/merged-${run}`, options);
+    const merged = mergeToRun(chosen, `${options.directory}/merged-${run}`, options);
     remaining = [...remaining.slice(0, from), ...merged, ...remaining.slice(from + count)];
   }
 }
@@ -87,7 +87,7 @@ function mergeToRun(segments: readonly Segment[], file: string, options: MergeOp
     merge?.close();
   }
   for (const segment of segments) {
-    if (segment.file.startsWith(`${options.folder}/merged-`)) options.disk.remove(segment.file);
+    if (segment.file.startsWith(`${options.directory}/merged-`)) options.disk.remove(segment.file);
   }
   return run.segments;
 }

@@ -19,7 +19,7 @@ export function outputToLines<R>(
   lines: ByteSink,
 ): RecordWriter<R> {
   const disk = new LinesDisk(lines, isStreamingChild);
-  return output.open({ disk, folder: "", part: partition });
+  return output.open({ disk, directory: "", part: partition });
 }
 
 /** A disk with a single, write-only file, whose bytes go to a sink. */
@@ -60,7 +60,7 @@ class LinesDisk implements Disk {
     };
   }
 
-  makeFolder(): void {
+  makeDirectory(): void {
     reject("creates directories; use textFiles(), jsonLinesFiles() or csvOutput()");
   }
 
@@ -82,11 +82,11 @@ class LinesDisk implements Disk {
     return false;
   }
 
-  isFolder(): boolean {
+  isDirectory(): boolean {
     return false;
   }
 
-  syncFolder(): void {}
+  syncDirectory(): void {}
 }
 
 function reject(reason: string): never {

@@ -99,7 +99,7 @@ export function commitBadRecords(
 ): number {
   if (badRecords.length === 0) return tasks;
   const id = { task: tasks, attempt: 0 };
-  const file = disk.create(`${committer.makeAttemptFolder(id)}/_bad-records.jsonl`);
+  const file = disk.create(`${committer.makeAttemptDirectory(id)}/_bad-records.jsonl`);
   try {
     file.append(Buffer.from(badRecords.map((each) => `${JSON.stringify(each)}\n`).join("")));
     file.sync();

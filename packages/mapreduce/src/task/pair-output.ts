@@ -246,7 +246,7 @@ export class StagedPairs<K, V> implements Emitter<K, V> {
 
 export interface SpillerOptions {
   readonly disk: Disk;
-  readonly folder: string;
+  readonly directory: string;
   readonly blockBytes: number;
   readonly isCompressed: boolean;
 }
@@ -277,7 +277,7 @@ export class Spiller {
   }
 
   #write(from: { writeTo(run: RunWriter): void }): void {
-    const file = `${this.#options.folder}/run-${this.count}`;
+    const file = `${this.#options.directory}/run-${this.count}`;
     const run = new RunWriter({ ...this.#options, file });
     try {
       from.writeTo(run);

@@ -33,7 +33,7 @@ import { memoryShares, TaskMemory } from "./task-memory.ts";
 /**
  * Maps the records of one split. If the job has a reduce, the pairs are written as sorted runs to
  * the environment's directory and listed in the report. Otherwise, the task writes its part of the
- * output to `outputFolder`.
+ * output to `outputDirectory`.
  *
  * A skipped bad record has no effect: anything it emitted, wrote or counted is discarded.
  *
@@ -178,10 +178,10 @@ function recordMap(
   work: MapWork,
   { disk, options }: TaskEnvironment,
   context: TaskContext<unknown>,
-  folder: string,
+  directory: string,
 ): RecordMap {
   const { map } = job.sources[work.source]!;
-  const out = job.output.open({ disk, folder, part: work.task });
+  const out = job.output.open({ disk, directory, part: work.task });
   const staged: unknown[] = [];
   let recordsOut = 0;
   let failure: RecordMap["failure"];
@@ -229,9 +229,9 @@ function pairMap(
 ): RecordMap {
   const { map } = job.sources[work.source]!;
   const { block, pair } = memoryShares(environment.memoryBytes);
-  const { disk, folder, options } = environment;
+  const { disk, directory, options } = environment;
   const isCompressed = options.compressSpills;
-  const spiller = new Spiller({ disk, folder, blockBytes: block, isCompressed });
+  const spiller = new Spiller({ disk, directory, blockBytes: block, isCompressed });
   const shuffled = { ...job, value: shuffleCodec(job, options) };
   const output = pairOutput(shuffled, work, environment, spiller);
   const staged = options.maxBadRecords > 0 ? new StagedPairs(shuffled, output, pair) : undefined;

@@ -36,14 +36,14 @@ export async function runReduceTask(
   environment: TaskEnvironment,
   outputDirectory: string,
 ): Promise<TaskReport> {
-  const { disk, folder } = environment;
+  const { disk, directory } = environment;
   const counters = new TaskCounters(false);
   let merge: Merge | undefined;
   let out: RecordWriter<unknown> | undefined;
   try {
     merge = mergeRuns(work.segments, mergeOptions(job, environment));
-    out = job.output.open({ disk, folder: outputDirectory, part: work.task });
-    const context = { side, count: counters.count, scratch: { disk, folder } };
+    out = job.output.open({ disk, directory: outputDirectory, part: work.task });
+    const context = { side, count: counters.count, scratch: { disk, directory } };
     const reducer = new Reducer(job, merge, out, context, environment);
     await reduceAll(reducer, environment);
     out.close();
@@ -67,12 +67,12 @@ export async function runReduceTask(
 
 function mergeOptions(
   { combine, value }: ReduceJob,
-  { disk, folder, memoryBytes, memory = new TaskMemory(), options }: TaskEnvironment,
+  { disk, directory, memoryBytes, memory = new TaskMemory(), options }: TaskEnvironment,
 ): MergeOptions {
   const { pairs, block } = memoryShares(memoryBytes);
   return {
     disk,
-    folder,
+    directory,
     memory,
     memoryBytes: pairs,
     blockBytes: block,

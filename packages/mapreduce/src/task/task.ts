@@ -11,7 +11,7 @@ import { type Codec, refuse } from "../codec/codec.ts";
 export interface TaskEnvironment {
   readonly disk: Disk;
   /** An existing directory for this attempt alone. The caller removes it. */
-  readonly folder: string;
+  readonly directory: string;
   /** The total memory for the task's buffers, tables and merges, in bytes. */
   readonly memoryBytes: number;
   readonly options: TaskOptions;

@@ -36,9 +36,9 @@ export type DiskOperationKind =
   | "read"
   | "rename"
   | "remove"
-  | "makeFolder"
+  | "makeDirectory"
   | "list"
-  | "syncFolder";
+  | "syncDirectory";
 
 const RULES: OptionRules<MemoryDiskOptions> = {
   capacityBytes: is.number({ min: 0, max: Infinity }),
@@ -160,8 +160,8 @@ export class MemoryDisk implements Disk {
     directory.change({ names: [[name, undefined]] });
   }
 
-  makeFolder(path: string): void {
-    this.#startOperation("makeFolder", path);
+  makeDirectory(path: string): void {
+    this.#startOperation("makeDirectory", path);
     let directory = this.#root;
     for (const name of namesOf(path)) {
       let node = directory.names.get(name);
@@ -183,12 +183,12 @@ export class MemoryDisk implements Disk {
     return this.#find(path) !== undefined;
   }
 
-  isFolder(path: string): boolean {
+  isDirectory(path: string): boolean {
     return this.#find(path) instanceof MemoryDirectory;
   }
 
-  syncFolder(path: string): void {
-    this.#startOperation("syncFolder", path);
+  syncDirectory(path: string): void {
+    this.#startOperation("syncDirectory", path);
     this.#directory("sync", path).sync();
   }
 

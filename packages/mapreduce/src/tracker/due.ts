@@ -12,8 +12,8 @@ export function stalled(
   const inputs: AttemptFailed[] = [];
   for (const { kind, tasks } of [state.maps, state.reduces]) {
     for (const [task, { running }] of tasks.entries()) {
-      for (const { attempt, worker, heardAtMs } of running) {
-        if (nowMs - heardAtMs < stalledMs) continue;
+      for (const { attempt, worker, progressAtMs } of running) {
+        if (nowMs - progressAtMs < stalledMs) continue;
         inputs.push({
           kind: "attempt-failed",
           worker,

@@ -45,7 +45,7 @@ export class TaskLedger<M extends TaskReport> {
     if (task.status === "idle") idle.splice(idle.indexOf(number), 1);
     task.status = "in-progress";
     worker.busy++;
-    task.running.push({ attempt, worker: worker.id, startedAtMs: nowMs, heardAtMs: nowMs });
+    task.running.push({ attempt, worker: worker.id, startedAtMs: nowMs, progressAtMs: nowMs });
     return attempt;
   }
 

@@ -54,7 +54,7 @@ export interface RunningAttempt {
   readonly worker: string;
   /** The start time and the time of the last progress. Only `due` uses them, never `apply`. */
   startedAtMs: number;
-  heardAtMs: number;
+  progressAtMs: number;
 }
 
 export interface TaskResult<R extends TaskReport = TaskReport> {

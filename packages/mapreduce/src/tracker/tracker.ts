@@ -88,7 +88,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
   /** Records an attempt's progress. This affects only `due`. */
   progressed(worker: string, attempt: AttemptId, nowMs: number): void {
     const running = this.#ledger.running(worker, attempt);
-    if (running) running.heardAtMs = nowMs;
+    if (running) running.progressAtMs = nowMs;
   }
 
   /** Whether the attempt should be running on this worker. */
@@ -177,7 +177,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
     if (known) Object.assign(known, { host, slots, ...fresh });
     else workers.push({ id: worker, host, slots, busy: 0, ...fresh });
     for (const { running } of this.#ledger.phases.flatMap(({ tasks }) => tasks)) {
-      for (const each of running) if (each.worker === worker) each.heardAtMs = this.#nowMs;
+      for (const each of running) if (each.worker === worker) each.progressAtMs = this.#nowMs;
     }
     if (!holds) return;
     const held = new Set(holds.map(({ task, attempt }) => `${task}-${attempt}`));
@@ -297,7 +297,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
     for (const worker of this.#state.workers) worker.isMissing = true;
     for (const { kind, tasks } of this.#ledger.phases) {
       for (const [task, { status, result, running }] of tasks.entries()) {
-        for (const each of running) each.startedAtMs = each.heardAtMs = this.#nowMs;
+        for (const each of running) each.startedAtMs = each.progressAtMs = this.#nowMs;
         if (status !== "committing") continue;
         const { worker, attempt } = result!;
         this.#effects.push({ kind: "commit", worker, attempt: { kind, task, attempt } });

@@ -15,7 +15,7 @@ import {
   masterProcess,
   masterTransport,
   PARTITIONS,
-  withFolder,
+  withDirectory,
   workerProcess,
 } from "./job-processes.ts";
 
@@ -23,7 +23,7 @@ const CHAIN = pathToFileURL(join(import.meta.dirname, "../executors/jobs/three-s
 
 describe("a chain's output equals runJob's byte for byte after killing", () => {
   test("a worker in each step", () =>
-    withFolder(async (directory) => {
+    withDirectory(async (directory) => {
       const expected = await runJob(CHAIN, aloneOptions(directory));
       const transport = await masterTransport();
       const { killed, killAt } = killer();
@@ -59,7 +59,7 @@ describe("a chain's output equals runJob's byte for byte after killing", () => {
 
   // Section 3.3: in every step, a new master resumes from the journal.
   test("the master, in each step and between them: no task of any step runs twice", () =>
-    withFolder(async (directory) => {
+    withDirectory(async (directory) => {
       const { counters: expected } = await runJob(CHAIN, aloneOptions(directory));
       const killAt = [
         /^0 map-/,

@@ -23,21 +23,21 @@ const HALVING = pathToFileURL(join(import.meta.dirname, "../executors/jobs/halvi
 
 /** A chain and its files, on a cluster that runs in one process. */
 class Chain implements AsyncDisposable {
-  readonly folder: string;
+  readonly directory: string;
   readonly #network = createMemoryNetwork();
   readonly #stops: (() => Promise<unknown>)[] = [];
 
   constructor(directory: string) {
-    this.folder = directory;
+    this.directory = directory;
     this.#stops.push(() => rm(directory, { recursive: true, force: true }));
   }
 
   get #common(): { input: string; partitions: number; splitBytes: number } {
-    return { input: join(this.folder, "in"), partitions: 3, splitBytes: 200 };
+    return { input: join(this.directory, "in"), partitions: 3, splitBytes: 200 };
   }
 
   runAlone(): ReturnType<typeof runJob> {
-    return runJob(CHAIN, { ...this.#common, output: join(this.folder, "alone"), workers: 1 });
+    return runJob(CHAIN, { ...this.#common, output: join(this.directory, "alone"), workers: 1 });
   }
 
   /** @param change Returns overrides for the result of `clusterJob`. */
@@ -50,9 +50,9 @@ class Chain implements AsyncDisposable {
     const transport = this.#network.transport(name);
     await transport.start();
     this.#stops.unshift(() => transport.stop());
-    const output = join(this.folder, "out");
+    const output = join(this.directory, "out");
     const job = clusterJob(CHAIN, { ...this.#common, output, job: "chain", slots: 2 });
-    const journal = fileJournal(join(this.folder, "journal"));
+    const journal = fileJournal(join(this.directory, "journal"));
     const changed = { ...job, ...change(job) };
     const master = await startMaster(
       { ...changed, heartbeatMs: 10 },
@@ -66,7 +66,11 @@ class Chain implements AsyncDisposable {
     const transport = this.#network.transport(name);
     await transport.start();
     const tasks = threadTasks();
-    const options = { masters: ["m1", "m2"], directory: join(this.folder, name), heartbeatMs: 10 };
+    const options = {
+      masters: ["m1", "m2"],
+      directory: join(this.directory, name),
+      heartbeatMs: 10,
+    };
     const worker = await startWorker(options, { transport, runTask: tasks.runTask });
     this.#stops.unshift(async () => {
       await worker.stop();
@@ -77,13 +81,17 @@ class Chain implements AsyncDisposable {
 
   /** Lists everything except the input, the journal and the workers' directories. */
   async left(): Promise<string[]> {
-    return (await readdir(this.folder)).filter((name) => !/^(in|journal|w\d)$/.test(name)).sort();
+    return (await readdir(this.directory))
+      .filter((name) => !/^(in|journal|w\d)$/.test(name))
+      .sort();
   }
 
   async parts(output: string): Promise<string[]> {
-    const names = (await readdir(join(this.folder, output))).filter((name) => name !== "_SUCCESS");
+    const names = (await readdir(join(this.directory, output))).filter(
+      (name) => name !== "_SUCCESS",
+    );
     return Promise.all(
-      names.sort().map((name) => readFile(join(this.folder, output, name), "utf8")),
+      names.sort().map((name) => readFile(join(this.directory, output, name), "utf8")),
     );
   }
 
@@ -95,8 +103,8 @@ class Chain implements AsyncDisposable {
 async function withChain(use: (chain: Chain) => Promise<void>, text = TEXT): Promise<void> {
   const chain = new Chain(await mkdtemp(join(tmpdir(), "quorate-chain-")));
   try {
-    await mkdir(join(chain.folder, "in"));
-    await writeFile(join(chain.folder, "in", "text"), text);
+    await mkdir(join(chain.directory, "in"));
+    await writeFile(join(chain.directory, "in", "text"), text);
     await use(chain);
   } finally {
     await chain[Symbol.asyncDispose]();
@@ -152,7 +160,7 @@ describe("a chain on a cluster", () => {
 
   test("an existing output is an error before the first step", () =>
     withChain(async (chain) => {
-      await mkdir(join(chain.folder, "out"));
+      await mkdir(join(chain.directory, "out"));
       await expect(chain.master("m1")).rejects.toMatchObject({ code: "output-exists" });
       expect(await chain.left()).toEqual(["out"]);
     }));
@@ -264,7 +272,10 @@ const MISSING = { source: 0, split: { file: "/nowhere", start: 0, end: 1 } };
 describe("a module with arguments whose chain repeats a step", () => {
   const NUMBERS = "64\n8\n";
   const args = { limit: 10, label: "n=" };
-  const paths = ({ folder }: Chain) => ({ input: join(folder, "in"), output: join(folder, "out") });
+  const paths = ({ directory }: Chain) => ({
+    input: join(directory, "in"),
+    output: join(directory, "out"),
+  });
   const onCluster = (chain: Chain, more = {}) =>
     clusterJob(HALVING, { ...paths(chain), args: { ...args, ...more }, job: "chain", slots: 1 });
   const rounds = ({ previous }) => previous.map(({ counters }) => Object.keys(counters).at(-1));

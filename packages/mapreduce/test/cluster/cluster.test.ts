@@ -525,7 +525,7 @@ describe("stopping a worker", () => {
   test("deletes attempt directories and no other files", () =>
     withMachines(async (machines) => {
       const disk = new MemoryDisk();
-      for (const directory of ["/w", "/w/map-0-0", "/w/photos"]) disk.makeFolder(directory);
+      for (const directory of ["/w", "/w/map-0-0", "/w/photos"]) disk.makeDirectory(directory);
       const transport = await machines.transport("w1");
       const runTask = toyTasks(machines.output);
       const worker = await startWorker(

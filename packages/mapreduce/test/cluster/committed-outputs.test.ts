@@ -42,7 +42,7 @@ async function resume(disk: MemoryDisk, journal: Journal): Promise<void> {
       const before = step === 0 ? "" : read(disk, `${pathOf(step - 1)}/part-00000`);
       const attempt = { kind: "reduce", task: 0, attempt: journal.attempts++ } as const;
       const committer = new OutputCommitter(stepOutput(OPTIONS, step, STEPS), { disk });
-      write(disk, `${committer.makeAttemptFolder(attempt)}/part-00000`, `${before}${step}`);
+      write(disk, `${committer.makeAttemptDirectory(attempt)}/part-00000`, `${before}${step}`);
       await output.commit(attempt);
       journal.isCommitted = true;
     }
@@ -55,8 +55,8 @@ const pathOf = (step: number): string => stepOutput(OPTIONS, step, STEPS).output
 
 function newDisk(): MemoryDisk {
   const disk = new MemoryDisk();
-  disk.makeFolder("/data");
-  disk.syncFolder("/");
+  disk.makeDirectory("/data");
+  disk.syncDirectory("/");
   return disk;
 }
 
@@ -93,7 +93,7 @@ describe("the outputs of a chain's steps", () => {
     await resume(disk, newJournal());
     const work = { kind: "reduce", task: 0, attempt: 9, segments: [] } as const;
     const request = { spec: { output: OPTIONS }, work, sources: [] };
-    const attempt = threadTasks().runTask(request, { disk, folder: "/w", memoryBytes: 2 ** 24 });
+    const attempt = threadTasks().runTask(request, { disk, directory: "/w", memoryBytes: 2 ** 24 });
     await expect(attempt).rejects.toMatchObject({ code: "output-exists" });
     expect(disk.list("/data")).toEqual(["out"]);
   });

@@ -90,7 +90,7 @@ export async function expectSameParts(directory: string): Promise<void> {
 }
 
 /** Provides a temporary directory with the job's input, and removes it afterward. */
-export async function withFolder(use: (folder: string) => Promise<void>): Promise<void> {
+export async function withDirectory(use: (directory: string) => Promise<void>): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), "quorate-cluster-"));
   try {
     await mkdir(join(directory, "in"));

@@ -15,7 +15,7 @@ import {
   masterProcess,
   masterTransport,
   PARTITIONS,
-  withFolder,
+  withDirectory,
   workerProcess,
 } from "./job-processes.ts";
 
@@ -23,7 +23,7 @@ const JOB = pathToFileURL(join(import.meta.dirname, "../executors/jobs/word-coun
 
 describe("a job's output equals runJob's byte for byte after killing", () => {
   test("a worker in the map phase and one in the reduce phase", () =>
-    withFolder(async (directory) => {
+    withDirectory(async (directory) => {
       const { counters: expected } = await runJob(JOB, aloneOptions(directory));
       const transport = await masterTransport();
       const { killed, killAt } = killer();
@@ -58,7 +58,7 @@ describe("a job's output equals runJob's byte for byte after killing", () => {
     ["in the reduce phase", /^0 reduce-/, 2],
     ["between a commit and its journal record", /^0 committed /, 2],
   ])("the master %s: no map runs twice, each task is committed once", (_when, step, times) =>
-    withFolder(async (directory) => {
+    withDirectory(async (directory) => {
       const { counters: expected } = await runJob(JOB, aloneOptions(directory));
       const steps: string[] = [];
       let left = times;

@@ -41,7 +41,7 @@ class TwoWorkers {
     workers.from = workers.#network.transport("from");
     workers.to = workers.#network.transport("to");
     await Promise.all([workers.from.start(), workers.to.start()]);
-    workers.disks.from.makeFolder("/w");
+    workers.disks.from.makeDirectory("/w");
     workers.alive.update(["from#1", "from#2", "to#1"]);
     return workers;
   }
@@ -91,7 +91,7 @@ class TwoWorkers {
     const sources = attempts.map((attempt) => ({ attempt, worker }));
     const end = signal ?? new AbortController().signal;
     const directory = `/attempt-${this.#fetches++}`;
-    this.disks.to.makeFolder(directory);
+    this.disks.to.makeDirectory(directory);
     return fetchSegments(PARTITION, sources, directory, end, dependencies);
   }
 

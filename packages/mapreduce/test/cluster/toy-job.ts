@@ -52,12 +52,12 @@ export function toyTasks(
   output: ToyOutput,
   before: (name: string) => Promise<void> | void = () => {},
 ): RunTask {
-  return async ({ spec, work }, { disk, folder }) => {
+  return async ({ spec, work }, { disk, directory }) => {
     const { splits } = spec as { readonly splits: readonly (readonly number[])[] };
     const name = attemptName(work);
     await before(name);
     if (work.kind === "map") {
-      const file = `${folder}/out`;
+      const file = `${directory}/out`;
       const writer = disk.create(file);
       let position = 0;
       const segments = Array.from({ length: work.partitions }, (_, partition) => {

@@ -25,12 +25,12 @@ interface Ran {
 }
 
 /** Creates a directory with the file `text`, which is removed after the test. */
-function setUp(contents = TEXT): { readonly folder: string; readonly run: string[] } {
-  const folder = mkdtempSync(join(tmpdir(), "mapreduce-cli-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, "text"), contents);
-  const paths = ["--input", join(folder, "text"), "--output", join(folder, "result")];
-  return { folder, run: ["run", WORDS, "--partitions", "1", "--workers", "2", ...paths] };
+function setUp(contents = TEXT): { readonly directory: string; readonly run: string[] } {
+  const directory = mkdtempSync(join(tmpdir(), "mapreduce-cli-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, "text"), contents);
+  const paths = ["--input", join(directory, "text"), "--output", join(directory, "result")];
+  return { directory, run: ["run", WORDS, "--partitions", "1", "--workers", "2", ...paths] };
 }
 
 function start(args: readonly string[], env: Record<string, string> = {}): ChildProcess {
@@ -68,12 +68,14 @@ describe("quorate-mapreduce run", () => {
     { flags: [], second: "registerHooks" in nodeModule ? "patched" : "clean" },
     { flags: ["--no-reuse-threads"], second: "clean" },
   ])("with the flags $flags, the next step's thread is $second", async ({ flags, second }) => {
-    const { folder } = setUp("start\n");
+    const { directory } = setUp("start\n");
     const chain = join(import.meta.dirname, "patching-chain.ts");
-    const paths = ["--input", join(folder, "text"), "--output", join(folder, "result")];
+    const paths = ["--input", join(directory, "text"), "--output", join(directory, "result")];
     const ran = await run(["run", chain, "--workers", "1", ...paths, ...flags]);
     expect(ran).toMatchObject({ code: 0 });
-    expect(readFileSync(join(folder, "result/part-00000"), "utf8")).toBe(`start clean ${second}\n`);
+    expect(readFileSync(join(directory, "result/part-00000"), "utf8")).toBe(
+      `start clean ${second}\n`,
+    );
   });
 
   it("reports each step of a chain in the progress, the report and the JSON", async () => {
@@ -95,11 +97,11 @@ describe("quorate-mapreduce run", () => {
   });
 
   it("writes the result and prints a report", async () => {
-    const { folder, run: args } = setUp();
+    const { directory, run: args } = setUp();
     const ran = await run(args);
     expect(ran.code, ran.stderr).toBe(0);
-    expect(readFileSync(join(folder, "result/part-00000"), "utf8")).toBe(COUNTS);
-    expect(readdirSync(folder).toSorted()).toEqual(["result", "text"]);
+    expect(readFileSync(join(directory, "result/part-00000"), "utf8")).toBe(COUNTS);
+    expect(readdirSync(directory).toSorted()).toEqual(["result", "text"]);
     expect(ran.stdout).toMatch(
       /^reading 1 file, 40 B: .*text\n  text, UTF-8\n  first record: to be or not to be\ndone/,
     );
@@ -123,17 +125,17 @@ describe("quorate-mapreduce run", () => {
   });
 
   it("with --dry-run shows the plan, and runs nothing", async () => {
-    const { folder, run: args } = setUp();
+    const { directory, run: args } = setUp();
     const ran = await run([...args, "--split", "10b", "--dry-run"]);
     expect(ran.stdout).toContain("4 map tasks of 40 B, 1 reduce task, 2 threads");
     expect(ran.stdout).toContain("reading 1 file, 40 B: ");
     expect(ran.stdout).toContain("text, bytes 10 to 20");
-    expect(readdirSync(folder)).toEqual(["text"]);
+    expect(readdirSync(directory)).toEqual(["text"]);
   });
 
   it("reads standard input", async () => {
-    const { folder } = setUp();
-    const output = join(folder, "result");
+    const { directory } = setUp();
+    const output = join(directory, "result");
     const args = ["run", WORDS, "--partitions", "1", "--input", "-", "--output", output];
     expect(await run(args, TEXT)).toMatchObject({ code: 0 });
     expect(readFileSync(join(output, "part-00000"), "utf8")).toBe(COUNTS);
@@ -149,40 +151,40 @@ describe("quorate-mapreduce run", () => {
   });
 
   it("names the record on which the job's own code throws, and leaves nothing behind", async () => {
-    const { folder, run: args } = setUp("fine\npoison\n");
+    const { directory, run: args } = setUp("fine\npoison\n");
     const ran = await run(args);
     expect(ran.code).toBe(1);
     expect(ran.stderr).toContain("a bug of the job");
-    expect(ran.stderr).toContain(`${join(folder, "text")}, line 2, byte 5`);
+    expect(ran.stderr).toContain(`${join(directory, "text")}, line 2, byte 5`);
     expect(ran.stderr).toContain("words-job.ts"); // where in the job
     expect(ran.stderr).not.toContain("node:");
     expect(ran.stderr).toContain("--skip-bad");
-    expect(readdirSync(folder)).toEqual(["text"]);
+    expect(readdirSync(directory)).toEqual(["text"]);
   });
 
   it("with --skip-bad skips such records and warns", async () => {
-    const { folder, run: args } = setUp("fine\npoison\n");
+    const { directory, run: args } = setUp("fine\npoison\n");
     const ran = await run([...args, "--skip-bad", "1"]);
     expect(ran.code, ran.stderr).toBe(0);
     expect(ran.stdout).toContain("1 bad record skipped; see");
-    const [bad] = readFileSync(join(folder, "result/_bad-records.jsonl"), "utf8").split("\n");
+    const [bad] = readFileSync(join(directory, "result/_bad-records.jsonl"), "utf8").split("\n");
     expect(JSON.parse(bad!)).toMatchObject({ offset: 5 });
   });
 
   it("rejects wrong arguments with exit code 2 and a remedy", async () => {
-    const { folder, run: args } = setUp();
-    const broken = join(folder, "broken.mjs");
+    const { directory, run: args } = setUp();
+    const broken = join(directory, "broken.mjs");
     writeFileSync(broken, 'throw new SyntaxError("Unexpected token")'); // Like Node.js, without a line.
     const wrong: [args: string[], message: string][] = [
-      [["run", broken, "-o", join(folder, "x")], `node "${broken}" to see the line`],
+      [["run", broken, "-o", join(directory, "x")], `node "${broken}" to see the line`],
       [[...args, "--memory", "lots"], "It must be a size such as 512mb"],
       [[...args, "--workers", "0"], "It must be a positive integer"],
       [["run", WORDS], "--output"],
-      [["run", join(folder, "none.ts"), "-o", join(folder, "x")], "none.ts: file not found"],
+      [["run", join(directory, "none.ts"), "-o", join(directory, "x")], "none.ts: file not found"],
       [[...args, "--memory", "12"], "at least 144 MiB (64 MiB plus 40 MiB per worker)"],
       [[...args, "--status-port", "99999"], "from 0 to 65535"],
-      [[...args, "--scratch", join(folder, "text")], "text cannot be used"],
-      [["run", join(PACKAGE, "package.json"), "-o", join(folder, "x")], "job"],
+      [[...args, "--scratch", join(directory, "text")], "text cannot be used"],
+      [["run", join(PACKAGE, "package.json"), "-o", join(directory, "x")], "job"],
       [["dance"], "unknown command"],
     ];
     for (const [given, message] of wrong) {
@@ -193,33 +195,33 @@ describe("quorate-mapreduce run", () => {
   });
 
   it("Ctrl-C stops the job with exit code 130 and removes its files", async () => {
-    const { folder } = setUp();
-    const paths = ["--input", join(folder, "text"), "--output", join(folder, "result")];
-    const status = ["--status-port", "0", "--scratch", folder];
+    const { directory } = setUp();
+    const paths = ["--input", join(directory, "text"), "--output", join(directory, "result")];
+    const status = ["--status-port", "0", "--scratch", directory];
     const child = start(["run", SLOW, ...paths, ...status]);
     const ended = waitForExit(child);
     await once(createInterface({ input: child.stderr! }), "line"); // The job has started.
     child.kill("SIGINT");
     expect(await ended).toMatchObject({ code: 130 });
-    expect(readdirSync(folder)).toEqual(["text"]);
+    expect(readdirSync(directory)).toEqual(["text"]);
   });
 
   it("the next run removes the files of a killed run", async () => {
-    const { folder, run: args } = setUp();
-    const paths = ["--input", join(folder, "text"), "--output", join(folder, "result")];
-    const killed = start(["run", SLOW, ...paths, "--status-port", "0", "--scratch", folder]);
-    await expect.poll(() => readdirSync(folder).length, { timeout: 120_000 }).toBe(3);
+    const { directory, run: args } = setUp();
+    const paths = ["--input", join(directory, "text"), "--output", join(directory, "result")];
+    const killed = start(["run", SLOW, ...paths, "--status-port", "0", "--scratch", directory]);
+    await expect.poll(() => readdirSync(directory).length, { timeout: 120_000 }).toBe(3);
     killed.kill("SIGKILL");
     await once(killed, "close");
-    expect(readdirSync(folder).length).toBe(3);
-    expect(await run([...args, "--scratch", folder])).toMatchObject({ code: 0 });
-    expect(readdirSync(folder).toSorted()).toEqual(["result", "text"]);
+    expect(readdirSync(directory).length).toBe(3);
+    expect(await run([...args, "--scratch", directory])).toMatchObject({ code: 0 });
+    expect(readdirSync(directory).toSorted()).toEqual(["result", "text"]);
   });
 
   it("--status-port serves the progress on loopback", async () => {
-    const { folder } = setUp();
-    const paths = ["--input", join(folder, "text"), "--output", join(folder, "result")];
-    const child = start(["run", SLOW, ...paths, "--status-port", "0", "--scratch", folder]);
+    const { directory } = setUp();
+    const paths = ["--input", join(directory, "text"), "--output", join(directory, "result")];
+    const child = start(["run", SLOW, ...paths, "--status-port", "0", "--scratch", directory]);
     const ended = waitForExit(child);
     const [line] = (await once(createInterface({ input: child.stderr! }), "line")) as [string];
     const url = /^status: (http:\/\/127\.0\.0\.1:\d+\/)$/.exec(line)?.[1];
@@ -261,7 +263,7 @@ describe("quorate-mapreduce streaming", () => {
   });
 
   it("names the hadoop command if the job's imports are not installed", async () => {
-    const job = join(setUp().folder, "job.mjs");
+    const job = join(setUp().directory, "job.mjs");
     writeFileSync(job, 'import "quorate/mapreduce";');
     const ran = await run(["streaming", "map", job]);
     expect(ran.stderr).toContain('bundle the job and its imports with "quorate-mapreduce hadoop"');
@@ -283,9 +285,9 @@ describe("quorate-mapreduce hadoop", () => {
   }
 
   it("keeps what a job prints out of the command and the records", async () => {
-    const { folder } = setUp();
-    expect((await run(withHadoop(folder, ""))).stdout).toMatch(/^\S+hadoop jar/);
-    const task = [join(folder, "job.mjs"), "map"];
+    const { directory } = setUp();
+    expect((await run(withHadoop(directory, ""))).stdout).toMatch(/^\S+hadoop jar/);
+    const task = [join(directory, "job.mjs"), "map"];
     const packaged = spawnSync(process.execPath, task, { input: "a\n", encoding: "utf8" });
     for (const { stdout, stderr } of [packaged, await run(["streaming", "map", NOISY], "a\n")]) {
       expect(stdout).toBe("a\n");
@@ -295,7 +297,7 @@ describe("quorate-mapreduce hadoop", () => {
 
   it("forwards SIGTERM to Hadoop and waits for it", async () => {
     const script = "trap 'kill $!; echo stopped; exit 143' TERM; sleep 60 & echo ready; wait";
-    const child = start([...withHadoop(setUp().folder, script), "--run"]);
+    const child = start([...withHadoop(setUp().directory, script), "--run"]);
     const exited = waitForExit(child);
     await once(child.stdout!, "data");
     child.kill("SIGTERM");
@@ -304,13 +306,18 @@ describe("quorate-mapreduce hadoop", () => {
 
   it("forwards Hadoop's log, and names the YARN application that failed", async () => {
     const script = "echo Submitted application application_17_0002 >&2; exit 5";
-    const { stderr } = await run([...withHadoop(setUp().folder, script), "--run"]);
+    const { stderr } = await run([...withHadoop(setUp().directory, script), "--run"]);
     expect(stderr).toMatch(/Submitted application.*yarn logs -applicationId application_17_0002/s);
   });
 
   it("names a missing local input when Hadoop fails", async () => {
-    const { folder } = setUp();
-    const ran = await run([...withHadoop(folder, "exit 5"), "--run", "-i", `file://${folder}/no`]);
-    expect(ran).toMatchObject({ code: 1, stderr: expect.stringContaining(`${folder}/no`) });
+    const { directory } = setUp();
+    const ran = await run([
+      ...withHadoop(directory, "exit 5"),
+      "--run",
+      "-i",
+      `file://${directory}/no`,
+    ]);
+    expect(ran).toMatchObject({ code: 1, stderr: expect.stringContaining(`${directory}/no`) });
   });
 });

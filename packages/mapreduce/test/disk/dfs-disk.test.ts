@@ -41,9 +41,9 @@ it("a search requests the type of a path once, and none that a listing has repor
   respond({ FileStatus: entry("DIRECTORY"), FileStatuses: { FileStatus: entries } });
   expect(tree.exists("dfs:/logs")).toBe(true);
   expect(tree.list("dfs:/logs")).toEqual(["a", "link"]);
-  expect(tree.isFolder("dfs:/logs/link")).toBe(true);
+  expect(tree.isDirectory("dfs:/logs/link")).toBe(true);
   respond({});
-  expect(["dfs:/logs", "dfs:/logs/a"].map(tree.isFolder)).toEqual([true, false]);
+  expect(["dfs:/logs", "dfs:/logs/a"].map(tree.isDirectory)).toEqual([true, false]);
   expect(() => dfsTree().exists("dfs:/logs")).toThrow("an invalid GETFILESTATUS result");
 });
 

@@ -11,7 +11,7 @@ import { MemoryDisk } from "../../src/testing/index.ts";
 interface Fixture {
   readonly disk: Disk;
   /** An empty directory. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 const cleanUps: (() => void)[] = [];
@@ -20,15 +20,15 @@ afterEach(() => {
 });
 
 function systemFixture(): Fixture {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-mapreduce-"));
-  cleanUps.push(() => rmSync(folder, { recursive: true, force: true }));
-  return { disk: systemDisk, folder };
+  const directory = mkdtempSync(join(tmpdir(), "quorate-mapreduce-"));
+  cleanUps.push(() => rmSync(directory, { recursive: true, force: true }));
+  return { disk: systemDisk, directory };
 }
 
 function memoryFixture(): Fixture {
   const disk = new MemoryDisk();
-  disk.makeFolder("/folder");
-  return { disk, folder: "/folder" };
+  disk.makeDirectory("/directory");
+  return { disk, directory: "/directory" };
 }
 
 function write(disk: Disk, path: string, text: string): void {
@@ -56,7 +56,7 @@ function codeOf(run: () => unknown): string {
 }
 
 it.skipIf(process.platform === "win32")("systemDisk does not read a pipe as an empty file", () => {
-  const pipe = join(systemFixture().folder, "pipe");
+  const pipe = join(systemFixture().directory, "pipe");
   execFileSync("mkfifo", [pipe]);
   expect(() => systemDisk.open(pipe)).toThrow("it is a pipe or a device");
 });
@@ -66,15 +66,15 @@ describe.each([
   ["MemoryDisk", memoryFixture],
 ])("%s", (_, createFixture) => {
   it("appends and reads by position, with short reads only at the end of the file", () => {
-    const { disk, folder } = createFixture();
-    const file = disk.create(`${folder}/a`);
+    const { disk, directory } = createFixture();
+    const file = disk.create(`${directory}/a`);
     const part = Buffer.from("abc");
     file.append(part);
     part.fill("x");
     file.append(Buffer.from("defg"));
     file.sync();
     file.close();
-    const reader = disk.open(`${folder}/a`);
+    const reader = disk.open(`${directory}/a`);
     expect(reader.size).toBe(7);
     const into = Buffer.alloc(4);
     expect(reader.read(into, 1)).toBe(4);
@@ -86,87 +86,87 @@ describe.each([
   });
 
   it("create rejects an existing file and a missing directory", () => {
-    const { disk, folder } = createFixture();
-    write(disk, `${folder}/a`, "old");
-    expect(codeOf(() => disk.create(`${folder}/a`))).toBe("already-exists");
-    expect(contentOf(disk, `${folder}/a`)).toBe("old");
-    expect(codeOf(() => disk.create(`${folder}/none/a`))).toBe("not-found");
+    const { disk, directory } = createFixture();
+    write(disk, `${directory}/a`, "old");
+    expect(codeOf(() => disk.create(`${directory}/a`))).toBe("already-exists");
+    expect(contentOf(disk, `${directory}/a`)).toBe("old");
+    expect(codeOf(() => disk.create(`${directory}/none/a`))).toBe("not-found");
   });
 
   it("open rejects a missing file and a directory", () => {
-    const { disk, folder } = createFixture();
-    expect(codeOf(() => disk.open(`${folder}/none`))).toBe("not-found");
-    expect(codeOf(() => disk.open(folder))).toBe("io-error");
+    const { disk, directory } = createFixture();
+    expect(codeOf(() => disk.open(`${directory}/none`))).toBe("not-found");
+    expect(codeOf(() => disk.open(directory))).toBe("io-error");
   });
 
   it("rename moves a directory, or a file that may replace another", () => {
-    const { disk, folder } = createFixture();
-    disk.makeFolder(`${folder}/from/deep`);
-    write(disk, `${folder}/from/deep/a`, "a");
-    write(disk, `${folder}/from/b`, "b");
-    disk.rename(`${folder}/from`, `${folder}/to`);
-    expect(disk.exists(`${folder}/from`)).toBe(false);
-    disk.rename(`${folder}/to/b`, `${folder}/to/deep/a`);
-    expect(disk.list(`${folder}/to`)).toEqual(["deep"]);
-    expect(contentOf(disk, `${folder}/to/deep/a`)).toBe("b");
-    expect(codeOf(() => disk.rename(`${folder}/none`, `${folder}/x`))).toBe("not-found");
+    const { disk, directory } = createFixture();
+    disk.makeDirectory(`${directory}/from/deep`);
+    write(disk, `${directory}/from/deep/a`, "a");
+    write(disk, `${directory}/from/b`, "b");
+    disk.rename(`${directory}/from`, `${directory}/to`);
+    expect(disk.exists(`${directory}/from`)).toBe(false);
+    disk.rename(`${directory}/to/b`, `${directory}/to/deep/a`);
+    expect(disk.list(`${directory}/to`)).toEqual(["deep"]);
+    expect(contentOf(disk, `${directory}/to/deep/a`)).toBe("b");
+    expect(codeOf(() => disk.rename(`${directory}/none`, `${directory}/x`))).toBe("not-found");
   });
 
   it("rename never merges two directories", () => {
-    const { disk, folder } = createFixture();
-    disk.makeFolder(`${folder}/one`);
-    disk.makeFolder(`${folder}/two`);
-    write(disk, `${folder}/two/kept`, "kept");
-    expect(codeOf(() => disk.rename(`${folder}/one`, `${folder}/two`))).toBe("io-error");
-    expect(disk.list(folder)).toEqual(["one", "two"]);
-    expect(disk.list(`${folder}/two`)).toEqual(["kept"]);
+    const { disk, directory } = createFixture();
+    disk.makeDirectory(`${directory}/one`);
+    disk.makeDirectory(`${directory}/two`);
+    write(disk, `${directory}/two/kept`, "kept");
+    expect(codeOf(() => disk.rename(`${directory}/one`, `${directory}/two`))).toBe("io-error");
+    expect(disk.list(directory)).toEqual(["one", "two"]);
+    expect(disk.list(`${directory}/two`)).toEqual(["kept"]);
   });
 
   it("remove is recursive and ignores a missing path", () => {
-    const { disk, folder } = createFixture();
-    disk.makeFolder(`${folder}/a/b`);
-    write(disk, `${folder}/a/b/c`, "c");
-    disk.remove(`${folder}/a`);
-    disk.remove(`${folder}/a`);
-    expect(disk.list(folder)).toEqual([]);
+    const { disk, directory } = createFixture();
+    disk.makeDirectory(`${directory}/a/b`);
+    write(disk, `${directory}/a/b/c`, "c");
+    disk.remove(`${directory}/a`);
+    disk.remove(`${directory}/a`);
+    expect(disk.list(directory)).toEqual([]);
   });
 
-  it("makeFolder creates parents and preserves existing contents", () => {
-    const { disk, folder } = createFixture();
-    disk.makeFolder(`${folder}/a/b`);
-    write(disk, `${folder}/a/b/c`, "c");
-    disk.makeFolder(`${folder}/a/b`);
-    expect(contentOf(disk, `${folder}/a/b/c`)).toBe("c");
-    expect(codeOf(() => disk.makeFolder(`${folder}/a/b/c`))).toBe("already-exists");
+  it("makeDirectory creates parents and preserves existing contents", () => {
+    const { disk, directory } = createFixture();
+    disk.makeDirectory(`${directory}/a/b`);
+    write(disk, `${directory}/a/b/c`, "c");
+    disk.makeDirectory(`${directory}/a/b`);
+    expect(contentOf(disk, `${directory}/a/b/c`)).toBe("c");
+    expect(codeOf(() => disk.makeDirectory(`${directory}/a/b/c`))).toBe("already-exists");
   });
 
   it("lists sorted names, and distinguishes files, directories and missing paths", () => {
-    const { disk, folder } = createFixture();
-    disk.makeFolder(`${folder}/b`);
-    for (const name of ["c", "B", "a"]) write(disk, `${folder}/${name}`, "");
-    disk.syncFolder(folder);
-    expect(disk.list(folder)).toEqual(["B", "a", "b", "c"]);
-    expect(["a", "b", "none"].map((name) => disk.isFolder(`${folder}/${name}`))).toEqual([
+    const { disk, directory } = createFixture();
+    disk.makeDirectory(`${directory}/b`);
+    for (const name of ["c", "B", "a"]) write(disk, `${directory}/${name}`, "");
+    disk.syncDirectory(directory);
+    expect(disk.list(directory)).toEqual(["B", "a", "b", "c"]);
+    expect(["a", "b", "none"].map((name) => disk.isDirectory(`${directory}/${name}`))).toEqual([
       false,
       true,
       false,
     ]);
-    expect(["a", "b", "none"].map((name) => disk.exists(`${folder}/${name}`))).toEqual([
+    expect(["a", "b", "none"].map((name) => disk.exists(`${directory}/${name}`))).toEqual([
       true,
       true,
       false,
     ]);
-    expect(codeOf(() => disk.list(`${folder}/none`))).toBe("not-found");
+    expect(codeOf(() => disk.list(`${directory}/none`))).toBe("not-found");
   });
 
   it("a closed file rejects operations, and can be closed again", () => {
-    const { disk, folder } = createFixture();
-    const writer = disk.create(`${folder}/a`);
+    const { disk, directory } = createFixture();
+    const writer = disk.create(`${directory}/a`);
     writer.close();
     writer.close();
     expect(codeOf(() => writer.append(Buffer.from("late")))).toBe("closed");
     expect(codeOf(() => writer.sync())).toBe("closed");
-    const reader = disk.open(`${folder}/a`);
+    const reader = disk.open(`${directory}/a`);
     reader.close();
     reader.close();
     expect(codeOf(() => reader.read(new Uint8Array(1), 0))).toBe("closed");

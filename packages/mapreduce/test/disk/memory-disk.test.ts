@@ -12,8 +12,8 @@ function contentOf(disk: MemoryDisk, path: string): string {
 /** Creates a file with three synced and two unsynced bytes, in a durable directory. */
 function diskWithFile(): MemoryDisk {
   const disk = new MemoryDisk();
-  disk.makeFolder("/a");
-  disk.syncFolder("/");
+  disk.makeDirectory("/a");
+  disk.syncDirectory("/");
   const file = disk.create("/a/file");
   file.append(bytes("abc"));
   file.sync();
@@ -24,7 +24,7 @@ function diskWithFile(): MemoryDisk {
 describe("MemoryDisk", () => {
   it("a crash loses unsynced bytes", () => {
     const disk = diskWithFile();
-    disk.syncFolder("/a");
+    disk.syncDirectory("/a");
     disk.crash();
     expect(contentOf(disk, "/a/file")).toBe("abc");
     expect(disk.usedBytes).toBe(3);
@@ -35,15 +35,15 @@ describe("MemoryDisk", () => {
     disk.crash();
     expect(disk.list("/a")).toEqual([]);
     const other = new MemoryDisk();
-    other.makeFolder("/a/b");
-    other.syncFolder("/a");
+    other.makeDirectory("/a/b");
+    other.syncDirectory("/a");
     other.crash();
     expect(other.exists("/a")).toBe(false);
   });
 
   it("a crash undoes renames and removals that were not made durable", () => {
     const disk = diskWithFile();
-    disk.syncFolder("/a");
+    disk.syncDirectory("/a");
     disk.rename("/a/file", "/a/other");
     disk.crash();
     expect(disk.list("/a")).toEqual(["file"]);
@@ -51,7 +51,7 @@ describe("MemoryDisk", () => {
     disk.crash();
     expect(disk.list("/a")).toEqual(["file"]);
     disk.rename("/a/file", "/a/other");
-    disk.syncFolder("/a");
+    disk.syncDirectory("/a");
     disk.crash();
     expect(disk.list("/a")).toEqual(["other"]);
   });
@@ -86,11 +86,11 @@ describe("MemoryDisk", () => {
     const random = seededRandom("renamed");
     for (let run = 0; run < 50; run += 1) {
       const disk = diskWithFile();
-      disk.syncFolder("/a");
-      disk.makeFolder("/b");
-      disk.syncFolder("/");
+      disk.syncDirectory("/a");
+      disk.makeDirectory("/b");
+      disk.syncDirectory("/");
       disk.rename("/a/file", "/b/file");
-      if (run % 2 === 0) disk.syncFolder("/a");
+      if (run % 2 === 0) disk.syncDirectory("/a");
       disk.crash(random);
       seen.add(`${run % 2} ${disk.list("/a").length} ${disk.list("/b").length}`);
     }
@@ -121,9 +121,9 @@ describe("MemoryDisk", () => {
 
   it("a failed sync loses the unsynced bytes, even if a later sync succeeds", () => {
     const disk = diskWithFile();
-    disk.syncFolder("/a");
+    disk.syncDirectory("/a");
     const file = disk.create("/a/b");
-    disk.syncFolder("/a");
+    disk.syncDirectory("/a");
     file.append(bytes("lost"));
     disk.fail(({ kind, path }) => kind === "sync" && path === "/a/b");
     expect(() => file.sync()).toThrow(expect.objectContaining({ code: "io-error" }));
@@ -134,7 +134,7 @@ describe("MemoryDisk", () => {
 
   it("after stopAt, no operation takes effect until the crash", () => {
     const disk = diskWithFile();
-    disk.syncFolder("/a");
+    disk.syncDirectory("/a");
     disk.stopAt(disk.operations + 2);
     disk.create("/a/one");
     expect(() => disk.create("/a/two")).toThrow("io-error");

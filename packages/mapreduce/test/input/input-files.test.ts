@@ -12,13 +12,13 @@ import { MemoryDisk } from "../../src/testing/index.ts";
 function diskWith(files: Iterable<string>): MemoryDisk {
   const disk = new MemoryDisk();
   for (const path of files) {
-    disk.makeFolder(dirname(path));
+    disk.makeDirectory(dirname(path));
     disk.create(path).close();
   }
   return disk;
 }
 
-/** Makes listing fail for every directory except `folders`. */
+/** Makes listing fail for every directory except `directories`. */
 function onlyListing(disk: MemoryDisk, directories: readonly string[]): MemoryDisk {
   disk.fail(({ kind, path }) => kind === "list" && !directories.includes(path), "not-permitted");
   return disk;

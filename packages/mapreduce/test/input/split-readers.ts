@@ -4,7 +4,7 @@ import { MemoryDisk } from "../../src/testing/index.ts";
 export function diskWith(files: Readonly<Record<string, string | Uint8Array>>): MemoryDisk {
   const disk = new MemoryDisk();
   for (const [path, content] of Object.entries(files)) {
-    disk.makeFolder(path.slice(0, path.lastIndexOf("/")));
+    disk.makeDirectory(path.slice(0, path.lastIndexOf("/")));
     const file = disk.create(path);
     file.append(Buffer.from(content));
     file.close();

@@ -22,7 +22,7 @@ export async function runInMemory(disk: MemoryDisk, job: Job, sizes: Sizes): Pro
   const works = await mapWorks(job, sizes);
   for (const work of works) {
     const environment = environmentOf(disk, `/tmp/map-${work.task}`, sizes);
-    const directory = committer.makeAttemptFolder(work);
+    const directory = committer.makeAttemptDirectory(work);
     const report = await runMapTask(loaded, work, environment, directory);
     segments.push(...report.segments);
     if (job.kind === "map") committer.commitTask(work);
@@ -32,7 +32,7 @@ export async function runInMemory(disk: MemoryDisk, job: Job, sizes: Sizes): Pro
     const own = segments.filter(({ partition }) => partition === task);
     const work = { kind: "reduce", task, attempt: 0, segments: own } as const;
     const environment = environmentOf(disk, `/tmp/reduce-${task}`, sizes);
-    const directory = committer.makeAttemptFolder(work);
+    const directory = committer.makeAttemptDirectory(work);
     await runReduceTask({ ...loaded, job }, work, environment, directory);
     committer.commitTask(work);
   }
@@ -57,8 +57,12 @@ async function mapWorks(job: Job, { splitBytes, partitions, ranges }: Sizes): Pr
   return works;
 }
 
-function environmentOf(disk: MemoryDisk, folder: string, { memoryBytes }: Sizes): TaskEnvironment {
-  disk.makeFolder(folder);
+function environmentOf(
+  disk: MemoryDisk,
+  directory: string,
+  { memoryBytes }: Sizes,
+): TaskEnvironment {
+  disk.makeDirectory(directory);
   const options = { maxRecordBytes: 1_000_000, compressSpills: false, maxBadRecords: 0 };
-  return { disk, folder, memoryBytes, options };
+  return { disk, directory, memoryBytes, options };
 }

@@ -25,7 +25,7 @@ export function filesIn(disk: MemoryDisk, directory: string): Record<string, str
   const files: Record<string, string> = {};
   for (const name of disk.list(directory)) {
     const path = join(directory, name);
-    if (!disk.isFolder(path)) files[name] = contentOf(disk, path);
+    if (!disk.isDirectory(path)) files[name] = contentOf(disk, path);
     else {
       for (const [below, text] of Object.entries(filesIn(disk, path))) {
         files[`${name}/${below}`] = text;
@@ -51,13 +51,13 @@ export function outputOf(disk: MemoryDisk): string {
 export function runJob(disk: MemoryDisk, job: string, overwrite: boolean): void {
   const committer = new OutputCommitter({ output: OUTPUT, job, overwrite }, { disk });
   committer.begin();
-  const first = committer.makeAttemptFolder({ task: 0, attempt: 0 });
+  const first = committer.makeAttemptDirectory({ task: 0, attempt: 0 });
   write(disk, `${first}/part-00000`, "written by a losing attempt");
-  const second = committer.makeAttemptFolder({ task: 0, attempt: 1 });
+  const second = committer.makeAttemptDirectory({ task: 0, attempt: 1 });
   write(disk, `${second}/part-00000`, job);
   committer.commitTask({ task: 0, attempt: 1 });
-  const other = committer.makeAttemptFolder({ task: 1, attempt: 0 });
-  disk.makeFolder(`${other}/place=far`);
+  const other = committer.makeAttemptDirectory({ task: 1, attempt: 0 });
+  disk.makeDirectory(`${other}/place=far`);
   write(disk, `${other}/place=far/part-00001`, job);
   committer.commitTask({ task: 1, attempt: 0 });
   committer.commitJob(2);
@@ -65,8 +65,8 @@ export function runJob(disk: MemoryDisk, job: string, overwrite: boolean): void 
 
 export function diskWith(job: string | undefined): MemoryDisk {
   const disk = new MemoryDisk();
-  disk.makeFolder("/data");
-  disk.syncFolder("/");
+  disk.makeDirectory("/data");
+  disk.syncDirectory("/");
   if (job !== undefined) runJob(disk, job, false);
   return disk;
 }

@@ -76,7 +76,7 @@ describe("OutputCommitter", () => {
           const id = { task: 0, attempt: 0 };
           const own = committer(disk, "new");
           own.begin();
-          write(disk, `${own.makeAttemptFolder(id)}/part-00000.parquet`, "new");
+          write(disk, `${own.makeAttemptDirectory(id)}/part-00000.parquet`, "new");
           own.commitTask(id);
           own.commitJob(1);
         };

@@ -24,7 +24,9 @@ describe("OutputCommitter", () => {
     const disk = diskWith(undefined);
     const committer = new OutputCommitter({ output: OUTPUT, job: "j" }, { disk });
     committer.begin();
-    const directories = [0, 1].map((attempt) => committer.makeAttemptFolder({ task: 0, attempt }));
+    const directories = [0, 1].map((attempt) =>
+      committer.makeAttemptDirectory({ task: 0, attempt }),
+    );
     for (const [attempt, directory] of directories.entries()) {
       expect(directory.startsWith(`${OUTPUT}/`)).toBe(false);
       write(disk, `${directory}/part-00000`, `attempt ${attempt}`);
@@ -44,7 +46,7 @@ describe("OutputCommitter", () => {
 
     const late = new OutputCommitter({ output: "/data/late", job: "late" }, { disk });
     late.begin();
-    disk.makeFolder("/data/late");
+    disk.makeDirectory("/data/late");
     expect(() => late.commitJob(0)).toThrow(exists);
     late.abort();
     expect(disk.list("/data")).toEqual(["late", "out"]);
@@ -60,7 +62,7 @@ describe("OutputCommitter", () => {
 
   it("recognizes and replaces a Parquet output whose _SUCCESS names its job", () => {
     const disk = diskWith(undefined);
-    disk.makeFolder(OUTPUT);
+    disk.makeDirectory(OUTPUT);
     write(disk, `${OUTPUT}/part-00000.parquet`, "old");
     write(disk, `${OUTPUT}/_SUCCESS`, '{"job":"old","tasks":1}\n');
     expect(new OutputCommitter({ output: OUTPUT, job: "old" }, { disk }).isCommitted()).toBe(true);
@@ -76,8 +78,8 @@ describe("OutputCommitter", () => {
 
   it("overwrites only job outputs and empty directories", () => {
     const disk = diskWith(undefined);
-    disk.makeFolder(OUTPUT);
-    runJob(disk, "over-an-empty-folder", true);
+    disk.makeDirectory(OUTPUT);
+    runJob(disk, "over-an-empty-directory", true);
     runJob(disk, "second", true);
     expect(outputOf(disk)).toBe("second");
     disk.remove(`${OUTPUT}/_SUCCESS`);
@@ -100,8 +102,8 @@ describe("OutputCommitter", () => {
     const committer = new OutputCommitter(options, { disk });
     committer.begin();
     const attempt = { task: 0, attempt: 0 };
-    const directory = committer.makeAttemptFolder(attempt);
-    disk.makeFolder(`${directory}/place=far`);
+    const directory = committer.makeAttemptDirectory(attempt);
+    disk.makeDirectory(`${directory}/place=far`);
     write(disk, `${directory}/place=far/part-00000`, "j");
     committer.commitTask(attempt);
     disk.crash();

@@ -39,7 +39,7 @@ export function keyed({ bytes, keyStart, keyEnd, valueEnd }: Merge): string {
 const MERGE_MEMORY = new TaskMemory();
 
 export function openSegment(disk: MemoryDisk, segment: Segment): Merge {
-  const unused = { folder: "/", memoryBytes: 0, blockBytes: 0, isCompressed: false };
+  const unused = { directory: "/", memoryBytes: 0, blockBytes: 0, isCompressed: false };
   return mergeRuns([segment], { ...unused, disk, memory: MERGE_MEMORY });
 }
 

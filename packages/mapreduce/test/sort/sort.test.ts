@@ -70,7 +70,7 @@ describe("sorting within memory, and merging", () => {
               ...plan,
               disk,
               memory: MEMORY,
-              folder: "/",
+              directory: "/",
               memoryBytes: memory,
             });
             const merged: string[] = [];
@@ -94,7 +94,7 @@ describe("sorting within memory, and merging", () => {
     });
     const disk = new MemoryDisk();
     const plan = { memoryBytes: 200_000, partitions: 1, blockBytes: 1e6, isCompressed: false };
-    const options = { ...plan, disk, memory: MEMORY, folder: "/", memoryBytes: 1e7 };
+    const options = { ...plan, disk, memory: MEMORY, directory: "/", memoryBytes: 1e7 };
     const groups = new GroupedMerge(mergeRuns(spilled(pairs, plan, disk), options));
     const merged: string[] = [];
     let groupCount = 0;
@@ -127,7 +127,7 @@ describe("sorting within memory, and merging", () => {
       ...plan,
       disk,
       memory: MEMORY,
-      folder: "/",
+      directory: "/",
       memoryBytes: 64,
     });
     expect(disk.list("/").filter((name) => name.startsWith("merged-")).length).toBeLessThan(5);
@@ -150,7 +150,7 @@ describe("sorting within memory, and merging", () => {
       ...plan,
       disk,
       memory: MEMORY,
-      folder: "/",
+      directory: "/",
       memoryBytes: 128,
       fold,
     });
@@ -173,7 +173,7 @@ describe("sorting within memory, and merging", () => {
           ...plan,
           disk,
           memory: MEMORY,
-          folder: "/",
+          directory: "/",
           memoryBytes: 4_096,
         });
         const groups = new GroupedMerge(merge);

@@ -44,18 +44,18 @@ export async function runByHand(job: Job, disk: MemoryDisk, plan: Plan): Promise
   const loaded = await setUp(job);
   const memory = new TaskMemory();
   const environment = (name: string): TaskEnvironment => {
-    const folder = `/scratch/${name}`;
-    disk.makeFolder(folder);
+    const directory = `/scratch/${name}`;
+    disk.makeDirectory(directory);
     const { memoryBytes, compressSpills, maxBadRecords = 0, maxRecordBytes = 1_000_000 } = plan;
     return {
       disk,
-      folder,
+      directory,
       memoryBytes,
       memory,
       options: { maxRecordBytes, compressSpills, maxBadRecords, isLocal: plan.isLocal ?? false },
     };
   };
-  disk.makeFolder("/out");
+  disk.makeDirectory("/out");
   const splits = await splitsOf(job, plan.splitBytes);
   const maps: MapReport[] = [];
   for (const task of plan.order(splits.length)) {
@@ -91,7 +91,7 @@ async function splitsOf(
 }
 
 export function putFile(disk: MemoryDisk, path: string, content: string | Uint8Array): void {
-  disk.makeFolder(path.slice(0, path.lastIndexOf("/")));
+  disk.makeDirectory(path.slice(0, path.lastIndexOf("/")));
   const file = disk.create(path);
   file.append(Buffer.from(content as string));
   file.close();

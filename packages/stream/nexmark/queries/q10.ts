@@ -3,7 +3,7 @@ import { isBid, type NexmarkEvent } from "../events.ts";
 
 /** A line for a sink that writes one directory per day and one file per minute. */
 export interface LogLine {
-  readonly folder: string;
+  readonly directory: string;
   readonly file: string;
   readonly line: string;
 }
@@ -14,7 +14,7 @@ export function q10(events: DataStream<NexmarkEvent>): DataStream<LogLine> {
     const time = new Date(bid.dateTimeMs).toISOString();
     const { auction, bidder, price, dateTimeMs, extra } = bid;
     return {
-      folder: time.slice(0, 10),
+      directory: time.slice(0, 10),
       file: time.slice(11, 16),
       line: [auction, bidder, price, dateTimeMs, extra].join(),
     };

@@ -1,18 +1,18 @@
 import type { DataStream } from "../../src/index.ts";
 import { isBid, type NexmarkEvent } from "../events.ts";
 
-export interface BidOfFolders {
+export interface BidOfDirectories {
   readonly auction: number;
   readonly bidder: number;
   readonly price: number;
   readonly channel: string;
-  readonly folders: readonly [string, string, string];
+  readonly directories: readonly [string, string, string];
 }
 
 /** Adds the directories in its URL to each bid. */
-export function q22(events: DataStream<NexmarkEvent>): DataStream<BidOfFolders> {
-  return events.filter(isBid).map<BidOfFolders>(({ auction, bidder, price, channel, url }) => {
+export function q22(events: DataStream<NexmarkEvent>): DataStream<BidOfDirectories> {
+  return events.filter(isBid).map<BidOfDirectories>(({ auction, bidder, price, channel, url }) => {
     const [, , , first = "", second = "", third = ""] = url.split("/", 6);
-    return { auction, bidder, price, channel, folders: [first, second, third] };
+    return { auction, bidder, price, channel, directories: [first, second, third] };
   });
 }

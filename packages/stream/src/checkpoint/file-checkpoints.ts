@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
 import { rejectEncrypted } from "@quorate/runtime/internal";
 import { lockDataDirectory } from "@quorate/runtime/directory-lock/internal";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
 import { StreamError, validate } from "../stream-error.ts";
 import { v8Codec } from "../v8-codec.ts";
@@ -23,10 +23,8 @@ import { CODEC, FILE_SYSTEM } from "./storage-rules.ts";
 
 /** Options for `fileCheckpoints`. */
 export interface FileCheckpointsOptions {
-  /** The directory, which is created if missing and locked against other runs. Required. */
-  readonly directory?: string;
-  /** @deprecated Use `directory`. Typed `any`, so that it can be both omitted and read. */
-  readonly dir?: any;
+  /** The directory, which is created if missing and locked against other runs. */
+  readonly directory: string;
   /** Number of checkpoints to retain, at least 1. @default 3 */
   readonly retain?: number;
   /**
@@ -56,7 +54,6 @@ export interface FileCheckpointsOptions {
 
 const RULES: OptionRules<FileCheckpointsOptions> = {
   directory: required(is.nonEmptyString),
-  dir: renamedTo("directory"),
   retain: is.integer({ min: 1 }),
   maxLayers: is.integer({ min: 2 }),
   codec: CODEC,
@@ -84,14 +81,13 @@ export function fileCheckpoints(
     codec: v8Codec,
     lock: (directory) => lockDataDirectory(fileSystem, directory),
     ...given,
-    directory: given.directory!,
     fileSystem,
     retain,
     maxLayers,
   });
 }
 
-type CheckedOptions = Required<Omit<FileCheckpointsOptions, "dir" | "giveWay">> &
+type CheckedOptions = Required<Omit<FileCheckpointsOptions, "giveWay">> &
   Pick<FileCheckpointsOptions, "giveWay">;
 
 class FileCheckpoints implements CheckpointStore {

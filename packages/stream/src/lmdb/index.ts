@@ -41,8 +41,3 @@ checkPeerVersion("lmdb", import.meta.url);
 export function lmdbState(options: LmdbStateOptions): StateBackend {
   return lmdbBackend(options, moduleUrl(import.meta.url));
 }
-
-/** Recreates the backend in a worker thread from `StateBackend.options`. @internal */
-export function stateBackend(options: unknown): StateBackend {
-  return lmdbState(options as LmdbStateOptions);
-}

@@ -1,5 +1,5 @@
 import { makeDirectoriesSync } from "@quorate/runtime/internal";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { createHash } from "node:crypto";
 import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
@@ -15,11 +15,9 @@ import { RowFile } from "./row-file.ts";
 export interface LmdbStateOptions {
   /**
    * Directory for the state files, on a local disk. Each pipeline needs its own. It is
-   * created if missing. Required.
+   * created if missing.
    */
-  readonly directory?: string;
-  /** @deprecated Use `directory`. Typed `any`, so that it can be both omitted and read. */
-  readonly folder?: any;
+  readonly directory: string;
   /**
    * Maximum number of rows in memory per operator and subtask; an integer of at least 1. A row is
    * one key with all its states. At the limit, the least recently used rows are evicted, and
@@ -30,22 +28,26 @@ export interface LmdbStateOptions {
   readonly maxRowsInMemory?: number;
 }
 
-type Settings = Required<Omit<LmdbStateOptions, "folder">>;
+type Settings = Required<LmdbStateOptions>;
 
 const RULES: OptionRules<LmdbStateOptions> = {
   directory: required(is.nonEmptyString),
-  folder: renamedTo("directory"),
   maxRowsInMemory: is.integer({ min: 1 }),
 };
 
 /**
- * @param module The URL of the module that exports `stateBackend`.
+ * @param module The URL of the module that exports `lmdbState`.
  * @throws {StreamError} `invalid-option`
  */
 export function lmdbBackend(given: LmdbStateOptions, module: string): StateBackend {
   const { directory, maxRowsInMemory = 100_000 } = validate.options("lmdbState", given, RULES);
-  const options = { directory: directory!, maxRowsInMemory };
-  return { module, options, open: (place) => new LmdbState(options, place) };
+  const options = { directory, maxRowsInMemory };
+  return {
+    module,
+    exportName: "lmdbState",
+    options,
+    open: (place) => new LmdbState(options, place),
+  };
 }
 
 /** Maximum number of characters of an operator's ID in a file name. */

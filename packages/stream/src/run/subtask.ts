@@ -135,7 +135,6 @@ export class Subtask {
         watermarkBefore,
         followsClock: node.watermarks.atClock !== undefined,
         hasDurableCheckpoints: this.#options.hasDurableCheckpoints ?? false,
-        isAwaited: group !== undefined,
         hasIdleTimeout: input.hasIdleTimeout,
         isTable: input.isTable,
         joined: group && {

@@ -3,21 +3,21 @@ import { MemoryFileSystem } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fileCheckpoints } from "../../src/index.ts";
-import { life, State } from "./keyed-state.ts";
+import { incarnation, State } from "./keyed-state.ts";
 
 describe("file checkpoints", () => {
   it("restore the last acknowledged checkpoint or a later one after a power loss at any operation", async () => {
     await fc.assert(
       fc.asyncProperty(
-        fc.array(life, { minLength: 1, maxLength: 4 }),
+        fc.array(incarnation, { minLength: 1, maxLength: 4 }),
         fc.nat(),
         fc.integer({ min: 2, max: 6 }),
-        async (lives, seed, maxLayers) => {
+        async (incarnations, seed, maxLayers) => {
           const disk = new MemoryFileSystem();
           const random = seededRandom(seed);
           const states = new Map<number, readonly string[]>();
           let [kept, committed] = [0, 0];
-          for (const { checkpoints, powerLossAt } of lives) {
+          for (const { checkpoints, powerLossAt } of incarnations) {
             let operations = 0;
             disk.onOperation = ({ path }) => {
               if (++operations >= powerLossAt) throw new FileSystemError("io-error", path, "off");

@@ -45,7 +45,7 @@ export const put: fc.Arbitrary<Put> = fc.record({
   value: fc.option(fc.nat(9), { nil: undefined }),
 });
 /** The steps between two starts of the process. */
-export const life = fc.record({
+export const incarnation = fc.record({
   checkpoints: fc.array(
     fc.record({ puts: fc.array(put, { maxLength: 5 }), isCommitted: fc.boolean() }),
     { maxLength: 12 },

@@ -19,7 +19,7 @@ import { lmdbState } from "../../src/lmdb/index.ts";
 import { bootId } from "../../src/lmdb/boot.ts";
 import { v8Codec } from "../../src/v8-codec.ts";
 import { all, wholeLayer } from "../whole-layer.ts";
-import { fileOf, KEY_GROUPS, State, type StateOptions } from "./state-life.ts";
+import { fileOf, KEY_GROUPS, State, type StateOptions } from "./state-incarnation.ts";
 
 const KEYS = Array.from({ length: 40 }, (_, at) => `key ${at}`);
 

@@ -14,7 +14,7 @@ import { keyedLayer } from "../../src/core/state/keyed-layers.ts";
 import type { OperatorLayer, RowLog } from "../../src/core/state/layer.ts";
 import { v8Codec } from "../../src/v8-codec.ts";
 import { all } from "../whole-layer.ts";
-import { KEY_GROUPS, State } from "./state-life.ts";
+import { KEY_GROUPS, State } from "./state-incarnation.ts";
 
 /** A changelog as the partition's next owner sees it, read three changes at a time. */
 class TestLog implements RowLog {

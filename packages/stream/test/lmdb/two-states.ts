@@ -3,7 +3,7 @@ import { keyedLayer } from "../../src/core/state/keyed-layers.ts";
 import type { LayerPieces, OperatorLayer } from "../../src/core/state/layer.ts";
 import { v8Codec } from "../../src/v8-codec.ts";
 import { all } from "../whole-layer.ts";
-import { KEY_GROUPS, State } from "./state-life.ts";
+import { KEY_GROUPS, State } from "./state-incarnation.ts";
 
 export type Call =
   | { readonly kind: "put"; readonly key: string; readonly name: string; readonly value: unknown }

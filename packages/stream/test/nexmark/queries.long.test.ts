@@ -66,7 +66,7 @@ const inOrder: readonly Case[] = [
     bids.map(({ auction, bidder, price, dateTimeMs, extra }) => {
       const minute = String(Math.floor(dateTimeMs / 60_000) % 60).padStart(2, "0");
       const line = `${auction},${bidder},${price},${dateTimeMs},${extra}`;
-      return { folder: "2015-07-15", file: `00:${minute}`, line };
+      return { directory: "2015-07-15", file: `00:${minute}`, line };
     }),
   ),
   query("q13", q13Of, () =>
@@ -96,8 +96,8 @@ const inOrder: readonly Case[] = [
   ),
   query("q22", q22, () =>
     bids.map(({ auction, bidder, price, channel, url }) => {
-      const folders = new URL(url).pathname.split("/").slice(1, 4);
-      return { auction, bidder, price, channel, folders };
+      const directories = new URL(url).pathname.split("/").slice(1, 4);
+      return { auction, bidder, price, channel, directories };
     }),
   ),
 ];

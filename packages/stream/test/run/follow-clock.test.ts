@@ -70,7 +70,7 @@ it.each([
         await pass(clock, steps);
       }
     };
-    for (let life = 0; life < 2; life++) {
+    for (let incarnation = 0; incarnation < 2; incarnation++) {
       await write();
       const run = runSubtasks(pipeline, subtasks, { clock, checkpoints, tickMs: 100 });
       await write();

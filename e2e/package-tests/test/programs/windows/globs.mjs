@@ -27,7 +27,7 @@ for (const [glob, files] of [
 }
 
 const disk = new MemoryDisk();
-disk.makeFolder("/books");
+disk.makeDirectory("/books");
 const file = disk.create("/books/a.txt");
 file.append(Buffer.from("soup\n"));
 file.close();

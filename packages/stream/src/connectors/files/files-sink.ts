@@ -7,7 +7,7 @@ import {
   systemRandom,
 } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Sink } from "../../connector.ts";
 import { EXAMPLE_FILE, type WritesFiles } from "../../file-loops.ts";
 import { validate } from "../../stream-error.ts";
@@ -19,10 +19,8 @@ import { RollingWriter } from "./rolling-writer.ts";
 
 /** Options for `filesSink`. */
 export interface FilesSinkOptions<T, Encoded = string | Uint8Array> {
-  /** The output directory. It is created if missing. Required. */
-  readonly directory?: string;
-  /** @deprecated Use `directory`. Typed `any`, so that it can be both omitted and read. */
-  readonly folder?: any;
+  /** The output directory. It is created if missing. */
+  readonly directory: string;
   /**
    * Returns a record as a string, which gets a line feed, or as bytes, which are written as is. It
    * may be async.
@@ -58,7 +56,6 @@ const LIMIT = is.number({ min: 1, max: Infinity });
 
 const RULES: OptionRules<FilesSinkOptions<unknown>> = {
   directory: DIRECTORY,
-  folder: renamedTo("directory"),
   encode: required(is.function),
   header: is.string,
   byteOrderMark: is.boolean,
@@ -101,11 +98,10 @@ export function filesSink<T>(
   }: FilesSinkDependencies = {},
 ): Sink<T> {
   const checked = validate.options("filesSink", options, RULES);
-  const directory = checked.directory!;
-  const { rollBytes = 2 ** 27, rollAfterMs = Infinity, maxOpenFiles = 64 } = checked;
+  const { directory, rollBytes = 2 ** 27, rollAfterMs = Infinity, maxOpenFiles = 64 } = checked;
   checkLocalPath(directory);
   const encode = checked.encode === String ? strictString : checked.encode;
-  const settings = { ...checked, directory, encode, rollBytes, rollAfterMs, maxOpenFiles };
+  const settings = { ...checked, encode, rollBytes, rollAfterMs, maxOpenFiles };
   const files = new RolledFiles(fileSystem, directory, checked.suffix ?? "");
   const sink: Sink<T> & WritesFiles = {
     [EXAMPLE_FILE]: files.path(`part-0123456789ab-0-0${checked.suffix ?? ""}`),

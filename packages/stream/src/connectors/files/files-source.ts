@@ -1,7 +1,7 @@
 import { RECORD_FORMAT } from "@quorate/records/internal";
 import type { RecordFormat } from "@quorate/records";
 import { type Clock, type FileSystem, systemClock, systemFileSystem } from "@quorate/runtime";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Source } from "../../connector.ts";
 import { READS_FILE, type ReadsFiles } from "../../file-loops.ts";
 import { validate } from "../../stream-error.ts";
@@ -13,10 +13,8 @@ import { inputDisk } from "./input-disk.ts";
 
 /** Options for `filesSource`. */
 export interface FilesSourceOptions<T> {
-  /** The directory to read, or a single file. It must be a local path that exists. Required. */
-  readonly directory?: string;
-  /** @deprecated Use `directory`. Typed `any`, so that it can be both omitted and read. */
-  readonly folder?: any;
+  /** The directory to read, or a single file. It must be a local path that exists. */
+  readonly directory: string;
   /** The format of the records, such as `jsonLines()` or `csvRows()`. */
   readonly format: RecordFormat<T>;
   /**
@@ -74,11 +72,10 @@ export interface FilesSourceOptions<T> {
 
 /** The options with their defaults applied. */
 export type FilesSourceSettings<T> = FilesSourceOptions<T> &
-  Required<Omit<FilesSourceOptions<T>, "folder" | "matches" | "recursive" | "onInvalid">>;
+  Required<Omit<FilesSourceOptions<T>, "matches" | "recursive" | "onInvalid">>;
 
 const RULES: OptionRules<FilesSourceOptions<unknown>> = {
   directory: DIRECTORY,
-  folder: renamedTo("directory"),
   format: required(RECORD_FORMAT),
   matches: is.function,
   recursive: is.boolean,
@@ -160,9 +157,8 @@ export function filesSource<T>(
   { fileSystem = systemFileSystem, clock = systemClock }: FilesSourceDependencies = {},
 ): Source<T> {
   const checked = { ...DEFAULTS, ...validate.options("filesSource", options, RULES) };
-  const directory = checked.directory!;
-  checkLocalPath(directory);
-  const settings = { settledAfterMs: 10 * checked.pollMs, ...checked, directory };
+  checkLocalPath(checked.directory);
+  const settings = { settledAfterMs: 10 * checked.pollMs, ...checked };
   const disk = inputDisk(fileSystem);
   const source: Source<T> & ReadsFiles = {
     open(context) {

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Source, SourceContext, SourceReader } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import type { OnInvalid } from "../decoding.ts";
@@ -90,8 +90,6 @@ export interface KafkaSourceOptions<
   readonly maxPartitionBytes?: number;
   /** Maximum bytes of a fetch response. At most two per broker are in memory. @default 8 MiB */
   readonly maxResponseBytes?: number;
-  /** @deprecated Use `maxResponseBytes`. */
-  readonly maxAnswerBytes?: number;
 }
 
 const RULES: OptionRules<KafkaSourceOptions<unknown, BrokerAddress>> = {
@@ -113,7 +111,6 @@ const RULES: OptionRules<KafkaSourceOptions<unknown, BrokerAddress>> = {
   maxWaitMs: is.number({ min: 0 }),
   maxPartitionBytes: is.positiveNumber,
   maxResponseBytes: is.positiveNumber,
-  maxAnswerBytes: renamedTo("maxResponseBytes"),
 };
 
 /**

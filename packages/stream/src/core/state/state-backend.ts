@@ -4,13 +4,18 @@ import type { PagedRows } from "./row-store.ts";
 
 /** Storage for keyed state that does not fit in memory, such as the result of `lmdbState`. */
 export interface StateBackend {
-  /** URL of a module whose export `stateBackend(options)` recreates this backend in a thread. */
+  /** URL of the module that a worker thread loads to recreate this backend. */
   readonly module: string;
-  /** The argument for `stateBackend`. It must be plain data. */
+  /** Name of the function in `module` that returns the backend. */
+  readonly exportName: string;
+  /** The argument for that function. It must be plain data. */
   readonly options: unknown;
   /** Called once per subtask, when it starts. */
   open(place: StatePlace): OpenState;
 }
+
+/** The part of a backend that can be sent to a worker thread. */
+export type StateBackendReference = Omit<StateBackend, "open">;
 
 export interface StatePlace {
   readonly subtask: number;

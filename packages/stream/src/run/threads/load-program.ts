@@ -1,7 +1,7 @@
 import { importModule } from "@quorate/runtime/command-line/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { StateCodec } from "../../core/state/layer.ts";
-import type { StateBackend } from "../../core/state/state-backend.ts";
+import type { StateBackend, StateBackendReference } from "../../core/state/state-backend.ts";
 import { Pipeline } from "../../pipeline.ts";
 import { StreamError } from "../../stream-error.ts";
 import { v8Codec } from "../../v8-codec.ts";
@@ -36,12 +36,11 @@ export async function loadProgram(url: string, argument: unknown): Promise<Loade
 /** @throws {StreamError} `worker-failed` if the backend's module cannot be loaded. */
 export async function loadState({
   module,
+  exportName,
   options,
-}: Pick<StateBackend, "module" | "options">): Promise<StateBackend> {
-  const { stateBackend } = (await load(module)) as {
-    readonly stateBackend: (options: unknown) => StateBackend;
-  };
-  return stateBackend(options);
+}: StateBackendReference): Promise<StateBackend> {
+  const exports = (await load(module)) as Record<string, (options: unknown) => StateBackend>;
+  return exports[exportName]!(options);
 }
 
 const BUNDLED =

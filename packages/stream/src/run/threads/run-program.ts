@@ -110,7 +110,11 @@ function threadOptionsOf(
   options: CheckedRunOptions,
 ): Omit<ThreadOptions, "batchRecords" | "credits"> {
   const { keyGroups, sinkRecords, maxDriftMs, tickMs, isObserved, onError, allowDropped } = options;
-  const state = options.state && { module: options.state.module, options: options.state.options };
+  const state = options.state && {
+    module: options.state.module,
+    exportName: options.state.exportName,
+    options: options.state.options,
+  };
   return {
     keyGroups,
     sinkRecords,

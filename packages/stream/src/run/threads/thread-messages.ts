@@ -3,7 +3,7 @@ import { messageOf } from "@quorate/runtime/options/internal";
 import type { LogLine } from "@quorate/runtime/threads/internal";
 import type { ExchangeBatch } from "../../core/exchange/exchange-batch.ts";
 import type { ErrorPolicy, RecordLocation } from "../../core/record-location.ts";
-import type { StateBackend } from "../../core/state/state-backend.ts";
+import type { StateBackendReference } from "../../core/state/state-backend.ts";
 import { StreamError, type StreamErrorCode } from "../../stream-error.ts";
 import type { SubtaskMetrics } from "../metrics.ts";
 import { MAX_CAUSES } from "../permanent-failure.ts";
@@ -53,7 +53,7 @@ export interface ThreadOptions {
   readonly onError: ErrorPolicy;
   readonly allowDropped: readonly string[];
   /** The module and options from which the thread creates the state backend. */
-  readonly state: Pick<StateBackend, "module" | "options"> | undefined;
+  readonly state: StateBackendReference | undefined;
   readonly batchRecords: number;
   readonly credits: number;
 }

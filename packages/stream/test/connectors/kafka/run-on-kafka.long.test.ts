@@ -426,7 +426,7 @@ describe("perPartition", () => {
     const input = await topicOf([north("a"), north("b")], [north("c")]);
     const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
     await expect(app.start({ perPartition: ["totl"] })).rejects.toThrow(/"totl".*\["total"\]/);
-    await app.start({ perPartition: ["total"], maxCheckedKeys: 10 });
+    await app.start({ perPartition: ["total"] });
     await expect.poll(app.committed, WAIT).toEqual(["north 1", "north 1", "north 2"]);
   });
 

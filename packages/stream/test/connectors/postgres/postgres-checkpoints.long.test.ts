@@ -15,7 +15,7 @@ import {
   type Source,
 } from "../../../src/index.ts";
 import { lmdbState } from "../../../src/lmdb/index.ts";
-import { life, State } from "../../checkpoint/keyed-state.ts";
+import { incarnation, State } from "../../checkpoint/keyed-state.ts";
 import { Fed } from "../../run/fed.ts";
 import { resultsOf } from "../../run/programs/word-count.ts";
 import { missing } from "./server.ts";
@@ -101,7 +101,7 @@ describe.skipIf(missing !== "")(`postgresCheckpoints${missing}`, { timeout: 60_0
 
   it("restore the last acknowledged checkpoint or a later one, if any statement is lost, unacknowledged or late", async () => {
     const fault = fc.record({
-      life,
+      incarnation,
       kind: fc.constantFrom("lost", "unacknowledged", "late"),
       next: fc.constantFrom("continue", "restart", "new process"),
     });
@@ -123,9 +123,9 @@ describe.skipIf(missing !== "")(`postgresCheckpoints${missing}`, { timeout: 60_0
           let { store, state } = await takeOver(name, faulty, maxLayers);
           let base: number | undefined;
           for (const each of faults) {
-            [left, kind] = [each.life.powerLossAt % 20, each.kind];
+            [left, kind] = [each.incarnation.powerLossAt % 20, each.kind];
             let layers = [];
-            for (const { puts, isCommitted } of each.life.checkpoints) {
+            for (const { puts, isCommitted } of each.incarnation.checkpoints) {
               for (const { key, slot, value } of puts) state.put(key, slot, value);
               states.set(++id, state.contents);
               layers.push(state.layer(id));

@@ -55,8 +55,6 @@ export interface KafkaProgramOptions<
   readonly perPartition?: readonly string[];
   /** IDs of removed operators whose state and waiting records are discarded. @default none */
   readonly allowDropped?: readonly string[];
-  /** @deprecated Has no effect. */
-  readonly maxCheckedKeys?: number;
   /**
    * Called with this process's totals before the commit that includes an operator's first late,
    * invalid or skipped record. Further drops are reported at most every 10 minutes, and when the
@@ -77,7 +75,6 @@ const RULES: OptionRules<KafkaProgramOptions<BrokerAddress>> = {
   state: is.object("a state backend, such as the result of lmdbState", ["open"]),
   perPartition: is.arrayOf(is.nonEmptyString),
   allowDropped: is.arrayOf(is.string),
-  maxCheckedKeys: is.integer({ min: 1 }),
   onDropped: is.function,
 };
 

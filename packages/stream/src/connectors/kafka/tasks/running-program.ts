@@ -32,7 +32,7 @@ export interface KafkaProgram {
   stop(): Promise<void>;
   /** Same as `stop`. */
   [Symbol.asyncDispose](): Promise<void>;
-  metrics?(): KafkaProgramMetrics;
+  metrics(): KafkaProgramMetrics;
 }
 
 /** The metrics of one process of `runOnKafka`. Counters start with the process. */

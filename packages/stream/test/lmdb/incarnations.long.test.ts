@@ -31,7 +31,7 @@ const call: fc.Arbitrary<Call> = fc.oneof(
   { weight: 2, arbitrary: fc.constant({ kind: "kept" as const }) },
 );
 /** One run, from its start to a crash. */
-const life = fc.record({
+const incarnation = fc.record({
   calls: fc.array(call, { maxLength: 60, size: "max" }),
   /** Number of most recent layers that are missing or corrupt in the store. */
   lost: fc.nat(2),
@@ -43,22 +43,25 @@ describe("state on disk under random operations and crashes", () => {
     let warm = 0;
     let cold = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(life, { minLength: 1, maxLength: 4 }), async (lives) => {
-        const directory = await mkdtemp(join(tmpdir(), "quorate-lives-"));
-        try {
-          let layers: readonly OperatorLayer[] = [];
-          for (const { calls, lost, names } of lives) {
-            const one = new TwoStates(layers, names, directory);
-            if (layers.length > 0 && one.groupsRead === 0) warm++;
-            if (one.groupsRead > 0) cold++;
-            for (const made of calls) one.do(made);
-            one.compare();
-            layers = await one.crash(lost);
+      fc.asyncProperty(
+        fc.array(incarnation, { minLength: 1, maxLength: 4 }),
+        async (incarnations) => {
+          const directory = await mkdtemp(join(tmpdir(), "quorate-incarnations-"));
+          try {
+            let layers: readonly OperatorLayer[] = [];
+            for (const { calls, lost, names } of incarnations) {
+              const one = new TwoStates(layers, names, directory);
+              if (layers.length > 0 && one.groupsRead === 0) warm++;
+              if (one.groupsRead > 0) cold++;
+              for (const made of calls) one.do(made);
+              one.compare();
+              layers = await one.crash(lost);
+            }
+          } finally {
+            await rm(directory, { recursive: true });
           }
-        } finally {
-          await rm(directory, { recursive: true });
-        }
-      }),
+        },
+      ),
       { numRuns: 60 },
     );
     expect(warm).toBeGreaterThan(0);

@@ -36,7 +36,7 @@ describe("a checkpoint directory", () => {
   let dir: string;
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), "one-folder-"));
+    directory = await mkdtemp(join(tmpdir(), "one-directory-"));
     dir = join(directory, "checkpoints");
   });
 

@@ -1,10 +1,10 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 
-/** How one life of the process ends. */
-export type LifeEnd = "crash" | "crash in a commit" | "kill" | "stop" | "savepoint";
+/** How one incarnation of the process ends. */
+export type IncarnationEnd = "crash" | "crash in a commit" | "kill" | "stop" | "savepoint";
 
-/** The kinds of fault that can be injected during a life. */
-export type LifeFault =
+/** The kinds of fault that can be injected during an incarnation. */
+export type IncarnationFault =
   | "throws"
   | "sources"
   | "sinks"
@@ -16,13 +16,13 @@ export type LifeFault =
   | "slow store"
   | "slow calls";
 
-export interface PlannedLife {
-  /** Identifies the life. `--only 3,7` injects faults in those two lives only. */
+export interface PlannedIncarnation {
+  /** Identifies the incarnation. `--only 3,7` injects faults in those two incarnations only. */
   readonly number: number;
   readonly subtasks: number;
-  readonly end: LifeEnd;
+  readonly end: IncarnationEnd;
   readonly afterMs: number;
-  readonly faults: readonly LifeFault[];
+  readonly faults: readonly IncarnationFault[];
   /** Probability that a call fails. */
   readonly failureProbability: number;
 }
@@ -31,7 +31,10 @@ const ENDS = ["crash", "crash in a commit", "kill", "stop", "savepoint"] as cons
 const FAULTS = ["throws", "sources", "sinks", "store", "disk", "again", "clock", "pauses"] as const;
 
 /** Generates a plan. Each kind of fault is disabled in half of the plans. */
-export function generateLives(random: Random, firstNumber = 0): readonly PlannedLife[] {
+export function generateIncarnations(
+  random: Random,
+  firstNumber = 0,
+): readonly PlannedIncarnation[] {
   const enabled = FAULTS.filter(() => random.next() < 0.5);
   const spanMs = pick(random, [30, 100, 400]);
   const isRescaled = random.next() < 0.6;
@@ -49,8 +52,8 @@ export function generateLives(random: Random, firstNumber = 0): readonly Planned
   });
 }
 
-/** A long life whose only fault is that some or all asynchronous calls take a minute. */
-export function slowLife(random: Random, number: number): PlannedLife {
+/** A long incarnation whose only fault is that some or all asynchronous calls take a minute. */
+export function slowIncarnation(random: Random, number: number): PlannedIncarnation {
   return {
     number,
     subtasks: integerBetween(random, 1, 4),
@@ -61,19 +64,24 @@ export function slowLife(random: Random, number: number): PlannedLife {
   };
 }
 
-/** A life whose only fault is that the store takes longer than the checkpoint timeout. */
-export function slowStoreLife(random: Random, number: number): PlannedLife {
-  return { ...lastLife(random, number), end: "kill", afterMs: 1_000, faults: ["slow store"] };
+/** An incarnation whose only fault is that the store takes longer than the checkpoint timeout. */
+export function slowStoreIncarnation(random: Random, number: number): PlannedIncarnation {
+  return {
+    ...lastIncarnation(random, number),
+    end: "kill",
+    afterMs: 1_000,
+    faults: ["slow store"],
+  };
 }
 
-/** A life without faults, which runs until the sources end. */
-export function lastLife(random: Random, number: number): PlannedLife {
+/** An incarnation without faults, which runs until the sources end. */
+export function lastIncarnation(random: Random, number: number): PlannedIncarnation {
   const subtasks = integerBetween(random.fork("last life"), 1, 4);
   return { number, subtasks, end: "stop", afterMs: Infinity, faults: [], failureProbability: 0 };
 }
 
-export function describeLife(life: PlannedLife): string {
-  const { number, subtasks, end, afterMs, faults, failureProbability } = life;
+export function describeIncarnation(incarnation: PlannedIncarnation): string {
+  const { number, subtasks, end, afterMs, faults, failureProbability } = incarnation;
   const wrong = faults.length > 0 ? `, ${faults.join(", ")} fail (${failureProbability})` : "";
-  return `life #${number}: ${subtasks} subtasks${wrong}, ${end} after ${afterMs.toFixed(3)} ms`;
+  return `incarnation #${number}: ${subtasks} subtasks${wrong}, ${end} after ${afterMs.toFixed(3)} ms`;
 }

@@ -6,7 +6,7 @@ import type { SplitLimits } from "../src/core/state/layer.ts";
 import { PipelineRun } from "../src/run/pipeline-run.ts";
 import { exponentialDelay } from "../src/run/restart-strategy.ts";
 import { checkRunOptions } from "../src/run/run-options.ts";
-import type { LifeFault, PlannedLife } from "./planned-life.ts";
+import type { IncarnationFault, PlannedIncarnation } from "./planned-incarnation.ts";
 import type { SimulatedProgram } from "./simulated-program.ts";
 import type { SimulatedSource, SourceWorld } from "./simulated-source.ts";
 import { type ExchangeWorld, simulatedSubtasks } from "./simulated-subtasks.ts";
@@ -17,11 +17,11 @@ import type { SinkWorld, TransactionalLog } from "./transactional-log.ts";
 
 const SLOW_CALL_MS = 60_000;
 const SLOW_STORE_MS = 300;
-/** A life without faults is stuck if nothing but checkpoints happens for this many, and this long. */
+/** An incarnation without faults is stuck if nothing but checkpoints happens for this many, and this long. */
 const STALL = { commits: 100, ms: 3_000 };
-/** Longest time between two checkpoints in a life with slow calls. */
+/** Longest time between two checkpoints in an incarnation with slow calls. */
 const MAX_CHECKPOINT_GAP_MS = 20_000;
-/** Options for such a life. Most of it is spent waiting, which shorter periods make expensive. */
+/** Options for such an incarnation. Most of it is spent waiting, which shorter periods make expensive. */
 const SLOW_OPTIONS = { checkpointIntervalMs: 4_000, checkpointTimeoutMs: 600_000, tickMs: 500 };
 
 /** The parts of the simulation that survive a process. */
@@ -31,16 +31,16 @@ export interface StreamWorld {
   readonly logs: readonly TransactionalLog[];
   readonly store: (world: StoreWorld, environment: NodeEnvironment) => CheckpointStore;
   readonly from: Savepoint | undefined;
-  /** The limits that a life chooses from. */
+  /** The limits that an incarnation chooses from. */
   readonly splits: readonly SplitLimits[];
   readonly cover: Cover;
   readonly fail: (error: Error) => void;
 }
 
 /** One process that runs the pipeline, with the faults planned for it. */
-export class StreamLife {
+export class StreamIncarnation {
   readonly run: PipelineRun;
-  readonly #planned: PlannedLife;
+  readonly #planned: PlannedIncarnation;
   readonly #random: Random;
   readonly #world: StreamWorld;
   #checkpointDeadline: Timer | undefined;
@@ -50,7 +50,7 @@ export class StreamLife {
   isCalm = false;
 
   constructor(
-    planned: PlannedLife,
+    planned: PlannedIncarnation,
     world: StreamWorld,
     environment: NodeEnvironment,
     isRestored: boolean,
@@ -110,7 +110,7 @@ export class StreamLife {
     const pieces = {
       rows: pick(random.fork("pieces"), [2, 512]),
       atOnceRows: pick(random.fork("at once"), [0, 0, 16_384]),
-      // Lives differ, so rows are also split and joined again by a restore.
+      // Incarnations differ, so rows are also split and joined again by a restore.
       split: pick(random.fork("split"), this.#world.splits),
     };
     return new PipelineRun(
@@ -145,7 +145,7 @@ export class StreamLife {
       random: random.fork("sinks"),
       delayMs: pick(random, this.#hasDeadline ? [0.1, 2, 20] : [0.1, 2]),
       maxRecords: sinkRecords + this.#world.program.maxPerEvent,
-      life: `${this.#planned.number}`,
+      incarnation: `${this.#planned.number}`,
       fails: (step) => {
         if (step === "write") this.#stall = undefined;
         return this.#failsHalfway("sinks", step === "write" ? 0.2 : 1);
@@ -181,7 +181,7 @@ export class StreamLife {
       onSent: () => (this.#stall = undefined),
       onCommitted: () => {
         if (!this.#hasDeadline) this.#checkProgress(clock.now());
-        if (this.#isSlow) this.#world.cover("checkpoints in a life with slow calls");
+        if (this.#isSlow) this.#world.cover("checkpoints in an incarnation with slow calls");
         this.#expectCheckpoint(environment);
       },
       cover: this.#world.cover,
@@ -213,18 +213,18 @@ export class StreamLife {
     return this.#planned.faults.includes("slow store");
   }
 
-  /** False for the last life, which must finish however long it takes. */
+  /** False for the last incarnation, which must finish however long it takes. */
   get #hasDeadline(): boolean {
     return this.#planned.afterMs < Infinity;
   }
 
-  #injects(fault: LifeFault, factor: number): boolean {
+  #injects(fault: IncarnationFault, factor: number): boolean {
     const { faults, failureProbability } = this.#planned;
     if (this.isCalm || !faults.includes(fault)) return false;
     return this.#random.next() < failureProbability * factor;
   }
 
-  #failsHalfway(fault: LifeFault, factor: number): "before" | "after" | undefined {
+  #failsHalfway(fault: IncarnationFault, factor: number): "before" | "after" | undefined {
     if (!this.#injects(fault, factor)) return undefined;
     if (fault === "store") this.#world.cover("checkpoints that could not be stored");
     return this.#random.next() < 0.5 ? "before" : "after";
