@@ -67,7 +67,7 @@ it("no document sends its reader to the API reference without a link", () => {
   expect(pointers).toEqual([]);
 });
 
-it("no document imports an internal or deprecated name", () => {
+it("no document imports an internal name", () => {
   const known = new Set(documented.map(({ line }) => line));
   const recipe = join(ROOT, "packages/reference-cluster/recipe");
   const recipeFiles = readdirSync(recipe).map((name) => join(recipe, name));

@@ -1,10 +1,11 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   committedOutputs,
   fileJournal,
   type JobOutput,
   startMaster,
+  startWorker,
 } from "@quorate/mapreduce/cluster";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, vi } from "vitest";
@@ -33,5 +34,41 @@ it.each(releases("job-run"))(
     expect((await master.result).maps.completed).toBe(1);
     expect(readFileSync(join(stored, "out/part-00000"), "utf8")).toBe("committed\n");
     expect(readdirSync(stored).toSorted()).toEqual(["journal", "out", "planned"]);
+  },
+);
+
+it.each(releases("stopped-worker"))(
+  "a worker that was stopped under $release does not count as lost",
+  async (recording) => {
+    const stored = await storedData(recording);
+    const network = createMemoryNetwork();
+    await using transport = network.transport("master");
+    await using workerTransport = network.transport("next");
+    await Promise.all([transport.start(), workerTransport.start()]);
+    const output = committedOutputs({ job: JOB.job, output: join(stored, "out") })(0, 1);
+    await using master = await startMaster(
+      { ...JOB, tracker: { maxLostWorkers: 1 } },
+      { transport, journal: fileJournal(join(stored, "journal")), output },
+    );
+    const runTask = async ({ work }) => {
+      const directory = join(stored, `.out.nightly.new/_temporary/${work.task}-${work.attempt}`);
+      mkdirSync(directory, { recursive: true });
+      writeFileSync(join(directory, "part-00000"), "second attempt\n");
+      const counts = {
+        recordsIn: 1,
+        recordsOut: 1,
+        bytesIn: 1,
+        bytesOut: 1,
+        spills: 0,
+        skipped: 0,
+      };
+      return { report: { counters: {}, ...counts } };
+    };
+    await using _ = await startWorker(
+      { masters: ["master"], directory: join(stored, "worker") },
+      { transport: workerTransport, runTask },
+    );
+    expect((await master.result).maps.completed).toBe(1);
+    expect(readFileSync(join(stored, "out/part-00000"), "utf8")).toBe("second attempt\n");
   },
 );
