@@ -59,13 +59,6 @@ const typedoc = await Application.bootstrap({
 typedoc.converter.on(Converter.EVENT_CREATE_DECLARATION, (context, declaration) => {
   if (declaration.kindOf(ReflectionKind.Module)) registerModule(context, declaration);
 });
-// Deprecated exports are left out. They must go before TypeDoc forms groups.
-typedoc.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => {
-  const exports = (context.project.children ?? []).flatMap(({ children = [] }) => children);
-  for (const alias of exports.filter((exported) => exported.isDeprecated())) {
-    context.project.removeReflection(alias);
-  }
-});
 // A browser does not wrap at a slash, so the narrow outline would break an import path within a word.
 typedoc.renderer.on(PageEvent.END, (page) => {
   page.contents &&= page.contents.replaceAll(/(?<=<span>@quorate)\/.*?(?=<\/span>)/g, (path) =>

@@ -107,7 +107,6 @@ function groupOf(owner: DeclarationReflection): OptionGroup {
 function optionsOf(properties: readonly DeclarationReflection[], prefix = ""): readonly Option[] {
   return properties
     .filter(({ name }, index) => properties.findIndex((one) => one.name === name) === index)
-    .filter((declaration) => !declaration.isDeprecated())
     .flatMap((declaration) => {
       const path = prefix + declaration.name;
       const nested = namedTypesIn(declaration.type).filter(isPlainData);
