@@ -1,7 +1,5 @@
 import type { Random } from "@quorate/runtime";
 import type { PeerEvent } from "../src/peer-event.ts";
-import { FRAME } from "../src/session/frame.ts";
-import { HEADER_BYTES } from "../src/tcp/frame-header.ts";
 import { checkedTcpOptions } from "../src/tcp/options.ts";
 import { SocketTransport } from "../src/tcp/tcp-transport.ts";
 import { EventLoop, type World } from "./event-loop.ts";
@@ -131,8 +129,6 @@ export class TcpNode {
     const overdue = (): void => log.check(false, `stop() of ${this.name} exceeds its limit`);
     const limitMs = drainTimeoutMs + flushTimeoutMs + (drainTimeoutMs ? 2 : 1) * MAX_ITERATION_MS;
     const deadline = this.loop.setTimer(limitMs, overdue);
-    if (plan.hasOldNode && this.name === "b")
-      for (const socket of this.sockets) endAtLastPing(socket);
     await this.transport.stop();
     deadline.cancel();
     if (drainTimeoutMs > 0) this.#checkDrain(drainTimeoutMs);
@@ -203,22 +199,6 @@ export class TcpNode {
     const isDue = !plan.isGentle && this.loop.now() >= this.endedAtMs + drainTimeoutMs;
     log.check(isDue, `a drain did not finish its work: ${cut}`);
   }
-}
-
-function endAtLastPing(socket: SimulatedSocket): void {
-  const write = socket.write.bind(socket);
-  socket.write = (chunk: Buffer, done: unknown) => {
-    const header = chunk.subarray(-HEADER_BYTES);
-    const isLast =
-      header.length === HEADER_BYTES &&
-      header.readUInt32LE() === 0 &&
-      header[4] === FRAME.PING &&
-      header[6] !== 0;
-    if (isLast) header[6] = 0;
-    const hasRoom = write(chunk, done as () => void);
-    if (isLast) socket.end();
-    return hasRoom;
-  };
 }
 
 function doubledLimits({ options }: Plan): Partial<Plan["options"]> {

@@ -79,8 +79,6 @@ export interface Plan {
   readonly isGentle: boolean;
   /** Whether `c` allows larger messages than its peers, and sends one while it dials. */
   readonly isUneven: boolean;
-  /** Whether `b` stops as release 0.1.0 does: its last ping has no mark, and its FIN follows. */
-  readonly hasOldNode: boolean;
   readonly maxReadAheadBytes: number;
   /** The nodes that listen. Any other is a client. */
   readonly servers: readonly string[];
@@ -188,7 +186,6 @@ export function generatePlan(random: Random): Plan {
     options,
     isGentle,
     isUneven: random.next() < 0.1,
-    hasOldNode: !link.closesAtFin && !options.drainTimeoutMs && random.next() < 0.4,
     maxReadAheadBytes: theme.maxReadAheadBytes ?? pick(random, [16 * KIB, 128 * KIB, 32 * MIB]),
     servers: NAMES.slice(0, integerBetween(random, 2, 3)),
     pollIntervalMs: pick(random, [700, PLAN_MS]),

@@ -114,17 +114,10 @@ describe("options", () => {
     [{ ...required, listen: { host: "", port: 0 } }, /^listen\.host must be/],
     [{ ...required, peers: ["bob:7001"] }, /^peers must be/],
     [{ ...required, peers: { bob: "bob" } }, /^peers.bob must be an address .the port is missing/],
-    [{ ...required, ssl: {} }, /did you mean "tls"/],
+    [{ ...required, ssl: {} }, /unknown option "ssl"; valid options: .*tls/],
     [{ ...required, flushTimeoutMs: Number.NaN }, /^flushTimeoutMs must be/],
     [{ ...required, nodeId: createClientId(), listen: { port: 0 } }, /is a client ID/],
   ])("createTcpTransport rejects %j", (options, message) => {
     expect(() => createTcpTransport(options as never)).toThrow(invalid(message));
-  });
-
-  it("a harmless unknown option gives a warning with a suggestion", () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    createMemoryNetwork({ latency: { min: 1, max: 2 } } as never);
-    expect(warn.mock.calls[0]?.[0]).toMatch(/did you mean "latencyMs"/);
   });
 });

@@ -37,6 +37,7 @@ export function greeting(from: string, to: string, fields: Partial<Greeting> = {
     sequence: 1,
     maxMessageBytes: 1_024 * 1_024,
     streamWindowBytes: 64 * 1_024,
+    sendsReceipts: true,
     ...fields,
   });
 }

@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { nextPeerEvent, turn } from "../src/compliance/events.ts";
@@ -102,6 +105,30 @@ describe("the handshake rejects, with a reason", () => {
       refused: "alice uses protocol version 1, but bob uses 2",
     });
     await closed(socket);
+  });
+
+  it("a dialer of release 0.1.0", async () => {
+    const alice = tcpNode("alice");
+    await alice.start();
+    const socket = await rawSocket(alice.address);
+    socket.write(greeting("bob", "alice", { sendsReceipts: undefined }));
+    expect(await answer(socket)).toMatchObject({ refused: unsupportedRelease("bob") });
+    await closed(socket);
+  });
+
+  it("a listener of release 0.1.0", async () => {
+    await using server = createServer((socket) => {
+      socket.resume().end(greeting("bob", "alice", { sendsReceipts: undefined }));
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const { port } = server.address() as AddressInfo;
+    const alice = tcpNode("alice", { peers: { bob: { host: "127.0.0.1", port } } });
+    await alice.start();
+    await expect(alice.request("bob", "r", EMPTY)).rejects.toMatchObject({
+      code: "refused",
+      message: unsupportedRelease("bob"),
+    });
+    expect(alice.explain().join()).toContain(unsupportedRelease("bob"));
   });
 
   it("a node ID other than the one dialed", async () => {

@@ -15,12 +15,12 @@ import { isReceiptId, Receipts } from "./receipts.ts";
 
 /** Keep-alives and the pacer use the ping IDs up to this one. */
 const LAST_RESERVED_PING_ID = 1;
-/** A `PONG` with this ID has the meaning of `wantsProgress` in a greeting. Older nodes ignore it. */
+/** A `PONG` with this ID has the meaning of `wantsProgress` in a greeting. */
 const WANTS_PROGRESS_ID = 0xffff_ffff;
-/** A `PING` with this ID asks the peer to send no more messages. Older nodes only reply. */
+/** A `PING` with this ID asks the peer to send no more messages. */
 const CLOSING_ID = 0xffff_fffe;
 /**
- * The `number` of a stopping node's last `PING`, which older nodes ignore. `DRAINED` adds that the
+ * The `number` of a stopping node's last `PING`. `DRAINED` adds that the
  * node has responded to every request that it has started.
  */
 const LAST_PING = { STOPPED: 1, DRAINED: 2 } as const;
@@ -100,7 +100,7 @@ export class Connection {
     this.#outbox = new Outbox(
       socket,
       context.platform,
-      (link) => new Receipts(link, context.clock, remote.sendsReceipts === true, keepAliveMs),
+      (link) => new Receipts(link, context.clock),
       () => this.session.drained(),
     );
     this.#receipts = this.#outbox.receipts;

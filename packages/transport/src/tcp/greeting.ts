@@ -33,6 +33,7 @@ export interface Greeting {
   readonly acceptsTraces?: boolean;
   /**
    * Whether the sender counts the one-way frames that it handles, and reports that count unasked.
+   * Every release from 0.2.0 on does, so a greeting without it is rejected as too old.
    */
   readonly sendsReceipts?: boolean;
   /** How often the sender must hear from a peer that is reading its data. */

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";
 import { namesNode, peerCertificate, subjectOf } from "./certificate.ts";
@@ -88,13 +89,15 @@ export class Identity {
     return this.#checkCertificate(from, socket);
   }
 
-  #checkCluster({ version, from, clusterId: remoteCluster }: Greeting): string | undefined {
+  #checkCluster(remote: Greeting): string | undefined {
+    const { version, from, clusterId: remoteCluster } = remote;
     const { nodeId, clusterId } = this.options;
     if (version !== PROTOCOL_VERSION) {
       // In a greeting of another version, only the version field has been validated.
       const other = typeof from === "string" ? from : "the other side";
       return `${nodeId} uses protocol version ${PROTOCOL_VERSION}, but ${other} uses ${version}`;
     }
+    if (remote.sendsReceipts !== true) return unsupportedRelease(from);
     if (remoteCluster === clusterId) return undefined;
     return `${nodeId} belongs to cluster ${clusterId}, but ${from} belongs to cluster ${remoteCluster}`;
   }

@@ -19,16 +19,13 @@ export const isReceiptId = (id: number): boolean => id >>> 30 === 0b10;
 /**
  * Knows whether the peer has handled all one-way frames of a connection. Both sides count them, and
  * a receipt is a `PONG` with that count as its ID. A node sends one before a response, as its
- * progress report, and when it closes. A `PING` with the sender's count requests one, which even a
- * node that does not count provides by returning the ID.
+ * progress report, and when it closes. A `PING` with the sender's count requests one.
  */
 export class Receipts {
   /** Whether a response or a one-way frame was ever sent, and so may still be in transit. */
   hasSentData = false;
   readonly #link: Link;
   readonly #clock: Clock;
-  readonly #peerCounts: boolean;
-  readonly #pauseMs: number;
   /** The number of one-way frames sent. All are confirmed when `#confirmedId` is its ID. */
   #sent = 0;
   #sentAtLastRequest = 0;
@@ -41,12 +38,9 @@ export class Receipts {
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(link: Link, clock: Clock, peerCounts: boolean, keepAliveMs: number) {
+  constructor(link: Link, clock: Clock) {
     this.#link = link;
     this.#clock = clock;
-    this.#peerCounts = peerCounts;
-    // A peer that does not count would reply within a backlog too, which may discard it.
-    this.#pauseMs = peerCounts ? PAUSE_MS : keepAliveMs;
   }
 
   /**
@@ -58,9 +52,7 @@ export class Receipts {
 
   /** Call it before a frame is queued. */
   sending(kind: FrameKind, number: number): void {
-    if (kind === FRAME.REQUEST) {
-      if (!this.#peerCounts) this.request();
-    } else if (kind === FRAME.RESPONSE) {
+    if (kind === FRAME.RESPONSE) {
       this.hasSentData = true;
       this.sendIfNew();
     } else if (isOneWay(kind, number)) {
@@ -118,7 +110,7 @@ export class Receipts {
 
   #requestAfterPause(): void {
     const sent = this.#sent;
-    this.#timer = this.#clock.setTimer(this.#pauseMs, () => {
+    this.#timer = this.#clock.setTimer(PAUSE_MS, () => {
       this.#timer = undefined;
       if (this.#sent === sent) this.request();
       else this.#requestAfterPause();
