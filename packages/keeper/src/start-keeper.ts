@@ -24,7 +24,7 @@ import { KeeperServer, type ServerMetrics } from "./server/keeper-server.ts";
 import { listen, type Listener } from "./server/listen.ts";
 
 /** Options for `startKeeper`. `listen`, `peers` and `tls` concern the other nodes, not the clients. */
-export interface KeeperOptions extends MemberOptions<NetworkAddress> {
+export interface KeeperOptions extends MemberOptions {
   /** The port for ZooKeeper's clients; 0 picks a free one. @default 2_181 */
   readonly port?: number | undefined;
   /** The host for clients. Any but loopback requires `clientTls` or `insecure`. @default "127.0.0.1" */

@@ -34,6 +34,7 @@ export type {
   TimerControl,
   TimerInfo,
   TimerSetup,
+  TopicSubscribeOptions,
   TopicUpdate,
 } from "@quorate/replication/replicate";
 export { PaxosError, type PaxosErrorCode } from "./paxos-error.ts";

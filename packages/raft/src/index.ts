@@ -40,6 +40,7 @@ export type {
   TimerControl,
   TimerInfo,
   TimerSetup,
+  TopicSubscribeOptions,
   TopicUpdate,
 } from "@quorate/replication/replicate";
 export { raftConsensus } from "./consensus.ts";

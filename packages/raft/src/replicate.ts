@@ -2,13 +2,11 @@ import type { MemberDependencies } from "@quorate/replication/member";
 import type {
   Actions,
   TestCluster,
-  TimerContext,
   Replicated,
   ReplicateOptions,
   TestClusterOptions,
 } from "@quorate/replication/replicate";
 import { replicateInMemoryWith, replicateWith } from "@quorate/replication/replicate/internal";
-import type { NetworkAddress } from "@quorate/transport/tcp";
 import { raftConsensus } from "./consensus.ts";
 
 /**
@@ -39,10 +37,10 @@ import { raftConsensus } from "./consensus.ts";
  */
 export function replicate<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State>,
   Q extends object = object,
 >(
-  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
+  options: ReplicateOptions<State, A> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
 ): Promise<Replicated<State, A, Q>> {
   return replicateWith(raftConsensus, options, dependencies);
@@ -51,7 +49,7 @@ export function replicate<
 /** Starts three Raft nodes with an in-memory network and disks, for tests of your actions. */
 export function replicateInMemory<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State>,
   Q extends object = object,
 >(
   options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },

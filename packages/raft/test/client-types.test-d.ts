@@ -1,7 +1,5 @@
-import type { StateChange } from "@quorate/replication/replicate";
 import { expectTypeOf } from "vitest";
 import {
-  type ActionEvent,
   connect,
   defineState,
   openBackup,
@@ -63,7 +61,7 @@ expectTypeOf(cluster.nodes[0] as Labeled<Replicated<Shop["state"], Shop["actions
 expectTypeOf(cluster as Labeled<TestCluster<Shop["state"], Shop["actions"]>>).toBeObject();
 expectTypeOf(client as Labeled<ReplicatedClient<Shop>>).toBeObject();
 
-// A result and a value whose type omits the queries can be assigned to each other.
+// A type that omits the queries accepts a result that has some, and offers none.
 declare const typed: {
   node: Replicated<Shop["state"], Shop["actions"]>;
   cluster: TestCluster<Shop["state"], Shop["actions"]>;
@@ -71,31 +69,14 @@ declare const typed: {
 };
 const inferred = { node: await replicate({ ...shop, directory: "data" }), cluster, client };
 expectTypeOf(inferred satisfies typeof typed).toBeObject();
-expectTypeOf(typed satisfies typeof inferred).toBeObject();
+// @ts-expect-error: the type has no queries.
+await typed.node.queries.has(1);
+// @ts-expect-error: the type has no queries.
+await typed.cluster.client.queries.has(1);
 // @ts-expect-error: a node has only the declared queries.
 await inferred.node.queries.price();
-
-// A complete fake of a client needs neither signals nor the options of listeners.
-declare function onChange(
-  listener: (event: ActionEvent<Shop["actions"]>) => void,
-  options: { readonly eachAction: true },
-): () => void;
-declare function onChange(listener: (change: StateChange) => void): () => void;
-const fake: typeof client = {
-  actions: { buy: async () => 0, rename: async (name) => name },
-  queries: { has: async () => true },
-  onChange: (_listener) => () => {},
-  metrics: () => client.metrics(),
-  explain: () => [],
-  reloadTls() {},
-  async stop() {},
-  async [Symbol.asyncDispose]() {},
-};
-fake.onChange = onChange;
-fake.onChange = (_listener: unknown, _options?: { eachAction: true }) => () => {};
 
 // Clients and clusters can be passed where less of the definition is known.
 expectTypeOf(client satisfies ReplicatedClient<any>).toBeObject();
 expectTypeOf(client satisfies ReplicatedClient<{ actions: Shop["actions"] }>).toBeObject();
 expectTypeOf(cluster satisfies TestCluster<any, any>).toBeObject();
-expectTypeOf(cluster satisfies TestCluster<Shop["state"], object>).toBeObject();

@@ -2,6 +2,14 @@ import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { expect, expectTypeOf, test } from "vitest";
 import { defineState, replicate } from "../src/index.ts";
 
+test("an asynchronous query is rejected, even without clients", async () => {
+  const options = { directory: "/data", state: {}, actions: {}, queries: { late: async () => 1 } };
+  await expect(replicate(options, { fileSystem: new MemoryFileSystem() })).rejects.toMatchObject({
+    code: "invalid-option",
+    message: expect.stringContaining("queries.late must be synchronous"),
+  });
+});
+
 test("a node runs named queries with inferred types, without serving clients", async () => {
   const shop = defineState({
     state: { soup: 3 },

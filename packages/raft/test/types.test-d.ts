@@ -1,11 +1,10 @@
 import { expectTypeOf } from "vitest";
 import {
-  type ActionContext,
   type Actions,
   connect,
   defineState,
   replicate,
-  type Replicated,
+  type ReplicateOptions,
 } from "../src/index.ts";
 
 const shop = await replicate({
@@ -74,30 +73,27 @@ node.onChange(
   { eachAction: true },
 );
 
-// A test can call an action with a context that has no timers, and replace `onChange`.
+// Actions that are defined separately can use timers.
 const stamp = {
   stamp(state) {
     state.atMs = this.now;
+    this.schedule("again", this.now + 1, "stamp");
   },
 } satisfies Actions<{ atMs: number }>;
-declare const context: ActionContext;
-stamp.stamp.call(context, { atMs: 0 });
-await replicate({ directory: "data", state: { atMs: 0 }, actions: stamp });
-const double: Pick<Replicated<object, object>, "onChange"> = {
-  onChange:
-    (_listener: (change: { index: number; actions: readonly string[] }) => void) => () => {},
+const options: ReplicateOptions<{ atMs: number }, typeof stamp> = {
+  directory: "data",
+  state: { atMs: 0 },
+  actions: stamp,
+  // @ts-expect-error: a port alone is not an address, in the type of the options too.
+  listen: 7_001,
 };
-expectTypeOf(double).toBeObject();
+await replicate(options);
+await connect<typeof booking>({ ...booking, nodes: "127.0.0.1:7001" });
 
-// A wrapper or a fake of `onChange` needs no annotations, and a union of nodes can call it.
-const wrapper: typeof node.onChange = (listener) => node.onChange(listener);
-const fake: Pick<typeof node, "onChange"> = {
-  onChange(listener) {
-    listener({ index: 1, actions: [] });
-    return () => {};
-  },
-};
-expectTypeOf(fake).toEqualTypeOf<{ onChange: typeof wrapper }>();
+expectTypeOf(node.metrics().timers).toBeNumber();
+expectTypeOf(node.metrics().clients).toBeNumber();
+
+// A union of nodes can call `onChange`.
 for (const source of [node, shop] as const) {
   source.onChange((change) => expectTypeOf(change.actions).toEqualTypeOf<readonly string[]>());
 }

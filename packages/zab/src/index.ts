@@ -35,6 +35,7 @@ export type {
   TimerControl,
   TimerInfo,
   TimerSetup,
+  TopicSubscribeOptions,
   TopicUpdate,
 } from "@quorate/replication/replicate";
 export type { LogPosition, Recovery } from "@quorate/replication/driver";

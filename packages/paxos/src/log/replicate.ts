@@ -2,13 +2,11 @@ import type { MemberDependencies } from "@quorate/replication/member";
 import type {
   Actions,
   TestCluster,
-  TimerContext,
   Replicated,
   ReplicateOptions,
   TestClusterOptions,
 } from "@quorate/replication/replicate";
 import { replicateInMemoryWith, replicateWith } from "@quorate/replication/replicate/internal";
-import type { NetworkAddress } from "@quorate/transport/tcp";
 import { paxosConsensus } from "./consensus.ts";
 
 /**
@@ -39,10 +37,10 @@ import { paxosConsensus } from "./consensus.ts";
  */
 export function replicate<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State>,
   Q extends object = object,
 >(
-  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
+  options: ReplicateOptions<State, A> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
 ): Promise<Replicated<State, A, Q>> {
   return replicateWith(paxosConsensus, options, dependencies);
@@ -53,7 +51,7 @@ export function replicate<
  */
 export function replicateInMemory<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State>,
   Q extends object = object,
 >(
   options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },

@@ -26,10 +26,9 @@ import type { MemberTransport } from "./member-transport.ts";
 /**
  * Where a node stores its data, and how it finds its cluster.
  *
- * @typeParam Address The form of the addresses. Functions accept any `NetworkAddress`. The default
- * lets code assign either form, and read the one that it uses without narrowing.
+ * @typeParam Address The form of the addresses. Pass `string` to read them without narrowing.
  */
-export interface MemberOptions<Address extends NetworkAddress = any> {
+export interface MemberOptions<Address extends NetworkAddress = NetworkAddress> {
   /** This node's own data directory, which is created if missing and locked while in use. */
   readonly directory: string;
   /**
@@ -112,7 +111,7 @@ export const ADDRESSES_RULE: Rule = {
 };
 const PEM = required(is.either(is.nonEmptyString, is.bytes));
 
-export const MEMBER_OPTION_RULES: OptionRules<MemberOptions<NetworkAddress>> = {
+export const MEMBER_OPTION_RULES: OptionRules<MemberOptions> = {
   directory: required(is.nonEmptyString),
   listen: ADDRESS,
   advertise: ADDRESS,
@@ -153,7 +152,7 @@ export interface MemberSettings {
 }
 
 /** Takes options that passed `MEMBER_OPTION_RULES`. @throws {ReplicationError} `invalid-option`. */
-export function memberSettings(options: MemberOptions<NetworkAddress>): MemberSettings {
+export function memberSettings(options: MemberOptions): MemberSettings {
   const { directory, advertise, voting, tls, log = {}, waitForAllPeers = true } = options;
   const { joinTimeoutMs = 30_000, clusterName = DEFAULT_CLUSTER_NAME } = options;
   const listen = options.listen === undefined ? undefined : parseOption("listen", options.listen);

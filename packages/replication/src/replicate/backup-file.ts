@@ -3,6 +3,7 @@ import { is } from "@quorate/runtime/options/internal";
 import { SnapshotFile } from "../driver/snapshot/snapshot-file.ts";
 import { MEMBER_DEPENDENCY_RULES } from "../member/member-options.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
+import { UNUSED_DEFINITION_RULES } from "./definition.ts";
 import type { VersionedState } from "./migration.ts";
 import type { FrozenReplica } from "./replica.ts";
 import { decodeImage, encodeImage } from "./state-image.ts";
@@ -30,7 +31,7 @@ export async function openBackup<D extends { readonly state: unknown }>(
   dependencies?: { readonly fileSystem?: FileSystem | undefined },
 ): Promise<StateBackup<D["state"]>> {
   validate.argument("path", path, is.nonEmptyString);
-  const rules = { fileSystem: MEMBER_DEPENDENCY_RULES.fileSystem };
+  const rules = { ...UNUSED_DEFINITION_RULES, fileSystem: MEMBER_DEPENDENCY_RULES.fileSystem };
   const { fileSystem = systemFileSystem } = validate.options("openBackup", dependencies, rules);
   const { state, version, timers } = await readBackup(fileSystem, path);
   return { state, version, timers: listTimers(timers.toSorted((a, b) => a.atMs - b.atMs)) };

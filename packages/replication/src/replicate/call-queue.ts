@@ -225,9 +225,8 @@ export class CallQueue {
   #encodeNextBatch(calls: readonly Call[]): Uint8Array {
     const { caller, version, peers } = this.#parts;
     const sequence = ++this.#sequence;
-    const { timeMs, memberWithoutTimers } = peers;
-    const restriction = memberWithoutTimers && { memberWithoutTimers };
-    return encodeEntry({ kind: "batch", caller, sequence, version, timeMs, calls, ...restriction });
+    const { timeMs } = peers;
+    return encodeEntry({ kind: "batch", caller, sequence, version, timeMs, calls });
   }
 
   async #sendBatch(batch: readonly PendingCall[]): Promise<void> {
@@ -249,7 +248,7 @@ export class CallQueue {
 
   /** Runs calls on this node alone and sends the resulting state, for members without the code. */
   async #sendAsState(batch: readonly PendingCall[]): Promise<void> {
-    const { caller, replica, readiness, peers, sender, clock } = this.#parts;
+    const { caller, replica, readiness, sender, clock } = this.#parts;
     const { deadlineMs } = batch[0]!;
     // An empty batch advances the time in the log, and marks the cluster as used.
     await this.#propose(this.#encodeNextBatch([]), deadlineMs);
@@ -263,7 +262,6 @@ export class CallQueue {
         const { state, timers, results, changedBy } = replica.preview(
           sequence,
           batch.map(({ call }) => call),
-          peers.memberWithoutTimers,
         );
         attempt.results = results;
         if (changedBy.length > 0) return { state, timers, changedBy, version: replica.version };

@@ -1,5 +1,11 @@
 import { types } from "node:util";
-import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options/internal";
+import {
+  describeValue,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+} from "@quorate/runtime/options/internal";
 import { requireThat } from "../driver/node-options.ts";
 import { validate } from "../replication-error.ts";
 import { ValueCopier } from "./state/value-copier.ts";
@@ -29,7 +35,7 @@ export interface TimerContext extends ActionContext {
    *
    * @param at Milliseconds since 1970, such as `this.now + 60_000`, or a Date.
    * @throws {ReplicationError} `invalid-option`, `not-storable`; `overloaded` if 1,000,000 timers
-   * are pending; `unavailable` while a member runs a release of Quorate that has no timers.
+   * are pending.
    */
   schedule(name: string, at: number | Date, action: string, ...args: unknown[]): void;
   /** Cancels a timer, and returns whether it was pending. */
@@ -43,7 +49,7 @@ export interface TimerContext extends ActionContext {
  * The caller receives a deep copy of the result. `Map.set` and `Set.add` return the whole
  * collection, so put braces around such a call: `(state, id) => { state.ids.add(id); }`.
  */
-export type Actions<State, Context = ActionContext> = Record<
+export type Actions<State, Context = TimerContext> = Record<
   string,
   (this: Context, state: State, ...args: any[]) => unknown
 >;
@@ -157,6 +163,11 @@ export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>> &
   setUpTimers: is.function,
 };
 
+/** For functions that need only the type of a definition, so that a program can spread one anyway. */
+export const UNUSED_DEFINITION_RULES: Readonly<Record<string, Rule>> = Object.fromEntries(
+  Object.keys(DEFINITION_RULES).map((key) => [key, is.anything]),
+);
+
 /** @throws {ReplicationError} `invalid-option`, `not-storable`. */
 export function toProgram<State extends object>(
   definition: Definition<State, Actions<State, EventContext<any>>> & EventsOption,
@@ -171,14 +182,6 @@ export function toProgram<State extends object>(
     migrate,
     setUpTimers: setUpTimers as Program["setUpTimers"],
   };
-}
-
-/** Returns the own properties that are synchronous functions, without calling any getter. */
-export function synchronousFunctionsOf(given: unknown): object {
-  const properties = Object.entries(Object.getOwnPropertyDescriptors(isObject(given) ? given : {}));
-  return Object.fromEntries(
-    properties.flatMap(([name, { value }]) => (isSynchronous(value) ? [[name, value]] : [])),
-  );
 }
 
 function isSynchronous(given: unknown): boolean {

@@ -26,7 +26,10 @@ export interface Batch {
   readonly calls: readonly Call[];
   /** For a client's batch, the `caller` of the node that proposed it. */
   readonly via?: string;
-  /** A member whose release has no timers. The calls then cannot schedule any. */
+  /**
+   * Only in stored logs: a member whose release had no timers. The calls could not schedule any,
+   * and must fail in the same way when they are replayed.
+   */
   readonly memberWithoutTimers?: string;
 }
 
@@ -38,11 +41,11 @@ export interface Checkpoint {
   readonly kind: "checkpoint";
   readonly from: number;
   readonly digests: readonly number[];
-  /** The hashes of the same calls' net changes. Earlier releases neither write nor read them. */
+  /** The hashes of the same calls' net changes. Absent in the logs of earlier releases. */
   readonly effects?: readonly (number | undefined)[];
 }
 
-/** Announces that members may run different code. It covers no call, so earlier releases skip it. */
+/** Announces that members may run different code. It covers no call. */
 export const CODE_NOTICE: Checkpoint = { kind: "checkpoint", from: -1, digests: [] };
 
 /** The effects of a transfer in addition to replacing the state. */
@@ -54,12 +57,9 @@ export interface InstallEffects {
   readonly isRestored?: boolean;
   /** The actions that the sender ran to compute the state. */
   readonly changedBy?: readonly string[];
-  /** Sets the time in the log back. Earlier releases ignore it. */
+  /** Sets the time in the log back. */
   readonly timeMs?: number;
-  /**
-   * Replicas keep their state, and also their timers unless the transfer has parts. An earlier
-   * release would stop at such an entry.
-   */
+  /** Replicas keep their state, and also their timers unless the transfer has parts. */
   readonly keepsState?: boolean;
 }
 

@@ -39,7 +39,7 @@ export class FailedTimers {
     return this.#calls.at(-1)?.failure.dropped ?? 0;
   }
 
-  /** Returns them as timers that are never due, which an earlier release stores and passes on. */
+  /** Returns their stored form: timers that are never due. */
   stored(): ScheduledCall[] {
     return this.#calls.map((call, at) => ({ ...call, name: `\0failed/${at}`, atMs: Infinity }));
   }

@@ -27,6 +27,6 @@ export type { ReplicateOptions } from "./replicate.ts";
 export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
 export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";
 export { subscribe } from "./topics/subscribe.ts";
-export type { EventContext, SubscribeOptions, TopicUpdate } from "./topics/topics.ts";
+export type { EventContext, TopicSubscribeOptions, TopicUpdate } from "./topics/topics.ts";
 export { deepCopy } from "./state/value-copier.ts";
 export type { TestCluster, TestClusterOptions } from "./test-cluster.ts";

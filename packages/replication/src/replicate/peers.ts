@@ -17,20 +17,20 @@ interface Parts {
   readonly writesFirst: () => boolean;
 }
 
-/** A node's code and wall clock. Earlier releases report only the version. */
+/** A node's code and wall clock. */
 interface Profile {
   readonly version: number;
-  readonly actions?: readonly string[];
-  readonly timeMs?: number;
-  /** Whether its release of Quorate has timers. */
-  readonly hasTimers?: boolean;
-  /** A hash of the actions' source text. A release that reports it also supports `keepsState`. */
-  readonly source?: number;
-  readonly isServing?: boolean;
+  readonly actions: readonly string[];
+  readonly timeMs: number;
+  /** Read only by release 0.2.0, which rejects `schedule` while a member does not send it. */
+  readonly hasTimers: true;
+  /** A hash of the actions' source text. */
+  readonly source: number;
+  readonly isServing: boolean;
   /** Whether the node, as the leader, writes the checkpoint of every call without delay. */
-  readonly writesFirst?: boolean;
+  readonly writesFirst: boolean;
   /** The longest time that the pending migration has taken on this node. */
-  readonly migrationMs?: number;
+  readonly migrationMs: number;
 }
 
 interface Peer {
@@ -40,10 +40,7 @@ interface Peer {
   readonly offset: { readonly minMs: number; readonly maxMs: number } | undefined;
 }
 
-/**
- * Both directions carry the sender's `Profile` as JSON. An earlier release sends an empty request,
- * and a response from it or to it is the version alone.
- */
+/** Both directions carry the sender's `Profile` as JSON. */
 const PROTOCOL = "quorate.replicate/version";
 const POLL_INTERVAL_MS = 1_000;
 /** Maximum wait for a poll. Later responses still count. */
@@ -73,7 +70,6 @@ export class Peers {
     this.#actions = [...actions.keys(), ...TIMER_COMMANDS.keys()];
     this.#source = [...actions].flat().reduce<number>(mix, 0);
     this.stop = parts.transport.onRequest(PROTOCOL, (from, request) => {
-      if (request.length === 0) return Buffer.from(String(parts.program.version));
       this.#record(from, decodeProfile(request));
       return this.#encodeProfile();
     });
@@ -92,7 +88,7 @@ export class Peers {
     return [...this.#peers.keys()].some((node) => this.#profiles.get(node)?.isServing);
   }
 
-  /** Whether a member has the same version, and actions whose source text differs or is unknown. */
+  /** Whether a member has the same version, and actions whose source text differs. */
   get hasOtherSource(): boolean {
     for (const { version, source } of this.#profiles.values()) {
       if (version === this.#parts.program.version && source !== this.#source) return true;
@@ -100,14 +96,9 @@ export class Peers {
     return false;
   }
 
-  /** Whether every member is known to support `keepsState`. */
-  get canAllKeepState(): boolean {
-    return this.#others.every((node) => this.#profiles.get(node)?.source !== undefined);
-  }
-
   /** The time to allow for the pending migration: twice its longest run on any member. */
   get migrationPauseMs(): number {
-    const othersMs = [...this.#profiles.values()].map(({ migrationMs = 0 }) => migrationMs);
+    const othersMs = [...this.#profiles.values()].map(({ migrationMs }) => migrationMs);
     return 2 * Math.max(this.#pendingMigrationMs, ...othersMs);
   }
 
@@ -129,7 +120,7 @@ export class Peers {
     return upgraded.length > voters.length / 2;
   }
 
-  /** Whether every member is running a release that reports its clock. */
+  /** Whether every member is running and has reported its clock. */
   get areAllClocksKnown(): boolean {
     return this.#others.every((node) => this.#peers.get(node)?.offset);
   }
@@ -182,7 +173,7 @@ export class Peers {
   /** Whether `leader` writes checkpoints without delay, so that this node can leave them to it. */
   writesFirst(leader: string | undefined): boolean {
     const profile = leader === undefined ? undefined : this.#profiles.get(leader);
-    return profile?.version === this.#parts.program.version && profile.writesFirst === true;
+    return profile?.version === this.#parts.program.version && profile.writesFirst;
   }
 
   anyRunsVersion(version: number): boolean {
@@ -194,12 +185,6 @@ export class Peers {
     const names: string[] = [];
     for (const { missingActions } of this.#profiles.values()) names.push(...missingActions);
     return names;
-  }
-
-  /** A member whose release of Quorate has no timers, if any is known. */
-  get memberWithoutTimers(): string | undefined {
-    for (const [node, { hasTimers }] of this.#profiles) if (!hasTimers) return node;
-    return undefined;
   }
 
   pollIfDue(): void {
@@ -231,8 +216,7 @@ export class Peers {
     // After a pause of this process, the response says too little about the clock.
     if (clock.now() - sentMs > SILENCE_MS) return this.#record(node, profile);
     const { timeMs } = profile;
-    const offset =
-      timeMs === undefined ? undefined : { minMs: timeMs - clock.now(), maxMs: timeMs - sentMs };
+    const offset = { minMs: timeMs - clock.now(), maxMs: timeMs - sentMs };
     this.#hasResponse = true;
     this.#record(node, profile, offset);
     // Only after a response, so that a node that is cut off does not fall back on its own clock.
@@ -243,7 +227,7 @@ export class Peers {
     if (!this.#others.includes(node)) return;
     const { program, clock } = this.#parts;
     const present = new Set(profile.actions);
-    const isComparable = profile.version === program.version && profile.actions !== undefined;
+    const isComparable = profile.version === program.version;
     const missingActions = isComparable ? this.#actions.filter((name) => !present.has(name)) : [];
     this.#profiles.set(node, { ...profile, missingActions });
     this.#peers.set(node, { version: profile.version, offset, lastContactMs: clock.now() });
@@ -307,6 +291,5 @@ export class Peers {
 }
 
 function decodeProfile(bytes: Uint8Array): Profile {
-  const decoded = JSON.parse(Buffer.from(bytes).toString()) as Profile | number;
-  return typeof decoded === "number" ? { version: decoded } : decoded;
+  return JSON.parse(Buffer.from(bytes).toString()) as Profile;
 }

@@ -308,7 +308,6 @@ export class Replica implements StateMachine {
   preview(
     sequence: number,
     calls: readonly Call[],
-    memberWithoutTimers: string | undefined,
   ): { state: object; timers: ScheduledCall[]; results: CallResult[]; changedBy: string[] } {
     const program = this.#program;
     const state = copyState(this.#state, "the state");
@@ -320,7 +319,6 @@ export class Replica implements StateMachine {
       timers,
       timeMs: this.timeMs,
       seed,
-      memberWithoutTimers,
       wantsResults: true,
     };
     const changedBy: string[] = [];

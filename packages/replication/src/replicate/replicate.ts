@@ -18,8 +18,6 @@ import {
   type Definition,
   DEFINITION_RULES,
   type EventsOption,
-  synchronousFunctionsOf,
-  type TimerContext,
   toProgram,
 } from "./definition.ts";
 import type { Replicated } from "./replicated.ts";
@@ -29,8 +27,8 @@ import { PART_BYTES } from "./state-sender.ts";
 /** The definition of the state, and where this node stores it and finds its cluster. */
 export interface ReplicateOptions<
   State extends object,
-  A extends Actions<State, TimerContext>,
-  Address extends NetworkAddress = any,
+  A extends Actions<State>,
+  Address extends NetworkAddress = NetworkAddress,
 >
   extends Definition<State, A>, MemberOptions<Address> {
   /** Time after which a call or a read times out, in milliseconds. @default 10_000 */
@@ -65,16 +63,15 @@ export interface ReplicateOptions<
   readonly snapshotAfterIdleMs?: number | undefined;
 }
 
-const RULES: OptionRules<ReplicateOptions<object, Actions<object>, NetworkAddress> & EventsOption> =
-  {
-    ...MEMBER_OPTION_RULES,
-    ...DEFINITION_RULES,
-    timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
-    serveClients: is.either(is.boolean, CLIENT_LIMITS_RULE),
-    readLocalBeforeReady: is.boolean,
-    confirmResults: is.oneOf("after-restarts", "always"),
-    snapshotAfterIdleMs: is.either(is.number({ min: 0 }), is.oneOf(Infinity)),
-  };
+const RULES: OptionRules<ReplicateOptions<object, Actions<object>> & EventsOption> = {
+  ...MEMBER_OPTION_RULES,
+  ...DEFINITION_RULES,
+  timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
+  serveClients: is.either(is.boolean, CLIENT_LIMITS_RULE),
+  readLocalBeforeReady: is.boolean,
+  confirmResults: is.oneOf("after-restarts", "always"),
+  snapshotAfterIdleMs: is.either(is.number({ min: 0 }), is.oneOf(Infinity)),
+};
 const MIN_COMMAND_BYTES = 2 * PART_BYTES;
 
 /**
@@ -83,11 +80,11 @@ const MIN_COMMAND_BYTES = 2 * PART_BYTES;
  */
 export async function replicateWith<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State>,
   Q extends object = object,
 >(
   consensus: Consensus,
-  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
+  options: ReplicateOptions<State, A> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
 ): Promise<Replicated<State, A, Q>> {
   const [checked, injected] = validate.withDependencies(
@@ -108,12 +105,10 @@ export async function replicateWith<
     snapshotAfterIdleMs,
     ...memberOptions
   } = nodeOptions;
-  // Without clients, `queries` may be a property of the application's own, of any shape.
-  const served = serveClients ? queries : synchronousFunctionsOf(queries);
   const program = toProgram({
     state,
     actions,
-    queries: served,
+    queries,
     events,
     version,
     migrate,

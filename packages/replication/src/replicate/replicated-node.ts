@@ -26,13 +26,7 @@ import { copyCall } from "./pending-calls.ts";
 import { Readiness } from "./readiness.ts";
 import { Reads } from "./reads.ts";
 import { Replica } from "./replica.ts";
-import type {
-  QueryCalls,
-  Replicated,
-  ReplicatedMetrics,
-  ReplicatedStatus,
-  StateChange,
-} from "./replicated.ts";
+import type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
 import { type CallResult, requireOutsideAction, runQuery } from "./run-action.ts";
 import { StateSender } from "./state-sender.ts";
 import { StateSync } from "./state-sync.ts";
@@ -91,7 +85,7 @@ const DRAIN_MS = 2_000;
 /** Implements `Replicated` on a member whose state machine is a `Replica`. */
 export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   readonly actions: ActionCalls<A>;
-  readonly queries: QueryCalls<Q>;
+  readonly queries: ActionCalls<Q>;
   readonly timers: TimerControl = createTimerControl(
     () => this.#read(() => this.#replica.timers.all()),
     (command, args) => {
@@ -188,7 +182,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
         return this.read((state) => query(state as object, ...args));
       },
     ]);
-    this.queries = Object.freeze(Object.fromEntries(readers)) as QueryCalls<Q>;
+    this.queries = Object.freeze(Object.fromEntries(readers)) as ActionCalls<Q>;
   }
 
   async start(startMember: StartMember): Promise<this> {
@@ -394,7 +388,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     return [
       ...this.#readiness.explain(),
       ...this.#running.peers.explain(),
-      ...explainTimers(this.#replica.timers, this.#running.peers),
+      ...explainTimers(this.#replica.timers),
     ];
   }
 

@@ -7,11 +7,11 @@ import type { ActionCalls } from "./definition.ts";
 import type { CallMetrics } from "./pending-calls.ts";
 import type { TimerControl } from "./timer-control.ts";
 
-/** Untyped if `Q` is `any`, so that a type that omits `Q` is assignable to one that has it. */
-export type QueryCalls<Q> = 0 extends 1 & Q ? any : ActionCalls<Q>;
-
-/** One node's replica of a state. `A` and `Q` are the types of its actions and queries. */
-export interface Replicated<State, A, Q = any> extends AsyncDisposable {
+/**
+ * One node's replica of a state. `A` and `Q` are the types of its actions and queries. Without `Q`,
+ * the type has no queries.
+ */
+export interface Replicated<State, A, Q = object> extends AsyncDisposable {
   /** The address by which the other nodes know this one; `"local"` if it does not listen. */
   readonly address: string;
   /**
@@ -24,7 +24,7 @@ export interface Replicated<State, A, Q = any> extends AsyncDisposable {
    */
   readonly actions: ActionCalls<A>;
   /** Runs a named query of the definition, with the guarantees and errors of `read`. */
-  readonly queries: QueryCalls<Q>;
+  readonly queries: ActionCalls<Q>;
   /** Lists, reruns and cancels timers. */
   readonly timers: TimerControl;
   /**
@@ -44,25 +44,20 @@ export interface Replicated<State, A, Q = any> extends AsyncDisposable {
   readLocal<Result>(query: (state: State) => Result): Result;
   /** Resolves once a majority is reachable and this node can serve. Calls and reads wait anyway. */
   ready(options?: WaitOptions): Promise<void>;
-  // The shared type parameter lets an implementation of only the last form stand for all three.
-  /* oxlint-disable typescript/no-unnecessary-type-parameters */
   /**
    * Subscribes to each action that this node applies, with its arguments and in order. The first
    * event is a gap, and another follows whenever actions are unknown, as after a repair. On a gap,
    * `readLocal` in the listener returns the state at its index.
    */
-  onChange<Erased>(
-    listener: (event: ActionEvent<A> & NoInfer<Erased>) => void,
+  onChange(
+    listener: (event: ActionEvent<A>) => void,
     options: { readonly eachAction: true },
   ): () => void;
-  /** Cannot be called. It gives a type to the listener of a wrapper or a fake. */
-  onChange<_Erased>(listener: any, options: never): () => void;
   /**
    * Subscribes to changes of this node's state. Several changes may share one call. The listener
    * can use `readLocal`.
    */
-  onChange<_Erased>(listener: (change: StateChange) => void): () => void;
-  /* oxlint-enable typescript/no-unnecessary-type-parameters */
+  onChange(listener: (change: StateChange) => void): () => void;
   /**
    * Subscribes to changes of the leader. `leader` is an address, or `undefined` during elections.
    * If a leader is already known, the listener is first called with it, asynchronously.
@@ -148,15 +143,15 @@ export interface ReplicatedMetrics extends MemberMetrics, CallMetrics {
   /** How far this node's clock is ahead of the other members. 0 if it is within a second. */
   readonly clockSkewMs: number;
   /** Pending timers. */
-  readonly timers?: number;
+  readonly timers: number;
   /** Timers whose action threw, and that have been neither rerun nor discarded. */
-  readonly failedTimers?: number;
+  readonly failedTimers: number;
   /** Failed timers that were dropped at the limit, before those that remain. */
-  readonly droppedTimers?: number;
+  readonly droppedTimers: number;
   /** 1 while results wait for a checkpoint, and otherwise 0. */
-  readonly isConfirming?: number;
+  readonly isConfirming: number;
   /** The clients of `connect` that this node serves. */
-  readonly clients?: number;
+  readonly clients: number;
 }
 
 export interface ReplicatedStatus {

@@ -9,12 +9,7 @@ import { NO_EFFECT, withTimerHash } from "./state/effect.ts";
 import { UNCHANGED } from "./state/transaction.ts";
 import { ValueCopier } from "./state/value-copier.ts";
 import { DISCARD, TIMER_COMMANDS } from "./timer-control.ts";
-import {
-  describeMemberWithoutTimers,
-  type ScheduledCall,
-  TimerChanges,
-  type Timers,
-} from "./timers.ts";
+import { type ScheduledCall, TimerChanges, type Timers } from "./timers.ts";
 import { EmittedEvents } from "./topics/emitted-events.ts";
 import type { EventContext } from "./topics/topics.ts";
 import { warnAboutReturnedCollection } from "./warnings.ts";
@@ -27,11 +22,8 @@ export interface BatchScope {
   readonly timeMs: number;
   /** Identifies the batch, and seeds the random numbers of its calls. */
   readonly seed: string;
-  /**
-   * A member whose release has no timers, and would stop at a snapshot that has any. If set, only
-   * an action that a timer has fired may schedule.
-   */
-  readonly memberWithoutTimers: string | undefined;
+  /** Same as in `Batch`. If set, only an action that a timer has fired may schedule. */
+  readonly memberWithoutTimers?: string | undefined;
   readonly wantsResults: boolean;
   /** Called with each object of the state before an action can change it. */
   readonly onTouch?: ((object: object) => void) | undefined;
@@ -132,7 +124,7 @@ function createContext(
     randomUUID: () => "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, digit),
     schedule(name, at, action, ...args) {
       if (memberWithoutTimers !== undefined && !isTimer) {
-        const reason = describeMemberWithoutTimers(memberWithoutTimers);
+        const reason = `${memberWithoutTimers} runs a release of Quorate that has no timers; upgrade it`;
         throw new ReplicationError("unavailable", `cannot schedule a timer: ${reason}`);
       }
       changeTimers().schedule(name, at, action, args);

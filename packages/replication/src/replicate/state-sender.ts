@@ -185,10 +185,9 @@ export class StateSender {
    * this node's replica builds its copy from the parts.
    */
   async #encode(id: string, choose: Choose): Promise<EncodedState | undefined> {
-    const { clock, peers, readiness } = this.#parts;
+    const { clock, readiness } = this.#parts;
     const chosen = this.#isOpen(id) ? await choose() : undefined;
-    // A release without timers would stop at an installation that has some.
-    if (!chosen || (chosen.timers.length > 0 && peers.memberWithoutTimers)) return undefined;
+    if (!chosen) return undefined;
     const { state, timers, keepsTimers, ...effects } = chosen;
     const hasTimers = effects.keepsState ? !keepsTimers : timers.length > 0;
     const parts: EncodedState["parts"] = [];

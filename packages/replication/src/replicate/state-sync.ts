@@ -46,8 +46,8 @@ interface Parts {
 }
 
 /**
- * The request has two flags: to hold batches after a transfer, and to download the state instead,
- * which earlier releases ignore. The response is a `SOURCE`, followed by a `ReplicaReport` as JSON.
+ * The request has two flags: to hold batches after a transfer, and to download the state instead.
+ * The response is a `SOURCE`, followed by a `ReplicaReport` as JSON.
  */
 const REPAIR_PROTOCOL = "quorate.replicate/repair";
 const SOURCE = { untrusted: 0, trusted: 1, unavailable: 2, downloadable: 3 };
@@ -218,7 +218,7 @@ export class StateSync {
    * @param source The member to download the state from, if this replica's is not trusted.
    */
   async #nextVersion(source?: string): Promise<StateToSend | undefined> {
-    const { program, peers } = this.#parts;
+    const { program } = this.#parts;
     const replica = this.#replica;
     if (source !== undefined && !replica.isTrusted) {
       if (program.migrate) return this.#migrated(await this.#download(source));
@@ -227,7 +227,7 @@ export class StateSync {
     const { isTrusted, unverifiedCalls } = replica;
     this.#needsSource = !isTrusted;
     const migrated = await this.#migrated(await this.#stateToMigrate(0));
-    const keepsState = !program.migrate && peers.canAllKeepState && unverifiedCalls === 0;
+    const keepsState = !program.migrate && unverifiedCalls === 0;
     return migrated && keepsState ? { ...migrated, keepsState } : migrated;
   }
 

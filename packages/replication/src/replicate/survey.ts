@@ -1,7 +1,7 @@
 /** Decides whose state the cluster continues with when no replica is trusted. */
 import type { StopRecord } from "./stop-record.ts";
 
-/** A member's description of its replica. Earlier releases send none. */
+/** A member's description of its replica. */
 export interface ReplicaReport {
   /** The last log index at which the member's state was known to be right. */
   readonly intactIndex: number;

@@ -8,22 +8,16 @@ import { ReplicationError, validate } from "../replication-error.ts";
 import { advanceTime, type TestMember } from "./advance-time.ts";
 import { connect } from "./client/connect.ts";
 import type { ReplicatedClient } from "./client/replicated-client.ts";
-import {
-  type Actions,
-  type TimerContext,
-  type Definition,
-  DEFINITION_RULES,
-  synchronousFunctionsOf,
-} from "./definition.ts";
+import { type ActionCalls, type Actions, type Definition, DEFINITION_RULES } from "./definition.ts";
 import { Replica } from "./replica.ts";
 import { replicateWith } from "./replicate.ts";
-import type { QueryCalls, Replicated } from "./replicated.ts";
+import type { Replicated } from "./replicated.ts";
 import type { ReplicatedNode } from "./replicated-node.ts";
 import { encodeState } from "./state/state-codec.ts";
 import { TestClock } from "./test-clock.ts";
 
 /** Three nodes in one process, with an in-memory network and in-memory disks. */
-export interface TestCluster<State, A, Q = any> extends AsyncDisposable {
+export interface TestCluster<State, A, Q = object> extends AsyncDisposable {
   /** `restart` replaces an element of this array. */
   readonly nodes: readonly [
     Replicated<State, A, Q>,
@@ -43,7 +37,7 @@ export interface TestCluster<State, A, Q = any> extends AsyncDisposable {
    */
   stop(): Promise<void>;
   /** A client like that of `connect`. It stops with the cluster. */
-  readonly client: ReplicatedClient<{ actions: A & object }> & { readonly queries: QueryCalls<Q> };
+  readonly client: ReplicatedClient<{ actions: A & object }> & { readonly queries: ActionCalls<Q> };
   /**
    * Moves `this.now` forward, and resolves once every connected node has run the timers that are
    * due by then, including those that they schedule. Each sees its own time as `this.now`.
@@ -57,7 +51,7 @@ export interface TestCluster<State, A, Q = any> extends AsyncDisposable {
 
 export interface TestClusterOptions<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State>,
 > extends Definition<State, A> {
   /** Same as in `replicate`. */
   readonly timeoutMs?: number | undefined;
@@ -81,7 +75,7 @@ const CATCH_UP_MS = 500;
  */
 export async function replicateInMemoryWith<
   State extends object,
-  A extends Actions<State, TimerContext>,
+  A extends Actions<State>,
   Q extends object = object,
 >(
   consensus: Consensus,
@@ -89,7 +83,6 @@ export async function replicateInMemoryWith<
 ): Promise<TestCluster<State, A, Q>> {
   const definition = validate.options("replicateInMemory", options, RULES);
   const { timeoutMs = 10_000 } = definition;
-  const queries = synchronousFunctionsOf(definition.queries) as Q;
   const clock = new TestClock();
   const network = createMemoryNetwork({}, { clock });
   const isolated = new Set<number>();
@@ -107,7 +100,7 @@ export async function replicateInMemoryWith<
     };
     nodes[position] = await replicateWith<State, A, Q>(
       { ...consensus, createNode },
-      { ...definition, ...place, queries, serveClients: true, log: FAST_ELECTIONS },
+      { ...definition, ...place, serveClients: true, log: FAST_ELECTIONS },
       {
         clock,
         fileSystem: disks[position],

@@ -184,10 +184,6 @@ export class TimerChanges {
   }
 }
 
-export function describeMemberWithoutTimers(member: string): string {
-  return `${member} runs a release of Quorate that has no timers; upgrade it`;
-}
-
 export function describeOrphan({ name, action }: ScheduledCall): string {
   return (
     `the timer ${describeValue(name)} needs the action ${describeValue(action)}, which this code ` +

@@ -4,10 +4,9 @@ import { describeValue } from "@quorate/runtime/options/internal";
 import type { Program } from "./definition.ts";
 import { describeDivergence } from "./divergence.ts";
 import { missingKeys } from "./migration.ts";
-import type { Peers } from "./peers.ts";
 import type { Replica } from "./replica.ts";
 import type { Collection } from "./state/collection-view.ts";
-import { describeMemberWithoutTimers, describeOrphan, type Timers } from "./timers.ts";
+import { describeOrphan, type Timers } from "./timers.ts";
 
 /** A returned collection of this size is reported even if the action seems to return it on purpose. */
 const LARGE_COLLECTION = 1_000;
@@ -59,11 +58,6 @@ export function warnAboutReturnedCollection(name: string, action: object, result
   );
 }
 
-export function explainTimers({ orphan, size, failed }: Timers, peers: Peers): string[] {
-  const earlier = size > 0 && peers.memberWithoutTimers;
-  return [
-    ...(orphan ? [describeOrphan(orphan)] : []),
-    ...(earlier ? [describeMemberWithoutTimers(earlier)] : []),
-    ...failed.explain(),
-  ];
+export function explainTimers({ orphan, failed }: Timers): string[] {
+  return [...(orphan ? [describeOrphan(orphan)] : []), ...failed.explain()];
 }

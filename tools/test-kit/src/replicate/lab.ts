@@ -15,6 +15,7 @@ import { withWallTime } from "./with-wall-time.ts";
 
 export type Options = Partial<ReplicateOptions<any, any>>;
 export type Node = Replicated<any, any> & {
+  queries: any;
   actions: Record<"buy" | "run", (...args: any[]) => Promise<any>>;
 };
 

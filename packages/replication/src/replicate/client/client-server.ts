@@ -175,7 +175,6 @@ export class ClientServer {
     if (peers.hasOwnClockJumped) await peers.poll();
     if (!(await readiness.wait(deadlineMs))) return retry("unavailable", readiness.describe());
     const { version } = program;
-    const { memberWithoutTimers } = peers;
     const entry = encodeEntry({
       kind: "batch",
       caller,
@@ -184,7 +183,6 @@ export class ClientServer {
       timeMs: peers.timeMs,
       calls,
       via,
-      ...(memberWithoutTimers && { memberWithoutTimers }),
     });
     this.traced.endPhase(caller, sequence, "queueMs");
     // A retry would queue a second copy behind a large batch, so the leader waits for as long as

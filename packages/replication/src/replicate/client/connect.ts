@@ -23,6 +23,7 @@ import type { MemberTransport } from "../../member/member-transport.ts";
 import { CALL_METRICS } from "../metric-tables.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { ActionEvent } from "../action-history.ts";
+import { UNUSED_DEFINITION_RULES } from "../definition.ts";
 import { requireOutsideAction } from "../run-action.ts";
 import { SUBSCRIBERS } from "../topics/subscribe.ts";
 import { TopicFeed } from "../topics/topic-feed.ts";
@@ -33,7 +34,7 @@ import { NodeLink } from "./node-link.ts";
 import { CLIENT_PREFIX } from "./protocol.ts";
 import type { ClientDefinition, ListenerOptions, ReplicatedClient } from "./replicated-client.ts";
 
-/** Options for `connect`. */
+/** Options for `connect`. The properties of a definition are accepted too, and have no effect. */
 export interface ConnectOptions {
   /** The address of any node, or several. The client discovers the others. */
   readonly nodes: NetworkAddress | readonly NetworkAddress[];
@@ -56,6 +57,7 @@ export interface ConnectDependencies {
 }
 
 const RULES: OptionRules<ConnectOptions> = {
+  ...UNUSED_DEFINITION_RULES,
   nodes: required(ADDRESSES_RULE),
   clusterName: MEMBER_OPTION_RULES.clusterName,
   tls: MEMBER_OPTION_RULES.tls,

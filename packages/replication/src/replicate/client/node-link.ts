@@ -160,7 +160,7 @@ export class NodeLink {
       const options = { timeoutMs: SILENCE_MS, ...limits };
       reply = decodeValue(await transport.request(node, protocol, request, options)) as Reply;
     } catch (error) {
-      reply = replyFor(error, protocol);
+      reply = replyFor(error);
     }
     return limits.signal?.aborted ? reply : this.#record(node, reply);
   }
@@ -186,14 +186,13 @@ export class NodeLink {
   }
 }
 
-function replyFor(error: unknown, protocol: string = CLIENT_PROTOCOL): Reply {
+function replyFor(error: unknown): Reply {
   const code = error instanceof TransportError ? error.code : "";
   if (code === "too-large")
     return { kind: "rejected", problem: { code, message: messageOf(error) } };
-  const release = protocol === EVENTS_PROTOCOL ? " with a release that has no topics or" : "";
   const message =
     code === "no-handler"
-      ? `it is not serving clients: it is starting, stopping, or running${release} without serveClients: true`
+      ? "it is not serving clients: it is starting, stopping, or running without serveClients: true"
       : messageOf(error);
   return {
     kind: "retry",

@@ -37,13 +37,13 @@ export interface CallsRequest {
 }
 
 export interface QueryRequest {
-  /** The reply to an `indexed-query` has the log index of the state. Release 0.1.0 serves none. */
+  /** The reply to an `indexed-query` has the log index of the state. */
   readonly kind: "query" | "indexed-query";
   readonly query: string;
   readonly args: readonly unknown[];
 }
 
-/** Waits for the actions after the cursor. Earlier releases ignore the optional fields. */
+/** Waits for the actions after the cursor. */
 export interface ChangesRequest {
   readonly kind: "changes";
   readonly after: Cursor | undefined;

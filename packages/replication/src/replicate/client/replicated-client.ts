@@ -23,23 +23,20 @@ export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDispo
   readonly actions: ActionCalls<D["actions"]>;
   /** Runs a query on a state that includes every call that has resolved anywhere. */
   readonly queries: ActionCalls<NonNullable<D["queries"]>>;
-  // The shared type parameters let a fake omit the options, or the types of its parameters.
-  /* oxlint-disable typescript/no-unnecessary-type-parameters */
   /**
    * Subscribes to each applied action, in order and through failovers. The first event is a gap.
    * A query that follows a gap may already include the next actions. The process stays alive until
    * you unsubscribe.
    */
-  onChange<Name extends keyof D["actions"] = keyof D["actions"], Erased = unknown>(
-    listener: (event: ActionEvent<Pick<D["actions"], NoInfer<Name>>> & NoInfer<Erased>) => void,
+  onChange<Name extends keyof D["actions"] = keyof D["actions"]>(
+    listener: (event: ActionEvent<Pick<D["actions"], NoInfer<Name>>>) => void,
     options: ListenerOptions<Name> & { readonly eachAction: true },
   ): () => void;
   /** Same, but reports only the name of each action that changed something, or none for a gap. */
-  onChange<Name extends keyof D["actions"] = keyof D["actions"], Erased = unknown>(
+  onChange(
     listener: (change: StateChange) => void,
-    options?: ListenerOptions<Name> & NoInfer<Erased>,
+    options?: ListenerOptions<keyof D["actions"]>,
   ): () => void;
-  /* oxlint-enable typescript/no-unnecessary-type-parameters */
   /** Counts both actions and queries. */
   metrics(): CallMetrics;
   /** Describes each node that the client cannot reach or that cannot serve it. */

@@ -4,7 +4,7 @@ import { messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 
-/** Earlier releases send and read only `name`, `message` and `code`. */
+/** An error in the form in which a node sends it to a client. */
 export interface SentError {
   readonly name: string;
   readonly message: string;

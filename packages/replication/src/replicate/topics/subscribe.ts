@@ -1,6 +1,6 @@
 import { requireThat } from "../../driver/node-options.ts";
 import type { TopicFeed } from "./topic-feed.ts";
-import type { SubscribeOptions, TopicUpdate } from "./topics.ts";
+import type { TopicSubscribeOptions, TopicUpdate } from "./topics.ts";
 
 /** The key is a node's or a client's `actions`, so that a shallow copy of it works too. */
 export const SUBSCRIBERS: WeakMap<object, TopicFeed["subscribe"]> = new WeakMap();
@@ -38,7 +38,7 @@ export function subscribe<
   listener: (
     update: NoInfer<TopicUpdate<ResultOf<Queries["~events"]>, ResultOf<QueryOf<Queries, Name>>>>,
   ) => void,
-  options?: SubscribeOptions<Name, NoInfer<ArgumentsOf<QueryOf<Queries, Name>>>> &
+  options?: TopicSubscribeOptions<Name, NoInfer<ArgumentsOf<QueryOf<Queries, Name>>>> &
     NoInfer<RequiredArguments<ArgumentsOf<QueryOf<Queries, Name>>>>,
 ): () => void {
   const add = SUBSCRIBERS.get(source?.actions);
@@ -46,5 +46,5 @@ export function subscribe<
     add !== undefined,
     "subscribe() needs a client without withSignal(), or a node whose definition has events",
   );
-  return add!(topic, listener as (update: object) => void, options as SubscribeOptions);
+  return add!(topic, listener as (update: object) => void, options as TopicSubscribeOptions);
 }

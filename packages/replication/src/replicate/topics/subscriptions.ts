@@ -13,9 +13,9 @@ import { messageOf } from "@quorate/runtime/options/internal";
 import type { Call } from "../entry.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import type { TopicEvent } from "./emitted-events.ts";
-import type { SubscribeOptions, TopicUpdate } from "./topics.ts";
+import type { TopicSubscribeOptions, TopicUpdate } from "./topics.ts";
 
-export interface Subscription extends Pick<SubscribeOptions, "onConnection"> {
+export interface Subscription extends Pick<TopicSubscribeOptions, "onConnection"> {
   readonly topic: string;
   readonly listener: (update: TopicUpdate<unknown, unknown>) => void;
   readonly query: Call | undefined;

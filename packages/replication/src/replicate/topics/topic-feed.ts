@@ -8,7 +8,7 @@ import type { Cursor, EventsPage, EventsRequest, Reply, WakeRequest } from "../c
 import { copyCall } from "../pending-calls.ts";
 import { requireTopic } from "./emitted-events.ts";
 import { type IndexedQuery, type Subscription, Subscriptions } from "./subscriptions.ts";
-import type { SubscribeOptions } from "./topics.ts";
+import type { TopicSubscribeOptions } from "./topics.ts";
 
 /** The nodes of a client, or a node itself. */
 export interface TopicSource {
@@ -23,7 +23,7 @@ export interface TopicSource {
   readonly problem: (failures: number) => string | undefined;
 }
 
-const RULES: OptionRules<SubscribeOptions> = {
+const RULES: OptionRules<TopicSubscribeOptions> = {
   query: is.nonEmptyString,
   args: is.arrayOf(is.anything),
   onConnection: is.function,
@@ -70,7 +70,7 @@ export class TopicFeed {
   subscribe(
     topic: string,
     listener: Subscription["listener"],
-    given?: SubscribeOptions,
+    given?: TopicSubscribeOptions,
   ): () => void {
     requireTopic(topic);
     validate.argument("listener", listener, is.function);

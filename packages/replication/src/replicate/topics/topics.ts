@@ -21,7 +21,7 @@ export type TopicUpdate<Event, Result = undefined> =
   | { readonly kind: "error"; readonly error: unknown };
 
 /** Options for `subscribe`. */
-export interface SubscribeOptions<Name = string, Args = readonly unknown[]> {
+export interface TopicSubscribeOptions<Name = string, Args = readonly unknown[]> {
   /** The query whose result each gap has. @default none */
   readonly query?: Name | undefined;
   /** The arguments of that query. @default [] */
