@@ -5,9 +5,9 @@ import { brandError } from "@quorate/runtime/errors/internal";
  * The reason that a call failed. The list is closed, so callers can switch on it exhaustively. A
  * call that throws leaves the locator or range map unchanged.
  *
- * - `invalid-option`: an option or argument has the wrong type, is out of range or is misspelled.
+ * - `invalid-option`: an option or argument has the wrong type, is out of range or is unknown.
  * - `invalid-node`: a node's name is empty, too long, not well-formed Unicode or not a string, its
- *   zone is not a string, or one of its properties is misspelled.
+ *   zone is not a string, or it has an unknown property.
  * - `invalid-weight`: a weight is not a positive finite number, is too large, or is a fraction
  *   where the algorithm requires an integer. Instead of a weight of 0, remove the node.
  * - `invalid-key`: a key is not a string, a `Uint8Array`, a safe integer or a 64-bit bigint.

@@ -6,7 +6,10 @@ const MAX_NAME_LENGTH = 1_024;
 const MAX_WEIGHT = 2 ** 32 - 1;
 const MAX_NODES = 2 ** 20;
 
-/** A node to add to a locator. Other properties are not stored, and cause a process warning. */
+/**
+ * A node to add to a locator. Any other property throws, because a misspelled `weight` or `zone`
+ * would misplace keys without an error.
+ */
 export interface NodeSpec {
   /**
    * A unique name: well-formed Unicode of 1 to 1,024 UTF-16 code units. Placement is computed from
@@ -36,7 +39,7 @@ export interface NodeInfo {
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-/** These rules only detect misspelled keys. `nodeInfo` checks the values, with distinct codes. */
+/** These rules only detect unknown keys. `nodeInfo` checks the values, with distinct codes. */
 const NODE_KEYS: OptionRules<Partial<NodeSpec>> = {
   name: is.anything,
   weight: is.anything,

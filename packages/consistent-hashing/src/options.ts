@@ -36,14 +36,8 @@ export interface HashOptions extends SetOptions {
   readonly seed?: number;
 }
 
-/** Other libraries take a separate list of weights. Ignoring it would silently misplace keys. */
-const REJECTED_OPTIONS = {
-  weights: { expected: "set on each node, as in { name, weight }", accepts: () => false },
-};
-
 export const SET_RULES: Readonly<Record<keyof SetOptions, ValueRule>> = {
   nodes: { expected: "an array", accepts: Array.isArray },
-  ...REJECTED_OPTIONS,
 };
 
 /** Every algorithm accepts all five functions, because stored states may name any of them. */

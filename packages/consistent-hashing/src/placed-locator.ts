@@ -130,9 +130,11 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   locateAll(key: Key, count: number, options?: LocateAllOptions): string[] {
     validate.argument("count", count, COUNT);
     const distinctBy = options?.distinctBy;
-    // Checking every key would slow each lookup, so a valid `distinctBy` skips the validator.
-    if (options !== undefined && typeof distinctBy !== "function") {
-      validate.options("locateAll", options, LOCATE_ALL_RULES);
+    if (options !== undefined) {
+      // The validator would slow each lookup, so a valid `distinctBy` by itself skips it.
+      let isValid = typeof distinctBy === "function";
+      for (const name in options) isValid &&= name === "distinctBy";
+      if (!isValid) validate.options("locateAll", options, LOCATE_ALL_RULES);
     }
     const wanted = Math.min(count, this.count);
     const found: string[] = [];

@@ -1,5 +1,5 @@
 import { runInNewContext } from "node:vm";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import * as hashing from "../src/index.ts";
 import { createRangeMap, rangeMapFromJSON } from "../src/ranges/index.ts";
 import { ALL, names } from "./all-algorithms.ts";
@@ -14,8 +14,6 @@ const untyped = (value: unknown): never => value as never;
 function error(code: string, text: string): unknown {
   return expect.objectContaining({ code, message: expect.stringContaining(text) as unknown });
 }
-
-afterEach(() => void vi.restoreAllMocks());
 
 describe("options", () => {
   it.each([
@@ -33,18 +31,21 @@ describe("options", () => {
     ["createKetama", "compatibility", "client"],
     ["createEnvoyRing", "minimum_ring_size", "minimumRingSize"],
     ["createEnvoyMaglev", "table_size", "tableSize"],
-  ] as const)("%s rejects %s and suggests %s", (factory, wrong, right) => {
+  ] as const)("%s rejects %s and lists %s", (factory, wrong, right) => {
     const exported = { ...hashing };
     const options = right === "nodes" ? { [wrong]: nodes } : { nodes, [wrong]: 7 };
     expect(() => exported[factory](untyped(options))).toThrow(
-      error("invalid-option", `did you mean "${right}"`),
+      error("invalid-option", `unknown option "${wrong}"`),
+    );
+    expect(() => exported[factory](untyped(options))).toThrow(
+      new RegExp(`valid options: .*\\b${right}\\b`),
     );
   });
 
   it.each<[string, () => unknown]>([
-    ["takes an options object such as { nodes", () => createRing(untyped(nodes))],
+    ["takes an options object, not", () => createRing(untyped(nodes))],
     ["takes an options object", () => createRing(untyped(null))],
-    ["weights must be set on each node", () => createRing(untyped({ nodes, weights: [1, 2, 3] }))],
+    ['unknown option "weights"', () => createRing(untyped({ nodes, weights: [1, 2, 3] }))],
     ['not "160"', () => createRing({ pointsPerWeight: untyped("160") })],
     ["capacity must be", () => createAnchor(untyped(undefined))],
     ['not "0.25"', () => boundLoads(createRing(), { epsilon: untyped("0.25") })],
@@ -61,11 +62,19 @@ describe("options", () => {
     expect(call).toThrow(error("invalid-option", text));
   });
 
-  it("an unrelated key causes a warning and does not change placement", () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    const ring = createRing(untyped({ nodes: [{ name: "a", port: 1 }], label: "x" }));
-    expect(ring.toJSON()).toEqual(createRing({ nodes: ["a"] }).toJSON());
-    expect(warn).toHaveBeenCalledTimes(2);
+  const typo = untyped({ typo: 1 });
+  it.each<[string, () => unknown]>([
+    ["boundLoads", () => boundLoads(createRing(), untyped({ epsilon: 1, typo: 1 }))],
+    ["compare", () => compare(untyped({ nodes, keys: ["k"], typo: 1 }))],
+    [
+      "locateAll",
+      () => createRing({ nodes }).locateAll("k", 2, untyped({ distinctBy: () => 1, typo: 1 })),
+    ],
+    ["split", () => createRangeMap("a").split("m", typo)],
+    ["merge", () => createRangeMap("a").merge("m", typo)],
+    ["move", () => createRangeMap("a").move("m", "b", typo)],
+  ])("%s rejects an unknown option", (_, call) => {
+    expect(call).toThrow(error("invalid-option", 'unknown option "typo"; valid options: '));
   });
 
   it("undefined selects the default", () => {
@@ -83,10 +92,10 @@ describe("options", () => {
 describe.each(Object.entries(ALL))("%s", (name, create) => {
   it("rejects misspelled node properties and holes in the list of nodes", () => {
     expect(() => create([untyped({ name: "a", wieght: 2 })])).toThrow(
-      error("invalid-node", 'did you mean "weight"'),
+      error("invalid-node", 'unknown option "wieght"'),
     );
     expect(() => create([]).add(untyped({ host: "a" }))).toThrow(
-      error("invalid-node", 'did you mean "name"'),
+      error("invalid-node", 'unknown option "host"'),
     );
     const sparse = ["a"];
     sparse[2] = "b";

@@ -1,7 +1,6 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { DrivenLoadBalancer } from "./driven-load-balancer.ts";
-import type { EndpointInput } from "./endpoint-input.ts";
 import type { LoadBalancer } from "./load-balancer.ts";
 import { LoadBalancerError, validate } from "./load-balancer-error.ts";
 import type { LoadBalancerOptions } from "./options.ts";
@@ -57,7 +56,7 @@ const DEPENDENCY_RULES: OptionRules<LoadBalancerDependencies> = {
  * @see The guide `docs/balance-requests.md`, which ships with this package.
  */
 export function createLoadBalancer(
-  options: LoadBalancerOptions<EndpointInput>,
+  options: LoadBalancerOptions,
   dependencies: LoadBalancerDependencies = {},
 ): LoadBalancer {
   const checked = checkOptions(options);

@@ -154,8 +154,9 @@ export class DrivenLoadBalancer implements LoadBalancer {
   }
 
   onChange(listener: (event: HealthEvent) => void, options?: { avoidance?: boolean }): () => void {
+    const { avoidance } = validate.options("onChange", options, { avoidance: is.boolean });
     const unsubscribe = this.#listeners.add(listener);
-    if (options?.avoidance !== true) return unsubscribe;
+    if (!avoidance) return unsubscribe;
     // The overload that has options takes a listener for both kinds of event.
     const unsubscribeAvoidance = this.#avoidanceListeners.add(listener as (event: unknown) => void);
     return () => {

@@ -58,4 +58,3 @@ export type { HealthCheck, HealthCheckOptions } from "./health/health-check.ts";
 export { tcpCheck } from "./health/tcp-check.ts";
 export { httpCheck, type HttpCheckOptions } from "./health/http-check.ts";
 export { LoadBalancerError, type LoadBalancerErrorCode } from "./load-balancer-error.ts";
-export type { ProbeAnswer } from "./deprecated.ts";

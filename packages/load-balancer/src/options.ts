@@ -64,13 +64,12 @@ export interface SnapshotIterator<Input = Endpoint> extends AsyncIterator<readon
 }
 
 /**
- * Options for `createLoadBalancer`. Only the endpoints can change later. An unknown key emits a
- * process warning, except that a misspelling of a required option, `retry.maxAttempts` or
- * `concurrency.limit` throws.
+ * Options for `createLoadBalancer`. Only the endpoints can change later. An unknown option throws.
+ * An endpoint may have properties of your own.
  *
- * @typeParam Input The form of the endpoints. Use `EndpointInput` to include URLs.
+ * @typeParam Input The form of the endpoints. Use `Endpoint` to require a host and a port.
  */
-export interface LoadBalancerOptions<Input extends EndpointInput = Endpoint> {
+export interface LoadBalancerOptions<Input extends EndpointInput = EndpointInput> {
   /**
    * The endpoints, or a sequence of snapshots of which each replaces the previous one. The list may
    * be empty. The iterator may have an `explain` method that describes what it is waiting for.
@@ -120,6 +119,6 @@ export interface LoadBalancerOptions<Input extends EndpointInput = Endpoint> {
 }
 
 /** Validated options, with the policy in object form. */
-export type CheckedOptions = LoadBalancerOptions<EndpointInput> & {
+export type CheckedOptions = LoadBalancerOptions & {
   readonly policy: PolicyOptions;
 };

@@ -74,7 +74,7 @@ export const OUTLIER_DETECTION: Rule = optionsOrFalse<OutlierOptions>({
   }),
 });
 
-const RULES: OptionRules<LoadBalancerOptions<EndpointInput>> = {
+const RULES: OptionRules<LoadBalancerOptions> = {
   endpoints: required(
     secret({
       expected: "an array of endpoints or an AsyncIterable of such arrays",
@@ -127,7 +127,7 @@ const RULES: OptionRules<LoadBalancerOptions<EndpointInput>> = {
   shedAbove: is.arrayOf(between(0, 1)),
 };
 
-const LATENCY_RULES = { decayMs: between(1, HOUR_MS), failurePenalty: between(1, 1e6) };
+const LATENCY_RULES = { decayMs: between(1, HOUR_MS) };
 
 /** The options of the policies that have any. */
 const POLICY_RULES: Partial<Record<PolicyName, Record<string, Rule>>> = {
@@ -185,9 +185,16 @@ const ID_SET: Rule = {
   expected: "a Set of endpoint IDs",
   accepts: (value) => typeof (value as Partial<ReadonlySet<string>>).has === "function",
 };
+/** Reports unknown keys. `checkContext` checks the values. */
+const CONTEXT_KEYS = is.options<PickContext>({
+  hashKey: is.anything,
+  affinity: is.anything,
+  priority: is.anything,
+  exclude: is.anything,
+});
 
 /** Validates everything except the endpoints in the array, which `update` validates. */
-export function checkOptions(options: LoadBalancerOptions<EndpointInput>): CheckedOptions {
+export function checkOptions(options: LoadBalancerOptions): CheckedOptions {
   const checked = validate.options("createLoadBalancer", options, RULES);
   const { policy = "adaptive" } = checked;
   return { ...checked, policy: checkPolicy(policy) };
@@ -228,7 +235,7 @@ export function checkPolicy(policy: PolicyName | PolicyOptions): PolicyOptions {
 
 /**
  * Validates endpoints and returns them with their hosts and ports. They may carry the application's
- * own properties, so unknown keys cause no warning.
+ * own properties, so unknown keys are allowed.
  */
 export function checkEndpoints(inputs: readonly EndpointInput[]): readonly Endpoint[] {
   validate.argument("endpoints", inputs, ENDPOINTS);
@@ -259,14 +266,19 @@ export function checkEndpoints(inputs: readonly EndpointInput[]): readonly Endpo
 }
 
 /**
- * Runs at every pick, so it allocates nothing and does not look for unknown keys. `null` counts as
- * absent, because `Headers.get` returns it.
+ * Runs at every pick, so it allocates nothing. `null` counts as absent, because `Headers.get`
+ * returns it.
  */
 export function checkContext(context: PickContext | undefined): void {
   if (!isPresent(context)) return;
   if (typeof context !== "object") validate.argument("context", context, OBJECT);
   if (typeof (context as Partial<PromiseLike<unknown>>).then === "function") {
     throw new LoadBalancerError("invalid-option", "context is a promise; await it first");
+  }
+  for (const key in context) {
+    if (key !== "hashKey" && key !== "affinity" && key !== "priority" && key !== "exclude") {
+      validate.argument("context", context, CONTEXT_KEYS);
+    }
   }
   const { hashKey, affinity, priority, exclude } = context;
   if (isPresent(hashKey)) validate.argument("context.hashKey", hashKey, HASH_KEY);

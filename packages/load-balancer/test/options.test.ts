@@ -1,5 +1,5 @@
 import { VirtualClock } from "@quorate/runtime/testing";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import {
   createLoadBalancer,
   httpCheck,
@@ -85,13 +85,9 @@ describe("options", () => {
     expect(balancer.metrics().concurrencyLimit).toBe(20);
   });
 
-  it("a misspelled retry limit throws, and other unknown keys emit a warning", () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const create = (options: object): unknown => createLoadBalancer({ endpoints: [], ...options });
-    expect(() => create({ retry: { maxAttemps: 1 } })).toThrow(invalid('"retry.maxAttempts"'));
-    create({ polcy: "random" });
-    expect(warn.mock.calls[0]?.[0]).toContain('did you mean "policy"');
+  it("an endpoint may have properties of the application, and a pick returns them", () => {
+    const endpoint = { ...A, version: "2.1" };
+    expect(createLoadBalancer({ endpoints: [endpoint] }).pick().endpoint).toBe(endpoint);
   });
 });
 

@@ -1,10 +1,13 @@
 import { expectTypeOf } from "vitest";
+import { createProxyHandler } from "../src/http/index.ts";
 import {
+  type BalancerMetrics,
   createLoadBalancer,
   type Endpoint,
   type EndpointInput,
   type LoadBalancerOptions,
 } from "../src/index.ts";
+import { createBalancedDispatcher } from "../src/undici/index.ts";
 
 const balancer = createLoadBalancer({ endpoints: [{ id: "a", host: "10.0.0.1", port: 80 }] });
 
@@ -33,6 +36,9 @@ declare const snapshots: AsyncIterable<string[]>;
 expectTypeOf(createLoadBalancer({ endpoints: urls }).pick().endpoint).toEqualTypeOf<Endpoint>();
 createLoadBalancer({ endpoints: snapshots });
 createLoadBalancer({ endpoints: urls } satisfies LoadBalancerOptions<EndpointInput>);
+createLoadBalancer({ endpoints: urls } satisfies LoadBalancerOptions);
+// @ts-expect-error: `Endpoint` requires a host and a port.
+createLoadBalancer({ endpoints: urls } satisfies LoadBalancerOptions<Endpoint>);
 balancer.update(urls);
 balancer.update([
   { id: "a", url: "http://10.0.0.1" },
@@ -45,8 +51,8 @@ balancer.update([{ id: "a", url: "http://10.0.0.1", wieght: 2 }]);
 // @ts-expect-error: one URL is not a list.
 createLoadBalancer({ endpoints: "http://10.0.0.1" });
 
-// A program that reads the options gets complete endpoints.
-declare const options: LoadBalancerOptions;
+// With `Endpoint`, a program that reads the options gets complete endpoints.
+declare const options: LoadBalancerOptions<Endpoint>;
 expectTypeOf(options.endpoints).toEqualTypeOf<
   readonly Endpoint[] | AsyncIterable<readonly Endpoint[]>
 >();
@@ -56,3 +62,6 @@ expectTypeOf(balancer).toExtend<{ update: (endpoints: readonly Endpoint[]) => vo
 // A listener that switches on every type of event gets no new ones unless it asks for them.
 balancer.onChange(({ type }) => expectTypeOf(type).extract<"avoided">().toBeNever());
 balancer.onChange(({ type }) => type === "avoided", { avoidance: true });
+
+expectTypeOf(createProxyHandler(balancer).metrics()).toEqualTypeOf<BalancerMetrics>();
+expectTypeOf(createBalancedDispatcher(balancer).metrics()).toEqualTypeOf<BalancerMetrics>();

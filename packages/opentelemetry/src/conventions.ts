@@ -12,7 +12,7 @@ export interface Convention<Details> {
   /** For the span and the metric, so each has few distinct values. */
   readonly attributes: (details: Details) => Attributes;
   readonly spanAttributes?: (details: Details) => Attributes;
-  /** Overrides that apply if `instrument` is called with `lowCardinality`. */
+  /** Overrides that apply unless `instrument` is called with `lowCardinality: false`. */
   readonly lowCardinality?: Partial<Pick<Convention<Details>, "name" | "attributes">>;
   /** Recorded only with `recordKeys`. */
   readonly keys?: (details: Details) => Attributes;

@@ -35,7 +35,7 @@ export interface InstrumentOptions {
    * Whether consensus groups and the names of MapReduce jobs add no metric series. `rpc.method` and
    * the name of its span then omit the group, and `quorate.mapreduce.job` is only on spans.
    *
-   * @default false
+   * @default true
    */
   readonly lowCardinality?: boolean;
 }
@@ -65,7 +65,7 @@ export function instrument(options?: InstrumentOptions): () => void {
     requireParentSpan: true,
     recordKeys: false,
     recordErrorMessages: false,
-    lowCardinality: false,
+    lowCardinality: true,
   };
   const settings = { ...defaults, ...validate.options("instrument", options, RULES) };
   host[UNDO]?.();

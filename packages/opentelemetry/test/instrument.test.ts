@@ -146,9 +146,9 @@ it.each([
   ["quorate/paxos/ID/admission", "quorate/paxos/admission"],
   ["quorate/paxos/register/ID/members", "quorate/paxos/register/members"],
 ])(
-  "with lowCardinality, keys, groups, jobs and clients add no series for the protocol %s",
+  "by default, keys, groups, jobs and clients add no series for the protocol %s",
   async (protocol, method) => {
-    const sdk = startSdk({ requireParentSpan: false, recordKeys: true, lowCardinality: true });
+    const sdk = startSdk({ requireParentSpan: false, recordKeys: true });
     const unbounded = "key name id jobId job peer node group path endpoint host worker offset task";
     for (const [name, { metric }] of Object.entries(CONVENTIONS)) {
       for (const id of ["a", "b.1", "c-2"]) {
@@ -169,10 +169,16 @@ it.each([
   ["transport:handle", "rpc.method"],
   ["mapreduce:job", "quorate.mapreduce.job"],
   ["mapreduce:task", "quorate.mapreduce.job"],
-])("by default, the metric of %s has the whole name in %s", async (name, label) => {
-  const sdk = startSdk();
+])("without lowCardinality, the metric of %s has the whole name in %s", async (name, label) => {
+  const sdk = startSdk({ lowCardinality: false });
   const value = "quorate/raft@g1/read-index";
   await run(name, { protocol: value, job: value });
   const [point] = await sdk.points(CONVENTIONS[name].metric[0]);
   expect(point.attributes[label]).toBe(value);
+});
+
+it("an unknown option throws, and the error lists the valid ones", () => {
+  expect(() => instrument({ recordKey: true })).toThrow(
+    /unknown option "recordKey"; valid options: .*recordKeys/,
+  );
 });

@@ -61,7 +61,7 @@ it("a context that exceeds the peer's message limit is dropped, and the request 
 });
 
 it("kv calls that share a batch each have their own write, and nothing of the others", async () => {
-  const sdk = startSdk();
+  const sdk = startSdk({ lowCardinality: false });
   const fileSystem = new MemoryFileSystem();
   await using node = await startKvNode(
     { directory: "/data", listen: "127.0.0.1:0" },

@@ -52,4 +52,3 @@ export type {
 export { swarmTarget, type SwarmDefinition, type SwarmRun } from "./target/swarm-target.ts";
 export type { SwarmContext } from "./target/swarm-context.ts";
 export { type FailureReport, reportFailure } from "./target/failure-report.ts";
-export { drawPartition, drawSwarm, isOfTheDisk, type Way } from "./deprecated.ts";

@@ -49,8 +49,8 @@ describe("swarmTarget", () => {
     [{ faults: "crash" }, "faults must be an array"],
     [{ durationMs: Number.NaN }, "durationMs must be"],
     [{ clusterSizes: [] }, "clusterSizes must be a non-empty array"],
-    [{ clusterSize: 3 }, 'did you mean "clusterSizes"'],
-    [{ unreliableMessage: true }, 'did you mean "unreliableMessages"'],
+    [{ clusterSize: 3 }, 'unknown option "clusterSize"'],
+    [{ unreliableMessage: true }, 'unknown option "unreliableMessage"'],
     [{ damagedNodes: 1 }, "damagedNodes must be a function"],
   ])("rejects the definition %j", (definition, message) => {
     expect(() => idleTarget(undefined, definition)).toThrow(message);

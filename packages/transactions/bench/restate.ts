@@ -54,7 +54,7 @@ export async function startRestate(bank: Bank): Promise<Teller> {
       "RESTATE_DISABLE_TELEMETRY=true",
       `RESTATE_INGRESS__BIND_ADDRESS=127.0.0.1:${port}`,
       `RESTATE_ADMIN__BIND_ADDRESS=127.0.0.1:${admin}`,
-      join(restate.folder, "@restatedev/restate-server-linux-x64/bin/restate-server"),
+      join(restate.directory, "@restatedev/restate-server-linux-x64/bin/restate-server"),
       "--listen-mode",
       "tcp",
       "--bind-address",

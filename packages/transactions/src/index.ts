@@ -75,4 +75,3 @@ export type {
 } from "./transactions-options.ts";
 export type { TransactionsMetrics } from "./transactions-metrics.ts";
 export { TransactionsError, type TransactionsErrorCode } from "./transactions-error.ts";
-export type { InDoubt, Use } from "./deprecated.ts";

@@ -341,7 +341,7 @@ describe.skipIf(noPostgres)("the outbox", () => {
   it("warns once when put receives a pool, and never for a handle", async () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
-    const outbox = postgresOutbox(pool, { deliver: async () => {}, lookEveryMs: 5 });
+    const outbox = postgresOutbox(pool, { deliver: async () => {}, pollIntervalMs: 5 });
     const orders = postgres(pool);
     const branch = await orders.begin("quorate/shop/1/orders");
     const handle = orders.handle((work) => work(branch));

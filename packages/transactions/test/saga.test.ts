@@ -182,9 +182,22 @@ describe("a saga", () => {
     expect(() => release("c b/c")).toThrow("can have the same key");
     const define = (step: unknown) => () => tx.saga("x", (steps) => steps.step("a", step as never));
     expect(define(async () => {})).toThrow("such as { run, compensate }");
-    expect(define({ run() {}, rollback() {} })).toThrow('did you mean "compensate"');
+    expect(define({ run() {}, rollback() {} })).toThrow('unknown option "rollback"');
     expect(define({ run() {}, undo() {}, compensate() {} })).toThrow("both");
     expect(() => tx.saga("x", (steps) => steps)).toThrow("the last call of step()");
+  });
+
+  it("accepts an instance of a class, with its own fields, as a step", () => {
+    class Charge {
+      readonly cents = 900;
+      async run(): Promise<number> {
+        return this.cents;
+      }
+    }
+    const tx = coordinator();
+    expect(() => tx.saga("order", (steps) => steps.step("charge", new Charge()))).not.toThrow();
+    const invalid = Object.assign(new Charge(), { timeoutMs: 0 });
+    expect(() => tx.saga("other", (steps) => steps.step("charge", invalid))).toThrow("timeoutMs");
   });
 
   it("warns of a step that is not in the returned list, and of a second pivot", () => {

@@ -24,9 +24,9 @@ async function check(traces) {
     await writeFile(join(directory, "Traces.tla"), module.join("\n"));
     const args = [
       "-XX:+UseSerialGC",
-      `-DTLA-Library=${directory}:${specification.folder}`,
+      `-DTLA-Library=${directory}:${specification.directory}`,
       "-cp",
-      join(specification.folder, "tla2tools.jar"),
+      join(specification.directory, "tla2tools.jar"),
       "tlc2.TLC",
       "-metadir",
       directory,

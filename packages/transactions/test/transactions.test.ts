@@ -78,7 +78,7 @@ describe("options", () => {
     [{ name: undefined }, "name must be"],
     [{ overdueMs: "3000" }, 'overdueMs must be a number of at least 0, not "3000"'],
     [{ resolveEveryMs: Number.NaN }, "resolveEveryMs must be"],
-    [{ retentionMs: 5 }, 'did you mean "keepMs"'],
+    [{ retentionMs: 5 }, 'unknown option "retentionMs"'],
     [{ decisions: "postgres://app:hunter2@db/app" }, /^decisions must be (?!.*hunter2)/],
   ])("%o is rejected with a message that names the option", (options, message) => {
     expect(() => setUp(options as never)).toThrow(message);
@@ -91,7 +91,7 @@ describe("options", () => {
       "participants.north must be a participant such as postgres(pool)",
     );
     const run = tx.run(async () => {}, { idempotencyKey: "o-1" } as never);
-    await expect(run).rejects.toThrow('did you mean "id"');
+    await expect(run).rejects.toThrow('unknown option "idempotencyKey"');
   });
 
   test("undefined means the default, so recovery still runs", async () => {

@@ -1,5 +1,5 @@
 import { expectTypeOf } from "vitest";
-import type { createTransactions, SagaSteps } from "../src/index.ts";
+import type { createTransactions, Outbox, OutboxMetrics, SagaSteps } from "../src/index.ts";
 
 declare const tx: ReturnType<typeof createTransactions>;
 
@@ -22,3 +22,6 @@ tx.saga<{ to: string }>("input", define);
 tx.saga<{ to: string }, { hotel: { room: number } }>("both", define);
 tx.saga<number>("inline", (steps) => steps.step("a", { run: async ({ input }) => input + 1 }));
 tx.saga("untyped", (steps) => steps.step("a", { run: async ({ input }) => input.to }));
+
+declare const outbox: Outbox;
+expectTypeOf(outbox.metrics()).toEqualTypeOf<OutboxMetrics>();

@@ -26,4 +26,3 @@ export {
   ConsistentHashingError,
   type ConsistentHashingErrorCode,
 } from "../consistent-hashing-error.ts";
-export type { IfEpoch } from "../deprecated.ts";

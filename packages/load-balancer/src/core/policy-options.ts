@@ -15,8 +15,6 @@ import type { Policy } from "./policy.ts";
 export interface LatencyPolicyOptions {
   /** The time in which a latency sample's weight decays to 1/e, in ms. @default 10000 */
   readonly decayMs?: number;
-  /** @deprecated Has no effect. An endpoint that fails more than the others is avoided. */
-  readonly failurePenalty?: number;
 }
 
 /** Options for the policies that count requests in flight. */

@@ -3,7 +3,7 @@ import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions, SecureContextOptions } from "node:tls";
 import { is, type OptionRules, secret } from "@quorate/runtime/options/internal";
 import { endpointUrl, tlsServerName } from "../endpoint-origin.ts";
-import { validate } from "../load-balancer-error.ts";
+import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import { synchronous } from "../synchronous.ts";
 import type { HealthCheck } from "./health-check.ts";
 
@@ -36,6 +36,11 @@ const RULES: OptionRules<HttpCheckOptions> = {
  * @throws {LoadBalancerError} `invalid-option`
  */
 export function httpCheck(options: HttpCheckOptions = {}): HealthCheck {
+  // A balancer that received `httpCheck` itself calls it with an endpoint and a signal.
+  if (is.abortSignal.accepts(arguments[1])) {
+    const message = "httpCheck was used as a check; pass httpCheck() with the parentheses";
+    throw new LoadBalancerError("invalid-option", message);
+  }
   const checked = validate.options("httpCheck", options, RULES);
   const { path = "/", method = "GET", headers = {}, isHealthy = isSuccess, tls } = checked;
   return async (endpoint, signal) => {

@@ -43,7 +43,7 @@ export interface ReverseProxy extends ProxyHandler, AsyncDisposable {
   /** Same as `close`. */
   stop(): Promise<void>;
   /** Returns the metrics of the balancer, which include its other users. */
-  metrics?(): BalancerMetrics;
+  metrics(): BalancerMetrics;
 }
 
 const BALANCER = is.object("a LoadBalancer", ["pick", "onChange"]);

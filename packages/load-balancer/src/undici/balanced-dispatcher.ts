@@ -53,7 +53,7 @@ export interface BalancedDispatcher extends Dispatcher {
   /** Same as `stop()`. */
   [Symbol.asyncDispose](): Promise<void>;
   /** Returns the metrics of the balancer, which include its other users. */
-  metrics?(): BalancerMetrics;
+  metrics(): BalancerMetrics;
 }
 
 const DEFAULT_STOP_TIMEOUT_MS = 10_000;

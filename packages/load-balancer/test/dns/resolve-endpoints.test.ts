@@ -312,7 +312,7 @@ describe("resolveEndpoints", () => {
       [{ name: "x" }, "port"],
       ["orders", "options object"],
       [{ name: "x", port: 80, records: "SRV" }, "records"],
-      [{ name: "x", port: 80, scheme: "https" }, "protocol"],
+      [{ name: "x", port: 80, scheme: "https" }, 'unknown option "scheme"'],
       [{ name: "x", port: 0 }, "port"],
       [{ name: "x", port: 80, intervalMs: 0 }, "intervalMs"],
       [{ name: "x", port: 80, jitter: 2 }, "jitter"],

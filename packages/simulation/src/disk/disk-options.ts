@@ -42,7 +42,7 @@ export interface DiskOptions {
   readonly atPowerLoss?: "random" | "vanish";
 }
 
-const DISK_RULES: OptionRules<DiskOptions> = {
+export const DISK_RULES: OptionRules<DiskOptions> = {
   latencyMs: is.options({ min: required(DURATION), max: required(DURATION) }),
   slowProbability: PROBABILITY,
   slowMs: DURATION,

@@ -1,5 +1,5 @@
 import { type File, type FileSystem, FileSystemError, type OpenOptions } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options/internal";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../validation.ts";
 import type { Incarnation } from "../world/incarnation.ts";
 import type { Change, DiskFile } from "./disk-file.ts";
@@ -7,7 +7,11 @@ import { asParent, normalizePath, parentOf } from "./names.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
 
 const OFFSET = is.integer({ min: 0 });
-const CREATE_MODE = is.oneOf("existing", "new");
+const OPEN_RULES: OptionRules<OpenOptions> = {
+  create: is.oneOf("existing", "new"),
+  mode: is.integer({ min: 0 }),
+  readOnly: is.boolean,
+};
 
 /**
  * The `FileSystem` of one incarnation. Each operation takes simulated time and has its effect when
@@ -23,9 +27,9 @@ export class MountedFileSystem implements FileSystem {
     this.#incarnation = incarnation;
   }
 
-  open(givenPath: string, { create = "existing" }: OpenOptions = {}): Promise<File> {
+  open(givenPath: string, options?: OpenOptions): Promise<File> {
     const path = checkedPath(givenPath);
-    validate.argument("create", create, CREATE_MODE);
+    const { create } = validate.options("open", options, OPEN_RULES);
     return this.operate(() => {
       this.#disk.failRead(path);
       if (create !== "new") return this.#handle(path, this.#disk.names.file(path));

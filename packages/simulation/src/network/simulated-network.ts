@@ -86,7 +86,7 @@ export class SimulatedNetwork implements NetworkSwitch {
    *
    * @internal
    */
-  introduce(nodeId: string): void {
+  registerNode(nodeId: string): void {
     this.#names.add(nodeId);
   }
 

@@ -1,6 +1,6 @@
 import type { Timer } from "@quorate/runtime";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
-import type { DiskOptions } from "../disk/disk-options.ts";
+import { DISK_RULES, type DiskOptions } from "../disk/disk-options.ts";
 import type { DirectedLink } from "../network/partition.ts";
 import { SimulationError } from "../simulation-error.ts";
 import { DURATION, DURATION_OR_INFINITY, validate } from "../validation.ts";
@@ -26,7 +26,7 @@ export interface NemesisOptions {
 const RETRY_START_MS = 1_000;
 
 const RULES: OptionRules<Partial<NemesisOptions>> = {
-  disk: is.object(),
+  disk: is.options(DISK_RULES),
   mayRot: is.function,
   onStartFailed: is.function,
   leader: is.function,

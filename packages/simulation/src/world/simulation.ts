@@ -104,7 +104,7 @@ export class Simulation implements AsyncDisposable {
         this.#pump.isInside ? promise : this.#waitFor(promise, subject),
     };
     const node = new SimulatedNode(name, program, parts);
-    this.network.introduce(name);
+    this.network.registerNode(name);
     this.#nodes.set(name, node);
     return node;
   }

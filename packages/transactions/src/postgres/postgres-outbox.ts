@@ -44,8 +44,6 @@ export interface OutboxOptions<Message = OutboxMessage> {
    * @default 200
    */
   readonly pollIntervalMs?: number;
-  /** @deprecated Use `pollIntervalMs`. */
-  readonly lookEveryMs?: number;
   /**
    * Called when `deliver` fails, with the message, and when the database fails, without one. By
    * default, a process warning is emitted at most once a minute.
@@ -54,7 +52,7 @@ export interface OutboxOptions<Message = OutboxMessage> {
 }
 
 /** Options for `postgresOutbox`, with a receiver that takes several messages at once. */
-export interface BatchOutboxOptions extends Omit<OutboxOptions, "deliver" | "lookEveryMs"> {
+export interface BatchOutboxOptions extends Omit<OutboxOptions, "deliver"> {
   /**
    * Sends the oldest messages, which are in order. Resolve once all are delivered. If it throws or
    * times out, they are retried in smaller batches, until one that keeps failing is alone.
@@ -115,7 +113,7 @@ export interface Outbox extends AsyncDisposable {
    */
   remove(id: string): Promise<boolean>;
   /** Does not contact the database. */
-  metrics?(): OutboxMetrics;
+  metrics(): OutboxMetrics;
 }
 
 /**
@@ -148,7 +146,6 @@ const COMMON_RULES = {
 };
 const RULES: OptionRules<OutboxOptions<Required<OutboxMessage>>> = {
   deliver: required(is.function),
-  lookEveryMs: is.number({ min: 0 }),
   ...COMMON_RULES,
 };
 const BATCH_RULES: OptionRules<BatchOutboxOptions> = {
@@ -201,9 +198,12 @@ export function postgresOutbox(
 export function postgresOutbox(
   pool: PostgresPool,
   options: AnyOptions,
-  { clock = systemClock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): Outbox {
   validatePool(pool);
+  const { clock = systemClock } = validate.options("postgresOutbox", dependencies, {
+    clock: is.clock(),
+  });
   const loop = new DeliveryLoop(pool, checkOptions(options), clock);
   let hasWarned = false;
   return {
@@ -324,7 +324,7 @@ class DeliveryLoop {
     const pages = new PageReader(pool, settings.pageMessages);
     const callSize = { current: callMessages, max: callMessages };
     this.#batch = { pool, pages, deliver, callSize, deliverTimeoutMs, clock };
-    this.#pollIntervalMs = options.pollIntervalMs ?? options.lookEveryMs ?? 200;
+    this.#pollIntervalMs = options.pollIntervalMs ?? 200;
     this.#reportBatch = failureReporter(onFailure, clock);
     const report = failureReporter<[message?: OutboxMessage]>(onFailure, clock);
     this.#report = onFailure ? report : (error, message) => report(describeFailure(error, message));

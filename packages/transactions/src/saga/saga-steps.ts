@@ -38,7 +38,10 @@ export interface CompensationContext<
   readonly result: Result | undefined;
 }
 
-/** One step of a saga. */
+/**
+ * One step of a saga. In an object literal, an unknown key such as `rollback` throws. An instance of
+ * a class, or a module, may have further members.
+ */
 export interface SagaStep<Input, Results, Result, Name extends string = never> {
   /**
    * Performs the step. Any throw is a failure. It can run more than once, for example if its
@@ -87,15 +90,6 @@ const STEP: OptionRules<AnyStep> = {
   undo: COMPENSATION,
   timeoutMs: is.number({ min: 1, max: Infinity }),
 };
-/**
- * Makes a key such as `rollback` an error instead of a warning, because a misspelled compensation
- * would leave the step's effect in place.
- */
-const STEP_WITHOUT_COMPENSATION: OptionRules<AnyStep> = {
-  ...STEP,
-  compensate: COMPENSATION,
-  undo: COMPENSATION,
-};
 
 /**
  * The names of all added steps, in one set that is shared by every list built from the same initial
@@ -143,7 +137,7 @@ export class SagaSteps<Input, Results extends object = object> {
     validate.argument("a step's name", name, STEP_NAME);
     const label = `the step ${describeValue(name)}`;
     validate.argument(label, step, is.object("an object such as { run, compensate }"));
-    validate.options(label, step, hasCompensation(step) ? STEP : STEP_WITHOUT_COMPENSATION);
+    validate.options(label, optionsOf(step), STEP);
     if (step.compensate && step.undo && step.compensate !== step.undo) {
       throw invalid(`${label} has both compensate and undo; remove one`);
     }
@@ -159,6 +153,15 @@ export class SagaSteps<Input, Results extends object = object> {
     addedNames.set(this, added).set(longer, added);
     return longer;
   }
+}
+
+/** The members of a step that are validated: all of an object literal, or else the known ones. */
+function optionsOf(step: AnyStep): AnyStep {
+  const prototype: unknown = Object.getPrototypeOf(step);
+  // Not compared with `Object.prototype`, which differs in another realm such as a Jest sandbox.
+  const isInstance = prototype !== null && Object.getPrototypeOf(prototype) !== null;
+  if (!isInstance && !(Symbol.toStringTag in step)) return step;
+  return Object.fromEntries(Object.keys(STEP).map((key) => [key, Reflect.get(step, key)])) as never;
 }
 
 /** Describes what is probably a mistake in a definition, although a program may intend it. */

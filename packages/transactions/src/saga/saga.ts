@@ -2,7 +2,7 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { encodeValue } from "../stored-value.ts";
 import { TransactionsError, validate } from "../transactions-error.ts";
 import type { SagaEnvironment } from "./saga-environment.ts";
-import { describeSaga, type EndRecord, listOpenSagas, SagaJournal } from "./saga-journal.ts";
+import { describeSaga, type EndRecord, SagaJournal } from "./saga-journal.ts";
 import type { SagaMetrics } from "./saga-meter.ts";
 import { SagaRunner } from "./saga-runner.ts";
 import { keyPart, MAX_ID_BYTES, type NamedStep, type SagaSteps } from "./saga-steps.ts";
@@ -85,23 +85,6 @@ export class Saga<Input, Results> {
   /** Returns this saga's part of `Transactions.metrics`. */
   metrics(): SagaMetrics {
     return this.#environment.meterOf(this.#name).metrics();
-  }
-
-  /**
-   * Returns the IDs of the open sagas of this name that no process is running.
-   *
-   * @deprecated Use `Transactions.openSagas`.
-   */
-  async abandoned(): Promise<readonly string[]> {
-    const { decisions, overdueMs } = this.#environment;
-    const ids: string[] = [];
-    for (const ref of await listOpenSagas(decisions)) {
-      if (ref.saga !== this.#name || ref.ageMs < overdueMs) continue;
-      const journal = new SagaJournal(ref, decisions);
-      const newest = await journal.newestClaim();
-      if (newest && newest.ageMs >= overdueMs && !(await journal.findEnd())) ids.push(ref.id);
-    }
-    return ids;
   }
 }
 

@@ -4,10 +4,10 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 
-/** A workflow engine that sagas are compared with. `folder` holds its packages. */
+/** A workflow engine that sagas are compared with. `directory` holds its packages. */
 interface Engine {
   readonly isThere: boolean;
-  readonly folder: string;
+  readonly directory: string;
   readonly load: (name: string) => unknown;
 }
 
@@ -18,10 +18,10 @@ const models = join(PEERS, "transaction-commit");
 
 /** Gray and Lamport's specification of two-phase commit, and TLC. */
 export const specification: {
-  readonly folder: string;
+  readonly directory: string;
   /** A suffix for the test's title that says why it is skipped. Empty if nothing is missing. */
   readonly missing: string;
-} = { folder: models, missing: whyMissing() };
+} = { directory: models, missing: whyMissing() };
 
 function whyMissing(): string {
   if (!existsSync(join(models, "TwoPhase.tla")) || !existsSync(join(models, "TCommit.tla"))) {
@@ -39,6 +39,10 @@ function whyMissing(): string {
 }
 
 function engine(name: string): Engine {
-  const folder = join(PEERS, name, "node_modules");
-  return { isThere: existsSync(folder), folder, load: createRequire(join(folder, "peers.js")) };
+  const directory = join(PEERS, name, "node_modules");
+  return {
+    isThere: existsSync(directory),
+    directory,
+    load: createRequire(join(directory, "peers.js")),
+  };
 }

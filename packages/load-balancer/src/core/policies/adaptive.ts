@@ -13,8 +13,6 @@ export interface AdaptiveOptions {
   readonly decayMs?: number;
   /** The idle time after which an endpoint's latency estimate is halved, in ms. @default 10000 */
   readonly forgetMs?: number;
-  /** @deprecated Has no effect. An endpoint that fails more than the others is avoided. */
-  readonly failurePenalty?: number;
 }
 
 /** A request overtakes those that started this multiple of the mean latency before it. */

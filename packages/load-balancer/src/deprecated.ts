@@ -1,4 +1,0 @@
-import type { ProbeResponse } from "./probes.ts";
-
-/** @deprecated Use `ProbeResponse`. */
-export type ProbeAnswer = ProbeResponse;
