@@ -358,6 +358,9 @@ importers:
       '@quorate/distributed-lock':
         specifier: workspace:^
         version: link:../../packages/distributed-lock
+      '@quorate/food-ordering':
+        specifier: workspace:^
+        version: link:../../packages/food-ordering
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -747,9 +750,6 @@ importers:
       '@hono/zod-validator':
         specifier: ^0.9.1
         version: 0.9.1(hono@4.13.28)(zod@4.6.7)
-      '@quorate/mapreduce':
-        specifier: workspace:^
-        version: link:../mapreduce
       '@quorate/sim':
         specifier: workspace:^
         version: link:../../tools/sim
@@ -994,7 +994,7 @@ importers:
   packages/food-ordering:
     dependencies:
       '@quorate/cluster':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../cluster
       '@quorate/distributed-lock':
         specifier: workspace:^
@@ -1620,7 +1620,7 @@ importers:
   packages/reference-cluster:
     dependencies:
       '@quorate/cluster':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../cluster
       '@quorate/consistent-hashing':
         specifier: workspace:^
@@ -1629,7 +1629,7 @@ importers:
         specifier: workspace:^
         version: link:../distributed-lock
       '@quorate/food-ordering':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../food-ordering
       '@quorate/kv':
         specifier: workspace:^

@@ -1,6 +1,12 @@
-import { freePorts } from "@quorate/cluster";
-import { COORDINATION } from "@quorate/cluster/client";
-import { askMembers, askNodes, CONFIG, QUEUE, shardsOf } from "@quorate/cluster/nodes";
+import { freePorts } from "@quorate/cluster/internal";
+import {
+  CONFIG,
+  COORDINATION,
+  fetchNodeStatuses,
+  QUEUE,
+  requestMembers,
+  shardsOf,
+} from "@quorate/cluster/nodes/internal";
 import { KvError } from "@quorate/kv";
 import { systemClock } from "@quorate/runtime";
 import { createTcpTransport, type TcpAddress, type TcpTransport } from "@quorate/transport/tcp";
@@ -106,7 +112,7 @@ export class ChaosCluster {
 
   /** Returns the leader of the highest term that any node reports, or undefined if it has none. */
   async leader(): Promise<NodeProcess | undefined> {
-    const [store] = shardsOf(await askNodes(this.#transport, this.nodes), [STORE]);
+    const [store] = shardsOf(await fetchNodeStatuses(this.#transport, this.nodes), [STORE]);
     return this.nodes.find(({ id }) => id === store?.leader);
   }
 
@@ -121,7 +127,7 @@ export class ChaosCluster {
       const reasons = new Map<string, string>();
       for (let index = 0; ; index++) {
         const { id } = this.nodes[index % this.nodes.length]!;
-        const admission = await askMembers(this.#transport, id, part, voters, signal);
+        const admission = await requestMembers(this.#transport, id, part, voters, signal);
         if (admission.votes || signal.aborted) break;
         reasons.set(id, admission.reason);
         if (systemClock.now() > deadlineMs) {

@@ -1,10 +1,11 @@
 /** The program of a node whose stores are on LMDB. Its arguments are those of a reference node. */
-import { type LogContext, runNode, type ShardNode } from "@quorate/cluster/nodes";
+import type { LogContext, ShardNode } from "@quorate/cluster/nodes";
+import { runNode } from "@quorate/cluster/nodes/internal";
 import { KvStateMachine } from "@quorate/kv";
 import { LmdbEngine } from "@quorate/kv/lmdb";
 import { createPaxosLog } from "@quorate/paxos/log";
 import { createRaftNode } from "@quorate/raft";
-import type { OrderNodeStart } from "@quorate/reference-cluster/process";
+import type { OrderNodeStart } from "@quorate/reference-cluster/process/internal";
 import { join } from "node:path";
 import { STORE } from "./node-process.ts";
 

@@ -1,7 +1,7 @@
-import { SupervisedProcess } from "@quorate/cluster";
+import { SupervisedProcess } from "@quorate/cluster/internal";
 import type { NodeStart } from "@quorate/cluster/nodes";
-import { foundSettings } from "@quorate/reference-cluster/internal";
-import type { OrderNodeStart } from "@quorate/reference-cluster/process";
+import { initialSettings } from "@quorate/reference-cluster/internal";
+import type { OrderNodeStart } from "@quorate/reference-cluster/process/internal";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import type { Command } from "./arguments.ts";
@@ -39,7 +39,7 @@ export class NodeProcess extends SupervisedProcess {
     const start: OrderNodeStart = {
       ...node,
       directory: join(directory, "data"),
-      ...foundSettings(1, consensus),
+      ...initialSettings(1, consensus),
     };
     const environment = {};
     const args = ["node", JSON.stringify(start)];

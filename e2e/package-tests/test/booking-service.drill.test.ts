@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { TLSSocket } from "node:tls";
-import { generateToken, makeCertificates } from "@quorate/cluster/machines";
+import { generateToken } from "@quorate/cluster/nodes/internal";
+import { makeCertificates } from "@quorate/cluster/machines";
 import { closeNetwork, Host, openNetwork } from "@quorate/servers/namespaces";
 import { expect, it, onTestFinished } from "vitest";
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClusterApp } from "@quorate/cluster/app";
-import { parseClusterFile } from "@quorate/cluster/machines";
+import { parseClusterFile } from "@quorate/cluster/nodes/internal";
 import { ROOT } from "@quorate/packaging/workspace";
 import { hasProgram } from "@quorate/servers";
 import { afterAll, describe, expect, it } from "vitest";

@@ -209,12 +209,8 @@ describe.each(["esm", "cjs"])(
 
     it.each([
       ["runProgram", "quorate/stream", 'runProgram("file:///program.mjs")'],
-      ["dashboardFiles", "quorate/cluster/dashboard", "dashboardFiles()"],
-      [
-        "startCluster",
-        "quorate/reference-cluster",
-        'startCluster({ dataDirectory: "data", port: 0 })',
-      ],
+      ["dashboardFiles", "quorate/cluster/gateway/internal", "dashboardFiles()"],
+      ["startCluster", "quorate/reference-cluster", 'startCluster({ directory: "data", port: 0 })'],
     ])("names what to keep external when %s needs a file", async (name, entry, call) => {
       const code = `import { ${name} } from "${entry}"; ${report(call)}`;
       const options = { ...withRequire, external: ["lmdb"] };

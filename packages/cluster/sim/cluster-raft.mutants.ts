@@ -40,7 +40,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a repair readmits only the register's current members, which omit the node",
       file: `${NODES}/repair-node.ts`,
-      original: "askMembers(transport, voter, part, nodes.folder.nodeIds, signal)",
+      original: "requestMembers(transport, voter, part, nodes.directory.nodeIds, signal)",
       planted: "requestAdmission(transport, voter, part, this.#nodeId, signal)",
     },
     {

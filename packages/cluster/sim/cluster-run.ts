@@ -156,10 +156,10 @@ class ClusterRun implements SwarmRun<Process> {
 
   describe({ logs, cluster }: Process): string {
     if (cluster) {
-      const { folder, processes } = cluster.processes;
-      const nodes = processes.map(({ id, lastWords = "up" }) => `${id}: ${lastWords}`);
+      const { directory, processes } = cluster.processes;
+      const nodes = processes.map(({ id, downReason = "up" }) => `${id}: ${downReason}`);
       const { pending } = cluster.members;
-      return JSON.stringify({ replication: this.#replication, folder, nodes, pending });
+      return JSON.stringify({ replication: this.#replication, directory, nodes, pending });
     }
     const lines = [...logs].map(([name, log]) => {
       const { role, term, leader, isVoter, voters, appliedIndex } = log.status();
@@ -207,7 +207,7 @@ class ClusterRun implements SwarmRun<Process> {
     // The requests never settle if the gateway is killed.
     await world.sleep(200);
     // The register tolerates no further loss until it has left its joint configuration.
-    const views = [this.#members, ...gateways.map(({ cluster }) => cluster!.processes.folder)];
+    const views = [this.#members, ...gateways.map(({ cluster }) => cluster!.processes.directory)];
     const whole = this.#members.nodeIds.filter(
       (id) =>
         views.every(({ change }) => change?.repairs !== id) &&

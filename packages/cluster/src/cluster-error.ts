@@ -36,8 +36,6 @@ export class ClusterError extends QuorateError<ClusterErrorCode> {
 
 /**
  * A `not-ready` error from a check that precedes a change of nodes or a drill, so nothing has changed.
- *
- * @internal
  */
 export class ChangeRejected extends ClusterError {
   static {
@@ -49,7 +47,6 @@ export class ChangeRejected extends ClusterError {
   }
 }
 
-/** @internal */
 export const validate: Validator = new Validator(
   (message) => new ClusterError("invalid-option", message),
 );

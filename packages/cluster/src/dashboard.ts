@@ -1,9 +1,3 @@
-/**
- * The dashboard's files, outage tracking and fault drills.
- *
- * @packageDocumentation
- * @internal
- */
 import { checkPackageFile, moduleUrl } from "@quorate/runtime/package-files/internal";
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
@@ -12,19 +6,12 @@ import { extname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ClusterError } from "./cluster-error.ts";
 
-export { listed, type Outage, seconds, type Succession } from "./gateway/core/outages.ts";
-export { type Drill, DRILLS, Drills } from "./gateway/drills.ts";
-export { type LeadsReport, OutageLog } from "./gateway/outage-log.ts";
-export { isFromOwnPage } from "./gateway/own-page.ts";
-
 /** Options for `dashboardFiles`. */
 export interface DashboardOptions {
   /** The page's title, as plain text. @default "Quorate" */
   readonly title?: string;
   /** A directory of custom modules and styles. All files directly in it are served. */
   readonly directory?: URL;
-  /** @deprecated Use `directory`. */
-  readonly folder?: URL;
   /** The entry module in `directory`. By default, the page shows the standard panels. */
   readonly module?: string;
   /** URL path of the page. @default "/" */
@@ -63,8 +50,7 @@ const TYPES: Readonly<Record<string, string>> = {
  */
 export async function dashboardFiles({
   title = "Quorate",
-  folder,
-  directory = folder,
+  directory,
   module = "frame/cluster-page.js",
   path = "/",
   filesPath = "/dashboard/",

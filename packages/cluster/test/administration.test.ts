@@ -7,19 +7,27 @@ import {
   type AdministeredNodes,
   Administration,
   type AdministrationOptions,
-} from "../src/gateway/administration/index.ts";
+} from "../src/gateway/administration/administration.ts";
 import { ClusterApp } from "../src/app/index.ts";
 import { backupRoutes } from "../src/gateway/administration/backup-routes.ts";
 import { ChangeRejected, ClusterError } from "../src/cluster-error.ts";
 import { statusTables } from "../src/gateway/commands/status-tables.ts";
 import { drainConnections } from "../src/gateway/http/connections.ts";
-import { createProblemServer } from "../src/gateway/http/index.ts";
-import { type ClusterStatus, type ConnectedNodes, featureRules } from "../src/nodes/index.ts";
-import type { ServiceStatus } from "../src/gateway/services.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
+import type { ClusterStatus } from "../src/nodes/cluster-status.ts";
+import type { ConnectedNodes } from "../src/nodes/connected-nodes.ts";
+import type { ServiceStatus } from "../src/gateway/service-balancer.ts";
+import { type ConfigRules, freeSettings } from "../src/nodes/shared-config.ts";
 
 const SHARD = { name: "shard-1", leader: "n1", term: 3, commitIndex: 9 };
 const LED: ClusterStatus = { leader: "n1", term: 3, shards: [SHARD], nodes: [] };
-const RULES = featureRules({ acceptOrders: true }, ["shard-1"], ["n1"]);
+const RULES: ConfigRules<object> = {
+  ...freeSettings,
+  set: (config, name, value) => {
+    if (name === "teleport") throw new ClusterError("invalid-option", "teleport is not a setting");
+    return { ...config, [name]: value };
+  },
+};
 
 describe("Administration", () => {
   let store: Awaited<ReturnType<typeof startLocalKv>>;
@@ -241,8 +249,8 @@ describe("Administration", () => {
     ["an application's own status", { status: async () => ({ ...status, services: [] }) }],
   ])("reports a background process that is down everywhere, with %s", async (_, more) => {
     const others = [
-      { id: "mailer-1", isUp: false, restarts: 2, lastWords: "no mail server" },
-      { id: "cleaner-1", isUp: true, restarts: 0, lastWords: undefined },
+      { id: "mailer-1", isUp: false, restarts: 2, downReason: "no mail server" },
+      { id: "cleaner-1", isUp: true, restarts: 0, downReason: undefined },
     ];
     const seen = await observe({ others, ...more });
     expect(seen.status.backgroundProcesses).toEqual([
@@ -283,23 +291,19 @@ describe("Administration", () => {
   it("shows the configuration, and changes one setting of it", async () => {
     administer();
     const found = await gateway.inject("/config");
-    expect(found.json()).toMatchObject({ revision: 1, features: { acceptOrders: true } });
-    const payload = { name: "features.acceptOrders", value: "false" };
+    expect(found.json()).toEqual({});
+    const payload = { name: "bar", value: "open" };
     const changed = await gateway.inject({ method: "PATCH", url: "/config", payload });
-    expect(changed.json()).toMatchObject({ revision: 2, features: { acceptOrders: false } });
+    expect(changed.json()).toEqual({ bar: "open" });
   });
 
-  it.each([
-    ["features.teleport", "true", "the settings are features.acceptOrders"],
-    ["features.acceptOrders", "maybe", "must be true or false, not maybe"],
-    ["shards.shard-1", "n1", "shards are fixed"],
-  ])("rejects setting %s to %s", async (name, value, reason) => {
+  it("responds 400 to a setting that the rules reject", async () => {
     administer();
-    const payload = { name, value };
+    const payload = { name: "teleport", value: "true" };
     const answer = await gateway.inject({ method: "PATCH", url: "/config", payload });
     expect(answer.statusCode).toBe(400);
-    expect(answer.body).toContain(reason);
-    expect((await gateway.inject("/config")).json()).toMatchObject({ revision: 1 });
+    expect(answer.body).toContain("teleport is not a setting");
+    expect((await gateway.inject("/config")).json()).toEqual({});
   });
 
   it("reports status, locks, and metrics per route and node", async () => {

@@ -8,7 +8,7 @@ import { ClusterPlan } from "../src/app/cluster-plan.ts";
 import "../src/app/local-cluster.ts";
 import { bindRoute } from "../src/app/declared-part.ts";
 import { ClusterApp, respond, type Route, uncommitted } from "../src/app/index.ts";
-import { keepFolder } from "../src/nodes/cluster-directory.ts";
+import { writeClusterManifest } from "../src/nodes/cluster-directory.ts";
 import type { NodeStart } from "../src/nodes/node-processes.ts";
 
 const handle = () => respond(200, {});
@@ -67,7 +67,7 @@ describe("a declaration", () => {
     onTestFinished(() => rm(directory, { recursive: true }));
     const open = (stores) =>
       new ClusterApp({ ...HOTEL, stores, quotaBytes: 2 ** 20 }).openDataDirectory({ directory });
-    await keepFolder(await open(() => ({ shards: ["rooms"] })));
+    await writeClusterManifest(await open(() => ({ shards: ["rooms"] })));
     expect((await open(["rooms"])).settings).toMatchObject({ $quotaBytes: 2 ** 20 });
   });
 
@@ -77,9 +77,9 @@ describe("a declaration", () => {
     const open = (name: string) =>
       new ClusterApp({ ...HOTEL, name }).openDataDirectory({ directory });
     const created = await open("hotel");
-    await keepFolder(await open("hotel"));
+    await writeClusterManifest(await open("hotel"));
     await expect(open("motel")).rejects.toThrow('another application, "hotel"');
-    await keepFolder({ ...created, application: undefined });
+    await writeClusterManifest({ ...created, application: undefined });
     expect((await open("motel")).settings, "no stored name").toEqual({ storeNames: ["rooms"] });
     const unrelated = new ClusterApp({ ...HOTEL, name: "motel", stores: ["cars"] });
     await expect(unrelated.openDataDirectory({ directory })).rejects.toThrow(

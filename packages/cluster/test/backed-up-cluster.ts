@@ -5,7 +5,7 @@ import type { FastifyInstance } from "fastify";
 import { backupRoutes } from "../src/gateway/administration/backup-routes.ts";
 import { ConnectedCluster } from "../src/nodes/backup/connected-cluster.ts";
 import { type NamedSection, type Section, settingsSection } from "../src/nodes/backup/sections.ts";
-import { createProblemServer } from "../src/gateway/http/index.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
 
 /** A section that holds an append-only list of strings. Its position is the list's length. */
 export class ListSection implements Section {

@@ -11,7 +11,8 @@ import {
   runProgram,
   timeOf,
 } from "../src/gateway/commands/index.ts";
-import { type JoinedCluster, pauseDuringRestore } from "../src/nodes/parts.ts";
+import type { JoinedCluster } from "../src/nodes/joined-cluster.ts";
+import { pauseDuringRestore } from "../src/nodes/backup/pausable-part.ts";
 import { BackedUpCluster } from "./backed-up-cluster.ts";
 
 const FORMAT = {
@@ -188,7 +189,7 @@ describe("`backup create` and `backup restore`", () => {
       });
       const joined = {
         id: "s1",
-        folder: join(directory, "s1"),
+        directory: join(directory, "s1"),
         coordination: copy.coordination,
         fail: (error: Error) => events.push(error.message),
       };
@@ -233,7 +234,7 @@ describe("`backup create` and `backup restore`", () => {
       writeFileSync(join(own, `run-${found.length}`), "");
       return { stop: async () => {} };
     });
-    const joined = { id: "s1", folder: own, coordination: copy.coordination, warn: () => {} };
+    const joined = { id: "s1", directory: own, coordination: copy.coordination, warn: () => {} };
     const runOnce = async () => (await part(joined as unknown as JoinedCluster)).stop();
     await runOnce();
     await restore(copy);

@@ -2,8 +2,9 @@ import { CHROMIUM, launch } from "@quorate/test-kit/browser";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { dashboardFiles } from "../src/dashboard.ts";
-import type { PageState } from "../src/gateway/administration/index.ts";
-import { createProblemServer, sendProblem } from "../src/gateway/http/index.ts";
+import type { PageState } from "../src/gateway/administration/page-state.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
+import { sendProblem } from "../src/gateway/http/answers.ts";
 
 const TIME = "2030-01-01T12:00:00.000Z";
 const SHARDS = ["coordination", "shard-1", "shard-2", "shard-3"];

@@ -3,9 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRaftNode, WalStorage } from "@quorate/raft";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { freePorts } from "../src/index.ts";
-import { type NodeOptions, openClusterDirectory, startNode } from "../src/nodes/index.ts";
-import { makeCertificates } from "../src/nodes/machines/index.ts";
+import { freePorts } from "../src/supervisor/free-ports.ts";
+import { type NodeOptions, startNode } from "../src/nodes/start-node.ts";
+import { openClusterDirectory } from "../src/nodes/cluster-directory.ts";
+import { makeCertificates } from "../src/nodes/machines/certificates.ts";
 
 let directory: string;
 beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "quorate-directory-"))));
@@ -86,7 +87,7 @@ describe("a node", () => {
 
 it("certificate directories ignore private keys in git, and preserve existing rules", async () => {
   await writeFile(join(directory, ".gitignore"), "dist");
-  const options = { cluster: "test", folder: directory, machines: { db1: ["n1"] } };
+  const options = { cluster: "test", directory: directory, machines: { db1: ["n1"] } };
   await makeCertificates(options);
   await makeCertificates(options);
   const rules = "authority.key*\nmachine.key*\n";

@@ -2,7 +2,7 @@ import { createMessageQueue } from "@quorate/message-queue";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, onTestFinished } from "vitest";
 import { jobRoutes } from "../src/app/job-routes.ts";
-import { createProblemServer } from "../src/gateway/http/index.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
 import { backlogOf } from "../src/nodes/queue-backlog.ts";
 
 /** A queue with the topic `mail`, and a gateway with the job routes that does not listen yet. */

@@ -19,7 +19,7 @@ class Watched {
   kill = (): void => void this.done.push("kill");
   pause = (): void => void this.done.push("pause");
   resume = (): void => void this.done.push("resume");
-  tell = (message: unknown): void => void this.done.push(message);
+  send = (message: unknown): void => void this.done.push(message);
 
   onEvent(listener: (event: ProcessEvent) => void): () => void {
     this.tellAll = listener;

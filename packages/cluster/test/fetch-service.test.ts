@@ -16,7 +16,7 @@ import { z } from "zod";
 import { committed, errorResponse } from "../src/app/index.ts";
 import { guard } from "../src/gateway/administration/guard.ts";
 import { serveFetch } from "../src/gateway/http/fetch-service.ts";
-import { createProblemServer } from "../src/gateway/http/index.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
 import { proxyService } from "../src/gateway/proxied-service.ts";
 import { Access, generateToken } from "../src/nodes/machines/access.ts";
 import { makeCertificates, readCertificates } from "../src/nodes/machines/certificates.ts";

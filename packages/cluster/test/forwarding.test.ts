@@ -5,8 +5,11 @@ import type { InjectOptions } from "fastify";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ClusterError } from "../src/cluster-error.ts";
 import { guard } from "../src/gateway/administration/guard.ts";
-import { Api, type ApiRoute, createProblemServer, respond } from "../src/gateway/http/index.ts";
-import { BalancedServices, type ForwardOptions, forwardRoutes } from "../src/gateway/services.ts";
+import { Api, type ApiRoute } from "../src/gateway/http/api.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
+import { respond } from "../src/gateway/http/answers.ts";
+import { BalancedServices } from "../src/gateway/balanced-services.ts";
+import { type ForwardOptions, forwardRoutes } from "../src/gateway/forward-routes.ts";
 import { Access, generateToken } from "../src/nodes/machines/access.ts";
 
 const ROUTES = ["GET", "PUT", "DELETE", "POST", "PATCH"].map((method) => `${method} /stay`);

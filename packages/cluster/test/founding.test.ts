@@ -6,7 +6,7 @@ import { systemClock } from "@quorate/runtime";
 import { createMemoryNetwork } from "@quorate/transport";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Founding, type Introduction, originOf } from "../src/nodes/core/founding.ts";
-import { askFounding, enterCluster } from "../src/nodes/machines/founding.ts";
+import { fetchFounding, enterCluster } from "../src/nodes/machines/founding.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
@@ -58,20 +58,20 @@ describe("cluster bootstrap", () => {
 });
 
 describe("starting nodes", () => {
-  let folder: string;
+  let root: string;
   let network: ReturnType<typeof createMemoryNetwork>;
   const waits: string[] = [];
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "founding-"));
+    root = await mkdtemp(join(tmpdir(), "founding-"));
     network = createMemoryNetwork();
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(root, { recursive: true }));
 
   async function start(nodeId: string, settings: unknown = nodeId) {
     const transport = network.transport(nodeId);
     await transport.start();
-    const directory = join(folder, nodeId);
+    const directory = join(root, nodeId);
     const onWait = (reason: string) => waits.push(`${nodeId}: ${reason}`);
     const options = { directory, nodes: NODES, settings, onWait };
     const entered = enterCluster(options, transport, systemClock);
@@ -88,7 +88,7 @@ describe("starting nodes", () => {
     expect(waits.join()).toContain("waiting for n");
 
     await Promise.all([started[1]!.transport.stop(), started[2]!.transport.stop()]);
-    await rm(join(folder, "n2"), { recursive: true });
+    await rm(join(root, "n2"), { recursive: true });
     const [lost, back, joins] = await Promise.all(["n2", "n3", "n4"].map((node) => start(node)));
     expect((await back!.entered).kind).toBe("returns");
     expect((await joins!.entered).kind).toBe("newcomer");
@@ -100,7 +100,7 @@ describe("starting nodes", () => {
 
     const client = network.transport("gateway");
     await client.start();
-    const { settings } = await askFounding(NODES, client, systemClock, () => {});
+    const { settings } = await fetchFounding(NODES, client, systemClock, () => {});
     expect(settings).toBe("n1");
   });
 
@@ -108,7 +108,7 @@ describe("starting nodes", () => {
     await Promise.all(NODES.map(async (node) => (await start(node)).entered));
     const transport = network.transport("n5");
     await transport.start();
-    const options = { directory: join(folder, "n1"), nodes: NODES, settings: 1, onWait: () => {} };
+    const options = { directory: join(root, "n1"), nodes: NODES, settings: 1, onWait: () => {} };
     await expect(enterCluster(options, transport, systemClock)).rejects.toThrow("the data of n1");
   });
 });

@@ -1,8 +1,9 @@
 import { Access, generateToken, type Role, ROLES } from "../src/nodes/machines/access.ts";
 import { describe, expect, it } from "vitest";
 import { guard } from "../src/gateway/administration/guard.ts";
-import { createProblemServer, respond } from "../src/gateway/http/index.ts";
-import { forwardRoutes } from "../src/gateway/services.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
+import { respond } from "../src/gateway/http/answers.ts";
+import { forwardRoutes } from "../src/gateway/forward-routes.ts";
 
 const tokens = ROLES.map((role) => generateToken(role, role));
 const logged: string[] = [];

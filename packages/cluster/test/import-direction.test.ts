@@ -7,7 +7,7 @@ const SOURCES = join(import.meta.dirname, "../src");
 const LAYERS = [
   ["cluster-error.ts"],
   ["supervisor", "index.ts"],
-  ["nodes"],
+  ["nodes", "internal.ts"],
   ["gateway", "dashboard.ts"],
   ["app"],
 ];
@@ -28,9 +28,7 @@ it("imports, including type imports, go one way: supervisor <- nodes <- gateway 
       [...readFileSync(file, "utf8").matchAll(/(?:from |import[ (])"(\.[^"]*\.ts)"/g)].map(
         ([, target = ""]) => ({ file, target: join(dirname(file), target) }),
       ),
-    )
-    // The aliases of all layers' types share one file.
-    .filter(({ file, target }) => ![file, target].includes(join(SOURCES, "deprecated.ts")));
+    );
   expect(imports.length).toBeGreaterThan(100);
   expect(imports.filter(({ file, target }) => layerOf(target) > layerOf(file))).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { addressArguments, addressesFrom, KnownNodes } from "../src/nodes/known-nodes.ts";
+import { KnownNodes } from "../src/nodes/known-nodes.ts";
 
 const at = (port: number) => ({ host: "127.0.0.1", port });
 
@@ -11,7 +11,7 @@ describe("the known nodes", () => {
       removePeer: (id: string) => void calls.push(`remove ${id}`),
     };
     const known = new KnownNodes(transport, { n1: at(1), n2: at(2) });
-    known.told({ n2: at(2), n3: at(3) });
+    known.onMessage({ n2: at(2), n3: at(3) });
     expect(known.ids()).toEqual(["n2", "n3"]);
     expect(calls).toEqual(["remove n1", "add n3"]);
   });
@@ -28,13 +28,6 @@ describe("the known nodes", () => {
     const own = ["reload", null, {}, { n1: "drain" }, { database: at(5) }];
     const messages = [{ n1: at(1), n2: at(2) }, { isCutOff: false }];
     expect([...own, ...messages].filter((message) => known.handles(message))).toEqual(messages);
-  });
-
-  it("round-trip through command-line arguments", () => {
-    const nodes = { n1: at(7_001), "a=b": { host: "::1", port: 7_002 } };
-    expect(addressArguments(nodes)).toEqual(["n1=127.0.0.1:7001", "a=b=::1:7002"]);
-    expect(addressesFrom(addressArguments(nodes))).toEqual(nodes);
-    expect(() => addressesFrom(["n1"])).toThrow("n1 is not a node address");
   });
 });
 

@@ -22,7 +22,7 @@ type Reconfigure = PaxosLogNode<KvStateMachine>["reconfigure"];
 
 /** An in-memory cluster with one shard, led by its first voter. */
 class TestNodes {
-  folder: ClusterDirectory = {
+  directory: ClusterDirectory = {
     path: "/data",
     clusterId: "test",
     hasStarted: true,
@@ -80,9 +80,9 @@ class TestNodes {
   }
 
   async keep(settings: Partial<ClusterDirectory>): Promise<void> {
-    this.folder = { ...this.folder, ...settings };
+    this.directory = { ...this.directory, ...settings };
     this.#note();
-    this.events.push(`keep ${JSON.stringify(this.folder.change ?? this.folder.nodeIds)}`);
+    this.events.push(`keep ${JSON.stringify(this.directory.change ?? this.directory.nodeIds)}`);
   }
 
   directoryOf(id: string): string {
@@ -100,7 +100,7 @@ describe("a membership change", () => {
 
   beforeEach(async () => {
     nodes = new TestNodes();
-    for (const id of nodes.folder.nodeIds) await nodes.start(id);
+    for (const id of nodes.directory.nodeIds) await nodes.start(id);
     nodes.events.length = 0;
     transport = nodes.network.transport("gateway");
     await transport.start();
@@ -152,7 +152,7 @@ describe("a membership change", () => {
       "a cluster has 15 nodes at most",
     ],
   ])("refuses %s, and has changed nothing", async (_, wanted, directory, down, reason) => {
-    nodes.folder = { ...nodes.folder, ...directory };
+    nodes.directory = { ...nodes.directory, ...directory };
     nodes.processes = nodes.processes.filter(({ id }) => !down.includes(id));
     await expect(changes.change(wanted)).rejects.toThrow(reason);
     expect(nodes.events).toEqual([]);
@@ -198,7 +198,7 @@ describe("a membership change", () => {
   it("changes nothing if the new node cannot start", async () => {
     nodes.broken.add("n4");
     await expect(changes.change(ADD)).rejects.toThrow("n4 could not start: no space");
-    expect([nodes.folder.change, nodes.voters]).toEqual([undefined, ["n1", "n2", "n3"]]);
+    expect([nodes.directory.change, nodes.voters]).toEqual([undefined, ["n1", "n2", "n3"]]);
     expect(await changes.change(ADD)).toMatchObject({ joins: "n5" });
   });
 
@@ -210,7 +210,7 @@ describe("a membership change", () => {
     await expect(added).rejects.toThrow("the change resumes at the next start");
     await stopped;
     expect(changes.pending?.failure).toContain("the cluster is stopping");
-    expect(nodes.folder).toMatchObject({ nodeIds: ["n1", "n2", "n3"], change: { joins: "n4" } });
+    expect(nodes.directory).toMatchObject({ nodeIds: ["n1", "n2", "n3"], change: { joins: "n4" } });
     open();
     const next = begin();
     next.resume();
@@ -218,7 +218,7 @@ describe("a membership change", () => {
       joins: "n4",
       nodeIds: ["n1", "n2", "n3", "n4"],
     });
-    expect(next.begun).toBeUndefined();
+    expect(next.pending).toBeUndefined();
   });
 
   it("is not taken for a request that names another new node, on any gateway", async () => {

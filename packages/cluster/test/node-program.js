@@ -1,3 +1,3 @@
-import { runNode } from "@quorate/cluster/nodes";
+import { runNode } from "@quorate/cluster/nodes/internal";
 
 await runNode(JSON.parse(process.argv[2]));

@@ -2,8 +2,7 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { seededRandom } from "@quorate/runtime";
 import { expect, it, onTestFinished } from "vitest";
-import { isHealthy } from "../src/nodes/cluster-status.ts";
-import { askNodes, type NodeStatus, shardsOf } from "../src/nodes/node-status.ts";
+import { fetchNodeStatuses, type NodeStatus, shardsOf } from "../src/nodes/node-status.ts";
 
 function reportWith(log: object): object {
   const shard = { name: "s", log: { commitIndex: 7, ...log }, state: { appliedIndex: 7 } };
@@ -17,7 +16,7 @@ async function oneNode() {
   const [gateway, transport] = [network.transport("gateway"), network.transport("n1")];
   await Promise.all([gateway.start(), transport.start()]);
   onTestFinished(async () => void (await Promise.all([gateway.stop(), transport.stop()])));
-  const state = { pid: 1, isUp: true, restarts: 0, lastWords: "killed", halted: undefined };
+  const state = { pid: 1, isUp: true, restarts: 0, downReason: "killed", halted: undefined };
   const node = { id: "n1", delayMs: 0, ...state };
   transport.onRequest("quorate/cluster/report", async () => {
     await new Promise<void>((resolve) => void clock.setTimer(node.delayMs, resolve));
@@ -26,7 +25,7 @@ async function oneNode() {
   /** Returns the status that is known after `ms`, if any. */
   const ask = async (ms = 500): Promise<NodeStatus | undefined> => {
     let status: NodeStatus | undefined;
-    void askNodes(gateway, [node], clock).then(([first]) => (status = first));
+    void fetchNodeStatuses(gateway, [node], clock).then(([first]) => (status = first));
     await clock.advance(ms);
     return status;
   };
@@ -42,7 +41,6 @@ it("a node whose reports are slow stays up and the leader, and does not delay th
     expect(nodes).toMatchObject([{ state: "up", isSlow: true }]);
     const shards = shardsOf(nodes, ["s"]);
     expect(shards).toMatchObject([{ leader: "n1", commitIndex: 7 }]);
-    expect(isHealthy({ leader: "n1", shards, nodes })).toBe(false);
   }
 });
 

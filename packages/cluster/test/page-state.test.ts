@@ -25,13 +25,13 @@ function states(ids: string[], storeMs = 0) {
     own: async () => ({}),
     events,
     clock,
-    config: { seen: undefined },
+    config: { current: undefined },
     writes: "orders",
     notice: () => undefined,
     alerts: () => [],
     outages: () => outages.outages,
     traffic: { after: () => [] },
-    processes: () => ids.map((id) => ({ id, isUp: true, lastWords: undefined })),
+    processes: () => ids.map((id) => ({ id, isUp: true, downReason: undefined })),
   };
   return { clock, events, outages, states: new PageStates(sources) };
 }

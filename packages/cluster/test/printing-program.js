@@ -1,5 +1,5 @@
 /** A command line whose commands keep printing, for `closed-pipe.long.test.ts`. */
-import { Command, runProgram, showRedrawn } from "@quorate/cluster/commands";
+import { Command, runProgram, showRedrawn } from "@quorate/cluster/commands/internal";
 import { setImmediate } from "node:timers/promises";
 
 const program = new Command("printer");

@@ -1,9 +1,8 @@
 import type { FastifyInstance, InjectOptions } from "fastify";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { createProblemServer, negotiateReads } from "../src/gateway/http/index.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
 
 const MENU = { dishes: Array.from({ length: 200 }, (_, at) => `dish ${at}`) };
 const JSON_TYPE = { "content-type": "application/json" };
@@ -13,7 +12,6 @@ describe("an HTTP server of the cluster", () => {
 
   beforeEach(() => {
     server = createProblemServer();
-    negotiateReads(server);
     server.get("/menu/:id", async () => MENU);
     server.put("/menu/:id", async ({ body }) => body);
   });
@@ -90,13 +88,6 @@ describe("an HTTP server of the cluster", () => {
     expect((await server.inject("/a/")).body).toBe("with");
   });
 
-  it("keeps a route's own ETag, so that clients can send it in If-Match", async () => {
-    server.get("/room", (_, reply) => reply.header("etag", '"v1"').send(MENU));
-    expect((await server.inject("/room")).headers.etag).toBe('"v1"');
-    const headers = { "if-none-match": '"v1"' };
-    expect((await server.inject({ url: "/room", headers })).statusCode).toBe(304);
-  });
-
   it("writes a route's exception to standard error, with its stack and without the URL", async () => {
     const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
     onTestFinished(() => write.mockRestore());
@@ -128,30 +119,5 @@ describe("an HTTP server of the cluster", () => {
     await once(socket, "end");
     expect(answer).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
     expect(JSON.parse(answer.split("\r\n\r\n")[1]!)).toMatchObject({ status });
-  });
-
-  it("responds 304 when the ETag matches", async () => {
-    const { etag } = (await server.inject({ url: "/menu/1" })).headers;
-    const again = (tag: string) =>
-      server.inject({ url: "/menu/1", headers: { "if-none-match": tag } });
-    for (const tag of [String(etag), `"other", ${etag}`, "*"]) {
-      expect(await again(tag)).toMatchObject({ statusCode: 304, body: "" });
-    }
-    expect((await again('"other"')).json()).toEqual(MENU);
-  });
-
-  it.each([
-    ["gzip", true],
-    ["br, gzip;q=0.5", true],
-    ["gzip;q=0", false],
-    ["identity", false],
-    [undefined, false],
-  ])("compresses a large response if the client accepts gzip: %j", async (accepted, isZipped) => {
-    const headers = accepted === undefined ? {} : { "accept-encoding": accepted };
-    const { rawPayload, headers: answered } = await server.inject({ url: "/menu/1", headers });
-    expect(answered["content-encoding"]).toBe(isZipped ? "gzip" : undefined);
-    expect(answered.vary).toBe("accept-encoding");
-    const body = isZipped ? gunzipSync(rawPayload) : rawPayload;
-    expect(JSON.parse(body.toString())).toEqual(MENU);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { guard } from "../src/gateway/administration/guard.ts";
 import { limitRate, MAX_TRACKED_CLIENTS } from "../src/gateway/administration/rate-limit.ts";
-import { createProblemServer } from "../src/gateway/http/index.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
 import { Access, generateToken, type KnownToken } from "../src/nodes/machines/access.ts";
 
 /** A gateway that allows two requests per minute. Requests are injected, so no socket is used. */

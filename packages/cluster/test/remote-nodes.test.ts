@@ -12,7 +12,7 @@ import {
   serveProcess,
 } from "../src/nodes/machines/remote-nodes.ts";
 import { MemberChanges } from "../src/nodes/member-changes.ts";
-import { askNodes } from "../src/nodes/node-status.ts";
+import { fetchNodeStatuses } from "../src/nodes/node-status.ts";
 import { serveVotes } from "../src/nodes/node-votes.ts";
 import type { ProcessEvent } from "../src/supervisor/supervised-process.ts";
 
@@ -142,12 +142,14 @@ describe("the process of a node on another machine", () => {
       history.push(`${seen.requestedRestarts} of ${seen.restarts}`);
       if (isRequested) announceStop();
       await seen.look();
-      expect(seen.lastWords).toBe(isRequested ? "it was stopped" : undefined);
+      expect(seen.downReason).toBe(isRequested ? "it was stopped" : undefined);
       await clock.advance(1);
     }
     await nodes.stop();
     expect(history).toEqual(["0 of 0", "1 of 1", "1 of 2", "2 of 3", "3 of 4"]);
-    expect(await askNodes(gateway, [seen])).toMatchObject([{ restarts: 4, requestedRestarts: 3 }]);
+    expect(await fetchNodeStatuses(gateway, [seen])).toMatchObject([
+      { restarts: 4, requestedRestarts: 3 },
+    ]);
   });
 
   it("is observed starting, leading, losing its data, being repaired and going silent", async () => {
@@ -163,7 +165,7 @@ describe("the process of a node on another machine", () => {
     const events: ProcessEvent[] = [];
     seen.onEvent((event) => events.push(event));
     await seen.look();
-    expect([seen.isUp, seen.lastWords, events]).toEqual([false, "it is starting", []]);
+    expect([seen.isUp, seen.downReason, events]).toEqual([false, "it is starting", []]);
     state = { isUp: true, elections: [{ number: 1, group: "shard-1" }] };
     await seen.look();
     await seen.look();

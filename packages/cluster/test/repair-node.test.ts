@@ -13,7 +13,7 @@ const NODES = ["n1", "n2", "n3"];
 
 /** Three nodes with one shard, which n2 leads. The shard's directory on n1 is corrupt. */
 class TestNodes {
-  folder: ClusterDirectory;
+  directory: ClusterDirectory;
   voters: readonly string[] = NODES;
   /** The records, reconfigurations and restarts, in order. */
   readonly events: string[] = [];
@@ -32,7 +32,7 @@ class TestNodes {
 
   constructor(path: string) {
     const members = { nodeIds: NODES, founders: NODES, formerIds: [], change: undefined };
-    this.folder = { path, clusterId: "test", hasStarted: true, settings: {}, ...members };
+    this.directory = { path, clusterId: "test", hasStarted: true, settings: {}, ...members };
   }
 
   async serve(): Promise<void> {
@@ -86,12 +86,12 @@ class TestNodes {
   }
 
   async keep(changed: Partial<ClusterDirectory>): Promise<void> {
-    this.folder = { ...this.folder, ...changed };
-    this.events.push(`record ${JSON.stringify(this.folder.change)}`);
+    this.directory = { ...this.directory, ...changed };
+    this.events.push(`record ${JSON.stringify(this.directory.change)}`);
   }
 
   directoryOf(id: string): string {
-    return join(this.folder.path, id);
+    return join(this.directory.path, id);
   }
 
   async start(): Promise<void> {}
@@ -115,7 +115,7 @@ describe("repairing a corrupt voter", () => {
     changes = await nodes.gateway("g1");
   });
 
-  afterEach(() => rm(nodes.folder.path, { recursive: true }));
+  afterEach(() => rm(nodes.directory.path, { recursive: true }));
 
   it("removes it before it restarts without its corrupt data, and adds it again", async () => {
     const setAside = [join(own, `${SHARD}.damaged-1`)];
@@ -165,7 +165,7 @@ describe("repairing a corrupt voter", () => {
     await changes.stop();
     expect(await interrupted).toContain("resumes at the next start");
     expect(await other.repair("n1")).toEqual({ nodeId: "n1", setAside: [], admitted: [SHARD] });
-    expect(nodes.folder.change).toBeUndefined();
+    expect(nodes.directory.change).toBeUndefined();
   });
 
   it("is refused to an older gateway, which would not remove the node", async () => {

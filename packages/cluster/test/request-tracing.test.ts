@@ -3,10 +3,14 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { MemoryServices } from "@quorate/test-kit/memory-services";
 import { expect, it, onTestFinished } from "vitest";
 import { serveFetch } from "../src/gateway/http/fetch-service.ts";
-import { Api, createProblemServer, healthRoutes, respond } from "../src/gateway/http/index.ts";
+import { Api } from "../src/gateway/http/api.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
+import { healthRoutes } from "../src/gateway/http/registered-api.ts";
+import { respond } from "../src/gateway/http/answers.ts";
 import { excludeFromTraces } from "../src/gateway/http/request-tracing.ts";
 import { proxyService } from "../src/gateway/proxied-service.ts";
-import { BalancedServices, forwardRoutes } from "../src/gateway/services.ts";
+import { BalancedServices } from "../src/gateway/balanced-services.ts";
+import { forwardRoutes } from "../src/gateway/forward-routes.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 const HEADERS = { traceparent: "client", cookie: "secret", "content-type": "application/json" };

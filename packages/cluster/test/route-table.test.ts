@@ -2,7 +2,9 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
-import { Api, callApi, createProblemServer, respond } from "../src/gateway/http/index.ts";
+import { Api, callApi } from "../src/gateway/http/api.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
+import { respond } from "../src/gateway/http/answers.ts";
 
 const object = (properties: object) => ({ type: "object", properties });
 const echo = async ({ params, query, body }) => respond(200, { ...params, ...query, ...body });

@@ -1,9 +1,13 @@
 import { type Failure, MemoryServices } from "@quorate/test-kit/memory-services";
 import type { FastifyInstance } from "fastify";
 import { afterEach, describe, expect, it } from "vitest";
-import { Api, type ApiRequest, createProblemServer, respond } from "../src/gateway/http/index.ts";
+import { Api, type ApiRequest } from "../src/gateway/http/api.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
+import { respond } from "../src/gateway/http/answers.ts";
 import { MetricsSnapshot } from "../src/gateway/metrics.ts";
-import { BalancedServices, forwardRoutes, type ServiceStatus } from "../src/gateway/services.ts";
+import { BalancedServices } from "../src/gateway/balanced-services.ts";
+import { forwardRoutes } from "../src/gateway/forward-routes.ts";
+import type { ServiceStatus } from "../src/gateway/service-balancer.ts";
 
 const ROUTES = ["POST /orders", "PUT /orders/:id", "GET /orders/:id"];
 const ORDER = { dish: "Ramen" };

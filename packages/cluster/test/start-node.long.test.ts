@@ -9,7 +9,7 @@ import { connectCoordination } from "../src/nodes/coordination.ts";
 import { ConnectedNodes, type ConnectedProcesses } from "../src/nodes/connected-nodes.ts";
 import { KnownNodes } from "../src/nodes/known-nodes.ts";
 import { fetchNodeReport } from "../src/nodes/node-report.ts";
-import { askNodes, shardsOf } from "../src/nodes/node-status.ts";
+import { fetchNodeStatuses, shardsOf } from "../src/nodes/node-status.ts";
 import { ConfigClient } from "../src/nodes/shared-config.ts";
 import { type NodeOptions, type StartedNode, startNode } from "../src/nodes/start-node.ts";
 
@@ -75,8 +75,8 @@ describe("three nodes with two stores", () => {
     const keys = Math.max(...shards.map(([first]) => first!.state.keys));
     expect([keys, shards[0]!.map(({ name }) => name)]).toEqual([2, ["soups", "teas"]]);
     expect(shards[0]![0]!.state).toHaveProperty("twice");
-    const process = { pid: 1, isUp: true, restarts: 0, lastWords: undefined, halted: undefined };
-    const nodes = await askNodes(
+    const process = { pid: 1, isUp: true, restarts: 0, downReason: undefined, halted: undefined };
+    const nodes = await fetchNodeStatuses(
       client.transport,
       NODES.map((id) => ({ ...process, id, isUp: id !== "n1" })),
     );
@@ -92,7 +92,7 @@ describe("three nodes with two stores", () => {
   });
 
   it("gain a store while they run, and the cluster has a leader in the meantime", async () => {
-    const processes = { folder: {}, processes: NODES.map((id) => ({ id, isUp: true })) };
+    const processes = { directory: {}, processes: NODES.map((id) => ({ id, isUp: true })) };
     const gateway = new ConnectedNodes(processes as unknown as ConnectedProcesses, client, {
       shards: ["soups", "teas"],
       laterShards: ["cakes"],

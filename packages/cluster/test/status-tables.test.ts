@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { healthLine } from "../src/gateway/commands/health-line.ts";
 import { type ShownStatus, statusTables } from "../src/gateway/commands/status-tables.ts";
 import { healthRules } from "../src/gateway/health-rules.ts";
-import type { ServiceStatus } from "../src/gateway/services.ts";
+import type { ServiceStatus } from "../src/gateway/service-balancer.ts";
 
 type Node = ShownStatus["nodes"][number];
 

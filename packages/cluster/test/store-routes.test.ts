@@ -3,7 +3,7 @@ import { startLocalKv } from "@quorate/kv/local";
 import { expect, it, onTestFinished } from "vitest";
 import { storeRoutes } from "../src/app/store-routes.ts";
 import { guard } from "../src/gateway/administration/guard.ts";
-import { createProblemServer } from "../src/gateway/http/index.ts";
+import { createProblemServer } from "../src/gateway/http/problem-server.ts";
 import { Access, generateToken } from "../src/nodes/machines/access.ts";
 
 const ADMIN = generateToken("ada", "admin");

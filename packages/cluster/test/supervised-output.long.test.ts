@@ -2,7 +2,8 @@ import { join } from "node:path";
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { isSupervised, type ProcessOptions, SupervisedProcess } from "../src/index.ts";
+import { isSupervised } from "../src/supervisor/supervised-program.ts";
+import { type ProcessOptions, SupervisedProcess } from "../src/supervisor/supervised-process.ts";
 
 const WORKER = join(import.meta.dirname, "worker.js");
 afterEach(() => {

@@ -8,6 +8,7 @@ import {
   type ProcessContext,
   type WithQueue,
 } from "../src/app/index.ts";
+import { makeCertificates } from "../src/nodes/machines/index.ts";
 
 const hotel = { name: "hotel", program: import.meta.url };
 declare const needsRooms: FetchHandler<"rooms">;
@@ -46,7 +47,11 @@ const withQueue = await defineCluster({
   },
   processes: { b: { run: needsQueue } },
 });
-expectTypeOf((await withQueue.start({})).queue).toEqualTypeOf<QueueClient>();
+expectTypeOf((await withQueue.start({ directory: "data" })).queue).toEqualTypeOf<QueueClient>();
+// @ts-expect-error: a cluster needs a directory.
+await withQueue.start({});
+// @ts-expect-error: certificates need a directory.
+await makeCertificates({ cluster: "hotel", machines: {} });
 // @ts-expect-error: only a declared queue exists.
 await defineCluster({ ...hotel, stores: ["rooms"], processes: { b: { run: needsQueue } } });
 // @ts-expect-error: a handler returns a Response.

@@ -62,11 +62,11 @@ async function connect({
   }
   const transport = network.transport("gateway");
   await transport.start();
-  const folder = { nodeIds: MEMBERS, founders: FOUNDERS, formerIds: ["n1", "n2"] };
+  const directory = { nodeIds: MEMBERS, founders: FOUNDERS, formerIds: ["n1", "n2"] };
   const processes = {
-    folder,
+    directory,
     processes: MEMBERS.map((id) => ({ id, isUp: !down.includes(id) })),
-    keep: async (changed: object) => Object.assign(folder, changed),
+    keep: async (changed: object) => Object.assign(directory, changed),
     end: async () => {},
     directoryOf: String,
   };

@@ -1,5 +1,6 @@
 /** A program that the supervisor's tests control through arguments and requests. */
-import { ClusterError, isSupervised, runSupervised } from "@quorate/cluster";
+import { ClusterError } from "@quorate/cluster";
+import { isSupervised, runSupervised } from "@quorate/cluster/internal";
 import { DAMAGE } from "./damage.js";
 
 const [name, mood] = process.argv.slice(2);
@@ -16,8 +17,8 @@ await runSupervised(async (supervisor) => {
   supervisor.report({ name });
   const messages = [];
   return {
-    [mood === "deprecated" ? "told" : "onMessage"]: (message) => void messages.push(message),
-    [mood === "deprecated" ? "asked" : "onRequest"]: async (request) => {
+    onMessage: (message) => void messages.push(message),
+    onRequest: async (request) => {
       if (request === "fail") supervisor.fail(new Error("told to fail"));
       if (request === "restart") {
         process.send({ restartsWithinMs: 15_000 }, () => process.emit("SIGTERM"));

@@ -5,11 +5,7 @@ import { type Clock, pause, pick, type Random } from "@quorate/runtime";
 import type { OrderEvents } from "./events.ts";
 import { WAITING } from "./orders.ts";
 
-/**
- * The name of the lock whose holder dispatches couriers.
- *
- * @internal
- */
+/** The name of the lock whose holder dispatches couriers. */
 export const DISPATCH_LOCK = "dispatch";
 /** Key prefix of deliveries: `deliveries/ORDER_ID`. */
 export const DELIVERIES = "deliveries/";
@@ -40,18 +36,10 @@ export interface Delivery {
  */
 export type DispatchOutcome = "dispatched" | "taken" | "stale-token" | "unknown";
 
-/**
- * The methods of a shard's client that deliveries need.
- *
- * @internal
- */
+/** The methods of a shard's client that deliveries need. */
 export type DeliveryKv = Pick<KvClient, "transaction" | "get" | "range" | "watch">;
 
-/**
- * Returns the highest token that any shard has accepted, or 0.
- *
- * @internal
- */
+/** Returns the highest token that any shard has accepted, or 0. */
 export async function highestToken(stores: ReadonlyMap<string, DeliveryKv>): Promise<number> {
   const fences = await Promise.all([...stores.values()].map((store) => store.get(FENCE)));
   return Math.max(0, ...fences.map((fence) => (fence ? Number(utf8(fence.value)) : 0)));
@@ -145,8 +133,6 @@ export class Deliveries {
 /**
  * Assigns couriers to waiting orders while it holds the lock. The lock avoids wasted work. Safety
  * comes from the fencing token, which the shards check on every write.
- *
- * @internal
  */
 export class Dispatcher {
   readonly #id: string;
@@ -194,7 +180,7 @@ export class Dispatcher {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
-    // A standby waits for as long as the holder lives.
+    // A standby waits for as long as the holder runs.
     const options = { signal, metadata: this.#id, waitMs: Infinity };
     while (!signal.aborted) {
       try {

@@ -1,9 +1,4 @@
-/**
- * Order events and courier jobs, for clusters that have a message queue.
- *
- * @packageDocumentation
- * @internal
- */
+/** Order events and courier jobs, for clusters that have a message queue. */
 import { type KvClient, utf8 } from "@quorate/kv";
 import { kvSource } from "@quorate/kv/stream";
 import type { QueueClient } from "@quorate/message-queue";

@@ -1,8 +1,4 @@
-/**
- * The application's part of a gateway: its routes, status, metrics and dashboard panels.
- *
- * @packageDocumentation
- * @internal
- */
+/** The application's part of a gateway: its routes, status, metrics and dashboard panels. */
 export { DASHBOARD } from "./dashboard.ts";
-export { OrderGateway, type OrderGatewayDependencies } from "./gateway/order-gateway.ts";
+export { negotiateReads } from "./gateway/negotiate-reads.ts";
+export { OrderGateway } from "./gateway/order-gateway.ts";

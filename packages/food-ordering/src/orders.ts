@@ -60,7 +60,6 @@ export function totalOf(items: readonly OrderItem[]): number {
   return items.reduce((sum, { quantity, priceCents }) => sum + quantity * priceCents, 0);
 }
 
-/** @internal */
 export function newOrder(id: string, placedAtMs: number, request: OrderRequest): Order {
   const totalCents = totalOf(request.items);
   return { id, placedAt: new Date(placedAtMs).toISOString(), totalCents, ...request };
@@ -115,11 +114,7 @@ export const ORDER_REQUEST_SCHEMA: Schema = {
   properties: ORDER_PROPERTIES,
 };
 
-/**
- * Key prefix of orders: `orders/ID`.
- *
- * @internal
- */
+/** Key prefix of orders: `orders/ID`. */
 export const ORDERS = "orders/";
 
 /** Key prefix of the markers for orders that need a courier: `waiting/ID`. */
@@ -338,8 +333,6 @@ interface ShardPage {
 /**
  * Merges the shards' pages into the `limit` orders with the greatest IDs. Each page must hold the
  * greatest `limit` IDs of its shard. IDs are ASCII, so string order equals the store's byte order.
- *
- * @internal
  */
 export function mergePages(pages: readonly ShardPage[], limit: number): OrderPage {
   const all = pages

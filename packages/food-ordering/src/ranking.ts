@@ -1,9 +1,4 @@
-/**
- * The map, combine and reduce functions that rank merchants by their reviews.
- *
- * @packageDocumentation
- * @internal
- */
+/** The map, combine and reduce functions that rank merchants by their reviews. */
 import type { Review } from "./reviews.ts";
 
 /** The functions of the ranking job. The caller adds the input, the codecs and the output. */

@@ -40,11 +40,7 @@ export type ReviewOutcome =
   | { readonly kind: "no-order" }
   | { readonly kind: "rejected" | "unknown"; readonly reason: string };
 
-/**
- * Key prefix of reviews: `reviews/ORDER_ID`.
- *
- * @internal
- */
+/** Key prefix of reviews: `reviews/ORDER_ID`. */
 export const REVIEWS = "reviews/";
 
 /** The reviews. An order has at most one, which is stored in the order's shard. */

@@ -1,5 +1,5 @@
 import type { Administration, TrafficSample } from "@quorate/cluster/administration";
-import type { ServiceStatus } from "@quorate/cluster/services";
+import type { ServiceStatus } from "@quorate/cluster/app";
 import type { HealthEvent } from "@quorate/load-balancer";
 import type { DispatchOutcome } from "./deliveries.ts";
 import type { LiveStatus } from "./live/report.ts";
@@ -8,54 +8,43 @@ import type { Merchants } from "./service/merchants.ts";
 import type { ClusterStatus } from "./status.ts";
 import type { OrderStores } from "./stores.ts";
 
-/**
- * The ID of the process that runs the live pipeline.
- *
- * @internal
- */
+/** The ID of the process that runs the live pipeline. */
 export const LIVE_PROCESS_ID = "live";
 
-/**
- * The options that `quorate up` passes to `startCluster`. Each corresponds to one of its flags.
- *
- * @internal
- */
+/** The options that `quorate up` passes to `startCluster`. Each corresponds to one of its flags. */
 export interface StartOptions {
-  readonly dataDirectory: string;
+  /** The data directory, created if missing. Each cluster needs its own. */
+  readonly directory: string;
   /** Nodes of a new cluster: 1, 3, 5 or 7. Nodes can be added and removed later. @default 3 */
-  readonly nodes?: number;
+  readonly nodes?: number | undefined;
   /** Shards of a new cluster, from 1 to 16. The number never changes. @default 3 */
-  readonly shards?: number;
+  readonly shards?: number | undefined;
   /** Consensus algorithm of a new cluster. It never changes. @default "raft" */
-  readonly consensus?: "raft" | "paxos";
+  readonly consensus?: "raft" | "paxos" | undefined;
   /** Whether a new cluster passes orders to its consumers through a message queue. @default false */
-  readonly queue?: boolean;
+  readonly queue?: boolean | undefined;
   /**
    * Restores the newest backup in this directory or `s3://BUCKET/PREFIX` into a new cluster.
    * `shards` and `queue` default to those of the backup.
    */
-  readonly restore?: string;
+  readonly restore?: string | undefined;
   /** With `restore`, selects the last backup made by this time, in ms since 1970. */
-  readonly at?: number;
+  readonly at?: number | undefined;
   /** Number of order services, from 1 to 16. @default 3 */
-  readonly services?: number;
+  readonly services?: number | undefined;
   /** Number of dispatchers, from 0 to 4. With 0, no couriers are assigned. @default 2 */
-  readonly dispatchers?: number;
+  readonly dispatchers?: number | undefined;
   /** Whether a streamer computes the live counts. @default true */
-  readonly live?: boolean;
+  readonly live?: boolean | undefined;
   /** Adds dashboard buttons that kill, pause and cut off processes. @default false */
   readonly isDemo?: boolean;
   /** Directory of the keys that encrypt all stored data. @default no encryption */
-  readonly keys?: string;
+  readonly keys?: string | undefined;
   /** The gateway's port on 127.0.0.1. With 0, any free port. @default 8_080 */
-  readonly port?: number;
+  readonly port?: number | undefined;
 }
 
-/**
- * The operations on a cluster that `quorate up` and the acceptance run need.
- *
- * @internal
- */
+/** The operations on a cluster that `quorate up` and the acceptance run need. */
 export interface RunningCluster extends OrderStores {
   /** The gateway's URL, without a trailing slash. */
   readonly url: string;

@@ -5,7 +5,7 @@ import type {
   ShardReport as AnyShardReport,
   ShardStatus as AnyShardStatus,
 } from "@quorate/cluster/nodes";
-import type { ServiceStatus } from "@quorate/cluster/services";
+import type { ServiceStatus } from "@quorate/cluster/app";
 import type { StreamerStatus } from "./live/report.ts";
 
 /** The part of a hash ring that the status needs. */
@@ -50,11 +50,7 @@ export interface ShardStatus extends Omit<AnyShardStatus, "state"> {
   readonly shareOfOrders: number;
 }
 
-/**
- * Adds order counts and shares to the status of each shard.
- *
- * @internal
- */
+/** Adds order counts and shares to the status of each shard. */
 export function shardStatuses(
   ring: RingShares,
   shards: readonly AnyShardStatus<OrderCount>[],

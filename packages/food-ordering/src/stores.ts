@@ -36,11 +36,7 @@ export function createOrderStores(
 
 const COUNT_ORDERS = encodeCommand({ kind: "range", ...withPrefix(ORDERS), countOnly: true });
 
-/**
- * Counts the orders in one replica of a shard, for the node's status report.
- *
- * @internal
- */
+/** Counts the orders in one replica of a shard, for the node's status report. */
 export function countStoredOrders(store: KvStateMachine): { readonly orders: number } {
   const orders = decodeResult(store.query(COUNT_ORDERS));
   return { orders: orders.kind === "range" ? orders.count : 0 };

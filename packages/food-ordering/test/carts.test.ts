@@ -1,4 +1,4 @@
-import { Api } from "@quorate/cluster/http";
+import { Api } from "@quorate/cluster/http/internal";
 import { createLeaderlessClient, startLeaderlessNode } from "@quorate/leaderless-store";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";

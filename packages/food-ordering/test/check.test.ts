@@ -10,7 +10,7 @@ import {
 } from "../src/acceptance/check.ts";
 import { failoverMs, killService } from "../src/acceptance/faults.ts";
 import { asTable, isPassed } from "../src/acceptance/result.ts";
-import type { ServiceStatus } from "@quorate/cluster/services";
+import type { ServiceStatus } from "@quorate/cluster/app";
 import type { CallOutcome } from "../src/load/workload.ts";
 import { firstOrders } from "../src/load/order-generator.ts";
 import { addedSales } from "../src/live/pipeline.ts";

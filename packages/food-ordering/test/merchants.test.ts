@@ -1,4 +1,4 @@
-import { Api } from "@quorate/cluster/http";
+import { Api } from "@quorate/cluster/http/internal";
 import { startLocalKv } from "@quorate/kv/local";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { MerchantCache } from "../src/service/merchant-cache.ts";

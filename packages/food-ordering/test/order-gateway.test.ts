@@ -1,5 +1,5 @@
-import { Api, createProblemServer, healthRoutes } from "@quorate/cluster/http";
-import { BalancedServices } from "@quorate/cluster/services";
+import { Api, createProblemServer, healthRoutes } from "@quorate/cluster/http/internal";
+import { BalancedServices } from "@quorate/cluster/gateway/internal";
 import { startLocalKv } from "@quorate/kv/local";
 import { MemoryServices } from "@quorate/test-kit/memory-services";
 import { expect, it, onTestFinished, vi } from "vitest";

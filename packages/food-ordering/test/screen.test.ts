@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, it } from "vitest";
 import type { ClusterStatus, NodeReport, NodeStatus, ShardStatus } from "../src/status.ts";
-import type { ServiceStatus } from "@quorate/cluster/services";
+import type { ServiceStatus } from "@quorate/cluster/app";
 import { screen, type ViewState } from "../src/commands/screen.ts";
 
 const MAX_SHARDS = 16;

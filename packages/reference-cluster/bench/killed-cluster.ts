@@ -1,8 +1,8 @@
 import { timeOrderedId } from "@quorate/runtime/internal";
 import { setTimeout } from "node:timers/promises";
-import { isHealthy } from "@quorate/cluster/nodes";
+import { isHealthy } from "@quorate/food-ordering/internal";
 import { startCluster } from "../src/index.ts";
-import { generateOrders } from "@quorate/food-ordering/load";
+import { generateOrders } from "@quorate/food-ordering/load/internal";
 
 const CALLERS = 256;
 

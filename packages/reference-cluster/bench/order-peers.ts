@@ -1,7 +1,8 @@
 import { timeOrderedId } from "@quorate/runtime/internal";
 import { Etcd3 } from "etcd3";
 import { Pool } from "pg";
-import { newOrder, type Order } from "@quorate/food-ordering";
+import { newOrder } from "@quorate/food-ordering/internal";
+import type { Order } from "@quorate/food-ordering";
 import { serveOrders } from "./serve-orders.ts";
 
 /**

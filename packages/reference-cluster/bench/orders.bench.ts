@@ -21,8 +21,8 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Client } from "pg";
-import { LatencyRecorder } from "@quorate/cluster/metrics";
-import { generateOrders, HttpCaller } from "@quorate/food-ordering/load";
+import { LatencyRecorder } from "@quorate/cluster/metrics/internal";
+import { generateOrders, HttpCaller } from "@quorate/food-ordering/load/internal";
 import { Child } from "@quorate/test-kit/built-command";
 
 /** Runs the built packages, as users do. */

@@ -1,2 +1,2 @@
 // Workers load this file. It selects the sources under --conditions=@quorate/source, else dist.
-export { default } from "@quorate/reference-cluster/ranking-job";
+export { default } from "@quorate/reference-cluster/ranking-job/internal";

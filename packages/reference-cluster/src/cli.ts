@@ -6,15 +6,18 @@
 import { resolve } from "node:path";
 import {
   addClusterCommands,
-  addFileCommands,
   addProcesses,
   Command,
   runProgram,
   wholeNumber,
-} from "@quorate/cluster/commands";
+} from "@quorate/cluster/commands/internal";
 import type { ClusterStatus } from "@quorate/food-ordering";
-import { addReportCommands, addUpCommand, counterTable } from "@quorate/food-ordering/commands";
-import type { ClusterOptions } from "./cluster.ts";
+import {
+  addFileCommands,
+  addReportCommands,
+  addUpCommand,
+  counterTable,
+} from "@quorate/food-ordering/commands/internal";
 import { TOPOLOGY } from "./topology.ts";
 
 const NEXT_STEPS = `
@@ -58,14 +61,12 @@ function addInit(program: Command): void {
 
 /** Adds the application's `up` command, and the gateway's `--rate-limit` flag to it. */
 function addUp(program: Command): void {
-  addUpCommand(program, async (flags) => {
+  addUpCommand(program, async (options) => {
     // Loaded on demand, so that help and usage errors appear immediately.
-    const { CLUSTER_OPTIONS, startCluster } = await import("./cluster.ts");
-    // The other flags configure the load, and `startCluster` would warn about them.
-    const known = Object.entries(flags).filter(([name]) => name in CLUSTER_OPTIONS);
+    const { startCluster } = await import("./cluster.ts");
     const requests = up?.getOptionValue("rateLimit") as number | undefined;
     return startCluster({
-      ...(Object.fromEntries(known) as unknown as ClusterOptions),
+      ...options,
       rateLimit: requests === undefined ? undefined : { requests, windowMs: 1_000 },
     });
   });

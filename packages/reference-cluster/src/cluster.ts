@@ -8,14 +8,8 @@ import {
   type RunningCluster,
   type StartOptions,
 } from "@quorate/food-ordering";
-import { Merchants } from "@quorate/food-ordering/service";
-import {
-  is,
-  type OptionRules,
-  renamedTo,
-  required,
-  Validator,
-} from "@quorate/runtime/options/internal";
+import { Merchants } from "@quorate/food-ordering/service/internal";
+import { is, type OptionRules, required, Validator } from "@quorate/runtime/options/internal";
 import type { Gateway, GatewayReports } from "./gateway.ts";
 import { loadRing } from "./routing.ts";
 import { MAX_SHARDS, type OrderSettings } from "./settings.ts";
@@ -39,20 +33,14 @@ export interface Cluster
 }
 
 /** Options for `startCluster`. `nodes`, `shards` and `consensus` default to the stored values. */
-export interface ClusterOptions extends Omit<StartOptions, "dataDirectory"> {
-  /** The data directory, created if missing. Required. Each cluster needs its own. */
-  readonly directory?: string;
-  /** @deprecated Use `directory`. Typed `any`, so that it can be both omitted and read. */
-  readonly dataDirectory?: any;
+export interface ClusterOptions extends StartOptions {
   /** Limits the requests of each client. Further ones get 429. @default no limit */
   readonly rateLimit?: RateLimitOptions | undefined;
 }
 
 const validate = new Validator((message) => new ClusterError("invalid-option", message));
-/** @internal */
-export const CLUSTER_OPTIONS: OptionRules<ClusterOptions> = {
+const CLUSTER_OPTIONS: OptionRules<ClusterOptions> = {
   directory: required(is.nonEmptyString),
-  dataDirectory: renamedTo("directory"),
   nodes: is.oneOf(1, 3, 5, 7),
   shards: is.integer({ min: 1, max: MAX_SHARDS }),
   consensus: is.oneOf("raft", "paxos"),
@@ -92,7 +80,7 @@ function clusterHandle(cluster: LocalCluster<OrderSettings, Gateway>): Cluster {
     url,
     dataDirectory,
     get nodeIds() {
-      return nodes.processes.folder.nodeIds;
+      return nodes.processes.directory.nodeIds;
     },
     serviceIds: idsOf("service"),
     dispatcherIds: idsOf("dispatcher"),

@@ -4,10 +4,11 @@
  * The lock alone is not enough, because a paused holder can wake up after it has expired. Each
  * write therefore carries the lock's fencing token, and the shards reject older tokens.
  */
-import type { SupervisedProgram } from "@quorate/cluster";
+import type { SupervisedProgram } from "@quorate/cluster/app";
 import { createLocks } from "@quorate/distributed-lock";
 import { createQuorateStore } from "@quorate/distributed-lock/quorate";
-import { createOrderStores, DISPATCH_LOCK, Dispatcher } from "@quorate/food-ordering";
+import { createOrderStores } from "@quorate/food-ordering";
+import { DISPATCH_LOCK, Dispatcher } from "@quorate/food-ordering/internal";
 import { systemClock, systemRandom } from "@quorate/runtime";
 import { connectEvents } from "./events.ts";
 import { shardsOf } from "./routing.ts";

@@ -1,5 +1,5 @@
 /** The optional message queue between the orders and their consumers. */
-import type { OrderEvents } from "@quorate/food-ordering/events";
+import type { OrderEvents } from "@quorate/food-ordering/events/internal";
 import type { Shards } from "./routing.ts";
 import type { OrderContext } from "./topology.ts";
 
@@ -9,7 +9,7 @@ export async function connectEvents(
   stores: Shards["stores"],
 ): Promise<OrderEvents | undefined> {
   if (!settings.queue) return undefined;
-  const { OrderEvents } = await import("@quorate/food-ordering/events");
+  const { OrderEvents } = await import("@quorate/food-ordering/events/internal");
   const { connectMessageQueue } = await import("@quorate/message-queue");
   const queue = connectMessageQueue({ nodes: nodes.ids }, { transport: nodes.transport });
   return new OrderEvents(queue, stores, coordination);

@@ -2,18 +2,24 @@
  * The gateway: a load balancer in front of the order services, next to the dashboard, the metrics
  * and the administration routes that every cluster has.
  */
-import { Administration, type AdministeredNodes } from "@quorate/cluster/administration";
-import type { AppGateway, GatewayAccess, GatewayContext } from "@quorate/cluster/app";
-import { createProblemServer, negotiateReads } from "@quorate/cluster/http";
+import {
+  type AdministeredNodes,
+  Administration,
+  createProblemServer,
+} from "@quorate/cluster/administration";
+import type {
+  AppGateway,
+  BalancedServices,
+  GatewayAccess,
+  GatewayContext,
+} from "@quorate/cluster/app";
 import type { TlsFiles } from "@quorate/cluster/machines";
 import type { ConnectedNodes } from "@quorate/cluster/nodes";
-import type { BalancedServices } from "@quorate/cluster/services";
-import type { pipelineProcess } from "@quorate/cluster/stream";
+import type { LiveStatus, pipelineProcess } from "@quorate/food-ordering/live/internal";
 import type { Locator } from "@quorate/consistent-hashing";
 import type { ClusterStatus } from "@quorate/food-ordering";
-import { OrderGateway } from "@quorate/food-ordering/gateway";
-import type { LiveStatus } from "@quorate/food-ordering/live";
-import type { MerchantRank } from "@quorate/food-ordering/ranking";
+import { negotiateReads, OrderGateway } from "@quorate/food-ordering/gateway/internal";
+import type { MerchantRank } from "@quorate/food-ordering/ranking/internal";
 import {
   createLoadBalancer,
   type LoadBalancer,

@@ -26,19 +26,18 @@ export type {
   NodeDamage,
   NodeRepair,
 } from "@quorate/cluster/nodes";
-export type { ServiceLatency, ServiceStatus } from "@quorate/cluster/services";
+export type { ServiceLatency, ServiceStatus } from "@quorate/cluster/app";
 export type {
+  DishCount,
   DistrictDelay,
   DistrictMinute,
   DistrictTotal,
+  LiveProcess,
   LiveReport,
-} from "@quorate/food-ordering/live";
-export type { LiveProcess, LiveStatus, StreamerStatus } from "@quorate/food-ordering/live";
-export type { DishCount, Sales } from "@quorate/food-ordering/live";
-export {
-  /** @deprecated Use `fetchNodeReport` of `@quorate/cluster/nodes`. */
-  fetchNodeReport as askNodeReport,
-} from "@quorate/cluster/nodes";
+  LiveStatus,
+  Sales,
+  StreamerStatus,
+} from "@quorate/food-ordering/live/internal";
 export type {
   ClusterStatus,
   NodeReport,
@@ -58,4 +57,3 @@ export type {
   StoredOrder,
 } from "@quorate/food-ordering";
 export type { TrafficSample } from "@quorate/cluster/administration";
-export type { BegunChange } from "@quorate/cluster/nodes";

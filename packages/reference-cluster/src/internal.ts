@@ -1,23 +1,3 @@
-/**
- * Building blocks that the repository's chaos tests use to run the application's workload. They
- * are not part of the public API.
- *
- * @packageDocumentation
- * @internal
- */
-/** @internal */
-export {
-  type BookEntry,
-  checkCounts,
-  collected,
-  count,
-  type KilledStreamer,
-} from "@quorate/food-ordering/load";
-/** @internal */
-export { generateOrders } from "@quorate/food-ordering/load";
-/** @internal */
-export { liveReport } from "@quorate/food-ordering/live";
-/** @internal */
-export { type ConnectedOrders, connectOrders, createShardRing as foundRing } from "./routing.ts";
-/** @internal */
-export { initialSettings as foundSettings } from "./settings.ts";
+/** For the repository's chaos tests. Any release can change it. */
+export { type ConnectedOrders, connectOrders, createShardRing } from "./routing.ts";
+export { initialSettings } from "./settings.ts";

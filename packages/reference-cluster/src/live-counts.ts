@@ -3,9 +3,9 @@
  * together with checkpoints, so each order counts exactly once, however often this process crashes.
  */
 import { join } from "node:path";
-import { lockDirectory, type SupervisedProgram } from "@quorate/cluster";
-import { reportProgress } from "@quorate/cluster/stream";
-import { orderPipeline } from "@quorate/food-ordering/live";
+import { lockDirectory } from "@quorate/cluster/internal";
+import type { SupervisedProgram } from "@quorate/cluster/app";
+import { orderPipeline, reportProgress } from "@quorate/food-ordering/live/internal";
 import { makeDirectories } from "@quorate/runtime/internal";
 import { fileCheckpoints, runPipeline } from "@quorate/stream";
 import { connectEvents } from "./events.ts";

@@ -6,13 +6,13 @@
  * handles membership changes and repairs. The recipe's `raft.ts` and `paxos.ts` show such logs.
  */
 import type { NodeWiring } from "@quorate/cluster/app";
+import { type NodeOptions, type NodeStart } from "@quorate/cluster/nodes";
 import {
+  countStoredOrders,
   type FeatureConfig,
   featureRules,
-  type NodeOptions,
-  type NodeStart,
-} from "@quorate/cluster/nodes";
-import { countStoredOrders, FEATURES } from "@quorate/food-ordering";
+  FEATURES,
+} from "@quorate/food-ordering/internal";
 import { createTcpTransport } from "@quorate/transport/tcp";
 import { loadRing, shardNames } from "./routing.ts";
 import { CARTS, type OrderSettings } from "./settings.ts";

@@ -1,41 +1,21 @@
-/**
- * The entry point of the child processes, which `bin/process.js` calls.
- *
- * @packageDocumentation
- * @internal
- */
+/** The entry point of the child processes, which `bin/process.js` calls. */
 import { constants, setPriority } from "node:os";
-import type { JobWorkerStart } from "@quorate/cluster/mapreduce";
+import type { JobWorkerStart } from "./job-processes.ts";
 import type { NodeStart } from "@quorate/cluster/nodes";
-import type { Part } from "@quorate/cluster/parts";
 import type { OrderSettings } from "./settings.ts";
 import { TOPOLOGY } from "./topology.ts";
 
-/** @internal */
 export { PROGRAM } from "./topology.ts";
-
-/**
- * The services and background processes, for `runPart` and `startPart`.
- *
- * @internal
- */
-export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<OrderSettings>>> = {
-  service: TOPOLOGY.part("service"),
-  dispatcher: TOPOLOGY.part("dispatcher"),
-  streamer: TOPOLOGY.part("streamer"),
-};
 
 /** The argument of a node that another supervisor starts, such as the chaos tests. */
 export type OrderNodeStart = NodeStart & OrderSettings;
 
 /**
  * Runs a process until its supervisor stops it. The arguments are its kind and its options as JSON.
- *
- * @internal
  */
 export async function runProcess([kind = "", json = ""]: readonly string[]): Promise<void> {
   if (kind === "ranker") {
-    const { runJobWorker } = await import("@quorate/cluster/mapreduce");
+    const { runJobWorker } = await import("./job-processes.ts");
     return runJobWorker(JSON.parse(json) as JobWorkerStart);
   }
   // Orders take precedence over their counts, even while the streamer loads its modules.

@@ -5,10 +5,11 @@
 import { randomUUID } from "node:crypto";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { startJob } from "@quorate/cluster/mapreduce";
+import { startJob } from "./job-processes.ts";
 import type { ClusterNodes } from "@quorate/cluster/nodes";
-import { type Ranking, REVIEWS } from "@quorate/food-ordering";
-import { type MerchantRank, ranked } from "@quorate/food-ordering/ranking";
+import type { Ranking } from "@quorate/food-ordering";
+import { REVIEWS } from "@quorate/food-ordering/internal";
+import { type MerchantRank, ranked } from "@quorate/food-ordering/ranking/internal";
 import { kvSplits } from "@quorate/kv/mapreduce";
 import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import { PROGRAM } from "./topology.ts";
@@ -20,7 +21,7 @@ const LATEST_RANKING = "/rankings/latest.jsonl";
 
 /** Starts a ranking of the current reviews. Its working directory is removed when it ends. */
 export async function startRanking(nodes: ClusterNodes): Promise<Ranking> {
-  const { folder: directory, addresses } = nodes.processes;
+  const { directory, addresses } = nodes.processes;
   const output = join(directory.path, "rankings", `ranking-${randomUUID()}`);
   const job = await startJob({
     job: RANKING_JOB,

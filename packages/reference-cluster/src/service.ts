@@ -1,6 +1,6 @@
 /** An order service: the application's routes on top of the sharded stores. It holds no data. */
 import type { StartedService } from "@quorate/cluster/app";
-import { startOrderService } from "@quorate/food-ordering/service";
+import { startOrderService } from "@quorate/food-ordering/service/internal";
 import { createLeaderlessClient } from "@quorate/leaderless-store";
 import { shardsOf } from "./routing.ts";
 import { CARTS } from "./settings.ts";

@@ -1,9 +1,13 @@
 /** The settings that are fixed when a cluster is created, and the stores that follow from them. */
-import { ClusterError, type SettingsDeclaration, type StartOptions } from "@quorate/cluster/app";
-import type { Restore } from "@quorate/cluster/backup";
+import {
+  ClusterError,
+  type Restore,
+  type SettingsDeclaration,
+  type StartOptions,
+} from "@quorate/cluster/app";
 import type { ClusterDirectory, Replication, StoreOptions } from "@quorate/cluster/nodes";
 import type { Locator, LocatorState } from "@quorate/consistent-hashing";
-import { highestToken, LIVE_PREFIX } from "@quorate/food-ordering";
+import { highestToken, LIVE_PREFIX } from "@quorate/food-ordering/internal";
 import { createShardRing, loadRing, shardNames } from "./routing.ts";
 
 /** The consensus algorithm of the shards. */

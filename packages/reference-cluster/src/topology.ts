@@ -6,7 +6,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { ClusterApp, type ProcessContext } from "@quorate/cluster/app";
-import { LIVE_PROCESS_ID } from "@quorate/food-ordering";
+import { LIVE_PROCESS_ID } from "@quorate/food-ordering/internal";
 import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import type { Gateway } from "./gateway.ts";
 import { type OrderSettings, SETTINGS, storesOf } from "./settings.ts";
@@ -14,11 +14,7 @@ import { type OrderSettings, SETTINGS, storesOf } from "./settings.ts";
 /** The context of a service, a dispatcher or the streamer. */
 export type OrderContext = ProcessContext<string, OrderSettings>;
 
-/**
- * The module that all child processes run. The path is valid from both `src` and `dist`.
- *
- * @internal
- */
+/** The module that all child processes run. The path is valid from both `src` and `dist`. */
 export const PROGRAM: string = fileURLToPath(
   new URL("../bin/process.js", moduleUrl(import.meta.url)),
 );

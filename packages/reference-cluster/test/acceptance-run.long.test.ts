@@ -1,18 +1,18 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { firstOrders } from "@quorate/food-ordering/load";
+import { firstOrders } from "@quorate/food-ordering/load/internal";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
-import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
+import { COMMAND, type TemporaryDirectory, temporaryDirectory } from "./child.ts";
 
 const TIMEOUT_MS = 180_000;
 
 describe("the acceptance run of a cluster", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let directory: TemporaryFolder;
+  let directory: TemporaryDirectory;
 
   beforeAll(async () => {
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
   });
 
   afterAll(async () => {

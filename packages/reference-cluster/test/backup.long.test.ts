@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { LiveStatus } from "@quorate/food-ordering/live";
+import type { LiveStatus } from "@quorate/food-ordering/live/internal";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
-import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
+import { COMMAND, type TemporaryDirectory, temporaryDirectory } from "./child.ts";
 import { place } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 240_000;
@@ -9,10 +9,14 @@ const SOON = { timeout: 120_000, interval: 200 };
 
 describe("a backup of a running cluster", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let directories: readonly TemporaryFolder[];
+  let directories: readonly TemporaryDirectory[];
 
   beforeAll(async () => {
-    directories = await Promise.all([temporaryFolder(), temporaryFolder(), temporaryFolder()]);
+    directories = await Promise.all([
+      temporaryDirectory(),
+      temporaryDirectory(),
+      temporaryDirectory(),
+    ]);
   }, TIMEOUT_MS);
 
   afterAll(async () => {
@@ -20,14 +24,14 @@ describe("a backup of a running cluster", { timeout: TIMEOUT_MS }, () => {
     for (const directory of directories) await directory.remove();
   });
 
-  const up = (directory: TemporaryFolder, ...more: readonly string[]): Child =>
+  const up = (directory: TemporaryDirectory, ...more: readonly string[]): Child =>
     quorate.start("up", "--port", "0", "--data", directory.path, "--no-workload", ...more);
 
   it("contains every earlier acknowledged order despite load and a node kill, and restores an equal cluster", async () => {
     const [original, copied, backups] = directories as readonly [
-      TemporaryFolder,
-      TemporaryFolder,
-      TemporaryFolder,
+      TemporaryDirectory,
+      TemporaryDirectory,
+      TemporaryDirectory,
     ];
     const cluster = up(original);
     const url = await cluster.url();

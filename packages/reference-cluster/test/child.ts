@@ -5,12 +5,12 @@ import { join } from "node:path";
 /** The `quorate` command. It loads the built packages: run `pnpm build` after a change. */
 export const COMMAND: string = join(import.meta.dirname, "../bin/quorate.js");
 
-export interface TemporaryFolder {
+export interface TemporaryDirectory {
   readonly path: string;
   readonly remove: () => Promise<void>;
 }
 
-export async function temporaryFolder(): Promise<TemporaryFolder> {
+export async function temporaryDirectory(): Promise<TemporaryDirectory> {
   const path = await mkdtemp(join(tmpdir(), "quorate-test-"));
   return { path, remove: () => rm(path, { recursive: true, force: true }) };
 }

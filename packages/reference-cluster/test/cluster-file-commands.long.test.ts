@@ -1,11 +1,11 @@
 import { rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { freePorts } from "@quorate/cluster";
-import { generateToken } from "@quorate/cluster/machines";
+import { freePorts } from "@quorate/cluster/internal";
+import { generateToken } from "@quorate/cluster/nodes/internal";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ClusterStatus } from "../src/index.ts";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
-import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
+import { COMMAND, temporaryDirectory, type TemporaryDirectory } from "./child.ts";
 
 const SOON = { timeout: 100_000, interval: 300 };
 const NODES = ["n1", "n2", "n3"];
@@ -13,11 +13,11 @@ const NODES = ["n1", "n2", "n3"];
 describe("processes started from a cluster file", { timeout: 300_000 }, () => {
   const admin = generateToken("test", "admin");
   const quorate = new BuiltCommand(COMMAND);
-  let directory: TemporaryFolder;
+  let directory: TemporaryDirectory;
   let file: string;
 
   beforeAll(async () => {
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
     file = join(directory.path, "cluster.toml");
     const ports = await freePorts(5);
     const next = (): string => `"127.0.0.1:${ports.pop()}"`;

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ClusterStatus } from "../src/index.ts";
-import type { LockStatus } from "@quorate/cluster/administration";
+import type { LockStatus } from "@quorate/cluster/gateway/internal";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
-import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
+import { COMMAND, type TemporaryDirectory, temporaryDirectory } from "./child.ts";
 import { ordersIn, place, post, putOrder, statusOf } from "./gateway-calls.ts";
-import type { LiveStatus } from "@quorate/food-ordering/live";
+import type { LiveStatus } from "@quorate/food-ordering/live/internal";
 
 const TIMEOUT_MS = 120_000;
 const SHARDS = ["shard-1", "shard-2", "shard-3", "shard-4", "shard-5"];
@@ -14,13 +14,13 @@ const SOON = { timeout: 120_000, interval: 100 };
 /** The tests share one cluster. Each leaves it healthy, with more orders in it. */
 describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let directory: TemporaryFolder;
+  let directory: TemporaryDirectory;
   let cluster: Child;
   let url: string;
   let at: readonly ["--port", string];
 
   beforeAll(async () => {
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
     const options = ["--no-workload", "--shards", "5", "--services", "2"];
     cluster = quorate.start("up", "--port", "0", "--data", directory.path, ...options);
     url = await cluster.url();

@@ -2,22 +2,22 @@ import { once } from "node:events";
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
-import { lockDirectory } from "@quorate/cluster";
+import { lockDirectory } from "@quorate/cluster/internal";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
-import { COMMAND, temporaryFolder } from "./child.ts";
-import { openOrderFolder } from "./data-directory.ts";
+import { COMMAND, temporaryDirectory } from "./child.ts";
+import { openOrderDirectory } from "./data-directory.ts";
 
 const TIMEOUT_MS = 120_000;
 
 describe("the command line", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let directory: Awaited<ReturnType<typeof temporaryFolder>>;
+  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
 
   afterAll(() => quorate.killAll());
 
   beforeEach(async () => {
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
   });
 
   afterEach(() => directory.remove());
@@ -65,7 +65,7 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
   ] as const)(
     "rejects a directory whose cluster has a different value of %s",
     async (name, wanted, has, other) => {
-      await openOrderFolder(directory.path, wanted);
+      await openOrderDirectory(directory.path, wanted);
       const result = await quorate.run(
         "up",
         `--${name}`,

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import type { Child } from "@quorate/test-kit/built-command";
-import { commandInFolder } from "./command-in-folder.ts";
+import { commandInDirectory } from "./command-in-directory.ts";
 import { flipBit } from "./flip-bit.ts";
 import { place, statusOf } from "./gateway-calls.ts";
 
@@ -12,7 +12,7 @@ const SEGMENT = "0000000000000001.wal";
 const LOGS = ["shard-1", "shard-2", "shard-3", "coordination"];
 
 describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
-  const quorate = commandInFolder(...SMALL);
+  const quorate = commandInDirectory(...SMALL);
 
   it("in one of three nodes: the others serve, and the report names the node, shard and file", async () => {
     const first = quorate.up();

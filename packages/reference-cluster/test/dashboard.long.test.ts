@@ -1,13 +1,12 @@
-import { dashboardFiles } from "@quorate/cluster/dashboard";
+import { dashboardFiles, type PageState } from "@quorate/cluster/gateway/internal";
 import fastify, { type FastifyInstance } from "fastify";
 import { CHROMIUM, complaintsOf, launch, WHERE_CHROMIUM } from "@quorate/test-kit/browser";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import type { PageState } from "@quorate/cluster/administration";
-import type { LiveStatus } from "@quorate/food-ordering/live";
+import type { LiveStatus } from "@quorate/food-ordering/live/internal";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
-import { COMMAND, temporaryFolder } from "./child.ts";
-import { DASHBOARD } from "@quorate/food-ordering/gateway";
+import { COMMAND, temporaryDirectory } from "./child.ts";
+import { DASHBOARD } from "@quorate/food-ordering/gateway/internal";
 
 const NASTY = `<img src=x onerror="document.title='pressed'">`;
 const NOW = Date.now();
@@ -188,7 +187,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
 
   it("shows the new leader, and that no order is lost, after its button kills the leader", async () => {
     const quorate = new BuiltCommand(COMMAND);
-    const directory = await temporaryFolder();
+    const directory = await temporaryDirectory();
     try {
       const cluster = quorate.start("up", "--port", "0", "--rate", "20", "--data", directory.path);
       page = await browser.newPage();

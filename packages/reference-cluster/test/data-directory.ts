@@ -8,10 +8,10 @@ import { TOPOLOGY } from "../src/topology.ts";
 type Requested = Pick<ClusterOptions, "shards" | "consensus"> & { nodes?: number | undefined };
 
 /** Opens or creates a data directory as `startCluster` does, without starting a process. */
-export async function openOrderFolder(
+export async function openOrderDirectory(
   directory: string,
   { nodes, ...settings }: Requested = {},
-): Promise<{ readonly folder: ClusterDirectory<OrderSettings>; readonly ring: Locator }> {
-  const folder = await TOPOLOGY.openDataDirectory({ directory, nodes, settings });
-  return { folder, ring: loadRing(folder.settings.ring) };
+): Promise<{ readonly directory: ClusterDirectory<OrderSettings>; readonly ring: Locator }> {
+  const opened = await TOPOLOGY.openDataDirectory({ directory, nodes, settings });
+  return { directory: opened, ring: loadRing(opened.settings.ring) };
 }

@@ -2,7 +2,7 @@ import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
 import type { Child } from "@quorate/test-kit/built-command";
-import { commandInFolder } from "./command-in-folder.ts";
+import { commandInDirectory } from "./command-in-directory.ts";
 import { flipBit } from "./flip-bit.ts";
 import { statusOf } from "./gateway-calls.ts";
 
@@ -15,7 +15,7 @@ const ORDERS_AFTER = 100;
 const IN_FIRST_FRAME = 8_296;
 
 describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
-  const quorate = commandInFolder("--no-workload");
+  const quorate = commandInDirectory("--no-workload");
 
   const data = (): string => quorate.path("data");
   const keys = (): string => quorate.path("keys");

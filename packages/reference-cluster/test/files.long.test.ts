@@ -2,16 +2,16 @@ import { randomBytes } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { firstOrders } from "@quorate/food-ordering/load";
+import { firstOrders } from "@quorate/food-ordering/load/internal";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
-import { COMMAND, temporaryFolder } from "./child.ts";
+import { COMMAND, temporaryDirectory } from "./child.ts";
 
 it(
   "retains encrypted photos, rankings and user files while a node is replaced",
   { timeout: 240_000 },
   async () => {
     const quorate = new BuiltCommand(COMMAND);
-    const directory = await temporaryFolder();
+    const directory = await temporaryDirectory();
     onTestFinished(() => quorate.killAll().then(() => directory.remove()));
     const local = (name) => join(directory.path, name);
     await quorate.run("keys", "create", local("keys"));

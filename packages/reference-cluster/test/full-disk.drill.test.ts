@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { NodeStatus } from "../src/index.ts";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
-import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
+import { COMMAND, temporaryDirectory, type TemporaryDirectory } from "./child.ts";
 import { statusOf } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 120_000;
@@ -37,12 +37,12 @@ async function fill(path: string): Promise<void> {
 
 describe("a node whose disk is full", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let directory: TemporaryFolder;
+  let directory: TemporaryDirectory;
   let disk: string;
   let isMounted = false;
 
   beforeAll(async () => {
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
     disk = join(directory.path, "n1");
   });
 

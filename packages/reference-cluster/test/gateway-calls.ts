@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import type { ClusterStatus } from "../src/index.ts";
-import { firstOrders } from "@quorate/food-ordering/load";
+import { firstOrders } from "@quorate/food-ordering/load/internal";
 import type { Order } from "@quorate/food-ordering";
 
 export const ORDER: object = { ...firstOrders("cluster", 1)[0], district: "Altona" };

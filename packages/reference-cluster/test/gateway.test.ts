@@ -1,13 +1,13 @@
-import { Api, createProblemServer, healthRoutes } from "@quorate/cluster/http";
-import { BalancedServices } from "@quorate/cluster/services";
+import { Api, createProblemServer, healthRoutes } from "@quorate/cluster/http/internal";
+import { BalancedServices } from "@quorate/cluster/gateway/internal";
 import { MemoryServices } from "@quorate/test-kit/memory-services";
 import type { FastifyInstance } from "fastify";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { firstOrders } from "@quorate/food-ordering/load";
+import { firstOrders } from "@quorate/food-ordering/load/internal";
 import { createGateway, type Gateway } from "../src/gateway.ts";
 import type { ClusterStatus } from "../src/index.ts";
-import { rankInMemory } from "@quorate/food-ordering/ranking";
-import { orderApi } from "@quorate/food-ordering/service";
+import { rankInMemory } from "@quorate/food-ordering/ranking/internal";
+import { orderApi } from "@quorate/food-ordering/service/internal";
 import { memoryNodes } from "./memory-nodes.ts";
 import { MemoryShards } from "./memory-shards.ts";
 import type { Order } from "@quorate/food-ordering";

@@ -2,7 +2,7 @@ import { readFile, rename, rm } from "node:fs/promises";
 import { describe, expect, it, vi } from "vitest";
 import type { ChangedMembers } from "@quorate/cluster/nodes";
 import type { Child } from "@quorate/test-kit/built-command";
-import { commandInFolder } from "./command-in-folder.ts";
+import { commandInDirectory } from "./command-in-directory.ts";
 import { putOrder, statusOf } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 300_000;
@@ -54,7 +54,7 @@ async function missing(url: string, orders: readonly string[]): Promise<string[]
 }
 
 describe.each(["raft", "paxos"])("the nodes of a cluster on %s", (consensus) => {
-  const quorate = commandInFolder("--no-workload", "--services", "1", "--consensus", consensus);
+  const quorate = commandInDirectory("--no-workload", "--services", "1", "--consensus", consensus);
 
   async function nodes(url: string, ...args: readonly string[]): Promise<Child> {
     return quorate.run("nodes", ...args, "--port", new URL(url).port);

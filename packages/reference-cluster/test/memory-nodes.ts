@@ -1,7 +1,7 @@
 import type { AdministeredNodes } from "@quorate/cluster/administration";
-import { type ConnectedNodes, featureRules } from "@quorate/cluster/nodes";
+import type { ConnectedNodes } from "@quorate/cluster/nodes";
 import type { KvClient } from "@quorate/kv";
-import { FEATURES } from "@quorate/food-ordering";
+import { featureRules, FEATURES } from "@quorate/food-ordering/internal";
 import { MemoryKv } from "./memory-kv.ts";
 
 /** A gateway's view of an idle cluster's nodes, with the configuration in memory. */

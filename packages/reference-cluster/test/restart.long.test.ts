@@ -1,7 +1,7 @@
 import { readdir } from "node:fs/promises";
 import { describe, expect, it, vi } from "vitest";
 import { isAlive } from "./child.ts";
-import { commandInFolder } from "./command-in-folder.ts";
+import { commandInDirectory } from "./command-in-directory.ts";
 import { place, statusOf } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 120_000;
@@ -9,7 +9,7 @@ const TIMEOUT_MS = 120_000;
 const SMALL = ["--no-live", "--services", "1", "--dispatchers", "0"];
 
 describe("a cluster that is restarted on its data directory", { timeout: TIMEOUT_MS }, () => {
-  const quorate = commandInFolder("--no-workload");
+  const quorate = commandInDirectory("--no-workload");
 
   it("retains its orders and configuration, and Ctrl-C leaves no process behind", async () => {
     const first = quorate.up();

@@ -1,12 +1,12 @@
-import type { RestorePoint } from "@quorate/cluster/backup";
+import type { RestorePoint } from "@quorate/cluster/nodes/internal";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { randomBytes, randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type Cluster, startCluster } from "../src/cluster.ts";
-import type { LiveStatus } from "@quorate/food-ordering/live";
-import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
+import type { LiveStatus } from "@quorate/food-ordering/live/internal";
+import { COMMAND, type TemporaryDirectory, temporaryDirectory } from "./child.ts";
 import { ordersIn, statusOf } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 600_000;
@@ -112,11 +112,11 @@ async function expectToWork(url: string): Promise<void> {
 
 describe("the restore drill", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let directory: TemporaryFolder;
+  let directory: TemporaryDirectory;
   let backups: string;
 
   beforeAll(async () => {
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
     backups = join(directory.path, "backups");
   });
 

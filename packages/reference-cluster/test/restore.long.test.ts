@@ -3,13 +3,13 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { startCluster } from "../src/cluster.ts";
-import { COMMAND, temporaryFolder } from "./child.ts";
+import { COMMAND, temporaryDirectory } from "./child.ts";
 import { place } from "./gateway-calls.ts";
 
 const SMALL = { nodes: 1, services: 1, dispatchers: 0, live: false, port: 0 };
 
 it("a failed restore never starts as a cluster, and an idle cluster adds no backup", async () => {
-  const { path, remove } = await temporaryFolder();
+  const { path, remove } = await temporaryDirectory();
   onTestFinished(remove);
   const restore = join(path, "backups");
   const copy = { ...SMALL, directory: join(path, "copy") };

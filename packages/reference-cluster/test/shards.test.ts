@@ -4,18 +4,13 @@ import fc from "fast-check";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { shardsOf } from "@quorate/cluster/nodes";
-import {
-  mergePages,
-  type NodeReport,
-  OrderStore,
-  type OrderSummary,
-  shardStatuses,
-} from "@quorate/food-ordering";
-import { firstOrders } from "@quorate/food-ordering/load";
-import { temporaryFolder } from "./child.ts";
+import { shardsOf } from "@quorate/cluster/nodes/internal";
+import { mergePages, shardStatuses } from "@quorate/food-ordering/internal";
+import { type NodeReport, OrderStore, type OrderSummary } from "@quorate/food-ordering";
+import { firstOrders } from "@quorate/food-ordering/load/internal";
+import { temporaryDirectory } from "./child.ts";
 import { MemoryShards } from "./memory-shards.ts";
-import { openOrderFolder } from "./data-directory.ts";
+import { openOrderDirectory } from "./data-directory.ts";
 import { createShardRing, shardNames } from "../src/routing.ts";
 
 const [ORDER] = firstOrders("shards", 1);
@@ -216,22 +211,22 @@ describe("the status of shards", () => {
 });
 
 describe("a cluster's data directory", () => {
-  let directory: Awaited<ReturnType<typeof temporaryFolder>>;
+  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
   beforeEach(async () => {
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
   });
   afterEach(() => directory.remove());
 
   it("retains its ring, whatever the default number of shards", async () => {
-    const founded = await openOrderFolder(directory.path, { shards: 5 });
-    const opened = await openOrderFolder(directory.path);
+    const founded = await openOrderDirectory(directory.path, { shards: 5 });
+    const opened = await openOrderDirectory(directory.path);
     expect(opened.ring.toJSON()).toEqual(founded.ring.toJSON());
     expect(opened.ring.size).toBe(5);
   });
 
   it("rejects a different number of shards, and names the stored one", async () => {
-    await openOrderFolder(directory.path);
-    await expect(openOrderFolder(directory.path, { shards: 4 })).rejects.toMatchObject({
+    await openOrderDirectory(directory.path);
+    await expect(openOrderDirectory(directory.path, { shards: 4 })).rejects.toMatchObject({
       code: "wrong-folder",
       message: expect.stringContaining("--shards 3, not 4: start it with --shards 3") as string,
     });
@@ -242,9 +237,11 @@ describe("a cluster's data directory", () => {
     ["a ring of a later format", (text: string) => text.replace('"version": 1', '"version": 9')],
     ["no ring", (text: string) => text.replace('"ring"', '"rung"')],
   ])("rejects %s instead of looking for orders in the wrong shard", async (_, change) => {
-    await openOrderFolder(directory.path);
+    await openOrderDirectory(directory.path);
     const manifest = join(directory.path, "cluster.json");
     await writeFile(manifest, change(await readFile(manifest, "utf8")));
-    await expect(openOrderFolder(directory.path)).rejects.toMatchObject({ code: "wrong-folder" });
+    await expect(openOrderDirectory(directory.path)).rejects.toMatchObject({
+      code: "wrong-folder",
+    });
   });
 });

@@ -1,20 +1,26 @@
-import { BalancedServices } from "@quorate/cluster/services";
+import { BalancedServices } from "@quorate/cluster/gateway/internal";
 import { put } from "@quorate/kv";
 import { stripVTControlCharacters } from "node:util";
 import { MemoryServices } from "@quorate/test-kit/memory-services";
 import { describe, expect, it } from "vitest";
-import { counterTable } from "@quorate/food-ordering/commands";
+import { counterTable } from "@quorate/food-ordering/commands/internal";
 import { MemoryKv } from "./memory-kv.ts";
 import { memoryNodes } from "./memory-nodes.ts";
 import { createGateway } from "../src/gateway.ts";
-import type { StreamerStatus } from "@quorate/food-ordering/live";
+import type { StreamerStatus } from "@quorate/food-ordering/live/internal";
 import { createShardRing } from "../src/routing.ts";
 
 describe("the streamer's status", () => {
   it("reports the stored orders that are not counted yet, and omits the number if it is unknown", async () => {
     const nodes = memoryNodes(new Map([["shard-1", new MemoryKv()]])); // They report 2 orders.
     const kv = nodes.coordination as unknown as MemoryKv;
-    const streamer = { isUp: true, pid: 9, restarts: 0, lastWords: undefined, heard: undefined };
+    const streamer = {
+      isUp: true,
+      pid: 9,
+      restarts: 0,
+      downReason: undefined,
+      lastReport: undefined,
+    };
     const ring = createShardRing(1);
     const services = new BalancedServices([], new MemoryServices());
     const gateway = createGateway({ nodes, ring, services, streamer, rank: async () => [] });

@@ -1,10 +1,11 @@
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { generateToken, makeCertificates } from "@quorate/cluster/machines";
+import { generateToken } from "@quorate/cluster/nodes/internal";
+import { makeCertificates } from "@quorate/cluster/machines";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ClusterStatus } from "../src/index.ts";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
-import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
+import { COMMAND, temporaryDirectory, type TemporaryDirectory } from "./child.ts";
 import { closeNetwork, Host, openNetwork } from "@quorate/servers/namespaces";
 
 const TIMEOUT_MS = 400_000;
@@ -15,13 +16,13 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
   const hosts = new Map<number, Host>();
   const admin = generateToken("test", "admin");
   const quorate = new BuiltCommand(COMMAND);
-  let directory: TemporaryFolder;
+  let directory: TemporaryDirectory;
   let obstacle: string | undefined;
 
   beforeAll(async () => {
     obstacle = openNetwork();
     if (obstacle !== undefined) return;
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
     for (const number of [1, 2, 3, 4, 5]) hosts.set(number, new Host(number));
     const at = (number: number, port: number) => `"${hosts.get(number)!.address}:${port}"`;
     const file = (nodes: readonly number[]) => `
@@ -38,13 +39,13 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     const machines = [...hosts].map(([number, { address }]) => [address, names(number)] as const);
     const made = await makeCertificates({
       cluster: "orders",
-      folder: join(directory.path, "machines"),
+      directory: join(directory.path, "machines"),
       machines: Object.fromEntries(machines),
     });
     for (const [nth, number] of [...hosts.keys()].entries()) {
       const own = join(directory.path, String(number));
       await mkdir(own);
-      await cp(made[nth]!.folder, join(own, "certificates"), { recursive: true });
+      await cp(made[nth]!.directory, join(own, "certificates"), { recursive: true });
       // Only the node that joins later has a file that lists it. The others keep their original file.
       await writeFile(join(own, "cluster.toml"), file(number === 5 ? [2, 3, 5] : [1, 2, 3]));
     }

@@ -1,7 +1,7 @@
 import { mkdtemp } from "node:fs/promises";
 import { join } from "node:path";
 import { closedLoop, type Work } from "@quorate/bench";
-import { generateOrders, HttpCaller } from "@quorate/food-ordering/load";
+import { generateOrders, HttpCaller } from "@quorate/food-ordering/load/internal";
 import { type Cluster, startCluster } from "@quorate/reference-cluster";
 import { systemClock } from "@quorate/runtime";
 

@@ -1,23 +1,23 @@
-import { SupervisedProcess } from "@quorate/cluster";
-import { connectCoordination } from "@quorate/cluster/client";
-import type { PartStart } from "@quorate/cluster/parts";
-import { pipelineProcess } from "@quorate/cluster/stream";
+import { encodePartStart, type PartStart, SupervisedProcess } from "@quorate/cluster/internal";
+import { connectCoordination } from "@quorate/cluster/nodes/internal";
+import { liveReport, pipelineProcess } from "@quorate/food-ordering/live/internal";
 import type { KvClient } from "@quorate/kv";
 import type { LiveStatus } from "@quorate/reference-cluster";
 import {
   type BookEntry,
   checkCounts,
   collected,
-  type ConnectedOrders,
-  connectOrders,
   count,
-  foundRing,
-  foundSettings,
   generateOrders,
   type KilledStreamer,
-  liveReport,
+} from "@quorate/food-ordering/load/internal";
+import {
+  type ConnectedOrders,
+  connectOrders,
+  createShardRing,
+  initialSettings,
 } from "@quorate/reference-cluster/internal";
-import { PROGRAM } from "@quorate/reference-cluster/process";
+import { PROGRAM } from "@quorate/reference-cluster/process/internal";
 import type { Random } from "@quorate/runtime";
 import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ const PAUSE_MS = 50;
 const FAULTS = { killProbability: 0.5, pausedMs: { min: 200, max: 8_000 } };
 const RECOVERY_TIMEOUT_MS = 60_000;
 /** The nodes of a chaos run have one shard. */
-const RING = foundRing(1);
+const RING = createShardRing(1);
 
 export interface LiveResult extends ProcessFaultCounts {
   readonly acknowledged: number;
@@ -67,14 +67,14 @@ export class LiveWorkload implements Workload<LiveResult> {
     this.#transport = createTcpTransport({ nodeId: "orders", clusterId, peers: addresses });
     this.#connected = connectOrders(RING, nodes, this.#transport);
     this.#coordination = connectCoordination(nodes, this.#transport);
-    const identity = { id: "live", folder: join(context.directory, "live") };
+    const identity = { id: "live", directory: join(context.directory, "live") };
     const start: PartStart = {
       ...identity,
       clusterId,
       nodes: addresses,
-      settings: foundSettings(1),
+      settings: initialSettings(1),
     };
-    const args = ["streamer", JSON.stringify(start)];
+    const args = ["streamer", encodePartStart(start)];
     this.#streamer = new SupervisedProcess({
       id: identity.id,
       program: PROGRAM,

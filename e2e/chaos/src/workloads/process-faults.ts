@@ -1,4 +1,4 @@
-import { canPause, type SupervisedProcess } from "@quorate/cluster";
+import { canPause, type SupervisedProcess } from "@quorate/cluster/internal";
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import { pause } from "../pause.ts";
 

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { freePorts } from "@quorate/cluster";
+import { freePorts } from "@quorate/cluster/internal";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { expect, it, onTestFailed, onTestFinished, vi } from "vitest";
 import { releases, storedData } from "./releases.ts";

@@ -1,4 +1,4 @@
-import { openClusterDirectory } from "@quorate/cluster/nodes";
+import { openClusterDirectory } from "@quorate/cluster/nodes/internal";
 import { expect, it } from "vitest";
 import { releases, storedData } from "./releases.ts";
 

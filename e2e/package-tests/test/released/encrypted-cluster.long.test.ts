@@ -10,7 +10,12 @@ describe.each(releases("encrypted-cluster"))("an encrypted cluster of $release",
     const ran = await run(process.execPath, args, { cwd: import.meta.dirname, timeoutMs: 110_000 });
     expect(ran.exitCode, ran.report).toBe(0);
     expect(JSON.parse(ran.stdout)).toMatchObject({
-      folder: { nodeIds: ["n2"], founders: ["n1"], formerIds: ["n1"], settings: { city: "Köln" } },
+      directory: {
+        nodeIds: ["n2"],
+        founders: ["n1"],
+        formerIds: ["n1"],
+        settings: { city: "Köln" },
+      },
       noodles: "40",
       write: "committed",
       config: { kitchen: "closed", bar: "open" },

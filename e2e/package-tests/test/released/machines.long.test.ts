@@ -1,6 +1,6 @@
 import { cp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { freePorts } from "@quorate/cluster";
+import { freePorts } from "@quorate/cluster/internal";
 import { makeCertificates } from "@quorate/cluster/machines";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { Agent, fetch } from "undici";

@@ -2,7 +2,7 @@
 // writes to it, and prints its contents as JSON. Its node runs this same file.
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { ClusterNodes, openClusterFolder, runNode } from "@quorate/cluster/nodes";
+import { ClusterNodes, openClusterDirectory, runNode } from "@quorate/cluster/nodes/internal";
 import { utf8 } from "@quorate/kv";
 import { createLeaderlessClient } from "@quorate/leaderless-store";
 import { connectMessageQueue } from "@quorate/message-queue";
@@ -11,9 +11,9 @@ const argument = process.argv[2];
 const parts = { shards: ["stock"], queue: true, files: true };
 if (process.send) await runNode({ ...JSON.parse(argument), ...parts, leaderless: ["carts"] });
 
-const folder = await openClusterFolder(join(argument, "data"), { nodes: 1 });
+const directory = await openClusterDirectory(join(argument, "data"), { nodes: 1 });
 const program = fileURLToPath(import.meta.url);
-const cluster = await ClusterNodes.open(folder, {
+const cluster = await ClusterNodes.open(directory, {
   program,
   keys: join(argument, "keys"),
   ...parts,
@@ -28,7 +28,7 @@ try {
   const orders = [];
   for await (const { value } of queue.topic("orders").read()) orders.push(value);
   const found = {
-    folder,
+    directory,
     noodles: utf8((await stock.get("noodles")).value),
     write: (await stock.put("noodles", "39")).kind,
     config: await cluster.config.set("bar", "open"),

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { Restore } from "@quorate/cluster/backup";
+import { Restore } from "@quorate/cluster/nodes/internal";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { releases, storedData } from "./releases.ts";
 import { startSingleNode } from "./single-node.ts";

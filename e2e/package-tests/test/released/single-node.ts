@@ -1,4 +1,4 @@
-import { ConnectedNodes, KnownNodes, startNode } from "@quorate/cluster/nodes";
+import { ConnectedNodes, KnownNodes, startNode } from "@quorate/cluster/nodes/internal";
 import { createLeaderlessClient } from "@quorate/leaderless-store";
 import { connectMessageQueue } from "@quorate/message-queue";
 import { createMemoryNetwork } from "@quorate/transport";

@@ -1,5 +1,5 @@
-import { Api } from "@quorate/cluster/http";
-import { BalancedServices } from "@quorate/cluster/services";
+import { Api } from "@quorate/cluster/http/internal";
+import { BalancedServices } from "@quorate/cluster/gateway/internal";
 import { createLoadBalancer } from "@quorate/load-balancer";
 import { expect } from "vitest";
 import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";

@@ -6,12 +6,13 @@ import { ChangeRejected } from "../cluster-error.ts";
 import {
   Administration,
   type AdministrationOptions,
-  fileRoutes,
-} from "../gateway/administration/index.ts";
-import { createProblemServer } from "../gateway/http/index.ts";
+} from "../gateway/administration/administration.ts";
+import { fileRoutes } from "../gateway/administration/file-routes.ts";
+import { createProblemServer } from "../gateway/http/problem-server.ts";
 import { RECEIVERS, traceAsService } from "../gateway/http/request-tracing.ts";
-import type { ServiceBalancer } from "../gateway/service-balancer.ts";
-import { BalancedServices, forwardRoutes, type ServiceProcess } from "../gateway/services.ts";
+import type { ServiceBalancer, ServiceProcess } from "../gateway/service-balancer.ts";
+import { BalancedServices } from "../gateway/balanced-services.ts";
+import { forwardRoutes } from "../gateway/forward-routes.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { type ClusterPlan, invalid, MAX_REQUEST_TIMEOUT_MS } from "./cluster-plan.ts";
 import type { Route, RouteHandler, ServiceDeclaration } from "./declaration.ts";
@@ -195,8 +196,8 @@ function serviceTarget(name: string, balancer: ServiceBalancer): RestartTarget {
 
 function backgroundTarget(name: string, all: GatewayContext["processes"][string]): RestartTarget {
   const stateOf = (id: string): InstanceState => {
-    const { isUp, restarts, lastWords } = all.find((each) => each.id === id)!;
-    return { isReady: isUp, restarts, reason: lastWords };
+    const { isUp, restarts, downReason } = all.find((each) => each.id === id)!;
+    return { isReady: isUp, restarts, reason: downReason };
   };
   return { name, isService: false, ids: all.map(({ id }) => id), stateOf };
 }

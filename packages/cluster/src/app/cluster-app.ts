@@ -6,7 +6,8 @@ import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { FileFormat } from "../nodes/machines/cluster-file.ts";
 import type { MachineOptions } from "../nodes/machines/own-process.ts";
 import type { NodeStart } from "../nodes/node-processes.ts";
-import type { Part, PartStart } from "../nodes/parts.ts";
+import type { Part } from "../nodes/joined-cluster.ts";
+import { decodePartStart, type PartStart } from "../nodes/part-start.ts";
 import type { AppGateway } from "./gateway-context.ts";
 import { ClusterPlan, invalid } from "./cluster-plan.ts";
 import type { AnyDeclaration, StartOptions, WithQueue } from "./declaration.ts";
@@ -57,7 +58,7 @@ export class ClusterApp<
   readonly name: string;
   /** The tables and settings of the cluster's `cluster.toml`. */
   readonly format: FileFormat<string>;
-  /** Help text of each command that `runOnMachine` runs, for `addProcesses`. */
+  /** Help text of each command that `runOnMachine` runs. */
   readonly commands: Readonly<Record<string, string>>;
   readonly #plan: ClusterPlan;
 
@@ -119,12 +120,12 @@ export class ClusterApp<
     setBeforeExit(this.#plan.declaration.beforeExit);
     if (name !== "node") {
       const { runPart } = await import("../nodes/parts.ts");
-      const start = JSON.parse(json) as PartStart<Settings> & { development?: Development };
+      const start = decodePartStart<PartStart<Settings> & { development?: Development }>(json);
       if (start.development) {
         const { prepareForDevelopment } = await import("./development-child.ts");
         await prepareForDevelopment(this.#plan, start.development);
       }
-      return runPart(this.part(name), start);
+      return runPart(this.#part(name), start);
     }
     type Arguments = NodeStart & { readonly application: string; readonly settings: Settings };
     const { application: _, settings, ...start } = JSON.parse(json) as Arguments;
@@ -138,8 +139,7 @@ export class ClusterApp<
     );
   }
 
-  /** Returns a service or background process as a `Part`, for `runPart` and `startPart`. @internal */
-  part(name: string): Part<Settings> {
+  #part(name: string): Part<Settings> {
     this.#plan.kind(name);
     return async (cluster) => {
       const { declaredPart } = await import("./declared-part.ts");

@@ -12,7 +12,7 @@ import {
 import { ClusterError } from "../cluster-error.ts";
 import { HEALTH_LIMIT_RULES } from "../gateway/health-rules.ts";
 import { ADMIN_PATH, REQUEST_TIMEOUT_MS } from "../gateway/http/service-protocol.ts";
-import type { Restore } from "../nodes/backup/index.ts";
+import type { Restore } from "../nodes/backup/restore.ts";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";
 import type { FileFormat, ReachedBy, Setting } from "../nodes/machines/cluster-file.ts";

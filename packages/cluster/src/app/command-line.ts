@@ -8,7 +8,8 @@ import {
   timeOf,
   wholeNumber,
 } from "../gateway/commands/index.ts";
-import type { FileFormat, MachineOptions } from "../nodes/machines/index.ts";
+import type { FileFormat } from "../nodes/machines/cluster-file-schema.ts";
+import type { MachineOptions } from "../nodes/machines/own-process.ts";
 import { stderrPrinter } from "../supervisor/process-output.ts";
 import { EXIT_INTERRUPTED, stopSignal } from "../supervisor/stop-signal.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";

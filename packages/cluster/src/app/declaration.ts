@@ -6,13 +6,13 @@ import type { RateLimitOptions } from "../gateway/administration/rate-limit.ts";
 import type { HealthLimits } from "../nodes/cluster-health.ts";
 import type { ApiResponse } from "../gateway/http/answers.ts";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
-import type { Restore } from "../nodes/backup/index.ts";
+import type { Restore } from "../nodes/backup/restore.ts";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";
 import type { CreateTransport } from "../nodes/known-nodes.ts";
 import type { Setting } from "../nodes/machines/cluster-file.ts";
 import type { NodeStart } from "../nodes/node-processes.ts";
-import type { JoinedCluster } from "../nodes/parts.ts";
+import type { JoinedCluster } from "../nodes/joined-cluster.ts";
 import type { NodeOptions } from "../nodes/start-node.ts";
 import type { SupervisedProgram } from "../supervisor/supervised-program.ts";
 import type { AppGateway, GatewayContext } from "./gateway-context.ts";
@@ -340,10 +340,6 @@ export interface ProcessContext<
   Store extends string = string,
   Settings extends object = object,
 > extends JoinedCluster<Settings> {
-  /** The data directory of this process. It may not exist yet. */
-  readonly directory: string;
-  /** @deprecated Use `directory`. */
-  readonly folder: string;
   /** A client for each declared store. Operations time out after 5 s. */
   readonly stores: Readonly<Record<Store, ExtendedKvClient>>;
   /** Locks shared by the whole cluster. Their `metadata` defaults to this instance's ID. */
@@ -377,17 +373,14 @@ export interface SettingsDeclaration<Settings extends object> {
    */
   readonly check?: (
     directory: ClusterDirectory<Settings>,
-    options: Omit<StartOptions, "dataDirectory"> &
-      Readonly<Record<"directory" | "dataDirectory", string>>,
+    options: StartOptions,
   ) => Readonly<Record<string, string | number>> | void;
 }
 
 /** Options for starting a cluster on this machine. */
 export interface StartOptions {
-  /** The data directory. Required. It is created if missing, and locked while the cluster runs. */
-  readonly directory?: string;
-  /** @deprecated Use `directory`. Typed `any`, so that it can be both omitted and read. */
-  readonly dataDirectory?: any;
+  /** The data directory. It is created if missing, and locked while the cluster runs. */
+  readonly directory: string;
   /** Nodes of a new cluster: 1, 3, 5 or 7. @default those in the directory, or 3 */
   readonly nodes?: number | undefined;
   /** The gateway's port on 127.0.0.1. With 0, any free port. @default 8_080 */

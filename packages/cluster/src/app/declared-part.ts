@@ -5,7 +5,8 @@ import { pause, systemClock } from "@quorate/runtime";
 import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import type { ServiceAddress } from "../gateway/http/fetch-service.ts";
-import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";
+import type { JoinedCluster, Part } from "../nodes/joined-cluster.ts";
+import { pauseDuringRestore } from "../nodes/backup/pausable-part.ts";
 import { setUseLogger } from "../supervisor/application-logger.ts";
 import { spareOutsideRequests } from "../supervisor/spared-work.ts";
 import {
@@ -139,7 +140,6 @@ async function openContext(
     return {
       ...cluster,
       settings,
-      directory: cluster.folder,
       stores,
       signal,
       get locks(): never {
@@ -154,7 +154,7 @@ async function openContext(
     ...lockOptions,
   });
   cleanup.add(() => locks.stop());
-  return { ...cluster, settings, directory: cluster.folder, stores, signal, locks };
+  return { ...cluster, settings, stores, signal, locks };
 }
 
 async function startService(

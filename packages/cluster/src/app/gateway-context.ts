@@ -1,10 +1,15 @@
 /** The types with which a declaration builds its own gateway. */
 import type { LoadBalancer, LoadBalancerOptions } from "@quorate/load-balancer";
 import type { FastifyInstance } from "fastify";
-import type { AdministeredNodes, AdministrationOptions } from "../gateway/administration/index.ts";
-import type { BalancedServices } from "../gateway/services.ts";
-import type { ClusterNodes, ConnectedNodes, HelperProcess } from "../nodes/index.ts";
-import type { TlsFiles } from "../nodes/machines/index.ts";
+import type {
+  AdministeredNodes,
+  AdministrationOptions,
+} from "../gateway/administration/administration.ts";
+import type { BalancedServices } from "../gateway/balanced-services.ts";
+import type { ClusterNodes } from "../nodes/cluster-nodes.ts";
+import type { ConnectedNodes } from "../nodes/connected-nodes.ts";
+import type { HelperProcess } from "../nodes/machines/remote-cluster.ts";
+import type { TlsFiles } from "../nodes/machines/certificates.ts";
 
 /** An HTTP gateway. The cluster makes `server` listen. */
 export interface AppGateway {

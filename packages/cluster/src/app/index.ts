@@ -23,14 +23,7 @@
  */
 export { modRevision, put, remove, utf8, version } from "@quorate/kv";
 export { ClusterError, type ClusterErrorCode } from "../cluster-error.ts";
-export {
-  type ApiResponse,
-  errorResponse,
-  problem,
-  respond,
-  /** @deprecated Use `respond`. */
-  respond as answered,
-} from "../gateway/http/answers.ts";
+export { type ApiResponse, errorResponse, problem, respond } from "../gateway/http/answers.ts";
 export { reportRoute } from "../gateway/http/request-tracing.ts";
 export type {
   AppGateway,
@@ -56,9 +49,21 @@ export type {
   SettingsDeclaration,
   StartedProcess,
   StartedService,
+  StartOptions,
   WithQueue,
 } from "./declaration.ts";
-export type { StartOptions } from "./declaration.ts";
 export type { LocalCluster } from "./local-cluster.ts";
 export { committed, uncommitted } from "./responses.ts";
-export type { ApiAnswer } from "../deprecated.ts";
+// The types of the objects that a declaration and a running cluster expose.
+export type { BalancedServices } from "../gateway/balanced-services.ts";
+export type { MetricsSnapshot } from "../gateway/metrics.ts";
+export type { ServiceLatency, ServiceStatus } from "../gateway/service-balancer.ts";
+export type { Restore } from "../nodes/backup/restore.ts";
+export type { FileFormat, Setting } from "../nodes/machines/cluster-file-schema.ts";
+export type { MachineOptions } from "../nodes/machines/own-process.ts";
+export type {
+  LastReport,
+  ProcessEvent,
+  SupervisedProcess,
+} from "../supervisor/supervised-process.ts";
+export type { SupervisedProgram } from "../supervisor/supervised-program.ts";

@@ -12,7 +12,8 @@ import { ChangeRejected } from "../cluster-error.ts";
 import { sendProblem } from "../gateway/http/answers.ts";
 import { DEAD_JOBS_PATH } from "../gateway/http/service-protocol.ts";
 import { partsOf } from "../gateway/part-status.ts";
-import { type ConnectedNodes, QUEUE } from "../nodes/index.ts";
+import type { ConnectedNodes } from "../nodes/connected-nodes.ts";
+import { QUEUE } from "../nodes/part-list.ts";
 import { invalid } from "./cluster-plan.ts";
 import { openQueue } from "./open-queue.ts";
 

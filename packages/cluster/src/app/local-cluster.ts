@@ -2,26 +2,20 @@
 import { join } from "node:path";
 import { CleanupStack } from "@quorate/runtime/internal";
 import { pause, systemClock } from "@quorate/runtime";
-import {
-  is,
-  messageOf,
-  type OptionRules,
-  renamedTo,
-  required,
-} from "@quorate/runtime/options/internal";
+import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkPackageFile } from "@quorate/runtime/package-files/internal";
 import { ClusterError } from "../cluster-error.ts";
 import { RATE_LIMIT_RULES } from "../gateway/administration/rate-limit.ts";
 import { drainConnections } from "../gateway/http/connections.ts";
-import type { Restore } from "../nodes/backup/index.ts";
+import type { Restore } from "../nodes/backup/restore.ts";
 import {
   type ClusterDirectory,
-  ClusterNodes,
-  makeFolder,
+  makeDataDirectory,
   openClusterDirectory,
   requireOptions,
-} from "../nodes/index.ts";
-import { requireNoRestore } from "../nodes/parts.ts";
+} from "../nodes/cluster-directory.ts";
+import { ClusterNodes } from "../nodes/cluster-nodes.ts";
+import { requireNoRestore } from "../nodes/backup/restore-marker.ts";
 import { lockDirectory } from "../supervisor/directory-lock.ts";
 import { rereadEnvFiles } from "../supervisor/env-files.ts";
 import { listenLocally, requireFree } from "../supervisor/free-ports.ts";
@@ -76,7 +70,6 @@ const SLOW_START_MS = 60_000;
 const BACKGROUND_WAIT_MS = 10_000;
 const START_OPTIONS: OptionRules<StartOptions> = {
   directory: required(is.nonEmptyString),
-  dataDirectory: renamedTo("directory"),
   nodes: is.oneOf(1, 3, 5, 7),
   port: is.integer({ min: 0, max: 65_535 }),
   instances: is.object(),
@@ -114,7 +107,7 @@ export async function startLocalCluster(
   const cleanup = new CleanupStack();
   if (options.watch || plan.declaration.rereadEnvFiles) cleanup.add(rereadEnvFiles());
   try {
-    const path = await makeFolder(options.directory!);
+    const path = await makeDataDirectory(options.directory);
     const lock = await lockDirectory(path);
     cleanup.add(() => lock[Symbol.asyncDispose]());
     // The port and the backup are checked first, so that a mistake leaves no new cluster behind.
@@ -140,8 +133,7 @@ export async function openDataDirectory(
   options: StartOptions,
   backup?: Restore,
 ): Promise<ClusterDirectory> {
-  const path = options.dataDirectory ?? options.directory!;
-  const { nodes, settings: requested = {} } = options;
+  const { directory: path, nodes, settings: requested = {} } = options;
   const settings = {
     ...plan.createSettings(requested, backup),
     ...(backup && { isRestoring: true as const }),
@@ -155,16 +147,15 @@ export async function openDataDirectory(
     );
   }
   plan.requireOwn(directory);
-  const resolved = { ...options, directory: path, dataDirectory: path };
   const own = { ...directory, settings: withoutParts(directory.settings) };
-  const stored = plan.declaration.settings?.check?.(own, resolved) ?? {};
+  const stored = plan.declaration.settings?.check?.(own, options) ?? {};
   requireOptions(directory, stored, { ...(requested as Record<string, string | number>), nodes });
   return directory;
 }
 
 async function openBackup({ restore, at, keys }: StartOptions): Promise<Restore | undefined> {
   if (restore === undefined) return undefined;
-  const { Restore } = await import("../nodes/backup/index.ts");
+  const { Restore } = await import("../nodes/backup/restore.ts");
   return Restore.open(restore, { atMs: at, keys });
 }
 
@@ -316,7 +307,9 @@ async function startProcesses(
   // The unrecorded parts are stored only now, because only a successful start shows that the
   // cluster has them.
   if (Object.keys(unrecorded).length > 0)
-    await nodes.processes.keep({ settings: { ...nodes.processes.folder.settings, ...unrecorded } });
+    await nodes.processes.keep({
+      settings: { ...nodes.processes.directory.settings, ...unrecorded },
+    });
   if (requireProcesses) await waitForStart(othersStarted, others, signal);
   else await waitBriefly(othersStarted, others, signal);
   if (reloader) cleanup.add(reloader.start());
@@ -407,7 +400,7 @@ function createInstance(
   const start = {
     application: plan.declaration.name,
     id,
-    folder: join(nodes.processes.folder.path, id),
+    directory: join(nodes.processes.directory.path, id),
     isCalled: service ? !service.fetch : process.listens === true,
     priority: service?.priority?.(index + 1),
     development,
@@ -418,6 +411,6 @@ function createInstance(
 /** Restores the backup. Only then can the directory be started normally. */
 async function restoreInto(nodes: ClusterNodes<RestoreFlag>, backup: Restore): Promise<void> {
   await backup.into(nodes.backup);
-  const { isRestoring: _, ...settings } = nodes.processes.folder.settings;
+  const { isRestoring: _, ...settings } = nodes.processes.directory.settings;
   await nodes.processes.keep({ settings });
 }

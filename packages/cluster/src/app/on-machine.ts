@@ -1,14 +1,16 @@
 /** Runs one process of a declared cluster from `cluster.toml`, under systemd or in a container. */
 import { pause, systemClock } from "@quorate/runtime";
 import { drainConnections } from "../gateway/http/connections.ts";
-import { joinNodes, MachineNode, RemoteCluster } from "../nodes/index.ts";
+import { joinNodes } from "../nodes/machines/joined-nodes.ts";
+import { MachineNode } from "../nodes/machines/machine-node.ts";
+import { RemoteCluster } from "../nodes/machines/remote-cluster.ts";
 import {
   listenAt,
   openOwn,
   type MachineOptions,
   type OwnProcess,
   runOwn,
-} from "../nodes/machines/index.ts";
+} from "../nodes/machines/own-process.ts";
 import { startPart } from "../nodes/parts.ts";
 import type { SupervisedProgram, Supervisor } from "../supervisor/supervised-program.ts";
 import { startNodeWatchdog, startWatchdog } from "../supervisor/watchdog.ts";

@@ -12,7 +12,7 @@ import {
   show,
   wholeNumber,
 } from "../gateway/commands/index.ts";
-import type { FileFormat } from "../nodes/machines/index.ts";
+import type { FileFormat } from "../nodes/machines/cluster-file-schema.ts";
 import { escapeControls } from "../supervisor/terminal-text.ts";
 import { invalid } from "./cluster-plan.ts";
 import type { LetterList } from "./job-routes.ts";

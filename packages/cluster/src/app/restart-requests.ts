@@ -5,7 +5,7 @@
  */
 import { KvError, modRevision, remove } from "@quorate/kv";
 import { pause, systemClock } from "@quorate/runtime";
-import type { JoinedCluster, Part } from "../nodes/parts.ts";
+import type { JoinedCluster, Part } from "../nodes/joined-cluster.ts";
 import { describeCut, hooksOf, isSupervised, send } from "../supervisor/supervised-program.ts";
 
 export const RESTART_REQUESTS = "quorate/restart/";

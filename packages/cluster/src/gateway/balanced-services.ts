@@ -20,11 +20,7 @@ import { REQUEST_TIMEOUT_MS, RESPONSE_GRACE_MS } from "./http/service-protocol.t
 import type { FailureReason } from "./repeat-guard.ts";
 import { isInstanceFailure, ServiceBalancer, type ServiceProcess } from "./service-balancer.ts";
 
-/**
- * The outcome of a forwarded request.
- *
- * @internal
- */
+/** The outcome of a forwarded request. */
 export type ServiceOutcome =
   | { readonly kind: "answered"; readonly service: string; readonly answer: ApiResponse }
   /** No service received the request. */
@@ -32,11 +28,7 @@ export type ServiceOutcome =
   /** A service may have received the request, but did not respond. */
   | { readonly kind: "unknown"; readonly reason: string };
 
-/**
- * Options for `BalancedServices`.
- *
- * @internal
- */
+/** Options for `BalancedServices`. */
 export interface BalancedServicesOptions {
   /**
    * Creates the load balancer, for example with another policy. `defaults` holds the endpoints,
@@ -49,11 +41,7 @@ export interface BalancedServicesOptions {
 
 type Answered = ServiceOutcome & { readonly kind: "answered" };
 
-/**
- * The methods of the gateway's transport that are used to call services.
- *
- * @internal
- */
+/** The methods of the gateway's transport that are used to call services. */
 export type ServiceTransport = Pick<TcpTransport, "request" | "addPeer" | "removePeer">;
 
 /** Maximum requests in flight to all services. Further requests queue, and then get 503. */

@@ -8,11 +8,11 @@ import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 export const DRILLS = ["kill", "pause", "resume", "cut-off", "reconnect"] as const;
 export type Drill = (typeof DRILLS)[number];
 
-type DrillTarget = Pick<SupervisedProcess, "id" | "pid" | "kill" | "pause" | "resume" | "tell">;
+type DrillTarget = Pick<SupervisedProcess, "id" | "pid" | "kill" | "pause" | "resume" | "send">;
 
 /**
  * Injects faults into supervised processes. For `cut-off` to work, a process must pass its
- * supervisor's messages to `KnownNodes.told`.
+ * supervisor's messages to `KnownNodes.onMessage`.
  */
 export class Drills {
   readonly #processes: () => readonly DrillTarget[];
@@ -57,12 +57,12 @@ export class Drills {
         process.pause();
         return this.#startOutage(pid, id, "paused");
       case "cut-off":
-        process.tell({ isCutOff: true } satisfies CutOffMessage);
+        process.send({ isCutOff: true } satisfies CutOffMessage);
         return this.#startOutage(pid, id, "cut off");
       case "resume":
       case "reconnect":
         if (drill === "resume") process.resume();
-        else process.tell({ isCutOff: false } satisfies CutOffMessage);
+        else process.send({ isCutOff: false } satisfies CutOffMessage);
         if (this.#states.delete(pid)) this.#outages.returned(id);
     }
   }

@@ -5,11 +5,7 @@ import { type ClusterHealth, type HealthLimits, healthRules } from "./health-rul
 import type { Log } from "../supervisor/log.ts";
 import { createWebhook, type Webhook } from "./webhook.ts";
 
-/**
- * Options for `HealthWatch`.
- *
- * @internal
- */
+/** Options for `HealthWatch`. */
 export interface HealthWatchOptions {
   /** Samples the cluster's health. A rejection is logged, and polling continues. */
   readonly look: () => Promise<ClusterHealth>;
@@ -25,11 +21,7 @@ export interface HealthWatchOptions {
 /** Shorter than any rule's delay. */
 const POLL_INTERVAL_MS = 2_000;
 
-/**
- * Polls a cluster every two seconds and reports the alerts of `healthRules`.
- *
- * @internal
- */
+/** Polls a cluster every two seconds and reports the alerts of `healthRules`. */
 export class HealthWatch {
   readonly #options: HealthWatchOptions;
   readonly #clock: Clock;

@@ -7,8 +7,6 @@ const MAX_LATENCY_US = 60_000_000;
 /**
  * A latency histogram with three significant digits and bounded memory. Percentiles are in ms, and
  * are 0 while it is empty.
- *
- * @internal
  */
 export class LatencyRecorder {
   readonly #histogram: Histogram = build({

@@ -1,18 +1,10 @@
-/**
- * Metrics in the Prometheus text format.
- *
- * @packageDocumentation
- */
 import { Exposition } from "@quorate/runtime/metrics/internal";
 import { ClusterError } from "../cluster-error.ts";
-import type { NodeStatus, ShardReport } from "../nodes/index.ts";
-import type { PartReport } from "../nodes/node-report.ts";
+import type { NodeStatus } from "../nodes/node-status.ts";
+import type { PartReport, ShardReport } from "../nodes/node-report.ts";
 import { JOB_STATES } from "../nodes/queue-backlog.ts";
 import type { BackgroundStatus } from "./core/availability.ts";
-import type { ServiceStatus } from "./services.ts";
-import type { PipelineProcess } from "../supervisor/pipeline-status.ts";
-
-export { LatencyRecorder } from "./latency-recorder.ts";
+import type { ServiceStatus } from "./service-balancer.ts";
 
 /** Every series of a metric must use the same label names. */
 type Labels = Readonly<Record<string, string>>;
@@ -115,21 +107,6 @@ export class MetricsSnapshot {
   backgroundProcess({ id, state, restarts, requestedRestarts = 0 }: BackgroundStatus): void {
     this.gauges("quorate_background", { process: id }, { up: state === "up" ? 1 : 0 });
     this.counters("quorate_background", { process: id }, { restarts, requestedRestarts });
-  }
-
-  /** Adds the metrics of a stream pipeline's process, such as `PREFIX_up`. */
-  pipeline(prefix: string, { state, restarts, checkpoint, watermark }: PipelineProcess): void {
-    const seconds = (time: string): number => Date.parse(time) / 1_000;
-    this.gauges(
-      prefix,
-      {},
-      {
-        up: state === "up" ? 1 : 0,
-        ...(checkpoint && { checkpoint: checkpoint.id, checkpointSeconds: seconds(checkpoint.at) }),
-        ...(watermark !== undefined && { watermarkSeconds: seconds(watermark) }),
-      },
-    );
-    this.counters(prefix, {}, { restarts });
   }
 
   /** Returns all metrics in the Prometheus text format. */

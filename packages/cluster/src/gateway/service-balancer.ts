@@ -201,20 +201,12 @@ export interface ServiceLatency {
   readonly p99Ms: number;
 }
 
-/**
- * The process of a service instance. Only `id` is known for a process on another machine.
- *
- * @internal
- */
+/** The process of a service instance. Only `id` is known for a process on another machine. */
 export type ServiceProcess = Pick<SupervisedProcess, "id"> &
-  Partial<Pick<SupervisedProcess, "pid" | "isUp" | "restarts" | "lastWords">> &
+  Partial<Pick<SupervisedProcess, "pid" | "isUp" | "restarts" | "downReason">> &
   RequestedRestarts;
 
-/**
- * Latency totals of all requests since the start.
- *
- * @internal
- */
+/** Latency totals of all requests since the start. */
 export interface LatencySums {
   readonly count: number;
   readonly queueMs: number;
@@ -237,6 +229,6 @@ const UNREGISTERED: Registered = {
 function stateOf(
   process: Partial<ServiceProcess> = {},
 ): Pick<ServiceStatus, "pid" | "restarts" | "reason"> & RequestedRestarts {
-  const { pid, restarts = 0, isUp = true, lastWords = "starting" } = process;
-  return { pid, restarts, ...requestedRestartsOf(process), ...(!isUp && { reason: lastWords }) };
+  const { pid, restarts = 0, isUp = true, downReason = "starting" } = process;
+  return { pid, restarts, ...requestedRestartsOf(process), ...(!isUp && { reason: downReason }) };
 }

@@ -29,14 +29,9 @@ export interface ClusterDirectory<S extends object = object> {
   readonly addedStores?: AddedStores | undefined;
 }
 
-/**
- * The stores that a cluster has gained, by name. None is ever removed.
- *
- * @internal
- */
+/** The stores that a cluster has gained, by name. None is ever removed. */
 export type AddedStores = Readonly<Record<string, AddedStore>>;
 
-/** @internal */
 export interface AddedStore {
   /** The initial voters of its log: the members at the time when it was added. */
   readonly voters: readonly string[];
@@ -44,11 +39,7 @@ export interface AddedStore {
   readonly isNew?: boolean;
 }
 
-/**
- * A membership change: a node joins, a node leaves, one replaces another, or one is repaired.
- *
- * @internal
- */
+/** A membership change: a node joins, a node leaves, one replaces another, or one is repaired. */
 export interface MemberChange {
   readonly joins?: string;
   readonly leaves?: string;
@@ -93,9 +84,8 @@ const VERSION_WITH_CHANGES = 3;
  * Creates a data directory if it is missing, and returns its absolute path.
  *
  * @throws {ClusterError} `wrong-folder` if the directory cannot be created or is not writable.
- * @internal
  */
-export async function makeFolder(path: string): Promise<string> {
+export async function makeDataDirectory(path: string): Promise<string> {
   try {
     await makeDurableDirectory(systemFileSystem, path);
     await access(path, constants.W_OK);
@@ -120,7 +110,7 @@ export async function openClusterDirectory<S extends object>(
   validate.argument("path", path, is.nonEmptyString);
   const text = await readFile(join(path, MANIFEST), "utf8").catch(absentAsUndefined);
   if (text !== undefined) return read(path, text);
-  await makeFolder(path);
+  await makeDataDirectory(path);
   const present = (await systemFileSystem.list(path)).filter((name) => !IGNORED.includes(name));
   if (present.length > 0) {
     throw new ClusterError(
@@ -145,7 +135,7 @@ export async function openClusterDirectory<S extends object>(
     hasStarted: false,
     settings,
   };
-  await keepFolder(directory);
+  await writeClusterManifest(directory);
   return directory;
 }
 
@@ -156,7 +146,6 @@ export async function openClusterDirectory<S extends object>(
  * @param wanted the requested values by the same names, and `nodes`. Undefined matches anything.
  *   `nodes` may be the current or the initial count, so a start script survives membership changes.
  * @throws {ClusterError} `wrong-folder`.
- * @internal
  */
 export function requireOptions(
   { path, nodeIds, founders }: ClusterDirectory,
@@ -179,12 +168,8 @@ export function requireOptions(
   }
 }
 
-/**
- * Writes `cluster.json` atomically and durably. A crash leaves either the old or the new file.
- *
- * @internal
- */
-export async function keepFolder(directory: ClusterDirectory): Promise<void> {
+/** Writes `cluster.json` atomically and durably. A crash leaves either the old or the new file. */
+export async function writeClusterManifest(directory: ClusterDirectory): Promise<void> {
   const { path, clusterId, nodeIds, founders, formerIds, change, hasStarted, settings } = directory;
   const hasInitialMembers = nodeIds.join() === founders.join() && formerIds.length === 0 && !change;
   const manifest: Manifest = {

@@ -4,7 +4,7 @@ import { CleanupStack, emitWarning } from "@quorate/runtime/internal";
 import { systemClock } from "@quorate/runtime";
 import { is, messageOf, required } from "@quorate/runtime/options/internal";
 import { ClusterError, validate } from "../cluster-error.ts";
-import type { PartStart } from "./parts.ts";
+import { encodePartStart, type PartStart } from "./part-start.ts";
 import type { Log } from "../supervisor/log.ts";
 import { stderrPrinter } from "../supervisor/process-output.ts";
 import { SupervisedProcess } from "../supervisor/supervised-process.ts";
@@ -56,8 +56,8 @@ export class ClusterNodes<S extends object = object>
 
   private constructor(processes: NodeProcesses<S>, options: ClusterNodesOptions) {
     const { nodeId = "supervisor" } = options;
-    const { addresses: peers, folder } = processes;
-    const known = KnownNodes.connect({ nodeId, clusterId: folder.clusterId, peers });
+    const { addresses: peers, directory } = processes;
+    const known = KnownNodes.connect({ nodeId, clusterId: directory.clusterId, peers });
     super(processes, known, options);
     this.#program = options.program;
     this.#isEncrypted = options.keys !== undefined;
@@ -76,7 +76,7 @@ export class ClusterNodes<S extends object = object>
     directory: ClusterDirectory<S>,
     options: ClusterNodesOptions,
   ): Promise<ClusterNodes<S>> {
-    validate.argument("folder.clusterId", directory?.clusterId, is.string);
+    validate.argument("directory.clusterId", directory?.clusterId, is.string);
     validate.options("ClusterNodes.open", options, {
       program: required(is.anything),
       shards: required(is.arrayOf(is.nonEmptyString)),
@@ -127,7 +127,7 @@ export class ClusterNodes<S extends object = object>
     const { processes: nodes } = this;
     const due = {
       lost: () => nodes.processes.filter(hasLostData).map(({ id }) => id),
-      recorded: () => nodes.folder.change?.repairs,
+      recorded: () => nodes.directory.change?.repairs,
     };
     const stopRepairing = keepRepairing(due, this.members, repairWarnings(), systemClock);
     this.#cleanup.add(() => Promise.all([stopRepairing(), this.members.stop()]));
@@ -140,12 +140,12 @@ export class ClusterNodes<S extends object = object>
    * @internal
    */
   part(kind: string, own: Omit<PartStart, "clusterId" | "nodes" | "settings">): SupervisedProcess {
-    const { clusterId, settings } = this.processes.folder;
+    const { clusterId, settings } = this.processes.directory;
     const startArguments = (): PartStart => {
       const isEncrypted = this.#isEncrypted;
       return { clusterId, settings, nodes: this.processes.addresses, isEncrypted, ...own };
     };
-    const args = (): string[] => [kind, JSON.stringify(startArguments())];
+    const args = (): string[] => [kind, encodePartStart(startArguments())];
     const env = { QUORATE_PROCESS_NAME: kind };
     const process = new SupervisedProcess({ id: own.id, program: this.#program, args, env });
     this.processes.onChange((addresses) => process.send(addresses));

@@ -1,9 +1,9 @@
 import type { Transport } from "@quorate/transport";
 import { environmentOf } from "./environment.ts";
 import type { PendingChange } from "./member-changes.ts";
-import type { Numbers, ShardReport } from "./node-report.ts";
+import type { Numbers } from "./node-report.ts";
 import {
-  askNodes,
+  fetchNodeStatuses,
   hasBeenUp,
   type NodeProcess,
   type NodeStatus,
@@ -23,22 +23,14 @@ export interface ClusterStatus<N extends Numbers = Numbers> {
   readonly change?: PendingChange;
 }
 
-/** The fields that the predicates below read. A gateway's status, with services, also fits. */
-interface StatusFields {
-  readonly leader?: string;
-  readonly shards: readonly Pick<ShardStatus, "name" | "commitIndex">[];
-  readonly nodes: readonly NodeStatus[];
-  readonly services?: readonly { readonly state: string }[];
-}
-
-/** Queries all nodes concurrently. See `askNodes` for the time it takes. */
+/** Queries all nodes concurrently. See `fetchNodeStatuses` for the time it takes. */
 export async function fetchClusterStatus<N extends Numbers = Numbers>(
   transport: Transport,
   processes: readonly NodeProcess[],
   names: readonly string[],
   change?: PendingChange,
 ): Promise<ClusterStatus<N>> {
-  const all = await askNodes<N>(transport, processes, environmentOf(transport).clock);
+  const all = await fetchNodeStatuses<N>(transport, processes, environmentOf(transport).clock);
   const nodes = all.map((node, at): NodeStatus<N> => {
     const isAwaited = node.id === change?.joins && !hasBeenUp(processes[at]!);
     return isAwaited ? { ...node, isAwaited } : node;
@@ -55,11 +47,7 @@ export async function fetchClusterStatus<N extends Numbers = Numbers>(
   };
 }
 
-/**
- * Counts the shards that each node leads, sorted by count (descending) and then by name.
- *
- * @internal
- */
+/** Counts the shards that each node leads, sorted by count (descending) and then by name. */
 export function countLeaders(
   shards: readonly Pick<ShardStatus, "leader">[],
 ): [nodeId: string, shards: number][] {
@@ -68,41 +56,4 @@ export function countLeaders(
     if (leader !== undefined) counts.set(leader, (counts.get(leader) ?? 0) + 1);
   }
   return [...counts].toSorted(([a, n], [b, m]) => m - n || (a < b ? -1 : 1));
-}
-
-/**
- * Returns true if every node has responded, every shard has a leader and every service is healthy.
- *
- * @internal
- */
-export function isHealthy({ leader, nodes, services = [] }: StatusFields): boolean {
-  const areUp = nodes.every(({ state, isSlow }) => state === "up" && !isSlow);
-  return leader !== undefined && areUp && services.every(({ state }) => state === "healthy");
-}
-
-/**
- * Returns true if the cluster is healthy and every replica has applied all committed entries.
- *
- * @internal
- */
-export function isCaughtUp(status: StatusFields): boolean {
-  if (!isHealthy(status)) return false;
-  return status.shards.every(({ name, commitIndex }) =>
-    replicasOf(status, name).every(({ state }) => state.appliedIndex === commitIndex),
-  );
-}
-
-/**
- * Returns true if all responding replicas of each shard have the same state hash.
- *
- * @internal
- */
-export function isAgreed(status: StatusFields): boolean {
-  return status.shards.every(
-    ({ name }) => new Set(replicasOf(status, name).map(({ state }) => state.hash)).size === 1,
-  );
-}
-
-function replicasOf({ nodes }: StatusFields, shard: string): ShardReport[] {
-  return nodes.flatMap(({ report }) => report?.shards.filter(({ name }) => name === shard) ?? []);
 }

@@ -21,11 +21,7 @@ import { ADDED_QUEUE, addedParts, mergeParts, type PartList, QUEUE } from "./par
 import type { WantedChange } from "./plan-change.ts";
 import { CONFIG, ConfigClient } from "./shared-config.ts";
 
-/**
- * The node processes, whether this process supervises them or they run on other machines.
- *
- * @internal
- */
+/** The node processes, whether this process supervises them or they run on other machines. */
 export interface ConnectedProcesses extends Omit<MemberDependencies["nodes"], "processes"> {
   readonly processes: readonly (MemberDependencies["nodes"]["processes"][number] &
     NodeProcess & { onEvent(listener: (event: ProcessEvent) => void): () => void })[];
@@ -56,11 +52,7 @@ export interface StoreOptions extends Pick<OptionalParts, "queue" | "files" | "l
   readonly backup?: BackupOptions;
 }
 
-/**
- * Store clients and membership operations for a process that is not a node, such as a gateway.
- *
- * @internal
- */
+/** Store clients and membership operations for a process that is not a node, such as a gateway. */
 export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   readonly processes: P;
   /** The nodes' addresses and the transport to them. */
@@ -198,7 +190,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
 
   /** Includes the stores that the cluster has gained, whether or not this program declares them. */
   protected connectAddedStores(): void {
-    this.#include(addedParts(Object.keys(this.processes.folder?.addedStores ?? {})));
+    this.#include(addedParts(Object.keys(this.processes.directory?.addedStores ?? {})));
   }
 
   /** Includes the parts that only the nodes' options name. False if no node has ever responded. */
@@ -218,7 +210,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
    * lagging replica knows only earlier voters.
    */
   async #lacksQueueMajority(): Promise<boolean> {
-    const { nodeIds, change } = this.processes.folder;
+    const { nodeIds, change } = this.processes.directory;
     // This includes a node that is joining, which may vote already.
     const up = this.processes.processes.filter(({ isUp }) => isUp).map(({ id }) => id);
     const reports = await Promise.all(

@@ -21,7 +21,7 @@ export interface JoinedCluster<S = unknown> {
   /** Gateways prefer the healthy services with the lowest priority. @default 0 */
   readonly priority?: number | undefined;
   /** The data directory of this process. It may not exist yet. */
-  readonly folder: string;
+  readonly directory: string;
   /**
    * Returns the file system for that directory. It encrypts if the nodes' files are encrypted, and
    * then has to wait for the nodes to provide the key.

@@ -9,11 +9,7 @@ import {
 import { isLoopback } from "@quorate/transport/tcp/internal";
 import { ClusterError } from "../cluster-error.ts";
 
-/**
- * The addresses of nodes, by name.
- *
- * @internal
- */
+/** The addresses of nodes, by name. */
 export type NodeAddresses = Readonly<Record<string, TcpAddress>>;
 
 /** Creates a transport without starting it. `options` has the names, addresses and TLS files. */
@@ -31,8 +27,6 @@ type PeerList = Pick<TcpTransport, "addPeer" | "removePeer"> &
 
 /**
  * One process's list of the cluster's nodes. It keeps the transport's peers in sync with the list.
- *
- * @internal
  */
 export class KnownNodes<T extends PeerList = TcpTransport> {
   readonly transport: T;
@@ -66,7 +60,7 @@ export class KnownNodes<T extends PeerList = TcpTransport> {
   /** Returns the current node names. Store clients take this function as their `nodes` option. */
   readonly ids = (): readonly string[] => Object.keys(this.#addresses);
 
-  /** Returns true if a message from the supervisor is meant for `told`, not for the application. */
+  /** Returns true if a message from the supervisor is meant for `onMessage`, not for the application. */
   handles(message: unknown): boolean {
     const fields: Record<string, unknown> = Object(message);
     // New addresses differ from the current ones in one node, so they share at least one name.
@@ -75,7 +69,7 @@ export class KnownNodes<T extends PeerList = TcpTransport> {
   }
 
   /** Handles a message from the supervisor: new `NodeAddresses` or a `CutOffMessage`. */
-  readonly told = (message: unknown): void => {
+  readonly onMessage = (message: unknown): void => {
     const { isCutOff } = message as Partial<CutOffMessage>;
     if (typeof isCutOff !== "boolean") this.update(message as NodeAddresses);
     else if (isCutOff) this.transport.cutOff?.();
@@ -91,30 +85,4 @@ export class KnownNodes<T extends PeerList = TcpTransport> {
       if (!isDeepStrictEqual(before[id], address)) this.transport.addPeer(id, address);
     }
   }
-}
-
-/**
- * Formats addresses as command-line arguments, such as `n1=127.0.0.1:7001`.
- *
- * @internal
- */
-export function addressArguments(nodes: NodeAddresses): string[] {
-  return Object.entries(nodes).map(([id, { host, port }]) => `${id}=${host}:${port}`);
-}
-
-/**
- * Parses the output of `addressArguments`.
- *
- * @throws {ClusterError} `invalid-option`.
- * @internal
- */
-export function addressesFrom(peers: readonly string[]): NodeAddresses {
-  return Object.fromEntries(
-    peers.map((peer) => {
-      const [, id, host, port] = /^(.+)=(.+):(\d{1,5})$/.exec(peer) ?? [];
-      if (id !== undefined && host !== undefined) return [id, { host, port: Number(port) }];
-      const message = `${peer} is not a node address such as n1=127.0.0.1:7001`;
-      throw new ClusterError("invalid-option", message);
-    }),
-  );
 }

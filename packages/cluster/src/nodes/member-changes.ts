@@ -6,7 +6,7 @@ import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import { abortUnless } from "./abort-unless.ts";
 import type { ClusterDirectory, MemberChange } from "./cluster-directory.ts";
 import type { NodeProcesses } from "./node-processes.ts";
-import { askMembers, fetchStanding, requestRemoval, type Standing } from "./node-votes.ts";
+import { requestMembers, fetchStanding, requestRemoval, type Standing } from "./node-votes.ts";
 import { QUEUE } from "./part-list.ts";
 import {
   cancels,
@@ -44,19 +44,15 @@ export interface PendingChange extends MemberChange {
   readonly failure?: string;
 }
 
-/** `folder` is the membership record, `keep` persists changes to it, `end` stops a node. */
-type ChangingNodes = Pick<NodeProcesses, "folder" | "end"> &
+/** `directory` is the membership record, `keep` persists changes to it, `end` stops a node. */
+type ChangingNodes = Pick<NodeProcesses, "directory" | "end"> &
   RepairedNodes & {
     keep(changed: Partial<ClusterDirectory>, newNode?: WantedChange["newNode"]): Promise<void>;
     /** `signal` aborts when the change is cancelled. */
     start(id: string, signal: AbortSignal): Promise<void>;
   };
 
-/**
- * The dependencies of `MemberChanges`.
- *
- * @internal
- */
+/** The dependencies of `MemberChanges`. */
 export interface MemberDependencies {
   readonly nodes: ChangingNodes;
   readonly transport: Transport;
@@ -127,16 +123,11 @@ export class MemberChanges {
 
   /** The change that is in progress, or that failed and can be requested again. */
   get pending(): PendingChange | undefined {
-    const { change } = this.#nodes.folder;
+    const { change } = this.#nodes.directory;
     const failure = this.#failure;
     if (!change) return undefined;
     const seen = { ...change, what: describeChange(change), steps: this.#steps };
     return failure === undefined ? seen : { ...seen, failure };
-  }
-
-  /** @deprecated Use `pending`. */
-  get begun(): PendingChange | undefined {
-    return this.pending;
   }
 
   /** Adds a node with a new name. The other nodes send it their data. See `change`. */
@@ -165,7 +156,7 @@ export class MemberChanges {
   async change(wanted: WantedChange): Promise<ChangedMembers> {
     if (this.#isStopped) throw new ChangeRejected(STOPPING);
     const before = this.#run;
-    const { change: pending } = this.#nodes.folder;
+    const { change: pending } = this.#nodes.directory;
     const joining = before?.joining ?? pending?.joins;
     if (joining && wanted.newNode && wanted.newNode.id !== joining) throw conflictWith(pending);
     if (before && isSame(before.wanted, wanted)) return before.result as Promise<ChangedMembers>;
@@ -183,7 +174,7 @@ export class MemberChanges {
 
   /** Resumes a change or repair that a restart of the cluster interrupted. */
   resume(): void {
-    const { change } = this.#nodes.folder;
+    const { change } = this.#nodes.directory;
     if (!change || this.#run || this.#isStopped) return;
     const { repairs } = change;
     const run =
@@ -246,7 +237,7 @@ export class MemberChanges {
 
   /** While no node responds, a recorded change waits. A new one is rejected by its own checks. */
   async #untilPartsKnown(signal: AbortSignal): Promise<void> {
-    while ((await this.#findParts?.()) === false && this.#nodes.folder.change) {
+    while ((await this.#findParts?.()) === false && this.#nodes.directory.change) {
       await pause(this.#clock, RETRY_MS, [signal]);
       signal.throwIfAborted();
     }
@@ -261,7 +252,7 @@ export class MemberChanges {
     const steps: string[] = [];
     const execute = (): Promise<T> => work(steps, abort.signal);
     const result = before ? before.then(execute, execute) : execute();
-    const joining = wanted.newNode?.id ?? this.#nodes.folder.change?.joins;
+    const joining = wanted.newNode?.id ?? this.#nodes.directory.change?.joins;
     const run = { wanted, joining, abort, result };
     this.#run = run;
     this.#steps = steps;
@@ -294,13 +285,13 @@ export class MemberChanges {
     signal: AbortSignal,
   ): Promise<ChangedMembers> {
     const nodes = this.#nodes;
-    const { change: pending } = nodes.folder;
+    const { change: pending } = nodes.directory;
     const isNew = !pending || !isSame(wantedOf(pending), wanted);
     const change = isNew ? await this.#record(wanted) : pending;
     const { joins, leaves } = change;
-    const nodeIds = membersAfter(nodes.folder.nodeIds, change);
+    const nodeIds = membersAfter(nodes.directory.nodeIds, change);
     // Another gateway can finish or cancel the change, and then begin the next one.
-    const isRecorded = (): boolean => isEqual(nodes.folder.change, change);
+    const isRecorded = (): boolean => isEqual(nodes.directory.change, change);
     await abortUnless(isRecorded, this.#clock, signal, async (own) => {
       if (joins !== undefined) {
         await this.#start(change, isNew, own);
@@ -318,10 +309,10 @@ export class MemberChanges {
         steps.push(`${leaves} was removed from the cluster`);
       }
       this.#requireRecorded(change);
-      const formerIds = [...nodes.folder.formerIds, leaves ?? []].flat();
+      const formerIds = [...nodes.directory.formerIds, leaves ?? []].flat();
       await nodes.keep({ nodeIds, formerIds, change: undefined });
     }).catch((error: unknown) => {
-      const isFinished = !isRecorded() && nodes.folder.nodeIds.join() === nodeIds.join();
+      const isFinished = !isRecorded() && nodes.directory.nodeIds.join() === nodeIds.join();
       if (!isFinished) throw error;
     });
     return {
@@ -337,16 +328,16 @@ export class MemberChanges {
     const nodes = this.#nodes;
     await this.#findParts?.();
     const voting = await this.#activeVoters();
-    const { change: pending } = nodes.folder;
+    const { change: pending } = nodes.directory;
     // Another gateway may have recorded a change in the meantime.
     if (pending && !cancels(wanted, pending)) throw conflictWith(pending);
-    const change = planChange(nodes.folder, wanted, voting);
+    const change = planChange(nodes.directory, wanted, voting);
     await nodes.keep({ change }, wanted.newNode);
     return change;
   }
 
   #requireRecorded(change: MemberChange): void {
-    if (isEqual(this.#nodes.folder.change, change)) return;
+    if (isEqual(this.#nodes.directory.change, change)) return;
     throw new ClusterError("not-ready", "another gateway has ended the change");
   }
 
@@ -361,7 +352,7 @@ export class MemberChanges {
       if (isNew) {
         await nodes.end(id);
         this.#requireRecorded(change);
-        await nodes.keep({ change: undefined, formerIds: [...nodes.folder.formerIds, id] });
+        await nodes.keep({ change: undefined, formerIds: [...nodes.directory.formerIds, id] });
       }
       throw error;
     }
@@ -391,7 +382,7 @@ export class MemberChanges {
         }
         const admission = await (part !== CONFIG && this.#mayAwaitDeadNode(change)
           ? requestRemoval(this.#transport, id, part, change.leaves!, signal)
-          : askMembers(this.#transport, id, part, voters, signal));
+          : requestMembers(this.#transport, id, part, voters, signal));
         if (admission.votes) return;
         reasons.push(`${id}: ${admission.reason}`);
       }
@@ -406,9 +397,9 @@ export class MemberChanges {
    * may have taken that member's vote, and a list of voters would wait for it to catch up.
    */
   #mayAwaitDeadNode({ leaves }: MemberChange): boolean {
-    const { folder, processes } = this.#nodes;
-    if (leaves === undefined || folder.nodeIds.includes(leaves)) return false;
-    return processes.some(({ id, isUp }) => !isUp && folder.nodeIds.includes(id));
+    const { directory, processes } = this.#nodes;
+    if (leaves === undefined || directory.nodeIds.includes(leaves)) return false;
+    return processes.some(({ id, isUp }) => !isUp && directory.nodeIds.includes(id));
   }
 
   /**

@@ -13,11 +13,7 @@ import { messageOf } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
 
-/**
- * A node's keys after a rotation.
- *
- * @internal
- */
+/** A node's keys after a rotation. */
 export interface NodeKeys {
   /** The ID of the key that now protects all of the node's files. */
   readonly current: string;
@@ -70,12 +66,12 @@ export async function openNodeFiles(
     serveRotations(transport, () => Promise.reject(new Error("the node was started without keys")));
     return systemFileSystem;
   }
-  const folder = await openKeys(keys);
-  const files = await openEncrypted(directory, folder);
+  const keyDirectory = await openKeys(keys);
+  const files = await openEncrypted(directory, keyDirectory);
   serveRotations(transport, async () => {
-    await folder.reload();
+    await keyDirectory.reload();
     const rotated = await files.rotateAll(() => listDataFiles(directory));
-    return { current: folder.current, ids: folder.ids, files: rotated };
+    return { current: keyDirectory.current, ids: keyDirectory.ids, files: rotated };
   });
   return files;
 }

@@ -7,8 +7,6 @@ import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 
 /**
  * A component of a node: a replica of a shard, of the configuration register or of another store.
- *
- * @internal
  */
 export interface NodePart {
   start(): Promise<void>;
@@ -17,11 +15,7 @@ export interface NodePart {
   onFailure(listener: (error: Error) => void): Unsubscribe;
 }
 
-/**
- * Corrupt or missing data that a node found at startup. The node leaves the files unchanged.
- *
- * @internal
- */
+/** Corrupt or missing data that a node found at startup. The node leaves the files unchanged. */
 export interface NodeDamage {
   /** The name of the affected part, such as a shard or the configuration. */
   readonly part: string;
@@ -36,11 +30,7 @@ export interface NodeDamage {
 /** The `reason` of a part whose directory is missing. */
 export const GONE = "its data is gone";
 
-/**
- * The parts of one node, which start, fail and stop together.
- *
- * @internal
- */
+/** The parts of one node, which start, fail and stop together. */
 export class NodeParts {
   readonly #directory: string;
   readonly #parts: Map<string, NodePart>;
@@ -106,9 +96,9 @@ export class NodeParts {
       await part.start();
       return undefined;
     } catch (error) {
-      const folder = this.#directoryOf(name);
-      const damage = damageOf(join(this.#directory, folder), error);
-      if (damage) return { part: name, folder, ...damage };
+      const subdirectory = this.#directoryOf(name);
+      const damage = damageOf(join(this.#directory, subdirectory), error);
+      if (damage) return { part: name, folder: subdirectory, ...damage };
       throw error;
     }
   }
@@ -137,11 +127,7 @@ function damageOf(
   return { file, reason };
 }
 
-/**
- * Returns the corruption that made a node's process halt, or an empty list.
- *
- * @internal
- */
+/** Returns the corruption that made a node's process halt, or an empty list. */
 export function damagesOf({ halted }: Pick<SupervisedProcess, "halted">): readonly NodeDamage[] {
   return (halted ?? []) as readonly NodeDamage[];
 }
@@ -152,11 +138,7 @@ export function hasLostData(node: Pick<SupervisedProcess, "halted">): boolean {
   return damages.length > 0 && damages.every(({ reason }) => reason === GONE);
 }
 
-/**
- * Describes on one line each corrupt file, the parts that it affects and the reason.
- *
- * @internal
- */
+/** Describes on one line each corrupt file, the parts that it affects and the reason. */
 export function describeDamages(damages: readonly NodeDamage[]): string {
   return [...new Set(damages.map(({ file }) => file))]
     .map((file) => {

@@ -7,7 +7,11 @@ import { freePorts } from "../supervisor/free-ports.ts";
 import type { ClusterHealth } from "./cluster-health.ts";
 import { StartLimiter } from "../supervisor/restarts.ts";
 import { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { type AddedStores, type ClusterDirectory, keepFolder } from "./cluster-directory.ts";
+import {
+  type AddedStores,
+  type ClusterDirectory,
+  writeClusterManifest,
+} from "./cluster-directory.ts";
 import type { NodeAddresses } from "./known-nodes.ts";
 import { describeDamages, damagesOf, hasLostData } from "./node-parts.ts";
 import { participantsOf, type WantedChange } from "./plan-change.ts";
@@ -26,8 +30,6 @@ export interface NodeStart {
   readonly voters: readonly string[];
   /** True if this node has never run, so that an empty directory does not mean data loss. */
   readonly bootstrap: boolean;
-  /** Has no effect: a repair leaves a record in the node's directory. @internal */
-  readonly isRepaired?: boolean;
   /** True if the node has run before. It then halts for a repair if all of its data is gone. @internal */
   readonly hasRun?: boolean;
   /** The directory of the encryption keys. Without it, the node's files are not encrypted. */
@@ -36,21 +38,13 @@ export interface NodeStart {
   readonly addedStores?: AddedStores | undefined;
 }
 
-/**
- * The program that nodes run, and its arguments.
- *
- * @internal
- */
+/** The program that nodes run, and its arguments. */
 export interface NodeProgram extends Pick<NodeStart, "keys"> {
   readonly program: string;
   readonly args: (start: NodeStart) => readonly string[];
 }
 
-/**
- * The node processes of a local cluster, together with the membership in `cluster.json`.
- *
- * @internal
- */
+/** The node processes of a local cluster, together with the membership in `cluster.json`. */
 export class NodeProcesses<S extends object = object> {
   #directory: ClusterDirectory<S>;
   readonly #program: NodeProgram;
@@ -74,7 +68,7 @@ export class NodeProcesses<S extends object = object> {
     return nodes;
   }
 
-  get folder(): ClusterDirectory<S> {
+  get directory(): ClusterDirectory<S> {
     return this.#directory;
   }
 
@@ -99,7 +93,7 @@ export class NodeProcesses<S extends object = object> {
   /** Persists a change to `cluster.json`. */
   async keep(changed: Partial<ClusterDirectory<S>>): Promise<void> {
     const directory = { ...this.#directory, ...changed };
-    await keepFolder(directory);
+    await writeClusterManifest(directory);
     this.#directory = directory;
   }
 

@@ -9,11 +9,7 @@ import { environmentOf } from "./environment.ts";
 import { NAMES, parseMessage, type Shape } from "./json-message.ts";
 import type { Backlog } from "./queue-backlog.ts";
 
-/**
- * Application metrics of a shard.
- *
- * @internal
- */
+/** Application metrics of a shard. */
 export type Numbers = Readonly<Record<string, number>>;
 
 /** A node's status report, sent as JSON over the transport. */
@@ -35,11 +31,7 @@ export interface NodeReport<N extends Numbers = Numbers> {
   };
 }
 
-/**
- * The report of one replica of a shard.
- *
- * @internal
- */
+/** The report of one replica of a shard. */
 export interface ShardReport<N extends Numbers = Numbers> {
   readonly name: string;
   readonly log: ReplicationStatus;
@@ -72,7 +64,6 @@ export interface StoreSize {
   readonly isFull: boolean;
 }
 
-/** @internal */
 export interface StateReport {
   readonly appliedIndex: number;
   readonly hash: string;
@@ -111,7 +102,6 @@ export function serveNodeReports(sources: ReportSources): Unsubscribe {
  * Requests a node's report.
  *
  * @throws {TransportError} if the node does not respond in time.
- * @internal
  */
 export async function fetchNodeReport<N extends Numbers = Numbers>(
   transport: Transport,

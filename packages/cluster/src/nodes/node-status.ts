@@ -11,14 +11,10 @@ import {
   type StoreSize,
 } from "./node-report.ts";
 
-/**
- * The state of a node's process, whether local or on another machine.
- *
- * @internal
- */
+/** The state of a node's process, whether local or on another machine. */
 export type NodeProcess = Pick<
   SupervisedProcess,
-  "id" | "pid" | "isUp" | "restarts" | "lastWords" | "halted"
+  "id" | "pid" | "isUp" | "restarts" | "downReason" | "halted"
 > &
   Partial<Pick<SupervisedProcess, "requestedRestarts">>;
 
@@ -68,10 +64,8 @@ const latest = new WeakMap<NodeProcess, ReportResult & { readonly restarts: numb
 /**
  * Queries all nodes concurrently. Takes at most half a second, or three seconds for the first query
  * of a process.
- *
- * @internal
  */
-export function askNodes<N extends Numbers = Numbers>(
+export function fetchNodeStatuses<N extends Numbers = Numbers>(
   transport: Transport,
   processes: readonly NodeProcess[],
   clock: Clock = systemClock,
@@ -80,7 +74,7 @@ export function askNodes<N extends Numbers = Numbers>(
   return Promise.all(statuses) as Promise<NodeStatus<N>[]>;
 }
 
-/** Whether `askNodes` has ever found this process up. */
+/** Whether `fetchNodeStatuses` has ever found this process up. */
 export function hasBeenUp(process: NodeProcess): boolean {
   return latest.has(process);
 }
@@ -91,7 +85,7 @@ async function fetchNodeStatus(
   clock: Clock,
 ): Promise<NodeStatus> {
   const result = process.isUp ? await reportOrPrevious(transport, process, clock) : undefined;
-  const { id, pid, restarts, lastWords: reason = "its process is starting" } = process;
+  const { id, pid, restarts, downReason: reason = "its process is starting" } = process;
   const { requestedRestarts = 0 } = process;
   const known = { id, pid, restarts, ...(requestedRestarts > 0 && { requestedRestarts }) };
   if (!result || !process.isUp) {
@@ -139,11 +133,7 @@ export function leaderOf(logs: readonly ShardReport["log"][]): string | undefine
     ?.nodeId;
 }
 
-/**
- * Combines the nodes' reports into the status of each named shard.
- *
- * @internal
- */
+/** Combines the nodes' reports into the status of each named shard. */
 export function shardsOf<N extends Numbers = Numbers>(
   nodes: readonly Pick<NodeStatus<N>, "report">[],
   names: readonly string[],

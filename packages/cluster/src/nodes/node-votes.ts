@@ -10,11 +10,7 @@ import { CONFIG, type ConfigNode } from "./shared-config.ts";
 import { NAMES, parseMessage } from "./json-message.ts";
 import type { PartList } from "./part-list.ts";
 
-/**
- * A node's replica of a shard: a Raft or Paxos log with a key-value state machine.
- *
- * @internal
- */
+/** A node's replica of a shard: a Raft or Paxos log with a key-value state machine. */
 export type ShardNode = RaftNode<KvStateMachine> | PaxosLogNode<KvStateMachine>;
 
 /** The methods of a log that membership changes and repairs use. */
@@ -61,11 +57,7 @@ const VOTES = { votes: is.boolean };
 /** Several election timeouts. */
 const REMOVE_TIMEOUT_MS = 5_000;
 
-/**
- * Handles `VoteRequest`s for the named logs and for the configuration register.
- *
- * @internal
- */
+/** Handles `VoteRequest`s for the named logs and for the configuration register. */
 export function serveVotes(
   logs: ReadonlyMap<string, VotingLog>,
   config: Pick<ConfigNode, "votes" | "admitAll" | "changeMembers">,
@@ -150,10 +142,8 @@ export function requestAdmission(
 /**
  * Requests that `voter` make exactly `voters` the voters of a part. It is idempotent and never
  * rejects. Aborting `signal` also stops the work on `voter`.
- *
- * @internal
  */
-export function askMembers(
+export function requestMembers(
   transport: Transport,
   voter: string,
   part: string,

@@ -13,11 +13,7 @@ import type { WatchedLog } from "./node-votes.ts";
 import { ADDED_QUEUE, QUEUE } from "./part-list.ts";
 import { backlogOf } from "./queue-backlog.ts";
 
-/**
- * Optional stores in addition to the shards. They must be the same on all nodes.
- *
- * @internal
- */
+/** Optional stores in addition to the shards. They must be the same on all nodes. */
 export interface OptionalParts {
   /**
    * The names of leaderless stores, for clients of `@quorate/leaderless-store`. Every node accepts

@@ -14,16 +14,16 @@ const STORE_OPTIONS = { timeoutMs: 120_000 };
  * Returns an encrypting file system for a process that is not a node. Its key is stored in the
  * coordination store, so it needs no key directory and is as well protected as the nodes' data.
  *
- * @param folder the process's data directory. Existing files in its subdirectories are encrypted.
+ * @param directory the process's data directory. Existing files in its subdirectories are encrypted.
  * @throws {KvError} if the key cannot be read.
  * @throws {ClusterError} `not-ready` if a new key cannot be stored.
  */
 export async function openPartFiles(
-  { id, folder }: { readonly id: string; readonly folder: string },
+  { id, directory }: { readonly id: string; readonly directory: string },
   coordination: KvClient,
 ): Promise<FileSystem> {
-  await makeDirectories(folder);
-  return openEncrypted(folder, secretKey(id, await secretOf(id, coordination)));
+  await makeDirectories(directory);
+  return openEncrypted(directory, secretKey(id, await secretOf(id, coordination)));
 }
 
 /** Reads or creates the key. Process names are unique, so no other process can create it first. */

@@ -5,7 +5,6 @@ export interface PartList extends OptionalParts {
   readonly shards: readonly string[];
 }
 
-/** @internal */
 export const QUEUE = "queue";
 /**
  * The queue's key among the added stores. A release that takes every key for a key-value store

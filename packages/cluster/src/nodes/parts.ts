@@ -1,17 +1,15 @@
 /**
  * Parts: the processes of a cluster that are not nodes, such as services and background workers.
  * The same part runs in a local cluster or from a cluster file.
- *
- * @packageDocumentation
- * @internal
  */
 import { systemFileSystem } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { join } from "node:path";
 import { connectCoordination } from "./coordination.ts";
 import type { JoinedCluster, Part } from "./joined-cluster.ts";
-import { KnownNodes, type NodeAddresses } from "./known-nodes.ts";
+import { KnownNodes } from "./known-nodes.ts";
 import type { OwnProcess } from "./machines/own-process.ts";
+import type { PartStart } from "./part-start.ts";
 import { tryApplicationLogger } from "../supervisor/application-logger.ts";
 import { redactError } from "../supervisor/redaction.ts";
 import {
@@ -20,23 +18,6 @@ import {
   type SupervisedProgram,
   type Supervisor,
 } from "../supervisor/supervised-program.ts";
-
-export { pauseDuringRestore } from "./backup/pausable-part.ts";
-export { requireNoRestore } from "./backup/restore-marker.ts";
-export type { JoinedCluster, Part } from "./joined-cluster.ts";
-
-/** The startup arguments of a part in a local cluster. */
-export interface PartStart<S = unknown>
-  extends
-    Pick<JoinedCluster<S>, "id" | "settings" | "priority">,
-    Partial<Pick<JoinedCluster, "folder">> {
-  readonly clusterId: string;
-  readonly nodes: NodeAddresses;
-  /** Whether the part listens for requests from other processes. @default false */
-  readonly isCalled?: boolean;
-  /** Whether the nodes' files are encrypted. @default false */
-  readonly isEncrypted?: boolean;
-}
 
 const HOST = "127.0.0.1";
 /** The registration of a crashed process expires after this time. */
@@ -47,7 +28,7 @@ const NO_PORT = 1;
 /** Loads the encryption code only if it is needed. */
 function filesOf(
   isEncrypted: boolean,
-  own: Pick<JoinedCluster, "id" | "folder" | "coordination">,
+  own: Pick<JoinedCluster, "id" | "directory" | "coordination">,
 ): JoinedCluster["files"] {
   return async () => {
     if (!isEncrypted) return systemFileSystem;
@@ -66,7 +47,7 @@ function warnerOf(instance: string, fallback: JoinedCluster["warn"]): JoinedClus
 
 /** Runs a part in a `SupervisedProcess`, whose supervisor sends it the nodes' addresses. */
 export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
-  const { id, clusterId, nodes: peers, settings, priority, folder = "" } = start;
+  const { id, clusterId, nodes: peers, settings, priority, directory } = start;
   const { isCalled = false, isEncrypted = false } = start;
   return runSupervised(async ({ report, fail }) => {
     const listen = isCalled && { listen: { host: HOST, port: 0 } };
@@ -75,7 +56,7 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
     const coordination = connectCoordination(nodes.ids, transport);
     await transport.start();
     const warn = warnerOf(id, (error) => void process.stderr.write(`${messageOf(error)}\n`));
-    const files = filesOf(isEncrypted, { id, folder, coordination });
+    const files = filesOf(isEncrypted, { id, directory, coordination });
     const program = await part({
       id,
       settings,
@@ -83,7 +64,7 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
       nodes,
       coordination,
       host: HOST,
-      folder,
+      directory,
       files,
       report,
       warn,
@@ -91,7 +72,7 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
     });
     const hooks = hooksOf(program);
     const onMessage = (message: unknown): void =>
-      nodes.handles(message) ? nodes.told(message) : hooks.onMessage?.(message);
+      nodes.handles(message) ? nodes.onMessage(message) : hooks.onMessage?.(message);
     return {
       ...hooks,
       ...hooksOf({ onMessage }),
@@ -125,7 +106,7 @@ export async function startPart<S>(
   const { host } = place;
   const joined = await joinNodes(own, laterShards);
   const { nodes, coordination, founding } = joined;
-  const folder = join(file.data, id);
+  const directory = join(file.data, id);
   const program = await part({
     id,
     settings: founding.settings as S,
@@ -133,8 +114,8 @@ export async function startPart<S>(
     coordination,
     host,
     fail,
-    folder,
-    files: filesOf(file.keys !== undefined, { id, folder, coordination }),
+    directory,
+    files: filesOf(file.keys !== undefined, { id, directory, coordination }),
     report: () => {},
     warn: warnerOf(own.id, (error) => log.warn("continuing after an error", { error })),
   });

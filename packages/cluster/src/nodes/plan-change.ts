@@ -2,11 +2,7 @@ import type { TcpAddress } from "@quorate/transport/tcp";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { ClusterDirectory, MemberChange } from "./cluster-directory.ts";
 
-/**
- * A requested membership change: add a node, remove a node, or both atomically.
- *
- * @internal
- */
+/** A requested membership change: add a node, remove a node, or both atomically. */
 export interface WantedChange {
   readonly joins: boolean;
   readonly leaves?: string;
@@ -20,11 +16,7 @@ export type Operation = WantedChange & Pick<MemberChange, "repairs">;
 /** The maximum number of voters in a log. */
 const MAX_NODES = 15;
 
-/**
- * Returns how many nodes can fail while the rest still form a majority.
- *
- * @internal
- */
+/** Returns how many nodes can fail while the rest still form a majority. */
 export function toleratedLosses(nodes: number): number {
   return Math.ceil(nodes / 2) - 1;
 }

@@ -6,7 +6,6 @@ import { type FileSystem, systemFileSystem } from "@quorate/runtime";
  * if the directory is missing, as after an interrupted repair.
  *
  * @param label becomes part of the new name
- * @internal
  */
 export function putAside(directory: string, label = "damaged"): Promise<readonly string[]> {
   return quarantine(systemFileSystem, directory, label);

@@ -8,7 +8,7 @@ import type { ClusterDirectory } from "./cluster-directory.ts";
 import { environmentOf } from "./environment.ts";
 import { prepareToRejoin } from "./joined-parts.ts";
 import { damagesOf } from "./node-parts.ts";
-import { askMembers, fetchStanding, requestAdmission, requestRemoval } from "./node-votes.ts";
+import { requestMembers, fetchStanding, requestAdmission, requestRemoval } from "./node-votes.ts";
 import { describeChange, toleratedLosses } from "./plan-change.ts";
 import { CONFIG } from "./shared-config.ts";
 
@@ -37,7 +37,7 @@ export interface RepairedNodes {
 
 interface RepairDependencies {
   readonly nodes: RepairedNodes & {
-    readonly folder: ClusterDirectory;
+    readonly directory: ClusterDirectory;
     keep(changed: Pick<ClusterDirectory, "change">): Promise<void>;
   };
   readonly transport: Transport;
@@ -86,7 +86,7 @@ export class Repair {
   }
 
   get #isRecorded(): boolean {
-    return this.#dependencies.nodes.folder.change?.repairs === this.#nodeId;
+    return this.#dependencies.nodes.directory.change?.repairs === this.#nodeId;
   }
 
   get #parts(): readonly string[] {
@@ -121,7 +121,7 @@ export class Repair {
   }
 
   #requireNoChange(): void {
-    const { change } = this.#dependencies.nodes.folder;
+    const { change } = this.#dependencies.nodes.directory;
     if (change) throw new ChangeRejected(`${describeChange(change)}: repair nodes after that`);
   }
 
@@ -201,7 +201,7 @@ export class Repair {
       () => this.#node.isUp,
       (voter, signal) =>
         part === CONFIG
-          ? askMembers(transport, voter, part, nodes.folder.nodeIds, signal)
+          ? requestMembers(transport, voter, part, nodes.directory.nodeIds, signal)
           : requestAdmission(transport, voter, part, this.#nodeId, signal),
     );
     if (obstacle === undefined && !standing.votes) this.#admitted.add(part);
@@ -238,7 +238,7 @@ export class Repair {
     const { nodes, transport } = this.#dependencies;
     const node = this.#node;
     // On several machines the cluster has no directory, and the node prepares its own.
-    if (nodes.folder.path !== "") {
+    if (nodes.directory.path !== "") {
       const { fileSystem } = environmentOf(transport);
       const directory = nodes.directoryOf(node.id);
       this.#setAside.push(...(await prepareToRejoin(fileSystem, directory, damagesOf(node))));

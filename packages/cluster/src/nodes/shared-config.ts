@@ -5,11 +5,7 @@ import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
 import type { Admission } from "./admission.ts";
 
-/**
- * The name of the configuration register and of its subdirectory.
- *
- * @internal
- */
+/** The name of the configuration register and of its subdirectory. */
 export const CONFIG = "config";
 const KEY = "config";
 const PROTOCOL = "quorate/cluster/config";
@@ -58,8 +54,6 @@ type ConfigResponse<C> =
 /**
  * A node's replica of the configuration: an acceptor of a Paxos register that also serves reads and
  * changes. The register has no leader, so settings can change while shards have none.
- *
- * @internal
  */
 export class ConfigNode<C = unknown> {
   readonly #register: RegisterNode;
@@ -250,11 +244,6 @@ export class WatchedConfig<C = unknown> implements AsyncDisposable {
   /** The last value that was read. Undefined before the first successful read. */
   get current(): C | undefined {
     return this.#seen;
-  }
-
-  /** @deprecated Use `current`. */
-  get seen(): C | undefined {
-    return this.current;
   }
 
   /** Starts polling. Resolves after the first attempt, even if that fails. */

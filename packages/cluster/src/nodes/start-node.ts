@@ -91,7 +91,6 @@ const OPTION_RULES: OptionRules<CheckedOptions> = {
   bootstrap: is.boolean,
   shards: required(is.arrayOf(is.nonEmptyString)),
   addedStores: is.object(),
-  isRepaired: is.boolean,
   hasRun: is.boolean,
   keys: is.nonEmptyString,
   replication: is.oneOf("multi-raft", "raft", "paxos"),
@@ -108,29 +107,21 @@ const OPTION_RULES: OptionRules<CheckedOptions> = {
 /** A node's options, plus the file system that stores its data. */
 type StoredNode<C> = NodeOptions<C> & Pick<ShardOptions, "fileSystem" | "joinedParts">;
 
-/**
- * Returns the subdirectory of a node's data directory that holds a part's data.
- *
- * @internal
- */
-export function folderOf(part: string, replication: Replication): string {
+/** Returns the subdirectory of a node's data directory that holds a part's data. */
+export function subdirectoryOf(part: string, replication: Replication): string {
   return replication === "multi-raft" && part !== CONFIG && part !== QUEUE
     ? SHARED_LOG_DIRECTORY
     : part;
 }
 
-/**
- * A running node.
- *
- * @internal
- */
+/** A running node. */
 export interface StartedNode extends AsyncDisposable {
   /** The corrupt parts. If there are any, the node neither votes nor serves requests. */
   readonly damages: readonly NodeDamage[];
   readonly nodes: KnownNodes;
   /** Starts a replica of another store. Resolves with what is corrupt, like `damages`. */
   addStore(name: string, added: AddedStore): Promise<readonly NodeDamage[]>;
-  /** Resolves once the replica of a shard has heard from a leader, and is therefore not empty. */
+  /** Resolves once the replica of a shard knows a leader, and is therefore not empty. */
   untilLeaderKnown(shard: string): Promise<void>;
   /** Calls `listener` for each shard that this node leads now or is elected to lead later. */
   onLeads(listener: (shard: string) => void): void;
@@ -161,7 +152,7 @@ export async function superviseNode<C>(options: NodeOptions<C>, onUp: () => void
     });
     node.onLeads((leads) => supervisor.report({ leads } satisfies LeadsReport));
     onUp();
-    return { onMessage: nodes.told, stop: () => node.stop() };
+    return { onMessage: nodes.onMessage, stop: () => node.stop() };
   });
 }
 
@@ -171,7 +162,6 @@ export async function superviseNode<C>(options: NodeOptions<C>, onUp: () => void
  *
  * @param connected a started transport to use instead of a new one. `stop` stops it too.
  * @throws {ClusterError} `already-running`, `invalid-option`.
- * @internal
  */
 export async function startNode<C>(
   options: NodeOptions<C>,
@@ -263,8 +253,9 @@ async function openNode<C>(
 function requireLayout<C>(options: NodeOptions<C>, present: readonly string[]): void {
   const { directory, replication = "multi-raft" } = options;
   const isShared = replication === "multi-raft";
-  const other = folderOf(COORDINATION, isShared ? "raft" : "multi-raft");
-  if (present.includes(folderOf(COORDINATION, replication)) || !present.includes(other)) return;
+  const other = subdirectoryOf(COORDINATION, isShared ? "raft" : "multi-raft");
+  if (present.includes(subdirectoryOf(COORDINATION, replication)) || !present.includes(other))
+    return;
   if (partsOfNode(options).shards.includes(other)) return;
   const created = isShared ? '"raft" or "paxos"' : '"multi-raft"';
   throw new ClusterError(
@@ -316,8 +307,8 @@ export function lossOf<C>(options: NodeOptions<C>): readonly NodeDamage[] {
   const { directory, replication = "multi-raft" } = options;
   const { shards, queue } = partsOfNode(options);
   return [...shards, COORDINATION, CONFIG, ...(queue ? [QUEUE] : [])].map((part) => {
-    const folder = folderOf(part, replication);
-    return { part, folder, file: join(directory, folder), reason: GONE };
+    const subdirectory = subdirectoryOf(part, replication);
+    return { part, folder: subdirectory, file: join(directory, subdirectory), reason: GONE };
   });
 }
 
@@ -368,8 +359,8 @@ function createParts<C>(
     optional.set(QUEUE, queue);
     return queue;
   };
-  const folder = (part: string): string =>
-    optional.has(part) ? part : folderOf(part, replication);
+  const directoryOf = (part: string): string =>
+    optional.has(part) ? part : subdirectoryOf(part, replication);
   const config = createConfigNode(options, transport);
   if (host instanceof Error) {
     const start = () => Promise.reject(host);
@@ -379,7 +370,7 @@ function createParts<C>(
     const addShard = (): never => {
       throw host;
     };
-    const parts = new NodeParts(directory, all, folder);
+    const parts = new NodeParts(directory, all, directoryOf);
     return { parts, shards: new Map(), logs, addShard, addQueue };
   }
   const all: ShardOptions = { ...options, replication };
@@ -416,7 +407,7 @@ function createParts<C>(
     logs.set(name, log);
     return log;
   };
-  return { parts: new NodeParts(directory, own, folder), shards, logs, addShard, addQueue };
+  return { parts: new NodeParts(directory, own, directoryOf), shards, logs, addShard, addQueue };
 }
 
 /**

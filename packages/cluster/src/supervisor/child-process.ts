@@ -88,8 +88,6 @@ async function describeExit(child: ChildProcess): Promise<string> {
 /**
  * Returns the Node.js flags of this process that also apply to its children, such as loaders and
  * memory limits.
- *
- * @internal
  */
 export function inheritedNodeFlags(flags: readonly string[] = process.execArgv): string[] {
   let isInherited = true;

@@ -6,7 +6,6 @@ import { ClusterError } from "../cluster-error.ts";
  * Locks an existing directory until the lock is disposed or this process exits.
  *
  * @throws {ClusterError} `already-running`, with the process ID of the lock holder.
- * @internal
  */
 export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   try {

@@ -21,8 +21,6 @@ const reservations: Socket[] = [];
 /**
  * Returns distinct ports of 127.0.0.1 that are free now. They are reserved, so that no other call on
  * this machine returns them before their servers listen.
- *
- * @internal
  */
 export async function freePorts(count: number): Promise<number[]> {
   validate.argument("count", count, is.integer({ min: 0 }));
@@ -54,11 +52,7 @@ async function reserve(port: number): Promise<boolean> {
   return true;
 }
 
-/**
- * Returns true if a server can listen on this port of 127.0.0.1.
- *
- * @internal
- */
+/** Returns true if a server can listen on this port of 127.0.0.1. */
 export async function isFree(port: number): Promise<boolean> {
   const server = createServer();
   try {
@@ -77,7 +71,6 @@ const FIRST_UNPRIVILEGED_PORT = 1_024;
  * Checks a port early, before slow startup work.
  *
  * @throws {ClusterError} `address-in-use`.
- * @internal
  */
 export async function requireFree(port: number): Promise<void> {
   if (port >= FIRST_UNPRIVILEGED_PORT && !(await isFree(port))) throw portInUse(port);
@@ -87,7 +80,6 @@ export async function requireFree(port: number): Promise<void> {
  * Makes a server listen on 127.0.0.1, by default on any free port. Resolves with its address.
  *
  * @throws {ClusterError} `address-in-use`.
- * @internal
  */
 export async function listenLocally(
   server: { listen(at: { readonly host: string; readonly port: number }): Promise<string> },

@@ -1,7 +1,6 @@
 import { pino } from "pino";
 import { CENSOR, redactError, SECRETS } from "./redaction.ts";
 
-/** @internal */
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
 export const LOG_LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
@@ -9,11 +8,7 @@ export const LOG_LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"
 /** A logger. Each call writes one line of JSON with `time`, `level`, `msg` and the fields. */
 export type Log = Readonly<Record<LogLevel, (message: string, fields?: object) => void>>;
 
-/**
- * Options for `createLog`.
- *
- * @internal
- */
+/** Options for `createLog`. */
 export interface LogOptions {
   /** The lowest level that is written. @default "info" */
   readonly level?: LogLevel;
@@ -26,11 +21,7 @@ export interface LogOptions {
 /** Characters that JSON allows unescaped but terminals may treat as commands or line breaks. */
 const CONTROLS = /[\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
 
-/**
- * Creates a JSON logger. Input can never add a line or a control character to the log.
- *
- * @internal
- */
+/** Creates a JSON logger. Input can never add a line or a control character to the log. */
 export function createLog({ level = "info", fields, write }: LogOptions = {}): Log {
   const print = write ?? ((line: string) => void process.stdout.write(line));
   const logger = pino(

@@ -94,7 +94,6 @@ export function stderrPrinter(): OutputPrinter {
  * have output to print, `screen` is called. It must erase the screen, call `write` and redraw.
  *
  * @returns a function that removes `screen`
- * @internal
  */
 export function aroundProcessOutput(screen: (write: () => void) => void): () => void {
   return stderrPrinter().around(screen);

@@ -12,8 +12,6 @@ const MAX_TURN_MS = 5_000;
 /**
  * Computes restart delays: 0.1 s if the process was up for 10 s or was killed or restarted on
  * request while it was up. Otherwise 1 s, doubling with each consecutive failure up to 8 s.
- *
- * @internal
  */
 export class RestartBackoff {
   readonly #backoff = new Backoff({

@@ -1,8 +1,4 @@
-/**
- * The conventional exit code after Ctrl-C.
- *
- * @internal
- */
+/** The conventional exit code after Ctrl-C. */
 export const EXIT_INTERRUPTED = 130;
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;

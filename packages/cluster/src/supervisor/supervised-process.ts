@@ -165,11 +165,6 @@ export class SupervisedProcess implements AsyncDisposable {
     return this.#child.lastErrorLine() ?? previous;
   }
 
-  /** @deprecated Use `downReason`. */
-  get lastWords(): string | undefined {
-    return this.downReason;
-  }
-
   /** The reason passed to `Supervisor.halt`, or undefined if the process has not halted. */
   get halted(): unknown {
     return this.#halted;
@@ -178,11 +173,6 @@ export class SupervisedProcess implements AsyncDisposable {
   /** The last message from the current process. Undefined until it is up or has sent a report. */
   get lastReport(): LastReport | undefined {
     return this.#lastReport;
-  }
-
-  /** @deprecated Use `lastReport`. */
-  get heard(): LastReport | undefined {
-    return this.lastReport;
   }
 
   /** Subscribes to state changes and reports. Returns a function that unsubscribes. */
@@ -324,11 +314,6 @@ export class SupervisedProcess implements AsyncDisposable {
     this.send(message);
   }
 
-  /** @deprecated Use `request`. */
-  ask(request: unknown, options?: { readonly timeoutMs?: number }): Promise<unknown> {
-    return this.request(request, options);
-  }
-
   /** Stops the process permanently. It is killed after 5 s, or after its declared `stopTimeoutMs`. */
   async stop(): Promise<void> {
     this.#isStopping = true;
@@ -457,11 +442,7 @@ export class SupervisedProcess implements AsyncDisposable {
   }
 }
 
-/**
- * Whether this operating system can pause a process.
- *
- * @internal
- */
+/** Whether this operating system can pause a process. */
 export function canPause(): boolean {
   return process.platform !== "win32";
 }

@@ -32,27 +32,20 @@ export type SupervisorMessage =
 export interface SupervisedProgram {
   /** Called with each message passed to `SupervisedProcess.send`. */
   onMessage?(message: unknown): void;
-  /** @deprecated Use `onMessage`. */
-  told?(message: unknown): void;
   /** Handles a request passed to `SupervisedProcess.request` and returns the response. */
   onRequest?(request: unknown): unknown;
-  /** @deprecated Use `onRequest`. */
-  asked?(request: unknown): unknown;
   /** Called before `stop` after SIGTERM, so that clients can finish their requests. */
   drain?(): Promise<void>;
   stop(): Promise<void>;
 }
 
-/**
- * Returns a program's optional methods, under both of their names. A spread would drop those of a
- * class instance.
- */
+/** Returns a program's optional methods. A spread would drop those of a class instance. */
 export function hooksOf(program: Omit<SupervisedProgram, "stop">): Omit<SupervisedProgram, "stop"> {
-  const onMessage = (program.told ?? program.onMessage)?.bind(program);
-  const onRequest = (program.asked ?? program.onRequest)?.bind(program);
+  const onMessage = program.onMessage?.bind(program);
+  const onRequest = program.onRequest?.bind(program);
   return {
-    ...(onMessage && { onMessage, told: onMessage }),
-    ...(onRequest && { onRequest, asked: onRequest }),
+    ...(onMessage && { onMessage }),
+    ...(onRequest && { onRequest }),
     ...(program.drain && { drain: program.drain.bind(program) }),
   };
 }

@@ -1,11 +1,7 @@
 /** Characters that a terminal may interpret: control characters and bidirectional overrides. */
 const UNSAFE = /[\p{Cc}\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/gu;
 
-/**
- * Copies a JSON value, replacing each character that is unsafe in a terminal with U+FFFD.
- *
- * @internal
- */
+/** Copies a JSON value, replacing each character that is unsafe in a terminal with U+FFFD. */
 export function printable<T>(value: T): T {
   const clean = (_: string, each: unknown): unknown =>
     typeof each === "string" ? each.replaceAll(UNSAFE, "\uFFFD") : each;
@@ -19,11 +15,7 @@ export function escapeControls(text: string): string {
   );
 }
 
-/**
- * Formats 1234567 as "1,234,567".
- *
- * @internal
- */
+/** Formats 1234567 as "1,234,567". */
 export function grouped(value: number): string {
   return value.toLocaleString("en");
 }

@@ -1,6 +1,7 @@
-import { canPause, ClusterError } from "@quorate/cluster";
-import { LatencyRecorder } from "@quorate/cluster/metrics";
-import { isAgreed, isCaughtUp, isHealthy } from "@quorate/cluster/nodes";
+import { canPause } from "@quorate/cluster/internal";
+import { ClusterError } from "@quorate/cluster";
+import { LatencyRecorder } from "@quorate/cluster/metrics/internal";
+import { isAgreed, isCaughtUp, isHealthy } from "../cluster-checks.ts";
 import { KvError } from "@quorate/kv";
 import { systemClock } from "@quorate/runtime";
 import { timeOrderedId } from "@quorate/runtime/internal";

@@ -1,4 +1,4 @@
-import { tableOf } from "@quorate/cluster/commands";
+import { tableOf } from "@quorate/cluster/commands/internal";
 import pc from "picocolors";
 import type { PurchaseResult } from "./buyer.ts";
 import type { Findings, KilledStreamer } from "./check.ts";

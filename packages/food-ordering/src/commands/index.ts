@@ -1,9 +1,6 @@
 /**
- * The application's commands: `up`, `rank` and `live`. `up` loads its code only when it runs.
- *
- * @packageDocumentation
- * @internal
+ * The application's commands: `up`, `rank`, `live` and `fs`. `up` loads its code only when it runs.
  */
+export { addFileCommands } from "./file-commands.ts";
 export { addReportCommands, counterTable } from "./reports.ts";
 export { addUpCommand } from "./up-command.ts";
-export type { StartCluster } from "./up.ts";

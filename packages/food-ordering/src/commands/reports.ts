@@ -1,4 +1,4 @@
-import { stopSignal } from "@quorate/cluster";
+import { stopSignal } from "@quorate/cluster/internal";
 import {
   asJson,
   askGateway,
@@ -11,10 +11,10 @@ import {
   showRedrawn,
   tableOf,
   wholeNumber,
-} from "@quorate/cluster/commands";
+} from "@quorate/cluster/commands/internal";
 import { stripVTControlCharacters } from "node:util";
 import pc from "picocolors";
-import type { FileFormat } from "@quorate/cluster/machines";
+import type { FileFormat } from "@quorate/cluster/app";
 import type {
   DistrictDelay,
   DistrictMinute,

@@ -1,6 +1,6 @@
-import { printable } from "@quorate/cluster/commands";
-import { leads } from "@quorate/cluster/nodes";
-import type { ServiceStatus } from "@quorate/cluster/services";
+import { printable } from "@quorate/cluster/commands/internal";
+import { countLeaders } from "@quorate/cluster/nodes/internal";
+import type { ServiceStatus } from "@quorate/cluster/app";
 import pc from "picocolors";
 import type { ClusterStatus, NodeStatus, ShardStatus } from "../status.ts";
 import type { TrafficSample } from "@quorate/cluster/administration";
@@ -184,7 +184,7 @@ function describeLeaders(shards: readonly ShardStatus[]): string {
     const others = without.length > 1 ? ` and ${without.length - 1} more` : "";
     return `no leader for ${first.name}${others}`;
   }
-  return leads(shards)
+  return countLeaders(shards)
     .map(([node, count], at) => (at === 0 ? `${node} leads ${count}` : `${node} ${count}`))
     .join(", ");
 }

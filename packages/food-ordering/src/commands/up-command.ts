@@ -1,4 +1,4 @@
-import { type Command, Option, timeOf, wholeNumber } from "@quorate/cluster/commands";
+import { type Command, Option, timeOf, wholeNumber } from "@quorate/cluster/commands/internal";
 import type { StartCluster, UpOptions } from "./up.ts";
 
 const CONSENSUS_NAMES = ["raft", "paxos"];

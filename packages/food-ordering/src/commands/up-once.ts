@@ -1,4 +1,5 @@
-import { ClusterError, EXIT_INTERRUPTED, stopSignal } from "@quorate/cluster";
+import { ClusterError } from "@quorate/cluster";
+import { EXIT_INTERRUPTED, stopSignal } from "@quorate/cluster/internal";
 import { rmSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";

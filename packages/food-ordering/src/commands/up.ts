@@ -1,5 +1,6 @@
-import { ClusterError, stopSignal } from "@quorate/cluster";
-import { showRedrawn } from "@quorate/cluster/commands";
+import { ClusterError } from "@quorate/cluster";
+import { stopSignal } from "@quorate/cluster/internal";
+import { showRedrawn } from "@quorate/cluster/commands/internal";
 import { systemClock } from "@quorate/runtime";
 import pc from "picocolors";
 import type { RunningCluster, StartOptions } from "../running-cluster.ts";
@@ -11,7 +12,7 @@ import { EXAMPLE_ORDER, exampleCommands, plainLine, screen, type ViewState } fro
 export type StartCluster = (options: StartOptions) => Promise<RunningCluster>;
 
 /** The parsed flags of `quorate up`. */
-export interface UpOptions extends Omit<StartOptions, "dataDirectory" | "nodes" | "isDemo"> {
+export interface UpOptions extends Omit<StartOptions, "directory" | "nodes" | "isDemo"> {
   readonly nodes?: string;
   readonly data?: string;
   readonly workload: boolean;
@@ -24,11 +25,24 @@ export interface UpOptions extends Omit<StartOptions, "dataDirectory" | "nodes" 
   readonly seed: string;
 }
 
-export function clusterOptions(
-  { nodes, ...options }: UpOptions,
-  dataDirectory: string,
-): StartOptions {
-  return { ...options, dataDirectory, ...(nodes !== undefined && { nodes: Number(nodes) }) };
+/** Selects the flags that configure the cluster. The others configure the load. */
+export function clusterOptions(flags: UpOptions, directory: string): StartOptions {
+  const { shards, consensus, queue, restore, at, services, dispatchers, live, keys, port } = flags;
+  const nodes = flags.nodes === undefined ? undefined : Number(flags.nodes);
+  const options = {
+    nodes,
+    shards,
+    consensus,
+    queue,
+    restore,
+    at,
+    services,
+    dispatchers,
+    live,
+    keys,
+    port,
+  };
+  return { ...options, directory };
 }
 
 const DATA_DIRECTORY = ".quorate";

@@ -1,16 +1,17 @@
-import {
-  type AdministeredNodes,
-  type Administration,
-  type AdministrationOptions,
-  fileRoutes,
+import type {
+  AdministeredNodes,
+  Administration,
+  AdministrationOptions,
 } from "@quorate/cluster/administration";
-import { sendProblem } from "@quorate/cluster/http";
-import type { ConnectedNodes, FeatureConfig } from "@quorate/cluster/nodes";
-import { type BalancedServices, forwardRoutes } from "@quorate/cluster/services";
-import { pipelineProcess } from "@quorate/cluster/stream";
+import { fileRoutes, forwardRoutes } from "@quorate/cluster/gateway/internal";
+import { sendProblem } from "@quorate/cluster/http/internal";
+import type { ConnectedNodes } from "@quorate/cluster/nodes";
+import type { BalancedServices } from "@quorate/cluster/app";
 import { timeOrderedId } from "@quorate/runtime/internal";
 import type { FastifyInstance } from "fastify";
 import { DASHBOARD } from "../dashboard.ts";
+import type { FeatureConfig } from "../features.ts";
+import { addPipelineMetrics, pipelineProcess } from "../live/pipeline-process.ts";
 import { countedOrders, liveReport, type LiveStatus } from "../live/report.ts";
 import type { MerchantRank } from "../ranking.ts";
 import { CART_ORDER, CART_ROUTES } from "../service/carts.ts";
@@ -124,7 +125,7 @@ export class OrderGateway {
         snapshot.counters("quorate_merchant_cache", {}, { ...this.#merchantCache.statistics });
         if (!live) return;
         const { ordersBehind } = live;
-        snapshot.pipeline("quorate_live", live);
+        addPipelineMetrics(snapshot, "quorate_live", live);
         if (ordersBehind !== undefined) snapshot.gauges("quorate_live", {}, { ordersBehind });
       },
       writes: {
@@ -190,6 +191,6 @@ export class OrderGateway {
   }
 
   #acceptsOrders(): boolean {
-    return (this.#config?.seen as FeatureConfig | undefined)?.features["acceptOrders"] ?? true;
+    return (this.#config?.current as FeatureConfig | undefined)?.features["acceptOrders"] ?? true;
   }
 }

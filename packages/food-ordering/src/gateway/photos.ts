@@ -1,5 +1,5 @@
-import { bodyOf, sendFile } from "@quorate/cluster/administration";
-import { sendProblem } from "@quorate/cluster/http";
+import { bodyOf, sendFile } from "@quorate/cluster/gateway/internal";
+import { sendProblem } from "@quorate/cluster/http/internal";
 import type { DistributedFileSystem } from "@quorate/file-system";
 import type { FastifyInstance } from "fastify";
 import { ID_SCHEMA } from "../orders.ts";

@@ -1,5 +1,5 @@
-import { dashboardFiles, type PageFile } from "@quorate/cluster/dashboard";
-import { sendProblem } from "@quorate/cluster/http";
+import { dashboardFiles, type PageFile } from "@quorate/cluster/gateway/internal";
+import { sendProblem } from "@quorate/cluster/http/internal";
 import type { FastifyInstance } from "fastify";
 import type { LiveStatus } from "../live/report.ts";
 import type { MerchantRank } from "../ranking.ts";

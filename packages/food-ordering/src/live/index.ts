@@ -1,10 +1,6 @@
-/**
- * The stream pipeline that counts orders as they arrive, and the report that reads its tables.
- *
- * @packageDocumentation
- * @internal
- */
-export { type DishCount, type LiveSources, orderPipeline, type Sales } from "./pipeline.ts";
+/** The stream pipeline that counts orders as they arrive, and the report that reads its tables. */
+export { pipelineProcess, reportProgress } from "./pipeline-process.ts";
+export { type DishCount, orderPipeline, type Sales } from "./pipeline.ts";
 export {
   type DistrictDelay,
   type DistrictMinute,

@@ -1,6 +1,2 @@
-/**
- * The prefix of the live counts in the coordination store.
- *
- * @internal
- */
+/** The prefix of the live counts in the coordination store. */
 export const LIVE_PREFIX = "live/";

@@ -1,4 +1,4 @@
-import type { PipelineProcess } from "@quorate/cluster/stream";
+import type { PipelineProcess } from "./pipeline-process.ts";
 import { type KvClient, KvError } from "@quorate/kv";
 import type { ReadRow } from "@quorate/kv/stream";
 import {

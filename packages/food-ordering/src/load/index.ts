@@ -1,9 +1,4 @@
-/**
- * The load generator and the checks of the acceptance run, for benchmarks and fault tests.
- *
- * @packageDocumentation
- * @internal
- */
+/** The load generator and the checks of the acceptance run, for benchmarks and fault tests. */
 export {
   type BookEntry,
   checkCounts,

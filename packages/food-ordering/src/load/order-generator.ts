@@ -1,7 +1,7 @@
 import { ClusterError } from "@quorate/cluster";
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
 import { readFile } from "node:fs/promises";
-import { ajv, describeSchemaErrors } from "@quorate/cluster/http";
+import { ajv, describeSchemaErrors } from "@quorate/cluster/http/internal";
 import type { ReviewRequest } from "../reviews.ts";
 import { ORDER_REQUEST_SCHEMA, type OrderItem, type OrderRequest } from "../orders.ts";
 

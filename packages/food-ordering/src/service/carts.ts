@@ -1,4 +1,4 @@
-import { type ApiResponse, type ApiRoutes, problem, respond } from "@quorate/cluster/http";
+import { type ApiResponse, type ApiRoutes, problem, respond } from "@quorate/cluster/http/internal";
 import {
   type Elements,
   type LeaderlessClient,

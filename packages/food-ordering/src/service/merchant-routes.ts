@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type ApiRoutes, problem, respond } from "@quorate/cluster/http";
+import { type ApiRoutes, problem, respond } from "@quorate/cluster/http/internal";
 import { ID_SCHEMA, ITEM_PROPERTIES, ORDER_PROPERTIES } from "../orders.ts";
 import type { MerchantCache } from "./merchant-cache.ts";
 import type { Merchant, MerchantRequest, Merchants } from "./merchants.ts";

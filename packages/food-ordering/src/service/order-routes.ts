@@ -1,4 +1,4 @@
-import { type ApiResponse, type ApiRoutes, problem, respond } from "@quorate/cluster/http";
+import { type ApiResponse, type ApiRoutes, problem, respond } from "@quorate/cluster/http/internal";
 import { REVIEW_REQUEST_SCHEMA, type ReviewRequest } from "../reviews.ts";
 import { type Placement, ID_SCHEMA, ORDER_REQUEST_SCHEMA, type OrderRequest } from "../orders.ts";
 import type { OrderStores } from "../stores.ts";

@@ -1,4 +1,4 @@
-import type { ApiRoutes } from "@quorate/cluster/http";
+import type { ApiRoutes } from "@quorate/cluster/http/internal";
 import type { KvClient } from "@quorate/kv";
 import type { LeaderlessClient } from "@quorate/leaderless-store";
 import type { ShardLocator } from "../shard-locator.ts";

@@ -1,4 +1,4 @@
-import { type ApiRoutes, problem, respond } from "@quorate/cluster/http";
+import { type ApiRoutes, problem, respond } from "@quorate/cluster/http/internal";
 import { scan, utf8, withPrefix } from "@quorate/kv";
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";

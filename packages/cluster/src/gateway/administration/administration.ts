@@ -15,9 +15,11 @@ import type { ClusterHealth, HealthLimits } from "../health-rules.ts";
 import { HealthWatch } from "../health-watch.ts";
 import type { Log } from "../../supervisor/log.ts";
 import { MetricsSnapshot } from "../metrics.ts";
-import { type ConnectedNodes, WatchedConfig } from "../../nodes/index.ts";
+import type { ConnectedNodes } from "../../nodes/connected-nodes.ts";
+import { WatchedConfig } from "../../nodes/shared-config.ts";
 import { OutageLog } from "../outage-log.ts";
-import type { BalancedServices, ServiceProcess } from "../services.ts";
+import type { BalancedServices } from "../balanced-services.ts";
+import type { ServiceProcess } from "../service-balancer.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { ADMIN_PATH } from "../http/service-protocol.ts";
 import { excludeFromTraces, isApplicationRequest } from "../http/request-tracing.ts";
@@ -41,19 +43,11 @@ import {
 import { Traffic } from "./traffic.ts";
 import { type AuditedWrites, WriteAudit } from "./write-audit.ts";
 
-/**
- * A process as the dashboard and alerts see it. With `onEvent`, failures show immediately.
- *
- * @internal
- */
-export type OtherProcess = Pick<SupervisedProcess, "id" | "isUp" | "restarts" | "lastWords"> &
+/** A process as the dashboard and alerts see it. With `onEvent`, failures show immediately. */
+export type OtherProcess = Pick<SupervisedProcess, "id" | "isUp" | "restarts" | "downReason"> &
   Partial<Pick<SupervisedProcess, "onEvent" | "requestedRestarts" | "isRestarting">>;
 
-/**
- * The nodes: `ClusterNodes`, or `RemoteCluster` on several machines.
- *
- * @internal
- */
+/** The nodes: `ClusterNodes`, or `RemoteCluster` on several machines. */
 export interface AdministeredNodes
   extends
     ChangedNodes,
@@ -85,11 +79,7 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
    * Names what clients write. With `exists`, a demo reads back the writes that were acknowledged
    * around a failure.
    */
-  readonly writes?: Pick<AuditedWrites, "name"> &
-    Partial<AuditedWrites> & {
-      /** @deprecated Use `exists`. */
-      readonly isThere?: AuditedWrites["exists"];
-    };
+  readonly writes?: Pick<AuditedWrites, "name"> & Partial<AuditedWrites>;
   /** Returns a headline for the dashboard, which is shown unless there is an outage. */
   readonly notice?: () => HealthSummary | undefined;
   readonly page?: PageOptions;
@@ -177,7 +167,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     this.locks = lockList(nodes.coordination);
     this.#outages = new OutageLog(this.events, clock);
     this.#drills = isDemo ? new Drills(() => this.#supervised(), this.#outages) : undefined;
-    const { name: writes = "writes", isThere, exists = isThere } = options.writes ?? {};
+    const { name: writes = "writes", exists } = options.writes ?? {};
     if (exists) this.#audit = new WriteAudit({ name: writes, exists }, this.events, clock);
     const { webhook, ...limits } = options.alerts ?? {};
     this.#alerts = new HealthWatch(
@@ -275,7 +265,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
   #backgroundProcesses(): readonly BackgroundStatus[] {
     const { others = [] } = this.#options;
     return others.map((process) => {
-      const { id, isUp, restarts, lastWords: reason = "its process is starting" } = process;
+      const { id, isUp, restarts, downReason: reason = "its process is starting" } = process;
       const known = { id, restarts, ...requestedRestartsOf(process) };
       return this.#withRestart(
         isUp ? { ...known, state: "up" } : { ...known, state: "down", reason },

@@ -71,7 +71,11 @@ export function fileRoutes(
       if (!(error instanceof DfsError)) throw error;
       return sendProblem(reply, STATUSES[error.code], error.message);
     });
-    scope.get("/files/health", () => files.health());
+    scope.get("/files/health", async () => {
+      const health = await files.health();
+      // The `fs health` command of 0.2.0 reads `tooFew`.
+      return { ...health, tooFew: health.underReplicated };
+    });
     scope.get<OnePath>(
       "/files/list",
       PATH,
@@ -100,20 +104,12 @@ export function fileRoutes(
   });
 }
 
-/**
- * Streams a request's body. A handler that stops reading early can still send a response.
- *
- * @internal
- */
+/** Streams a request's body. A handler that stops reading early can still send a response. */
 export function bodyOf({ raw }: Pick<FastifyRequest, "raw">): AsyncIterable<Buffer> {
   return raw.iterator({ destroyOnReturn: false });
 }
 
-/**
- * Streams a file as `type`, and forbids browsers to guess another type.
- *
- * @internal
- */
+/** Streams a file as `type`, and forbids browsers to guess another type. */
 export function sendFile(reply: FastifyReply, file: OpenFile, type: string): FastifyReply {
   const headers = {
     "content-type": type,

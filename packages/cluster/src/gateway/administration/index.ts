@@ -1,43 +1,36 @@
 /**
- * Status, metrics and admin routes for a cluster's gateway, with a dashboard.
+ * Status, metrics and admin routes, with a dashboard, for a gateway that replaces the standard one.
  *
  * @example
  * ```ts fragment
- * import { Administration } from "@quorate/cluster/administration";
- * import { createProblemServer } from "@quorate/cluster/http";
+ * import { Administration, createProblemServer } from "@quorate/cluster/administration";
  *
- * const gateway = createProblemServer();
- * const administration = new Administration(gateway, { nodes }); // from ClusterNodes.open
- * await administration.start();
- * await gateway.listen({ host: "127.0.0.1", port: 8080 });
+ * gateway: ({ nodes, tls, administration: access }) => {
+ *   const server = createProblemServer(tls && { cert: tls.cert, key: tls.key });
+ *   const administration = new Administration(server, { nodes, ...access });
+ *   return {
+ *     server,
+ *     start: () => administration.start(),
+ *     stop: async () => {
+ *       await administration.stop();
+ *       await server.close();
+ *     },
+ *   };
+ * },
  * ```
  *
  * @packageDocumentation
  */
+export type { KnownToken, Role } from "../../nodes/machines/access.ts";
+export type { Log } from "../../supervisor/log.ts";
+export { createProblemServer, type ServerOptions } from "../http/problem-server.ts";
 export {
   type AdministeredNodes,
   Administration,
   type AdministrationOptions,
-  type OtherProcess,
 } from "./administration.ts";
-export {
-  bodyOf,
-  /** @internal */
-  fileRoutes,
-  sendFile,
-} from "./file-routes.ts";
 export type { HealthSummary } from "./health-summary.ts";
 export type { PageOptions } from "./page-routes.ts";
-export type { PageState } from "./page-state.ts";
-export type { AdministeredStatus } from "./status.ts";
 export type { RateLimitOptions } from "./rate-limit.ts";
-export type {
-  /** @internal */
-  LockStatus,
-} from "./routes.ts";
-export type {
-  TrafficPoint,
-  /** @internal */
-  TrafficSample,
-} from "./traffic.ts";
-export type { HealthInWords } from "../../deprecated.ts";
+export type { AdministeredStatus } from "./status.ts";
+export type { TrafficSample } from "./traffic.ts";

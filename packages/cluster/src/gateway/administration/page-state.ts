@@ -3,19 +3,15 @@ import type { BackgroundStatus } from "../core/availability.ts";
 import type { Outage } from "../core/outages.ts";
 import type { Drills } from "../drills.ts";
 import type { ClusterEvent } from "../event-log.ts";
-import type { NodeStatus } from "../../nodes/index.ts";
+import type { NodeStatus } from "../../nodes/node-status.ts";
 import { partsOf, type PartStatus } from "../part-status.ts";
-import type { ServiceProcess, ServiceStatus } from "../services.ts";
+import type { ServiceProcess, ServiceStatus } from "../service-balancer.ts";
 import { type HealthSummary, summarizeHealth } from "./health-summary.ts";
 import type { LockStatus } from "./routes.ts";
 import type { AdministeredStatus } from "./status.ts";
 import type { TrafficPoint } from "./traffic.ts";
 
-/**
- * The dashboard's data. `events` and `traffic` hold only entries that the page has not seen.
- *
- * @internal
- */
+/** The dashboard's data. `events` and `traffic` hold only entries that the page has not seen. */
 export interface PageState {
   /** The gateway's time, in ISO 8601 and UTC. */
   readonly time: string;
@@ -62,7 +58,7 @@ export interface StateSources {
   readonly locks: () => Promise<readonly LockStatus[]>;
   /** Returns the data for custom panels. */
   readonly own: () => Promise<object>;
-  readonly config: { readonly seen: unknown };
+  readonly config: { readonly current: unknown };
   /** Same as in `HealthContext`. */
   readonly writes: string;
   readonly notice: () => HealthSummary | undefined;
@@ -134,13 +130,13 @@ export class PageStates {
       shards: shards.map(({ name, term }) => ({ name, term })),
       nodeParts: partsOf(nodes),
       services: services.map((service) => ({ ...service, ...drillOf(service.id) })),
-      others: others.map(({ id, isUp = true, lastWords = "starting" }) => {
+      others: others.map(({ id, isUp = true, downReason = "starting" }) => {
         const { isRestarting } = backgroundProcesses.find((each) => each.id === id) ?? {};
-        const problem = isRestarting ? "restarting" : lastWords;
+        const problem = isRestarting ? "restarting" : downReason;
         return { id, state: isUp ? "up" : problem, ...drillOf(id) };
       }),
       ...(locks && { locks }),
-      ...(config.seen !== undefined && { config: config.seen }),
+      ...(config.current !== undefined && { config: config.current }),
       alerts: firing,
       events: events.after(isFromEarlierRun ? 0 : seen.event),
       traffic: traffic.after(seen.second),

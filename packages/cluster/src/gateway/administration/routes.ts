@@ -9,12 +9,10 @@ import type { EventLog } from "../event-log.ts";
 import type { HealthWatch } from "../health-watch.ts";
 import { sendProblem } from "../http/answers.ts";
 import { isDraining } from "../http/connections.ts";
-import type {
-  ConnectedNodes,
-  MemberChanges,
-  WantedChange,
-  WatchedConfig,
-} from "../../nodes/index.ts";
+import type { ConnectedNodes } from "../../nodes/connected-nodes.ts";
+import type { MemberChanges } from "../../nodes/member-changes.ts";
+import type { WantedChange } from "../../nodes/plan-change.ts";
+import type { WatchedConfig } from "../../nodes/shared-config.ts";
 import { partsOf } from "../part-status.ts";
 import type { AdministeredStatus } from "./status.ts";
 

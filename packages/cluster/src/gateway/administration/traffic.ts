@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { LatencyRecorder } from "../latency-recorder.ts";
-import type { LatencySums } from "../services.ts";
+import type { LatencySums } from "../service-balancer.ts";
 
 /** A gateway's request rate and latencies over an interval. */
 export interface TrafficSample {
@@ -13,11 +13,7 @@ export interface TrafficSample {
   readonly answered: number;
 }
 
-/**
- * One second of traffic. `latency` is absent if there were no responses.
- *
- * @internal
- */
+/** One second of traffic. `latency` is absent if there were no responses. */
 export interface TrafficPoint {
   /** End of the second, as Unix time in seconds. */
   readonly at: number;

@@ -11,11 +11,7 @@ import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
 import type { Problem } from "../http/answers.ts";
 import { printable } from "./terminal.ts";
 
-/**
- * The parsed options of a `gatewayCommand`.
- *
- * @internal
- */
+/** The parsed options of a `gatewayCommand`. */
 export interface GatewayOptions {
   /** Port of a gateway on this machine. Ignored if `config` is set. */
   readonly port: number;
@@ -26,11 +22,7 @@ export interface GatewayOptions {
   readonly config?: string;
 }
 
-/**
- * A request to a gateway.
- *
- * @internal
- */
+/** A request to a gateway. */
 export interface GatewayCall {
   /** @default "GET" */
   readonly method?: string;
@@ -58,11 +50,7 @@ const MAX_PORT = 65_535;
 /** Statuses of a gateway that is rate limiting, unavailable or has timed out. */
 const NOT_READY_STATUSES: ReadonlySet<number> = new Set([429, 503, 504]);
 
-/**
- * Adds a subcommand with the options `--port` and `--config`, which select a gateway.
- *
- * @internal
- */
+/** Adds a subcommand with the options `--port` and `--config`, which select a gateway. */
 export function gatewayCommand(parent: Command, name: string): Command {
   return parent
     .command(name)
@@ -70,11 +58,7 @@ export function gatewayCommand(parent: Command, name: string): Command {
     .option("--config <file>", "cluster file, for a cluster on several machines");
 }
 
-/**
- * Returns a commander parser for an integer option from `min` to 999,999,999.
- *
- * @internal
- */
+/** Returns a commander parser for an integer option from `min` to 999,999,999. */
 export function wholeNumber(min: number): (input: string) => number {
   return (input) => {
     if (!/^\d{1,9}$/.test(input)) {
@@ -99,7 +83,6 @@ function parsePort(input: string): number {
  * @param field A property that the response must have. Without it, the server is not a gateway.
  * @throws {ClusterError} `not-running` if no gateway responds; `invalid-option` for status 400, 401
  * or 403; `not-ready` for status 429, 503 or 504.
- * @internal
  */
 export async function askGateway<T>(
   options: GatewayOptions,

@@ -104,7 +104,6 @@ async function run(action: (backups: Actions) => Promise<void>): Promise<void> {
  * @param atMs Selects the last backup made by this time, in ms since 1970. Default: the newest.
  * @param keys The directory of the keys, if the backups are encrypted.
  * @throws {ClusterError} `bad-input` if the backup is missing or corrupt, or a store is not empty.
- * @internal
  */
 export async function restoreBackups(
   stores: ReadonlyMap<string, RestoredStore>,
@@ -121,8 +120,6 @@ const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:([T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(\S+
 /**
  * Parses an ISO 8601 time, and returns ms since 1970. Without a zone, a time is local and a date is
  * midnight UTC; the zone that was used is then printed to stderr.
- *
- * @internal
  */
 export function timeOf(input: string): number {
   const [, date, time, zone] = ISO_TIME.exec(input) ?? [];

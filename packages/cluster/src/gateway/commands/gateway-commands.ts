@@ -205,7 +205,8 @@ async function newNodeAddress(
   if (config === undefined) {
     throw new ClusterError("invalid-option", `--config is required to find the address of ${id}`);
   }
-  const { findOwn, readClusterFile } = await import("../../nodes/machines/index.ts");
+  const { readClusterFile } = await import("../../nodes/machines/cluster-file.ts");
+  const { findOwn } = await import("../../nodes/machines/own-process.ts");
   const nodes = (await readClusterFile(config, format)).places["nodes"] ?? {};
   const { host, port } = nodes[await findOwn("nodes", nodes, id)]!;
   return { id, address: `${isIPv6(host) ? `[${host}]` : host}:${port}` };

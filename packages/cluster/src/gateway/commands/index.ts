@@ -1,19 +1,4 @@
-/**
- * Administration commands for your own command-line program. They manage a running cluster through
- * its gateway, and create the certificates, tokens and keys for a new one.
- *
- * @example
- * ```ts fragment
- * import { addClusterCommands, Command, runProgram } from "@quorate/cluster/commands";
- *
- * const program = new Command("stock");
- * addClusterCommands(program, { format: FORMAT }); // status, config, nodes, backup, locks, keys, …
- * await runProgram(program, process.argv);
- * ```
- *
- * @packageDocumentation
- * @internal
- */
+/** The command line, also for sibling packages. Any release can change it. */
 import { is, messageOf, required } from "@quorate/runtime/options/internal";
 import { addVersionOption } from "@quorate/runtime/version/internal";
 import type { Command } from "commander";
@@ -24,33 +9,18 @@ import { addKeyCommands } from "./key-commands.ts";
 import { addMachineCommands } from "./machine-commands.ts";
 import type { ShownStatus } from "./status-tables.ts";
 
-export {
-  Command,
-  /** @internal */
-  Option,
-} from "commander";
-export type {
-  /** @internal */
-  ClusterCommands,
-} from "./gateway-commands.ts";
-export { type RestoredStore, restoreBackups, timeOf } from "./backup-commands.ts";
-export {
-  /** @internal */
-  addProcesses,
-} from "./machine-commands.ts";
-export {
-  /** @internal */
-  addFileCommands,
-} from "./file-commands.ts";
+export { Command, Option } from "commander";
 export {
   askGateway,
   type GatewayCall,
   gatewayCommand,
   type GatewayOptions,
+  sendToGateway,
   wholeNumber,
 } from "./ask-gateway.ts";
-export type { ShownLock, ShownStatus } from "./status-tables.ts";
-export { asJson, grouped, printable, show, showRedrawn, tableOf, type View } from "./terminal.ts";
+export { timeOf } from "./backup-commands.ts";
+export { addProcesses } from "./machine-commands.ts";
+export { asJson, grouped, printable, show, showRedrawn, tableOf } from "./terminal.ts";
 
 /** Exit code for an invalid command line, and for a command that throws. */
 const EXIT_FAILURE = 2;

@@ -75,7 +75,8 @@ async function writeCertificates(
   format: FileFormat<string>,
   out?: string,
 ): Promise<void> {
-  const { makeCertificates, readClusterFile } = await import("../../nodes/machines/index.ts");
+  const { makeCertificates } = await import("../../nodes/machines/certificates.ts");
+  const { readClusterFile } = await import("../../nodes/machines/cluster-file.ts");
   const { cluster, places, certificates } = await readClusterFile(config, format);
   const directory = out ?? certificates;
   if (directory === undefined) {

@@ -6,14 +6,10 @@ import { JOB_STATES } from "../../nodes/queue-backlog.ts";
 import { inBytes } from "../../supervisor/progress.ts";
 import { type BackgroundStatus, unavailableServices } from "../core/availability.ts";
 import { partsOf, type PartStatus } from "../part-status.ts";
-import type { ServiceStatus } from "../services.ts";
+import type { ServiceStatus } from "../service-balancer.ts";
 import { grouped, tableOf } from "./terminal.ts";
 
-/**
- * The fields of the response to `GET /status` that the `status` command prints.
- *
- * @internal
- */
+/** The fields of the response to `GET /status` that the `status` command prints. */
 export interface ShownStatus extends Pick<ClusterStatus, "change"> {
   readonly nodes: readonly NodeStatus[];
   /** The `counted` argument of `statusTables` names a number in each shard or in its `state`. */
@@ -233,11 +229,7 @@ export function configTable(config: object): string {
   return `revision ${revision}\n${tableOf(["setting", "value"], rows)}`;
 }
 
-/**
- * A lock that has holders or waiters.
- *
- * @internal
- */
+/** A lock that has holders or waiters. */
 export interface ShownLock {
   readonly name: string;
   /** `token` is the holder's fencing token, in decimal. */

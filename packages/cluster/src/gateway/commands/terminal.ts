@@ -9,30 +9,20 @@ export { grouped, printable } from "../../supervisor/terminal-text.ts";
 /** Characters that a terminal may interpret, and that `JSON.stringify` does not escape. */
 const UNSAFE_IN_JSON = /[\u007F-\u009F\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/g;
 
-/**
- * Serializes a value as one line of JSON, with unsafe characters escaped.
- *
- * @internal
- */
+/** Serializes a value as one line of JSON, with unsafe characters escaped. */
 export function asJson(value: unknown): string {
   const escaped = (character: string): string =>
     `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
   return JSON.stringify(value).replaceAll(UNSAFE_IN_JSON, escaped);
 }
 
-/**
- * Prints `value` as JSON if `json` is set, and otherwise prints `format(printable(value))`.
- *
- * @internal
- */
+/** Prints `value` as JSON if `json` is set, and otherwise prints `format(printable(value))`. */
 export function show<T>(json: boolean | undefined, value: T, format: (value: T) => string): void {
   process.stdout.write(`${json ? asJson(value) : format(printable(value))}\n`);
 }
 
 /**
  * Formats a table. Cells may contain colours and are not escaped; use `printable` for user data.
- *
- * @internal
  */
 export function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const table = new Table({ head: [...head], style: { head: [], border: [], compact: true } });
@@ -40,11 +30,7 @@ export function tableOf(head: readonly string[], rows: readonly (readonly string
   return table.toString();
 }
 
-/**
- * Formats a changing state for `showRedrawn`.
- *
- * @internal
- */
+/** Formats a changing state for `showRedrawn`. */
 export interface View<State> {
   /** Formats the state for a terminal, where it replaces the previous output. */
   readonly screen: (state: State) => string;
@@ -59,8 +45,6 @@ export interface View<State> {
 /**
  * Polls the state and prints it until `stop` is received or the output is closed. A terminal is
  * redrawn in place.
- *
- * @internal
  */
 export async function showRedrawn<State>(
   output: NodeJS.WriteStream,

@@ -93,18 +93,13 @@ export class Outages {
   }
 }
 
-/**
- * Sorts and joins names: "n1", "n1 and n2", "n1, n2 and n3".
- *
- * @internal
- */
+/** Sorts and joins names: "n1", "n1 and n2", "n1, n2 and n3". */
 export function listed(names: readonly string[]): string {
   const sorted = names.toSorted(byName);
   const last = sorted.pop() ?? "";
   return sorted.length === 0 ? last : `${sorted.join(", ")} and ${last}`;
 }
 
-/** @internal */
 export function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(ms < 10_000 ? 1 : 0)} s`;
 }

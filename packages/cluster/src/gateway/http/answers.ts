@@ -238,7 +238,6 @@ function standardErrorLog(): Log {
   return (defaultLog ??= createLog({ write: (line) => void process.stderr.write(line) }));
 }
 
-/** @internal */
 export function sendAnswer(
   reply: FastifyReply,
   { status, headers, body }: ApiResponse,
@@ -246,7 +245,6 @@ export function sendAnswer(
   return reply.code(status).headers(headers).send(body);
 }
 
-/** @internal */
 export function sendProblem(
   reply: FastifyReply,
   status: number,

@@ -114,11 +114,6 @@ export class Api {
     }
   }
 
-  /** @deprecated Use `handle`. */
-  answer(name: string, request: ApiRequest): Promise<ApiResponse> {
-    return this.handle(name, request);
-  }
-
   /** Adds the routes to an HTTP server, for clients that call the service directly. */
   serveHttp(server: FastifyInstance): void {
     server.removeContentTypeParser("application/json");
@@ -217,8 +212,6 @@ export async function callApi(
  * Converts a Fastify request.
  *
  * @param names The headers to include. By default, all.
- *
- * @internal
  */
 export function apiRequest(
   { params, query, headers, body }: FastifyRequest,

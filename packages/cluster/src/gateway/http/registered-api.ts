@@ -1,7 +1,7 @@
 import { is } from "@quorate/runtime/options/internal";
 import type { AddressInfo } from "node:net";
 import { validate } from "../../cluster-error.ts";
-import type { JoinedCluster } from "../../nodes/parts.ts";
+import type { JoinedCluster } from "../../nodes/joined-cluster.ts";
 import type { SupervisedProgram } from "../../supervisor/supervised-program.ts";
 import { problem, respond } from "./answers.ts";
 import { Api, type ApiRoute, type ApiRoutes, TRANSPORT_PORT } from "./api.ts";
@@ -22,7 +22,6 @@ const READY = "GET /health/ready";
  * affects all instances equally.
  *
  * @param service The name that all instances of the service register under.
- * @internal
  */
 export async function startRegisteredApi(
   service: string,
@@ -57,7 +56,6 @@ export async function startRegisteredApi(
   return registerInstance(service, instance, cluster);
 }
 
-/** @internal */
 export function healthRoutes(isReady: () => boolean): ApiRoutes {
   const schemas = {};
   const ready = {

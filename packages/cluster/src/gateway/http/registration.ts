@@ -2,7 +2,7 @@
 import { createRegistry } from "@quorate/registry";
 import { pause, systemClock } from "@quorate/runtime";
 import { formatAddress } from "@quorate/transport/tcp";
-import type { JoinedCluster } from "../../nodes/parts.ts";
+import type { JoinedCluster } from "../../nodes/joined-cluster.ts";
 import type { SupervisedProgram } from "../../supervisor/supervised-program.ts";
 import { DRAIN_MS } from "./connections.ts";
 

@@ -1,11 +1,7 @@
 import { Ajv, type ErrorObject, type Options } from "ajv";
 import formats from "ajv-formats";
 
-/**
- * A JSON Schema compiler that never coerces types, applies defaults or removes properties.
- *
- * @internal
- */
+/** A JSON Schema compiler that never coerces types, applies defaults or removes properties. */
 export const ajv: Ajv = createAjv({});
 
 export function createAjv(options: Options, Compiler: typeof Ajv = Ajv): Ajv {
@@ -21,7 +17,6 @@ export function createAjv(options: Options, Compiler: typeof Ajv = Ajv): Ajv {
  * `pattern` is described by its schema's `description`, never by the regular expression.
  *
  * @param subject The name of the validated value, such as `body`.
- * @internal
  */
 export function describeSchemaErrors(errors: readonly ErrorObject[], subject: string): string {
   const [first] = errors;

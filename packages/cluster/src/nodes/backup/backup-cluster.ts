@@ -54,11 +54,7 @@ export type SectionParts = readonly (() => AsyncIterable<Uint8Array>)[];
 /** Numbers of restored items, such as `{ topics: 2, messages: 1200 }`. */
 export type Counts = Readonly<Record<string, number>>;
 
-/**
- * A store that can be restored, such as a `KvClient`.
- *
- * @internal
- */
+/** A store that can be restored, such as a `KvClient`. */
 export type RestoredStore = BackupTarget<
   { readonly revision?: number; readonly onProgress?: (bytes: number, all: number) => void },
   unknown
@@ -69,11 +65,7 @@ export interface BackupStore extends RestoredStore {
   exportFrom(revision: number): Promise<BackupPart>;
 }
 
-/**
- * A running cluster as backups and restores use it, in this process or through a gateway.
- *
- * @internal
- */
+/** A running cluster as backups and restores use it, in this process or through a gateway. */
 export interface BackupCluster {
   layout(): Promise<ClusterLayout>;
   store(name: string): BackupStore;

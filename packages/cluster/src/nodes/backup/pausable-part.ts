@@ -47,11 +47,11 @@ class PausablePart<S> implements SupervisedProgram {
     this.#polling = this.#poll().catch(this.#cluster.fail);
   }
 
-  told(message: unknown): void {
+  onMessage(message: unknown): void {
     hooksOf(this.#program ?? {}).onMessage?.(message);
   }
 
-  asked(request: unknown): unknown {
+  onRequest(request: unknown): unknown {
     const { onRequest } = hooksOf(this.#program ?? {});
     if (onRequest) return onRequest(request);
     throw new Error(`${this.#cluster.id} is paused for a restore, or handles no requests`);
@@ -121,7 +121,7 @@ class PausablePart<S> implements SupervisedProgram {
 
   /** Moves a directory from before a restore aside. Returns false if that was not recorded. */
   async #renewDirectory(): Promise<boolean> {
-    const { id, folder, coordination, warn } = this.#cluster;
+    const { id, directory, coordination, warn } = this.#cluster;
     const options = { signal: this.#stopping.signal };
     const restored = await coordination.get(RESTORED, options);
     if (!restored) return true;
@@ -129,7 +129,7 @@ class PausablePart<S> implements SupervisedProgram {
     if (renewed && renewed.modRevision > restored.modRevision) return true;
     // The part still runs if its lease expired, so that the restore did not wait for it.
     await this.#stopProgram();
-    for (const path of await putAside(folder, "before-restore")) {
+    for (const path of await putAside(directory, "before-restore")) {
       warn(
         `a backup was restored, so ${id} starts with an empty directory; the old one is ${path}`,
       );

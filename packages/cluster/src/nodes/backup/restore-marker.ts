@@ -25,7 +25,6 @@ const PAUSE_TIMEOUT_MS = 60_000;
  * Rejects a cluster into which a restore is running, or has failed.
  *
  * @throws {ClusterError} `bad-input`.
- * @internal
  */
 export async function requireNoRestore(coordination: KvClient): Promise<void> {
   if (await coordination.get(RESTORE_MARKER, { timeoutMs: PAUSE_TIMEOUT_MS })) throw unfinished();

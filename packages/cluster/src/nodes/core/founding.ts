@@ -1,25 +1,18 @@
-/**
- * A storage ID: a random value that is generated with a node's data directory and lost with it.
- *
- * @internal
- */
-export type Birth = string;
+/** A storage ID: a random value that is generated with a node's data directory and lost with it. */
+export type StorageId = string;
 
-/**
- * The bootstrap record of a cluster. It is written once and is the same on all nodes.
- *
- * @internal
- */
+/** The bootstrap record of a cluster. It is written once and is the same on all nodes. */
 export interface Founding {
   /** The initial nodes, each with the storage ID that it had at the time. */
-  readonly births: Readonly<Record<string, Birth>>;
+  readonly births: Readonly<Record<string, StorageId>>;
   /** The application's settings, which never change. */
   readonly settings: unknown;
 }
 
 /** A node's response to other nodes during bootstrap. */
 export interface Introduction {
-  readonly birth: Birth;
+  /** The node's storage ID. */
+  readonly birth: StorageId;
   /** Absent until the node knows that the cluster exists. */
   readonly founding?: Founding;
 }
@@ -47,7 +40,7 @@ export type Origin =
  */
 export function originOf(
   nodeId: string,
-  storageId: Birth,
+  storageId: StorageId,
   nodes: readonly string[],
   responses: ReadonlyMap<string, Introduction>,
   settings: unknown,

@@ -5,7 +5,6 @@ import { validate } from "../../cluster-error.ts";
 /** The permissions of a token. Each role includes the ones before it. */
 export type Role = "read" | "write" | "admin";
 
-/** @internal */
 export const ROLES: readonly Role[] = ["read", "write", "admin"];
 
 /** The stored form of a token. The token cannot be recovered from it. */
@@ -17,11 +16,7 @@ export interface KnownToken {
   readonly sha256: string;
 }
 
-/**
- * The result of authorizing a request.
- *
- * @internal
- */
+/** The result of authorizing a request. */
 export type Permission =
   | { readonly kind: "granted"; readonly name: string }
   /** The request has no token, or an unknown one. */
@@ -37,8 +32,6 @@ const MAX_HEADER_CHARACTERS = 1_024;
 /**
  * Generates a random 256-bit token and its stored form. An unsalted hash is enough, because random
  * tokens cannot be found with a dictionary.
- *
- * @internal
  */
 export function generateToken(
   name: string,
@@ -48,11 +41,7 @@ export function generateToken(
   return { token, known: { name, role, sha256: hashOf(token).toString("hex") } };
 }
 
-/**
- * Authorizes requests by bearer token (RFC 6750).
- *
- * @internal
- */
+/** Authorizes requests by bearer token (RFC 6750). */
 export class Access {
   readonly #tokens: readonly (KnownToken & { readonly hash: Buffer })[];
 

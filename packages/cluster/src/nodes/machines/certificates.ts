@@ -1,4 +1,4 @@
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { makeDirectories, replaceFile } from "@quorate/runtime/internal";
 import { systemFileSystem } from "@quorate/runtime";
 import { type webcrypto, X509Certificate } from "node:crypto";
@@ -18,10 +18,8 @@ export interface TlsFiles {
 export interface CertificateOptions {
   /** The name of the cluster, used as the name of its certificate authority (CA). */
   readonly cluster: string;
-  /** The output directory, created if missing. Required. It holds the CA's private key. */
-  readonly directory?: string;
-  /** @deprecated Use `directory`. Typed `any`, so that it can be both omitted and read. */
-  readonly folder?: any;
+  /** The output directory, created if missing. It holds the CA's private key. */
+  readonly directory: string;
   /** The process names on each machine, by host. The machine's certificate lists them all. */
   readonly machines: Readonly<Record<string, readonly string[]>>;
   readonly now?: Date;
@@ -32,8 +30,6 @@ export interface MachineCertificate {
   readonly host: string;
   /** The directory to copy to that machine, and to no other. */
   readonly directory: string;
-  /** @deprecated Use `directory`. */
-  readonly folder: string;
   /** False if the existing certificate was still valid and was not replaced. */
   readonly isNew: boolean;
 }
@@ -41,7 +37,6 @@ export interface MachineCertificate {
 const RULES: OptionRules<CertificateOptions> = {
   cluster: required(is.string),
   directory: required(is.string),
-  folder: renamedTo("directory"),
   machines: required(is.object()),
   now: is.object("a Date", ["getTime"]),
 };
@@ -71,8 +66,7 @@ export async function makeCertificates(
   options: CertificateOptions,
 ): Promise<readonly MachineCertificate[]> {
   const checked = validate.options("makeCertificates", options, RULES);
-  const { cluster, machines, now = new Date() } = checked;
-  const directory = checked.directory!;
+  const { cluster, directory, machines, now = new Date() } = checked;
   await makeDirectories(directory, 0o700);
   await ignoreKeysInGit(directory);
   const authority = await openAuthority(directory, cluster, now);
@@ -84,7 +78,7 @@ export async function makeCertificates(
     if (isNew) await issueCertificate(own, authority, names, now);
     // This directory is copied to its machine, often into a clone of the project.
     await ignoreKeysInGit(own);
-    made.push({ host, directory: own, folder: own, isNew });
+    made.push({ host, directory: own, isNew });
   }
   return made;
 }
@@ -93,7 +87,6 @@ export async function makeCertificates(
  * Reads the CA certificate that clients must trust.
  *
  * @throws {ClusterError} `invalid-option` if it is missing.
- * @internal
  */
 export async function readAuthority(directory: string): Promise<Buffer> {
   return read(join(directory, CA));
@@ -129,11 +122,7 @@ export async function readCertificates(
   return { ca, cert, key };
 }
 
-/**
- * Returns a warning if the certificate has expired or expires soon.
- *
- * @internal
- */
+/** Returns a warning if the certificate has expired or expires soon. */
 export function expiryWarning({ cert }: Pick<TlsFiles, "cert">, now: Date): string | undefined {
   const expiresMs = Date.parse(new X509Certificate(cert).validTo);
   if (expiresMs - now.getTime() > (RENEW_BEFORE_DAYS / 2) * DAY_MS) return undefined;
@@ -142,10 +131,8 @@ export function expiryWarning({ cert }: Pick<TlsFiles, "cert">, now: Date): stri
 }
 
 /**
- * Calls `warn` with any expiry warning, now and then daily for the life of the process. The timer
+ * Calls `warn` with any expiry warning, now and then daily for the lifetime of the process. The timer
  * does not keep the process alive.
- *
- * @internal
  */
 export function watchExpiry(tls: Pick<TlsFiles, "cert">, warn: (message: string) => void): void {
   const check = (): void => {

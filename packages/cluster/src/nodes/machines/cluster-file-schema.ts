@@ -8,8 +8,6 @@ import { ROLES } from "./access.ts";
  * - `peers`: other processes of the cluster. The address is `"HOST:PORT"`.
  * - `public`: external clients, which need a token. The address is `"HOST:PORT"`.
  * - `nobody`: the processes only make outgoing connections. The address is `"HOST"`.
- *
- * @internal
  */
 export type ReachedBy = "peers" | "public" | "nobody";
 

@@ -18,22 +18,14 @@ import {
 
 export type { FileFormat, ReachedBy, Setting } from "./cluster-file-schema.ts";
 
-/**
- * The address of a process.
- *
- * @internal
- */
+/** The address of a process. */
 export interface Place {
   readonly host: string;
   /** 0 if the process accepts no connections. */
   readonly port: number;
 }
 
-/**
- * The validated contents of `cluster.toml`, which is the same on all machines of a cluster.
- *
- * @internal
- */
+/** The validated contents of `cluster.toml`, which is the same on all machines of a cluster. */
 export interface ClusterFile<Kind extends string = string> {
   /** The name of the cluster. */
   readonly cluster: string;
@@ -79,7 +71,6 @@ const MAX_PORT = 65_535;
  * Reads and validates a cluster's TOML file.
  *
  * @throws {ClusterError} `invalid-option`, listing each problem with its key and the expected value.
- * @internal
  */
 export async function readClusterFile<Kind extends string>(
   path: string,
@@ -96,8 +87,6 @@ export async function readClusterFile<Kind extends string>(
 
 /**
  * Same as `readClusterFile`, for a string. Relative paths are resolved against the file's `path`.
- *
- * @internal
  */
 export function parseClusterFile<Kind extends string>(
   content: string,
@@ -120,11 +109,7 @@ export function parseClusterFile<Kind extends string>(
   return file;
 }
 
-/**
- * Parses `"HOST:PORT"` or `"HOST"`. An IPv6 address is written in brackets.
- *
- * @internal
- */
+/** Parses `"HOST:PORT"` or `"HOST"`. An IPv6 address is written in brackets. */
 export function placeOf(address: string): Place {
   const [, inBrackets, host = "", port = 0] =
     /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(address) ?? [];

@@ -10,11 +10,7 @@ import { type Environment, environmentOf } from "../environment.ts";
 import { readText } from "../read-text.ts";
 import { parseMessage, type Shape } from "../json-message.ts";
 
-/**
- * Options for `enterCluster`.
- *
- * @internal
- */
+/** Options for `enterCluster`. */
 export interface EntryOptions {
   /** The node's data directory, which holds `node.json`. */
   readonly directory: string;
@@ -28,8 +24,6 @@ export interface EntryOptions {
 
 /**
  * The role of a starting node. `returns` means that it has participated before and has its data.
- *
- * @internal
  */
 export interface Entry {
   readonly kind: Exclude<Origin["kind"], "waiting"> | "returns";
@@ -76,7 +70,6 @@ const RECORD: Shape<NodeRecord> = {
  * @param transport a started transport
  * @throws {ClusterError} `wrong-folder` if the directory holds another node's data, and
  * `bad-input` if its `node.json` is corrupt.
- * @internal
  */
 export async function enterCluster(
   { directory, nodes, settings, onWait }: EntryOptions,
@@ -125,9 +118,8 @@ export async function enterCluster(
  * Polls the nodes until one of them has the cluster's bootstrap record.
  *
  * @param onWait called after each round without a result
- * @internal
  */
-export async function askFounding(
+export async function fetchFounding(
   nodes: readonly string[],
   transport: Transport,
   clock: Clock,

@@ -1,17 +1,13 @@
 import type { KvClient } from "@quorate/kv";
 import type { Founding } from "../core/founding.ts";
-import { askFounding } from "./founding.ts";
+import { fetchFounding } from "./founding.ts";
 import { type OwnProcess, transportOptions } from "./own-process.ts";
 import { connectCoordination } from "../coordination.ts";
 import { environmentOf } from "../environment.ts";
 import { KnownNodes } from "../known-nodes.ts";
 import { MemberList } from "./member-list.ts";
 
-/**
- * The connection of a process that is not a node to a multi-machine cluster.
- *
- * @internal
- */
+/** The connection of a process that is not a node to a multi-machine cluster. */
 export interface JoinedNodes {
   /** The nodes and a started transport to them. The caller stops the transport. */
   readonly nodes: KnownNodes;
@@ -27,7 +23,6 @@ export interface JoinedNodes {
  *
  * @param laterShards Given the settings that the cluster was created with, returns the stores that
  * have been declared since. Its parameter is `never` so that it fits any type of settings.
- * @internal
  */
 export async function joinNodes(
   own: OwnProcess,
@@ -46,7 +41,7 @@ export async function joinThrough(
   const { clock } = environmentOf(transport);
   await transport.start();
   let hasLogged = false;
-  const founding = await askFounding(nodes.ids(), transport, clock, () => {
+  const founding = await fetchFounding(nodes.ids(), transport, clock, () => {
     if (!hasLogged) log.info("waiting for the nodes to start the cluster");
     hasLogged = true;
   });

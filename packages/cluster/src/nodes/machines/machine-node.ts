@@ -19,11 +19,7 @@ const RESPONSE_GRACE_MS = 200;
 const MAX_REPORTED_ELECTIONS = 20;
 const LOST = "its data is gone: the other nodes must restore it";
 
-/**
- * Options for `MachineNode`.
- *
- * @internal
- */
+/** Options for `MachineNode`. */
 export interface MachineNodeOptions<S = unknown, C = unknown> {
   /** The permanent settings of a new cluster, as JSON. An existing cluster ignores them. */
   readonly settings: S;
@@ -46,8 +42,6 @@ export interface MachineNodeOptions<S = unknown, C = unknown> {
 /**
  * A node of a multi-machine cluster. It learns from the other nodes whether to create the cluster,
  * wait to be added, or be repaired. It reports that state to the gateways, which run repairs.
- *
- * @internal
  */
 export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
   #own: OwnProcess;
@@ -71,12 +65,8 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     this.#options = options;
   }
 
-  /**
-   * Resolves once the node responds to status requests, which can be long before it votes.
-   *
-   * @param _isRepaired has no effect: a repair leaves a record in the node's directory
-   */
-  async start(_isRepaired = false): Promise<void> {
+  /** Resolves once the node responds to status requests, which can be long before it votes. */
+  async start(): Promise<void> {
     const nodes = KnownNodes.connect(transportOptions(this.#own), this.#options.createTransport);
     const { transport } = nodes;
     this.#stop = () => transport.stop();

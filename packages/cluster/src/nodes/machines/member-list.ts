@@ -12,11 +12,7 @@ import { CONFIG } from "../shared-config.ts";
 import { ADDED_QUEUE } from "../part-list.ts";
 import { participantsOf } from "../plan-change.ts";
 
-/**
- * The membership of a multi-machine cluster.
- *
- * @internal
- */
+/** The membership of a multi-machine cluster. */
 export interface Members {
   /** The voting members. During a membership change, the members from before it. */
   readonly nodeIds: readonly string[];
@@ -43,8 +39,6 @@ const POLL_INTERVAL_MS = 1_000;
 /**
  * The membership list, stored in the coordination store so that all processes agree on it. Each
  * process polls it once per second, starting from the addresses in its cluster file.
- *
- * @internal
  */
 export class MemberList implements AsyncDisposable {
   readonly #kv: Pick<KvClient, "get" | "transaction">;

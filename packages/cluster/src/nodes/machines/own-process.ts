@@ -22,11 +22,7 @@ export interface MachineOptions {
   readonly id?: string;
 }
 
-/**
- * The configuration of this process, read from the cluster file. `nodes` is the kind with data.
- *
- * @internal
- */
+/** The configuration of this process, read from the cluster file. `nodes` is the kind with data. */
 export interface OwnProcess<Kind extends string = "nodes"> {
   readonly id: string;
   readonly place: Place;
@@ -47,7 +43,6 @@ const EXIT_FAILED = 1;
  *
  * @throws {ClusterError} `invalid-option` if the file, the name or the certificate is invalid, or
  *   if a node would listen where other machines cannot reach it.
- * @internal
  */
 export async function openOwn<Kind extends string>(
   kind: Kind,
@@ -102,20 +97,12 @@ export async function loopbackProblem(
   );
 }
 
-/**
- * Returns the address to listen on: the file's `listen` if set, otherwise the process's own.
- *
- * @internal
- */
+/** Returns the address to listen on: the file's `listen` if set, otherwise the process's own. */
 export function listenAt({ file, place }: Pick<OwnProcess, "file" | "place">): TcpAddress {
   return { host: file.listen ?? place.host, port: place.port };
 }
 
-/**
- * Returns the options for this process's transport. It listens only if peers connect to it.
- *
- * @internal
- */
+/** Returns the options for this process's transport. It listens only if peers connect to it. */
 export function transportOptions(own: OwnProcess): TcpTransportOptions {
   const { id: nodeId, file, reachedBy, tls } = own;
   return {
@@ -132,7 +119,6 @@ export function transportOptions(own: OwnProcess): TcpTransportOptions {
  * failure exits with code 1, so that systemd or a container runtime restarts the process.
  *
  * @param start starts the work. Its argument exits the process with an error.
- * @internal
  */
 export async function runOwn(
   { log }: Pick<OwnProcess, "log">,
@@ -159,7 +145,6 @@ export async function runOwn(
  * @param kind the name of the table in the cluster file
  * @param name overrides the search, for a machine with several such processes or behind NAT
  * @throws {ClusterError} `invalid-option` unless exactly one process matches.
- * @internal
  */
 export async function findOwn(
   kind: string,

@@ -11,21 +11,13 @@ import { RemoteNodes } from "./remote-nodes.ts";
 /** The service name under which background processes register, so gateways can see them. */
 export const HELPERS = "helpers";
 
-/**
- * A live view of a background process, which accepts no connections, on another machine.
- *
- * @internal
- */
+/** A live view of a background process, which accepts no connections, on another machine. */
 export type HelperProcess = Pick<
   SupervisedProcess,
-  "id" | "pid" | "isUp" | "restarts" | "lastWords" | "heard"
+  "id" | "pid" | "isUp" | "restarts" | "downReason" | "lastReport"
 >;
 
-/**
- * A gateway's handle on the nodes of a multi-machine cluster. Compare `ClusterNodes`.
- *
- * @internal
- */
+/** A gateway's handle on the nodes of a multi-machine cluster. Compare `ClusterNodes`. */
 export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncDisposable {
   readonly #log: OwnProcess["log"];
   readonly #firstRead: Promise<void>;
@@ -59,7 +51,7 @@ export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncD
     const { processes: nodes } = this;
     const due = {
       lost: () => nodes.processes.filter(({ isLost }) => isLost).map(({ id }) => id),
-      recorded: () => nodes.folder.change?.repairs,
+      recorded: () => nodes.directory.change?.repairs,
     };
     const stopRepairing = keepRepairing(due, this.members, this.#log, clock);
     this.#cleanup.add(() => Promise.all([stopRepairing(), this.members.stop()]));
@@ -76,8 +68,8 @@ export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncD
       id,
       pid: undefined,
       restarts: 0,
-      heard: undefined,
-      get lastWords() {
+      lastReport: undefined,
+      get downReason() {
         return isRegistered(id) ? undefined : "the process is not registered";
       },
       get isUp() {

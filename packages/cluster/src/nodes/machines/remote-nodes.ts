@@ -18,11 +18,7 @@ import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import { participantsOf, type WantedChange } from "../plan-change.ts";
 import { parseMessage } from "../json-message.ts";
 
-/**
- * The status that a node's process reports, even while the node is not participating.
- *
- * @internal
- */
+/** The status that a node's process reports, even while the node is not participating. */
 export interface ProcessReport {
   readonly pid: number;
   /** The start time of the process. A different value means that it was restarted. */
@@ -104,11 +100,7 @@ function diskUsage(directory: string): Promise<ProcessReport["disk"]> {
   );
 }
 
-/**
- * The last known state of a node's process on another machine.
- *
- * @internal
- */
+/** The last known state of a node's process on another machine. */
 export class RemoteProcess {
   readonly id: string;
   readonly #transport: Transport;
@@ -154,7 +146,7 @@ export class RemoteProcess {
   }
 
   /** Why the node is not up, or undefined if it is. */
-  get lastWords(): string | undefined {
+  get downReason(): string | undefined {
     return this.isUp ? undefined : (this.#failure ?? this.#lastReport?.reason);
   }
 
@@ -188,7 +180,7 @@ export class RemoteProcess {
     const isNew = !wasUp || this.#restarts > restarts;
     if (this.isUp && isNew) this.#listeners.emit({ kind: "up", pid: this.pid! });
     if (wasUp && !this.isUp)
-      this.#listeners.emit(this.#downEvent(this.lastWords ?? "no reason reported"));
+      this.#listeners.emit(this.#downEvent(this.downReason ?? "no reason reported"));
     for (const { number, group } of this.#lastReport?.elections ?? []) {
       if (number <= this.#lastElection) continue;
       this.#lastElection = number;
@@ -238,7 +230,7 @@ export class RemoteProcess {
   }
 
   #startFailure(): ClusterError {
-    return new ClusterError("node-failed", `${this.id} did not start: ${this.lastWords}`);
+    return new ClusterError("node-failed", `${this.id} did not start: ${this.downReason}`);
   }
 
   /**
@@ -263,8 +255,6 @@ export class RemoteProcess {
  * The nodes of a multi-machine cluster, as `MemberChanges` needs them. An operator or service
  * manager starts their processes, so this class waits for a joining node and requests that a
  * leaving node stop.
- *
- * @internal
  */
 export class RemoteNodes {
   readonly #members: MemberList;
@@ -291,7 +281,7 @@ export class RemoteNodes {
     this.#clock = clock;
   }
 
-  get folder(): ClusterDirectory {
+  get directory(): ClusterDirectory {
     const { nodeIds, formerIds, change, addedStores } = this.#members.known;
     const known = { path: "", clusterId: this.#clusterId, founders: this.#founders };
     return { ...known, nodeIds, formerIds, change, addedStores, hasStarted: true, settings: {} };
@@ -413,8 +403,6 @@ export class RemoteNodes {
 /**
  * Repairs nodes that return with an empty disk, as soon as that is safe. Returns a function that
  * stops it.
- *
- * @internal
  */
 export function repairLost(
   nodes: Pick<RemoteNodes, "processes">,

@@ -1,14 +1,21 @@
+import { ClusterError } from "@quorate/cluster";
+import type { FileFormat } from "@quorate/cluster/app";
+import {
+  askGateway,
+  type Command,
+  gatewayCommand,
+  type GatewayOptions,
+  grouped,
+  sendToGateway,
+  show,
+  tableOf,
+} from "@quorate/cluster/commands/internal";
+import type { FileList } from "@quorate/cluster/gateway/internal";
 import type { FileStatus, Health } from "@quorate/file-system";
-import type { Command } from "commander";
 import { createReadStream, createWriteStream } from "node:fs";
 import { rename, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import type { FileList } from "../administration/file-routes.ts";
-import { ClusterError } from "../../cluster-error.ts";
-import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
-import { askGateway, gatewayCommand, type GatewayOptions, sendToGateway } from "./ask-gateway.ts";
-import { grouped, show, tableOf } from "./terminal.ts";
 
 interface Options extends GatewayOptions {
   readonly json?: true;
@@ -124,12 +131,12 @@ function formatEntry({ name, kind, length, modifiedAtMs }: FileStatus): string {
   return `${(kind === "file" ? grouped(length) : "directory").padStart(15)}  ${time}  ${name}`;
 }
 
-function formatHealth({ blocks, missing, tooFew, corrupt, nodes }: Health): string {
+function formatHealth({ blocks, missing, underReplicated, corrupt, nodes }: Health): string {
   const rows = nodes.map(({ name, isDead, isDraining, isFull, bytes }) => [
     name,
     isDead ? "not responding" : isDraining ? "draining" : isFull ? "full" : "up",
     grouped(bytes),
   ]);
-  const counts = `blocks: ${grouped(blocks)}; missing ${missing}, under-replicated ${tooFew}, with a corrupt replica ${corrupt}`;
+  const counts = `blocks: ${grouped(blocks)}; missing ${missing}, under-replicated ${underReplicated}, with a corrupt replica ${corrupt}`;
   return `${tableOf(["node", "state", "bytes"], rows)}\n${counts}`;
 }

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { afterAll, afterEach, beforeEach } from "vitest";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
-import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
+import { COMMAND, temporaryDirectory, type TemporaryDirectory } from "./child.ts";
 
 /** Runs the `quorate` command with a separate data directory for each test. */
-export interface CommandInFolder {
+export interface CommandInDirectory {
   /** Runs the command until it exits. */
   run(...args: readonly string[]): Promise<Child>;
   /** Starts or restarts the cluster. It is killed after the test. */
@@ -18,14 +18,14 @@ export interface CommandInFolder {
  *
  * @param common options of every `quorate up`
  */
-export function commandInFolder(...common: readonly string[]): CommandInFolder {
+export function commandInDirectory(...common: readonly string[]): CommandInDirectory {
   const quorate = new BuiltCommand(COMMAND);
-  let directory: TemporaryFolder;
+  let directory: TemporaryDirectory;
 
   afterAll(() => quorate.killAll());
 
   beforeEach(async () => {
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
   });
 
   afterEach(async () => {

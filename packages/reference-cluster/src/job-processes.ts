@@ -1,8 +1,5 @@
-/**
- * Runs a MapReduce job on supervised worker processes, any of which may crash.
- *
- * @packageDocumentation
- */
+/** Runs a MapReduce job on supervised worker processes, any of which may crash. */
+import { freePorts, runSupervised, SupervisedProcess } from "@quorate/cluster/internal";
 import { CleanupStack, makeDirectories } from "@quorate/runtime/internal";
 import {
   clusterJob,
@@ -13,31 +10,23 @@ import {
   startWorker,
   threadTasks,
 } from "@quorate/mapreduce/cluster";
-import { is, required } from "@quorate/runtime/options/internal";
 import type { Split } from "@quorate/mapreduce";
 import { createTcpTransport, type TcpAddress, type TcpTransport } from "@quorate/transport/tcp";
 import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { validate } from "../cluster-error.ts";
-import { freePorts } from "./free-ports.ts";
-import { SupervisedProcess } from "./supervised-process.ts";
-import { runSupervised } from "./supervised-program.ts";
 
 /** Options for `startJob`. */
-export interface ProcessJobOptions {
+interface ProcessJobOptions {
   /** The path or URL of the module whose default export is the job. */
   readonly job: URL | string;
   /** The output directory. `<output>-work` holds intermediate files and is deleted afterwards. */
   readonly output: string;
-  /** The input splits. @default the splits of the job's input */
-  readonly splits?: readonly Split[];
-  /** The number of worker processes. @default 3 */
-  readonly workers?: number;
+  readonly splits: readonly Split[];
   /** The path of the module that workers run, which calls `runJobWorker`. */
   readonly program: string;
-  /** Returns a worker's arguments. @default one argument: the `JobWorkerStart` as JSON */
-  readonly args?: (start: JobWorkerStart) => readonly string[];
+  /** Returns a worker's arguments. */
+  readonly args: (start: JobWorkerStart) => readonly string[];
 }
 
 /** A running job. */
@@ -58,40 +47,32 @@ export interface JobWorkerStart {
   /** The addresses of the master and all workers, including this one. */
   readonly peers: Readonly<Record<string, TcpAddress>>;
   /** The worker's own directory for intermediate map output. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 const HOST = "127.0.0.1";
 const MASTER = "master";
-const DEFAULT_WORKERS = 3;
+const WORKERS = 3;
 /** Faster than the defaults for a network, so that a killed worker is detected within a second. */
 const HEARTBEAT_MS = 100;
 const DEAD_AFTER_MS = 1_000;
 
 /** Starts a master in this process and workers in child processes. All stop when the job does. */
 export async function startJob(options: ProcessJobOptions): Promise<ProcessJob> {
-  validate.options("startJob", options, {
-    job: required(is.either(is.nonEmptyString, is.object("a URL", ["toJSON"]))),
-    output: required(is.nonEmptyString),
-    splits: is.arrayOf(is.anything),
-    workers: is.integer({ min: 1 }),
-    program: required(is.anything),
-    args: is.function,
-  });
-  const { output, workers: count = DEFAULT_WORKERS } = options;
+  const { output } = options;
   const scratch = `${output}-work`;
   const cleanup = new CleanupStack();
   cleanup.add(() => rm(scratch, { recursive: true, force: true }));
   try {
     await makeDirectories(scratch);
     const clusterId = randomUUID();
-    const ids = Array.from({ length: count }, (_, at) => `w${at + 1}`);
-    const ports = await freePorts(count + 1);
+    const ids = Array.from({ length: WORKERS }, (_, at) => `w${at + 1}`);
+    const ports = await freePorts(WORKERS + 1);
     const peers = Object.fromEntries(
       [MASTER, ...ids].map((id) => [id, { host: HOST, port: ports.pop()! }]),
     );
     const workers = ids.map((id) =>
-      workerProcess(options, { workerId: id, clusterId, peers, folder: join(scratch, id) }),
+      workerProcess(options, { workerId: id, clusterId, peers, directory: join(scratch, id) }),
     );
     cleanup.add(() => Promise.all(workers.map((worker) => worker.stop())));
     await Promise.all(workers.map((worker) => worker.start()));
@@ -108,14 +89,14 @@ export async function startJob(options: ProcessJobOptions): Promise<ProcessJob> 
 }
 
 function workerProcess(
-  { program, args = (start) => [JSON.stringify(start)] }: ProcessJobOptions,
+  { program, args }: ProcessJobOptions,
   start: JobWorkerStart,
 ): SupervisedProcess {
   return new SupervisedProcess({ id: start.workerId, program, args: args(start) });
 }
 
 async function startJobMaster(
-  { job: module, output: folder, splits, workers: slots = DEFAULT_WORKERS }: ProcessJobOptions,
+  { job: module, output: directory, splits }: ProcessJobOptions,
   scratch: string,
   run: Pick<JobWorkerStart, "clusterId" | "peers">,
   cleanup: CleanupStack,
@@ -123,7 +104,7 @@ async function startJobMaster(
   const transport = createTransport(MASTER, run);
   cleanup.add(() => transport.stop());
   await transport.start();
-  const options = { job: run.clusterId, slots, output: folder, ...(splits && { splits }) };
+  const options = { job: run.clusterId, slots: WORKERS, output: directory, splits };
   const { output, ...job } = clusterJob(module, options);
   const master = await startMaster(
     { ...job, heartbeatMs: HEARTBEAT_MS, deadAfterMs: DEAD_AFTER_MS },
@@ -155,12 +136,12 @@ function isBusy({ state }: Master, node: string): boolean {
 }
 
 /** Runs a worker in a process that `startJob` started. All of its data can be recomputed. */
-export function runJobWorker({ workerId, folder, ...run }: JobWorkerStart): Promise<void> {
+export function runJobWorker({ workerId, directory, ...run }: JobWorkerStart): Promise<void> {
   return runSupervised(async () => {
     const transport = createTransport(workerId, run);
     await transport.start();
     const tasks = threadTasks();
-    const options = { masters: [MASTER], directory: folder, heartbeatMs: HEARTBEAT_MS };
+    const options = { masters: [MASTER], directory, heartbeatMs: HEARTBEAT_MS };
     const worker = await startWorker(options, { transport, runTask: tasks.runTask });
     return {
       stop: async () => {

@@ -1,10 +1,10 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { keepFolder } from "@quorate/cluster/nodes";
-import { temporaryFolder, type TemporaryFolder } from "./child.ts";
+import { writeClusterManifest } from "@quorate/cluster/nodes/internal";
+import { temporaryDirectory, type TemporaryDirectory } from "./child.ts";
 import { orderNode } from "../src/node.ts";
-import { openOrderFolder } from "./data-directory.ts";
+import { openOrderDirectory } from "./data-directory.ts";
 import { shardNames } from "../src/routing.ts";
 
 const CHANGED = {
@@ -15,10 +15,10 @@ const CHANGED = {
 };
 
 describe("cluster.json", () => {
-  let directory: TemporaryFolder;
+  let directory: TemporaryDirectory;
 
   beforeEach(async () => {
-    directory = await temporaryFolder();
+    directory = await temporaryDirectory();
   });
 
   afterEach(() => directory.remove());
@@ -27,7 +27,7 @@ describe("cluster.json", () => {
     JSON.parse(await readFile(join(directory.path, "cluster.json"), "utf8")) as never;
 
   it("is read in its earlier formats, and marks a shared log so that earlier versions reject it", async () => {
-    const opened = await openOrderFolder(directory.path);
+    const opened = await openOrderDirectory(directory.path);
     const { ring, clusterId, ...rest } = await manifest();
     const nodeIds = ["n1", "n2", "n3"];
     expect(rest).toEqual({
@@ -41,31 +41,37 @@ describe("cluster.json", () => {
     // The earliest format has no `$application`, `consensus` or `hasStarted`.
     const early = JSON.stringify({ version: 2, clusterId, nodeIds, ring });
     await writeFile(join(directory.path, "cluster.json"), early);
-    const again = await openOrderFolder(directory.path);
-    expect({ ...again.folder, settings: ring }).toEqual({
-      ...opened.folder,
+    const again = await openOrderDirectory(directory.path);
+    expect({ ...again.directory, settings: ring }).toEqual({
+      ...opened.directory,
       application: undefined,
       settings: ring,
     });
     expect(again.ring.toJSON()).toEqual(ring);
     const own = { nodeId: "n1", clusterId: "c", directory: "n1", bootstrap: false };
     const start = { ...own, nodes: {}, voters: nodeIds };
-    expect(orderNode(start, again.folder.settings)).toMatchObject({
+    expect(orderNode(start, again.directory.settings)).toMatchObject({
       replication: "raft",
       shards: shardNames(again.ring),
     });
   });
 
   it("stores former members and an unfinished change, under a version that older programs reject", async () => {
-    await keepFolder({ ...(await openOrderFolder(directory.path)).folder, ...CHANGED });
+    await writeClusterManifest({
+      ...(await openOrderDirectory(directory.path)).directory,
+      ...CHANGED,
+    });
     expect(await manifest()).toMatchObject({ version: 3, ...CHANGED });
-    expect((await openOrderFolder(directory.path)).folder).toMatchObject(CHANGED);
+    expect((await openOrderDirectory(directory.path)).directory).toMatchObject(CHANGED);
   });
 
   it("opens only with its current or its initial number of nodes", async () => {
-    await keepFolder({ ...(await openOrderFolder(directory.path)).folder, ...CHANGED });
-    for (const nodes of [undefined, 3, 4]) await openOrderFolder(directory.path, { nodes });
-    await expect(openOrderFolder(directory.path, { nodes: 5 })).rejects.toThrow(
+    await writeClusterManifest({
+      ...(await openOrderDirectory(directory.path)).directory,
+      ...CHANGED,
+    });
+    for (const nodes of [undefined, 3, 4]) await openOrderDirectory(directory.path, { nodes });
+    await expect(openOrderDirectory(directory.path, { nodes: 5 })).rejects.toThrow(
       "holds a cluster of 4 nodes, not 5: start it without --nodes",
     );
   });

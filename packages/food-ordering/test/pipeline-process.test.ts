@@ -7,9 +7,9 @@ import {
   pipelineProcess,
   type PipelineProgress,
   reportProgress,
-} from "../src/supervisor/stream.ts";
+} from "../src/live/pipeline-process.ts";
 
-const UP = { isUp: true, pid: 7, restarts: 1, lastWords: undefined };
+const UP = { isUp: true, pid: 7, restarts: 1, downReason: undefined };
 
 function at(nowMs: number, process: Parameters<typeof pipelineProcess>[0]): PipelineProcess {
   return pipelineProcess(process, { ...systemClock, now: () => nowMs });
@@ -21,18 +21,18 @@ describe("a process that runs a pipeline", () => {
       checkpoint: { id: 3, at: "2026-11-22T10:00:00.000Z" },
       watermark: "2026-11-22T09:59:50.000Z",
     };
-    const heard = { atMs: 1_000, report: progress };
-    expect(at(5_999, { ...UP, heard })).toEqual({
+    const lastReport = { atMs: 1_000, report: progress };
+    expect(at(5_999, { ...UP, lastReport })).toEqual({
       state: "up",
       pid: 7,
       restarts: 1,
       checkpoint: { id: 3, at: "2026-11-22T10:00:00.000Z" },
       watermark: "2026-11-22T09:59:50.000Z",
     });
-    const silent = at(8_500, { ...UP, heard });
+    const silent = at(8_500, { ...UP, lastReport });
     expect(silent).toMatchObject({ state: "silent", reason: "no heartbeat for 7 s" });
-    const down = { isUp: false, pid: undefined, restarts: 1, heard: undefined };
-    expect(at(9_000, { ...down, lastWords: "its process ended by SIGKILL" })).toEqual({
+    const down = { isUp: false, pid: undefined, restarts: 1, lastReport: undefined };
+    expect(at(9_000, { ...down, downReason: "its process ended by SIGKILL" })).toEqual({
       state: "down",
       restarts: 1,
       reason: "its process ended by SIGKILL",
@@ -43,10 +43,10 @@ describe("a process that runs a pipeline", () => {
     const clock = new VirtualClock();
     const atMs = clock.wallTime();
     let metrics = metricsOf(0, -1, -Infinity);
-    const told: PipelineProgress[] = [];
+    const reports: PipelineProgress[] = [];
     const ending = new AbortController();
     const run = { metrics: async () => metrics };
-    void reportProgress(run, "minutes", (each) => told.push(each), ending.signal, clock);
+    void reportProgress(run, "minutes", (each) => reports.push(each), ending.signal, clock);
     await clock.advance(1_000);
     metrics = metricsOf(1, 41, atMs);
     await clock.advance(2_000);
@@ -57,7 +57,7 @@ describe("a process that runs a pipeline", () => {
     const iso = (ms: number): string => new Date(ms).toISOString();
     const first = { checkpoint: { id: 41, at: iso(atMs + 2_000) }, watermark: iso(atMs) };
     const second = { checkpoint: { id: 42, at: iso(atMs + 4_000) } };
-    expect(told).toEqual([{}, first, first, second]);
+    expect(reports).toEqual([{}, first, first, second]);
   });
 });
 
