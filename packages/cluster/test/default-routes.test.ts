@@ -1,8 +1,8 @@
 import { startLocalKv } from "@quorate/kv/local";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Administration } from "../src/gateway/administration/index.ts";
-import { answered, Api, createProblemServer } from "../src/gateway/http/index.ts";
-import { forwardRoutes } from "../src/gateway/services.ts";
+import { Api, createProblemServer, respond } from "../src/gateway/http/internal.ts";
+import { forwardRoutes } from "../src/gateway/forward-routes.ts";
 import { generateToken } from "../src/nodes/machines/access.ts";
 
 it("a PATCH that shares its schema with a PUT changes only the fields that it has", async () => {
@@ -15,7 +15,7 @@ it("a PATCH that shares its schema with a PUT changes only the fields that it ha
   };
   const schemas = { body: { type: "object", properties } };
   let booking = {};
-  const save = (next: object) => answered(200, (booking = next));
+  const save = (next: object) => respond(200, (booking = next));
   const server = createProblemServer();
   new Api({
     "PUT /booking": { schemas, handle: async ({ body }) => save(body as object) },
@@ -38,7 +38,7 @@ it("a service's write under /keys is named at startup until it has a role", asyn
   await using coordination = await store.client();
   const nodes = { coordination, config: {}, processes: { processes: [] }, members: { stop() {} } };
   const service = {
-    forward: async () => ({ kind: "answered", service: "a1", answer: answered(200, {}) }),
+    forward: async () => ({ kind: "answered", service: "a1", answer: respond(200, {}) }),
   };
   const { token, known } = generateToken("web", "write");
   const revoke = async (options: object): Promise<number> => {
