@@ -11,6 +11,11 @@ export class ArrayOrigins {
   readonly #runs: Run[];
   /** Added to all three fields of every run, so that a change at the front need not visit them. */
   #offset = 0;
+  /**
+   * The original indices of the elements that were overwritten in place. They remain in their runs,
+   * because splitting a run for each would make a shuffle quadratic.
+   */
+  #overwritten: Set<number> | undefined;
 
   constructor(length: number) {
     this.#runs = [{ start: 0, end: length, shift: 0 }];
@@ -20,10 +25,16 @@ export class ArrayOrigins {
   of(index: number): number | undefined {
     const at = index - this.#offset;
     const run = this.#runs[this.#firstEndingAfter(at)];
-    return run && run.start <= at ? at - run.shift : undefined;
+    const origin = run && run.start <= at ? at - run.shift : undefined;
+    return origin !== undefined && this.#overwritten?.has(origin) ? undefined : origin;
   }
 
   replace(index: number, removed: number, inserted: number): void {
+    if (removed === 1 && inserted === 1) {
+      const origin = this.of(index);
+      if (origin !== undefined) (this.#overwritten ??= new Set()).add(origin);
+      return;
+    }
     const runs = this.#runs;
     const first = this.#splitAt(index - this.#offset);
     runs.splice(first, this.#splitAt(index + removed - this.#offset) - first);
@@ -42,9 +53,16 @@ export class ArrayOrigins {
   /** Returns the indices that the action wrote, given the array's current length. */
   written(length: number): number[] {
     const indices: number[] = [];
+    const overwritten = [...(this.#overwritten ?? [])].toSorted((a, b) => a - b);
+    let next = 0;
     let at = 0;
-    for (const { start, end } of this.#runs) {
+    for (const { start, end, shift } of this.#runs) {
       while (at < start + this.#offset) indices.push(at++);
+      for (; next < overwritten.length && overwritten[next]! + shift < end; next++) {
+        // An element before this run was removed after it was overwritten.
+        const index = overwritten[next]! + shift;
+        if (index >= start) indices.push(index + this.#offset);
+      }
       at = end + this.#offset;
     }
     while (at < length) indices.push(at++);

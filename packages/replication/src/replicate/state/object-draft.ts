@@ -16,20 +16,23 @@ export class ObjectDraft extends GuardedHandler<object> implements Draft {
   readonly view: object;
   readonly route: Route;
   readonly #scope: DraftScope;
-  readonly #overlay: Overlay;
+  /** Created by the first change, because a scan creates a draft for each object that it reads. */
+  #overlay: Overlay | undefined;
 
   constructor(base: object, route: Route, scope: DraftScope) {
     super();
     this.base = base;
     this.route = route;
     this.#scope = scope;
-    this.#overlay = new Overlay(new Properties(base));
     this.view = new Proxy(base, this);
   }
 
   get(base: object, key: string | symbol): unknown {
     this.#scope.requireOpen();
-    if (this.#overlay.has(key)) return this.#scope.expose(this.#overlay.get(key), this, key);
+    if (this.#hasOwn(key)) {
+      const value: unknown = this.#overlay ? this.#overlay.get(key) : Reflect.get(base, key);
+      return this.#scope.expose(value, this, key);
+    }
     // Hiding the prototype keeps `state.users[name].x = 1` from changing it, whatever the name.
     const prototype = Object.getPrototypeOf(base) as object | null;
     return prototype && key !== "__proto__" ? Reflect.get(prototype, key) : undefined;
@@ -38,19 +41,19 @@ export class ObjectDraft extends GuardedHandler<object> implements Draft {
   override set(_base: object, key: string | symbol, value: unknown): boolean {
     this.#scope.requireOpen();
     if (typeof key === "symbol") throw unsupported("symbols as keys");
-    this.#overlay.set(key, this.#scope.unwrap(value));
+    this.#changes().set(key, this.#scope.unwrap(value));
     return true;
   }
 
   override deleteProperty(_base: object, key: string | symbol): boolean {
     this.#scope.requireOpen();
-    this.#overlay.delete(key);
+    this.#changes().delete(key);
     return true;
   }
 
   has(base: object, key: string | symbol): boolean {
     this.#scope.requireOpen();
-    return this.#overlay.has(key) || this.get(base, key) !== undefined;
+    return this.#hasOwn(key) || this.get(base, key) !== undefined;
   }
 
   ownKeys(): string[] {
@@ -59,12 +62,12 @@ export class ObjectDraft extends GuardedHandler<object> implements Draft {
   }
 
   getOwnPropertyDescriptor(base: object, key: string | symbol): PropertyDescriptor | undefined {
-    if (!this.#overlay.has(key)) return undefined;
+    if (!this.#hasOwn(key)) return undefined;
     return { value: this.get(base, key), writable: true, enumerable: true, configurable: true };
   }
 
   current(): object {
-    if (this.#overlay.isEmpty) return this.base;
+    if (!this.#overlay || this.#overlay.isEmpty) return this.base;
     const current = emptyObjectLike(this.base);
     for (const key of this.#overlay.keys()) {
       setProperty(current, key as string, this.#overlay.get(key));
@@ -73,15 +76,24 @@ export class ObjectDraft extends GuardedHandler<object> implements Draft {
   }
 
   prepare(writes: Writes): void {
-    this.#overlay.prepare(writes, { isOrdered: false });
+    this.#overlay?.prepare(writes, { isOrdered: false });
   }
 
   commit(): void {
+    if (!this.#overlay) return;
     adjustKeyCount(this.base, this.#overlay.growth);
     this.#overlay.commit();
   }
 
   rollback(): void {}
+
+  #hasOwn(key: string | symbol): boolean {
+    return this.#overlay?.has(key) ?? Object.hasOwn(this.base, key);
+  }
+
+  #changes(): Overlay {
+    return (this.#overlay ??= new Overlay(new Properties(this.base)));
+  }
 }
 
 /** The own properties of an object. */
