@@ -7,6 +7,7 @@ import { ClientCalls } from "../src/replicate/client/client-calls.ts";
 import { NodeLink } from "../src/replicate/client/node-link.ts";
 import { CLIENT_PROTOCOL, encode, encodeResult } from "../src/replicate/client/protocol.ts";
 import { QueryTurns } from "../src/replicate/client/query-turns.ts";
+import { decodeValue } from "../src/replicate/state/state-codec.ts";
 
 const { signal } = new AbortController();
 setMaxListeners(0, signal);
@@ -111,5 +112,50 @@ describe.each(["query", "call"])("a %s on a node that is slow but alive", (metho
     const link = new NodeLink(members, clock, seededRandom(1), signal);
     const calls = new ClientCalls({ caller: "client/1", timeoutMs: 40_000, link, clock });
     expect(await clock.until(calls[method]("report", []))).toBe(1);
+  });
+});
+
+describe("more concurrent queries than a client sends at a time", () => {
+  function connect() {
+    const clock = new VirtualClock();
+    const sent = [];
+    const open = { now: 0, most: 0 };
+    const request = async (_node, _protocol, message) => {
+      const [number] = decodeValue(message).args;
+      sent.push(number);
+      open.most = Math.max(open.most, ++open.now);
+      await pause(clock, 10);
+      open.now--;
+      return encode({ kind: "results", results: [encodeResult(false, number)] });
+    };
+    const members = { addresses: ["a"], view: { leader: "a" }, transport: { request } };
+    const link = new NodeLink(members, clock, seededRandom(1), signal);
+    const calls = new ClientCalls({ caller: "client/1", timeoutMs: 1_000, link, clock });
+    return { clock, calls, sent, open };
+  }
+  const numbers = Array.from({ length: 5_000 }, (_, at) => at);
+
+  it("are each sent once and in order, also in a second burst", async () => {
+    const { clock, calls, sent, open } = connect();
+    for (let burst = 0; burst < 2; burst++) {
+      open.most = 0;
+      const results = Promise.all(numbers.map((number) => calls.query("echo", [number])));
+      expect(await clock.until(results)).toEqual(numbers);
+      expect([sent.splice(0), open.most]).toEqual([numbers, 2_048]);
+      await clock.advance(1);
+    }
+  });
+
+  it("are not sent once aborted, and pass on their turns", async () => {
+    const { clock, calls, sent } = connect();
+    const caller = new AbortController();
+    const isAborted = (number) => number >= 2_048 && number < 4_500;
+    const outcomes = Promise.allSettled(
+      numbers.map((n) => calls.query("echo", [n], isAborted(n) ? caller.signal : undefined)),
+    );
+    caller.abort();
+    const results = (await clock.until(outcomes)).flatMap(({ value }) => value ?? []);
+    expect(results).toEqual(numbers.filter((number) => !isAborted(number)));
+    expect(sent).toEqual(results);
   });
 });

@@ -318,12 +318,27 @@ describe("an action on tracked state", () => {
     ["a property of a Map", (s) => (s.map.key = 1), "the property key"],
     ["a negative index", (s) => (s.list[-1] = 1), "the property -1"],
     ["a huge index", (s) => (s.list[1e9] = 1), "use a Map"],
+    ["a huge index in a new array", (s) => ((s.seats ??= [])[2e9] = 1), "use a Map"],
+    [
+      "a huge length of a new array",
+      (s) => s.map.set("a", { at: Array(2e9) }),
+      "at is an array with a gap",
+    ],
     ["a promise as its result", () => Promise.resolve(), "must not be async"],
   ])("is rolled back with an error that names %s", (_, write, message) => {
     const state = initial();
     const { threw, value } = runAction(state, (s) => (s.list.shift(), write(s)), true);
     expect([threw, value.message]).toEqual([true, expect.stringContaining(message)]);
     expect(state).toEqual(initial());
+  });
+
+  test("stores the holes of a new array as undefined, and survives a huge one in its result", () => {
+    const state = initial();
+    runAction(state, (s) => void ((s.seats ??= [])[20] = "ada"), true);
+    expect([state.seats.length, 0 in state.seats]).toEqual([21, true]);
+    expect(runQuery(state, () => Array(2e6))).toHaveLength(2e6);
+    expect(runAction(state, () => Array(2e9), true).value.code).toBe("outcome-unknown");
+    expect(() => runQuery(state, () => Array(2e9))).toThrow("use a Map");
   });
 
   test("shares no object with the program, through a written value or through its result", () => {
@@ -424,6 +439,19 @@ describe("copying and serializing", () => {
       const state = [anything, new Map([[1n, bytes]]), new Set([NaN, null]), Buffer.from(bytes)];
       expect(decode(encodeState(new ValueCopier().copy(state, "state")))).toEqual(state);
     });
+    fc.assert(property);
+  });
+
+  test("reject a value by its size only if it exceeds the limit when it is serialized", () => {
+    const property = fc.property(
+      fc.array(fc.anything({ withBigInt: true, withDate: true })),
+      (value) => {
+        const limit = { bytes: Buffer.concat([...encodeState(value)]).length, name: "the limit" };
+        expect(new ValueCopier({ limit }).copy(value, "value")).toEqual(value);
+        const larger = [value, "x".repeat(limit.bytes)];
+        expect(() => new ValueCopier({ limit }).copy(larger, "value")).toThrow("exceeds the limit");
+      },
+    );
     fc.assert(property);
   });
 

@@ -144,6 +144,8 @@ export const NODE_OPTION_RULES: OptionRules<NodeOptions> = {
   }),
 };
 
+export const DEFAULT_MAX_COMMAND_BYTES: number = 8 * 1024 * 1024;
+
 const DEFAULTS: ValidatedNodeOptions = {
   electionTimeoutMs: 1_000,
   heartbeatMs: 100,
@@ -151,7 +153,7 @@ const DEFAULTS: ValidatedNodeOptions = {
   maxInflightMessages: 256,
   maxInflightBytes: 16 * 1024 * 1024,
   maxUncommittedBytes: 64 * 1024 * 1024,
-  maxCommandBytes: 8 * 1024 * 1024,
+  maxCommandBytes: DEFAULT_MAX_COMMAND_BYTES,
   snapshotAfterBytes: 64 * 1024 * 1024,
   catchUpEntries: 10_000,
   maxWaitingReads: 100_000,

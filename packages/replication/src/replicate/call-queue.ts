@@ -13,6 +13,7 @@ import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
 import type { CallResult } from "./run-action.ts";
 import type { StateSender, TransferOutcome } from "./state-sender.ts";
+import type { SizeLimit } from "./state/value-copier.ts";
 import type { ScheduledCall } from "./timers.ts";
 
 interface PendingCall {
@@ -31,6 +32,7 @@ interface Parts {
   readonly caller: string;
   readonly version: number;
   readonly timeoutMs: number;
+  readonly sizeLimit: SizeLimit;
   readonly log: ReplicatedLog;
   readonly replica: Replica;
   readonly readiness: Readiness;
@@ -117,7 +119,7 @@ export class CallQueue {
     return new Promise((resolve, reject) => {
       this.#parts.readiness.requireRunning();
       this.#calls++;
-      const { call, bytes } = copyCall(action, given);
+      const { call, bytes } = copyCall(action, given, this.#parts.sizeLimit);
       this.#add(call, bytes, { resolve, threw: reject, reject, timing });
     });
   }

@@ -2,7 +2,7 @@
 import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import { ReplicationError } from "../replication-error.ts";
 import type { Call } from "./entry.ts";
-import { ValueCopier } from "./state/value-copier.ts";
+import { type SizeLimit, ValueCopier } from "./state/value-copier.ts";
 
 const MAX_PENDING_CALLS = 100_000;
 const MAX_PENDING_BYTES = 64 * 1024 * 1024;
@@ -20,9 +20,13 @@ export interface CallMetrics {
   readonly pendingCalls: number;
 }
 
-/** Copies the arguments, and estimates their size. @throws {ReplicationError} `not-storable`. */
-export function copyCall(name: string, given: readonly unknown[]): { call: Call; bytes: number } {
-  const copier = new ValueCopier();
+/** Copies the arguments, and estimates their size. @throws {ReplicationError} `not-storable`, `too-large`. */
+export function copyCall(
+  name: string,
+  given: readonly unknown[],
+  limit?: SizeLimit,
+): { call: Call; bytes: number } {
+  const copier = new ValueCopier({ limit });
   const args = given.map((arg, at) => copier.copy(arg, () => `${name}(): arguments[${at}]`));
   return { call: [name, args], bytes: copier.bytes + name.length + 10 };
 }

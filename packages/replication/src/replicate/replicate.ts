@@ -2,7 +2,7 @@ import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
-import { requireThat } from "../driver/node-options.ts";
+import { DEFAULT_MAX_COMMAND_BYTES, requireThat } from "../driver/node-options.ts";
 import type { Consensus } from "../member/consensus.ts";
 import {
   MEMBER_DEPENDENCY_RULES,
@@ -115,7 +115,7 @@ export async function replicateWith<
     ...(setUpTimers && { setUpTimers }),
   });
   const clientLimits = serveClients === true ? {} : serveClients || undefined;
-  const { maxCommandBytes = MIN_COMMAND_BYTES } = memberOptions.log ?? {};
+  const { maxCommandBytes = DEFAULT_MAX_COMMAND_BYTES } = memberOptions.log ?? {};
   requireThat(
     maxCommandBytes >= MIN_COMMAND_BYTES,
     `log.maxCommandBytes must be at least ${MIN_COMMAND_BYTES}, not ${maxCommandBytes}`,
@@ -129,6 +129,7 @@ export async function replicateWith<
     program,
     directory,
     timeoutMs,
+    maxCommandBytes,
     clientLimits,
     readLocalBeforeReady,
     alwaysConfirms: confirmResults === "always",

@@ -51,6 +51,7 @@ interface Settings {
   readonly program: Program;
   readonly directory: string;
   readonly timeoutMs: number;
+  readonly maxCommandBytes: number;
   /** Undefined if the node serves no clients. */
   readonly clientLimits: ClientLimits | undefined;
   readonly readLocalBeforeReady: boolean;
@@ -217,6 +218,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
       sender,
       version: program.version,
       timeoutMs,
+      sizeLimit: { bytes: this.#settings.maxCommandBytes, name: "log.maxCommandBytes" },
       replica: this.#replica,
     });
     const stopFile = this.#stopFile;
@@ -228,7 +230,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     const timers = new TimerFiring({ ...shared, calls });
     const upkeep = new Upkeep({ ...shared, sync, timers, beforeServing, snapshotAfterIdleMs });
     const hub = this.#hub;
-    const onStopped = (): void => topics?.stop();
+    const onStopped = (): void => topics?.fail(readiness.unavailable("the node has stopped"));
     const topics: TopicFeed | undefined =
       hub && new TopicFeed(localSource({ ...shared, program, hub, reads, onStopped }), clock);
     if (topics) {
@@ -507,6 +509,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
 
   #failed(error: ReplicationError): void {
     this.#readiness.stop(error);
+    this.#running.topics?.fail(error);
     this.#report(error, "QUORATE_NODE_FAILED");
     this.stop().catch(() => {}); // The failure that caused this has been reported.
   }

@@ -111,9 +111,23 @@ function callCases(consensus: Consensus): void {
       { reason: { code: "too-large" } },
       { value: "ok" },
     ]);
-    const large = "x".repeat(20_000_000);
-    const [, excess] = await done(Promise.allSettled([actions.run(large), actions.run(large)]));
-    expect(excess).toMatchObject({ reason: { code: "overloaded" } });
+    const unread = {
+      get name(): never {
+        throw new Error("an oversized argument was read to its end");
+      },
+    };
+    await expect(done(actions.run([unread, "x".repeat(700_000)]))).rejects.toMatchObject({
+      code: "too-large",
+      message: expect.stringContaining("log.maxCommandBytes"),
+    });
+    const large = "x".repeat(500_000);
+    const burst = await done(
+      Promise.allSettled(Array.from({ length: 70 }, () => actions.run(large))),
+    );
+    expect([burst[0], burst.at(-1)]).toMatchObject([
+      { value: "ok" },
+      { reason: { code: "overloaded" } },
+    ]);
   });
 
   test("a timeout is outcome-unknown if the call may be in the log, and unavailable if not", async () => {

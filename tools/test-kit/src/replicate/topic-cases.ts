@@ -88,20 +88,24 @@ export function topicCases(consensus: Consensus): void {
       expect(other).toEqual([{ gap: 0 }, 1]);
     });
 
-    test("a listener that throws is named once, and every listener gets the next event", async () => {
-      const { source, follow, emit, clock, warnings } = await startCounters(consensus, where);
-      let calls = 0;
-      subscribe(source, "a", () => {
-        throw new Error(`bug ${++calls}`);
-      });
-      const other = follow("a");
-      await clock.advance(100);
-      await emit("a");
-      expect([calls, other]).toEqual([2, [{ gap: 0 }, 1]]);
-      expect(warnings("QUORATE_TOPIC_LISTENER")).toEqual([
-        'a listener of the topic "a" threw: bug 1',
-      ]);
-    });
+    test.for(["throws", "rejects"])(
+      "a listener that %s is named once, and every listener gets the next event",
+      async (how) => {
+        const { source, follow, emit, clock, warnings } = await startCounters(consensus, where);
+        let calls = 0;
+        const fail = (): void => {
+          throw new Error(`bug ${++calls}`);
+        };
+        subscribe(source, "a", how === "throws" ? fail : async () => fail());
+        const other = follow("a");
+        await clock.advance(100);
+        await emit("a");
+        expect([calls, other]).toEqual([2, [{ gap: 0 }, 1]]);
+        expect(warnings("QUORATE_TOPIC_LISTENER")).toEqual([
+          'a listener of the topic "a" threw: bug 1',
+        ]);
+      },
+    );
 
     test("onConnection reports the loss of the majority", async () => {
       const { follow, follower, kill, clock } = await startCounters(consensus, where);
@@ -144,6 +148,23 @@ export function topicCases(consensus: Consensus): void {
       expect(() => add("0")).toThrow(expect.objectContaining({ code: "stopped" }));
     });
   });
+
+  test.for([
+    ["is removed", [{ gap: 0 }, { code: "stopped", message: expect.stringContaining("removed") }]],
+    ["leaves", [{ gap: 0 }]],
+    ["is stopped", [{ gap: 0 }]],
+  ] as const)(
+    "a subscription on a node that %s has an error only if its program did not end it",
+    async ([how, expected]) => {
+      const { follow, leader, follower, done, clock } = await startCounters(consensus, "node");
+      const updates = follow("a");
+      await clock.advance(100);
+      if (how === "is removed") await done(leader.remove(follower.address));
+      else await done(how === "leaves" ? follower.leave() : follower.stop());
+      await clock.advance(10_000);
+      expect(updates).toMatchObject(expected);
+    },
+  );
 
   test("a client continues on another node without a gap, with more topics than fit in a call", async () => {
     const serveClients = { maxRequestBytes: 256 * 1024 };

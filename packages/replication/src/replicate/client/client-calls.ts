@@ -9,10 +9,23 @@ import { type CallMetrics, CALLS, copyCall, requireRoom, takeBatch } from "../pe
 import type { Call } from "../entry.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import type { NodeLink } from "./node-link.ts";
-import { encode, type Problem, type SentResult, unwrap } from "./protocol.ts";
+import {
+  encode,
+  LARGEST_REQUEST_BYTES,
+  type Problem,
+  type SentResult,
+  unwrap,
+} from "./protocol.ts";
 
 /** The results of a batch share one reply, so this leaves at least 64 KiB for each. */
 const MAX_BATCH_CALLS = 125;
+const SIZE_LIMIT = { bytes: LARGEST_REQUEST_BYTES, name: "maxRequestBytes" };
+
+/**
+ * Further queries wait for a turn. The transport rejects requests beyond its own limit, and each
+ * rejected query would retry by itself.
+ */
+const MAX_OPEN_QUERIES = 2_048;
 
 const QUERIES = new OperationChannel("replicate:query");
 
@@ -61,6 +74,11 @@ export class ClientCalls {
   #pending = new Set<Pending>();
   /** The actions that wait for a batch, in call order. Some may have settled in the meantime. */
   #waiting: Pending[] = [];
+  /** The queries that wait for a turn, in call order, with the functions that start them. */
+  readonly #waitingQueries = new Map<Pending, () => void>();
+  /** Stays at the first waiting query. A new iterator would pass every deleted entry again. */
+  readonly #nextQuery = this.#waitingQueries.entries();
+  #openQueries = 0;
   #pendingBytes = 0;
   #sequence = 0;
   #calls = 0;
@@ -98,7 +116,7 @@ export class ClientCalls {
   }
 
   query(query: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
-    const send = (pending: Pending): void => void this.#sendQuery(pending);
+    const send = (pending: Pending): void => void this.#sendInTurn(pending);
     if (!QUERIES.hasSubscribers) return this.#start(query, args, signal, send);
     return QUERIES.trace({ query }, ({ details }) =>
       this.#start(query, args, signal, send).catch((error: unknown) => {
@@ -130,7 +148,7 @@ export class ClientCalls {
       const { clock, timeoutMs, link } = this.#parts;
       this.#calls++;
       signal?.throwIfAborted();
-      const { call, bytes } = copyCall(name, args);
+      const { call, bytes } = copyCall(name, args, SIZE_LIMIT);
       requireRoom(this.#pending.size, this.#pendingBytes, bytes, () => this.#failedCalls++);
       const { node } = link;
       const timer = clock.setTimer(timeoutMs, () => {
@@ -152,6 +170,16 @@ export class ClientCalls {
       this.#pendingBytes += bytes;
       send(pending);
     });
+  }
+
+  async #sendInTurn(pending: Pending): Promise<void> {
+    if (this.#openQueries < MAX_OPEN_QUERIES) this.#openQueries++;
+    else await new Promise<void>((start) => this.#waitingQueries.set(pending, start));
+    if (this.#pending.has(pending)) await this.#sendQuery(pending);
+    if (this.#waitingQueries.size === 0) return void this.#openQueries--;
+    const [next, start] = this.#nextQuery.next().value!;
+    this.#waitingQueries.delete(next);
+    start();
   }
 
   #sendQuery(pending: Pending): Promise<void> {
@@ -251,6 +279,7 @@ export class ClientCalls {
   /** Returns false if the call has already settled. */
   #settle(pending: Pending): boolean {
     if (!this.#pending.delete(pending)) return false;
+    this.#waitingQueries.delete(pending);
     pending.timer.cancel();
     pending.signal?.removeEventListener("abort", pending.onAbort);
     pending.requests?.abort("the query has ended");

@@ -27,6 +27,7 @@ import {
   encodeResult,
   EVENTS_PROTOCOL,
   type EventsRequest,
+  LARGEST_REQUEST_BYTES,
   type QueryRequest,
   type Reply,
   type Request,
@@ -55,7 +56,7 @@ export interface ClientLimits {
 /** The minimum leaves room for a batch of small calls. */
 export const CLIENT_LIMITS_RULE: Rule = is.options<ClientLimits>({
   maxClients: is.integer({ min: 1, max: 10_000 }),
-  maxRequestBytes: is.integer({ min: 256 * 1024, max: 8 * 1024 * 1024 }),
+  maxRequestBytes: is.integer({ min: 256 * 1024, max: LARGEST_REQUEST_BYTES }),
 });
 
 interface Parts {

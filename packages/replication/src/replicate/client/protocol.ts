@@ -21,6 +21,8 @@ export const EVENTS_PROTOCOL = "quorate.replicate/events";
 export const CLIENT_PREFIX = "client/";
 /** The longest time for which a request waits for the rest of the cluster, except a large batch. */
 export const ATTEMPT_MS = 2_000;
+/** The highest value of a node's `maxRequestBytes`. */
+export const LARGEST_REQUEST_BYTES: number = 8 * 1024 * 1024;
 
 /** A place in the actions of one cluster. */
 export interface Cursor {

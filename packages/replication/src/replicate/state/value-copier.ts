@@ -19,6 +19,14 @@ export interface CopyRules {
   readonly lenient?: boolean;
   /** Computes `digest`. */
   readonly hashes?: boolean;
+  /** Stops the copy as soon as its serialized size is certain to exceed this. */
+  readonly limit?: SizeLimit | undefined;
+}
+
+export interface SizeLimit {
+  readonly bytes: number;
+  /** The option that sets the limit, for the error message. */
+  readonly name: string;
 }
 
 /** A container whose copy has been created but not yet filled. */
@@ -33,6 +41,12 @@ interface Unfilled {
 
 /** Estimated size of a value's tag, length and number, once serialized. */
 const VALUE_OVERHEAD_BYTES = 10;
+/**
+ * Most holes in all the arrays that one copier copies. A hole is copied as `undefined`, so without
+ * a limit, `list[number] = 1` with a number from a request could exhaust the heap. It is high
+ * because a lower one would change the replay of stored calls, such as `new Array(5_000_000)`.
+ */
+const MAX_HOLES = 16_000_000;
 
 /**
  * Deep-copies values and rejects those that cannot be stored. Shared and circular references are
@@ -46,6 +60,9 @@ export class ValueCopier {
   readonly #rules: CopyRules;
   #copies: Map<object, object> | undefined;
   readonly #unfilled: Unfilled[] = [];
+  #holes = 0;
+  /** A lower bound of the serialized size, counted only if there is a limit. */
+  #leastBytes = 0;
 
   constructor(rules: CopyRules = {}) {
     this.#rules = rules;
@@ -53,7 +70,7 @@ export class ValueCopier {
 
   /**
    * @param name Describes `value` in an error message. A function is called only for an error.
-   * @throws {ReplicationError} `not-storable`.
+   * @throws {ReplicationError} `not-storable`, `too-large`.
    */
   copy<T>(value: T, name: string | (() => string)): T {
     const copy = this.#start(value, undefined, name);
@@ -63,6 +80,7 @@ export class ValueCopier {
 
   /** Copies a scalar or a leaf. For a container, returns an empty copy that is filled later. */
   #start(value: unknown, parent: Unfilled | undefined, key: unknown): unknown {
+    if (this.#rules.limit) this.#requireRoom(value, this.#rules.limit, parent, key);
     if (isScalar(value)) return this.#count(value);
     if (!isObject(value)) return this.#reject(value, parent, key);
     const known = this.#rules.keep?.(value) ?? this.#copies?.get(value);
@@ -87,7 +105,12 @@ export class ValueCopier {
     const { source, copy, kind } = container;
     if (kind === "array") {
       const items = source as unknown[];
+      let isSparse = false;
       for (let at = 0; at < items.length; at++) {
+        if (items[at] === undefined && !isSparse && !(at in items)) {
+          isSparse = true;
+          this.#countHoles(container);
+        }
         (copy as unknown[]).push(this.#start(items[at], container, at));
       }
     } else if (kind === "map") {
@@ -110,6 +133,22 @@ export class ValueCopier {
         setProperty(copy, key, this.#start(value, container, key));
       }
     }
+  }
+
+  #countHoles({ source, parent, key }: Unfilled): void {
+    const holes = (source as unknown[]).length - Object.keys(source).length;
+    if ((this.#holes += holes) <= MAX_HOLES) return;
+    const problem = `is an array with a gap of ${holes} elements, which cannot be replicated`;
+    throw new ReplicationError("not-storable", `${pathOf(parent, key)} ${problem}; use a Map`);
+  }
+
+  #requireRoom(value: unknown, limit: SizeLimit, parent: Unfilled | undefined, key: unknown): void {
+    // The tag, and at least a byte for each character or for the end of a container.
+    this.#leastBytes += typeof value === "string" ? 1 + value.length : isObject(value) ? 2 : 1;
+    if (typeof value === "number") this.#leastBytes += 8;
+    if (this.#leastBytes <= limit.bytes) return;
+    const problem = `takes the call past ${limit.bytes} bytes, which exceeds ${limit.name}`;
+    throw new ReplicationError("too-large", `${pathOf(parent, key)} ${problem}`);
   }
 
   #key(key: unknown, container: Unfilled): unknown {

@@ -12,12 +12,13 @@ import { emitFailure } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { Call } from "../entry.ts";
 import { deepCopy } from "../state/value-copier.ts";
+import { isObject } from "../state/value-kind.ts";
 import type { TopicEvent } from "./emitted-events.ts";
 import type { TopicSubscribeOptions, TopicUpdate } from "./topics.ts";
 
 export interface Subscription extends Pick<TopicSubscribeOptions, "onConnection"> {
   readonly topic: string;
-  readonly listener: (update: TopicUpdate<unknown, unknown>) => void;
+  readonly listener: (update: TopicUpdate<unknown, unknown>) => unknown;
   readonly query: Call | undefined;
   /**
    * The index of its last `gap` update; only later events are delivered. Infinity while one is due.
@@ -156,17 +157,23 @@ export class Subscriptions {
 }
 
 /**
- * Calls the listener. An exception must not end a process that serves other subscriptions too, so
- * it is only reported, once per subscription.
+ * Calls the listener. Its failure, thrown or rejected, must not end a process that serves other
+ * subscriptions too, so it is only reported, once per subscription.
  */
 function notify(subscription: Subscription, update: TopicUpdate<unknown, unknown>): void {
-  const { listener, topic } = subscription;
+  const { listener } = subscription;
   try {
-    listener(update);
+    const result = listener(update);
+    if (isObject(result)) Promise.resolve(result).catch((error) => report(subscription, error));
   } catch (error) {
-    if (subscription.hasThrown) return;
-    subscription.hasThrown = true;
-    const message = `a listener of the topic ${JSON.stringify(topic)} threw: ${messageOf(error)}`;
-    emitFailure("QUORATE_TOPIC_LISTENER", message, { err: error });
+    report(subscription, error);
   }
+}
+
+function report(subscription: Subscription, error: unknown): void {
+  if (subscription.hasThrown) return;
+  subscription.hasThrown = true;
+  const topic = JSON.stringify(subscription.topic);
+  const message = `a listener of the topic ${topic} threw: ${messageOf(error)}`;
+  emitFailure("QUORATE_TOPIC_LISTENER", message, { err: error });
 }

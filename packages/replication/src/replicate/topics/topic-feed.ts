@@ -95,6 +95,12 @@ export class TopicFeed {
     };
   }
 
+  /** Ends all subscriptions with an `error` update. */
+  fail(error: unknown): void {
+    for (const subscription of this.#subscriptions.all())
+      this.#subscriptions.fail(subscription, error);
+  }
+
   stop(): void {
     for (const subscription of this.#subscriptions.all()) this.#subscriptions.remove(subscription);
   }
@@ -137,9 +143,7 @@ export class TopicFeed {
         this.#reportConnection(undefined);
         this.#received(request, reply);
       } else if (reply.kind === "rejected") {
-        const error = new ReplicationError(reply.problem.code, reply.problem.message);
-        for (const subscription of this.#subscriptions.all())
-          this.#subscriptions.fail(subscription, error);
+        this.fail(new ReplicationError(reply.problem.code, reply.problem.message));
       } else if (reply.kind !== "no-session" || request.isComplete) {
         // Not reached if only the session was lost, which the next request replaces immediately.
         const problem = source.problem(++failures);

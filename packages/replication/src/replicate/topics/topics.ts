@@ -17,7 +17,7 @@ export type TopicUpdate<Event, Result = undefined> =
   | { readonly kind: "event"; readonly index: number; readonly event: Event }
   /** The events up to `index` are unknown. `result` includes exactly those. */
   | { readonly kind: "gap"; readonly index: number; readonly result: Result }
-  /** The query threw, or the cluster can never serve the subscription. It has ended. */
+  /** The subscription has ended: its query threw, or its node or cluster can no longer serve it. */
   | { readonly kind: "error"; readonly error: unknown };
 
 /** Options for `subscribe`. */
