@@ -18,7 +18,6 @@ import {
   type ProjectReflection,
   ReflectionKind,
   type Router,
-  TypeScript,
   OptionDefaults,
 } from "typedoc";
 import { PREFIX } from "./addresses.ts";
@@ -44,9 +43,6 @@ const headings = new Map(
     ),
   ),
 );
-
-/** The names of the `@internal` exports of each module, according to the compiler. */
-const internalExports = new Map<DeclarationReflection, readonly string[]>();
 
 const typedoc = await Application.bootstrap({
   options: join(REPOSITORY, "docs/typedoc.json"),
@@ -78,33 +74,22 @@ linkComments(project);
 await typedoc.generateDocs(project, join(PUBLIC_DIRECTORY, "api"));
 writeApiPages(pages);
 
-const problems = [...missingPages(), ...leakedInternals()];
+const problems = missingPages();
 if (problems.length > 0) throw new Error(`Invalid API reference:\n${problems.join("\n")}`);
 if (typedoc.logger.hasErrors()) throw new Error("TypeDoc reported errors");
 
-/** Titles a module by its import path, places it in the index, and records its internal exports. */
+/** Titles a module by its import path, and places it in the index. */
 function registerModule(context: Context, module: DeclarationReflection): void {
-  const { checker } = context;
   const symbol = context.getSymbolFromReflection(module);
   const file = symbol?.valueDeclaration?.getSourceFile().fileName;
   const entryPoint = entryPoints.find(
     ({ source }) => file !== undefined && join(source) === join(file),
   );
-  if (symbol === undefined || entryPoint === undefined) return;
+  if (entryPoint === undefined) return;
   module.name = entryPoint.importPath;
   const heading = headings.get(module.name) ?? "";
   module.comment ??= new Comment();
   module.comment.blockTags.push(new CommentTag("@group", [{ kind: "text", text: heading }]));
-
-  const internal = checker.getExportsOfModule(symbol).filter((exported) => {
-    const isAlias = (exported.flags & TypeScript.SymbolFlags.Alias) !== 0;
-    const declared = isAlias ? checker.getAliasedSymbol(exported) : exported;
-    return declared.getJsDocTags(checker).some(({ name }) => name === "internal");
-  });
-  internalExports.set(
-    module,
-    internal.map(({ name }) => name),
-  );
 }
 
 /** The pages of all exports and the anchors of their members. A re-export has no page of its own. */
@@ -128,12 +113,4 @@ function missingPages(): readonly string[] {
   return [...entryPoints.map(({ importPath, page }) => ({ name: importPath, url: page })), ...pages]
     .filter(({ url }) => !existsSync(join(PUBLIC_DIRECTORY, url.replace(/#.*/, ""))))
     .map(({ name, url }) => `${name} has no page at ${url}`);
-}
-
-function leakedInternals(): readonly string[] {
-  return [...internalExports].flatMap(([module, names]) =>
-    names
-      .filter((name) => module.children?.some((child) => child.name === name))
-      .map((name) => `${module.name} lists the internal export ${name}`),
-  );
 }

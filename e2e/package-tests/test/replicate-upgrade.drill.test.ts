@@ -1,9 +1,12 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { freePort } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
+/** The commit of release 0.1.0. */
+const UNSUPPORTED_RELEASE = "2fda61ce";
 const NAMES = ["n1", "n2", "n3"];
 
 describe("a rolling upgrade of replicate() from the previous release", () => {
@@ -200,5 +203,43 @@ test(
     for (const reader of [client, ...nodes])
       await expect.poll(() => reader.call("read"), SOON).toEqual({ calls: 1, rung: ["tea"] });
     for (const at of nodes.keys()) await expectStatus(at, { failedTimers: 0 });
+  },
+);
+
+test(
+  "a node refuses members of 0.1.0 by name, and their data opens after a full stop",
+  { timeout: 240_000 },
+  async () => {
+    const SOON = { timeout: 60_000, interval: 100 };
+    const scratch = await bundleBoth("upgrade-timers.mjs", UNSUPPORTED_RELEASE);
+    onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
+    const peers = await Promise.all(NAMES.map(async () => `127.0.0.1:${await freePort()}`));
+    const start = (release, at) =>
+      startProcess(join(scratch, `${release}.mjs`), {
+        algorithm: "raft",
+        peers,
+        listen: peers[at],
+        directory: join(scratch, NAMES[at]),
+      });
+    const stop = async (node) => {
+      await node.call("stop");
+      await node.stop();
+    };
+    const [first, ...others] = await Promise.all(NAMES.map((_, at) => start("old", at)));
+    expect(await first.call("act", [["add"]])).toEqual([{ value: 1 }]);
+
+    await stop(first);
+    const upgraded = await start("new", 0);
+    await expect
+      .poll(async () => (await upgraded.call("explain")).join("\n"), SOON)
+      .toContain(unsupportedRelease(peers[1]));
+    expect(await others[0].call("act", [["add"]])).toEqual([{ value: 2 }]);
+
+    await Promise.all(others.map(stop));
+    const restarted = await Promise.all([1, 2].map((at) => start("new", at)));
+    for (const node of [upgraded, ...restarted]) {
+      await expect.poll(() => node.call("inspect"), SOON).toMatchObject({ isReady: true });
+      expect(await node.call("read")).toEqual({ calls: 2, rung: [] });
+    }
   },
 );

@@ -48,6 +48,7 @@ const commands = {
     ),
   read: () => (nodes ? handle.queries.all() : handle.read((state) => state)),
   inspect: () => ({ ...handle.metrics(), ...handle.status(), ...handle.health(), problems }),
+  explain: () => handle.explain(),
   timers: ([method, argument]) => handle.timers[method](argument),
   stop: () => handle.stop(),
 };
