@@ -61,4 +61,3 @@ export type {
   StoreSession,
 } from "./store/coordination-store.ts";
 export type { Guarantees } from "./store/guarantees.ts";
-export type { Pass, Place, Standing } from "./deprecated.ts";

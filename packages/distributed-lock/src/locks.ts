@@ -91,7 +91,7 @@ export interface Locks extends AsyncDisposable {
    */
   stop(): Promise<void>;
   /** Returns the metrics of all locks of this object. Does not contact the store. */
-  metrics?(): LockMetrics;
+  metrics(): LockMetrics;
 }
 
 /** The two sides of a read-write lock. */

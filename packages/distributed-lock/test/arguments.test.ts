@@ -21,7 +21,7 @@ describe("createLocks", () => {
 
   it.each([
     [{ ttlMs: "3000" }, 'ttlMs must be a finite number of at least 10, not "3000"'],
-    [{ ttl: 3_000 }, 'did you mean "ttlMs"?'],
+    [{ ttl: 3_000 }, "unknown option"],
     [{ maxClockDrift: 1 }, "maxClockDrift must be a number from 0 to below 1"],
     [{ drainTimeoutMs: NaN }, "drainTimeoutMs"],
     [{ onRetry: "log" }, "onRetry must be a function"],
@@ -38,7 +38,7 @@ describe("an invalid argument", () => {
     ["signal must be an AbortSignal", (locks) => locks.mutex("m").list({ signal: {} as never })],
     ["token must be a bigint", (locks) => locks.mutex("m").forceRelease({ token: 1 as never })],
     ["token is undefined", (locks) => locks.mutex("m").forceRelease({ token: undefined as never })],
-    ['did you mean "token"?', (locks) => locks.mutex("m").forceRelease({ tokn: 1n } as never)],
+    ["unknown option", (locks) => locks.mutex("m").forceRelease({ tokn: 1n } as never)],
     ["waitMs must be a number", (locks) => locks.barrier("b").wait({ waitMs: NaN })],
     ["leadership must be", (locks) => locks.election("e").resign(undefined as never)],
     ["lockDelayMs must be", (locks) => locks.openSession({ lockDelayMs: -1 })],

@@ -58,8 +58,8 @@ export class NaiveStore {
     nowMs: number,
   ): readonly string[] | "refused" {
     this.expire(nowMs);
-    const lives = this.#sessions.some(({ id }) => id === request.sessionId);
-    if (!lives || this.#refused.some((place) => isSame(place, request))) return "refused";
+    const isOpen = this.#sessions.some(({ id }) => id === request.sessionId);
+    if (!isOpen || this.#refused.some((place) => isSame(place, request))) return "refused";
     if (!given) return [];
     const entry = this.find(request);
     if (!entry) {

@@ -178,7 +178,7 @@ describe("once", () => {
     ["é".repeat(33), "tick must be"],
     [undefined, "tick must be"],
     [() => {}, "tick must be"],
-    [{ period: 1_000 }, 'did you mean "periodMs"'],
+    [{ period: 1_000 }, "unknown option"],
   ])("rejects the tick %s", async (tick, message) => {
     await using locks = createLocks(createMemoryStore());
     await expect(locks.once("job", tick, () => {})).rejects.toThrow(message);

@@ -45,8 +45,8 @@ describe("createPostgresStore", () => {
 
   it.each([
     [{ failover: "sync" }, 'failover must be "none" or'],
-    [{ failOver: "none" }, 'did you mean "failover"'],
-    [{ shema: "billing" }, 'did you mean "schema"'],
+    [{ failOver: "none" }, "unknown option"],
+    [{ shema: "billing" }, "unknown option"],
     [{ createSchema: "false" }, "createSchema must be true or false"],
     [{ maxConnections: 0 }, "maxConnections must be an integer of at least 1"],
     [{ requestTimeoutMs: "3000" }, "requestTimeoutMs must be"],

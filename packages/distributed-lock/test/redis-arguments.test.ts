@@ -44,7 +44,7 @@ describe("createRedisStore", () => {
     [{ prefix: 7 }, "prefix must be"],
     [{ pollMs: "3000" }, "pollMs must be"],
     [{ eviction: true }, "eviction must be"],
-    [{ strict: true }, 'did you mean "eviction"'],
+    [{ strict: true }, "unknown option"],
     ["locks", "takes an options object"],
   ])("rejects the options %j", (options, message) => {
     expect(() => createRedisStore(ioredis, options as object)).toThrow(message);

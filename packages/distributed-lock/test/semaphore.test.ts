@@ -68,7 +68,7 @@ describe("a semaphore", () => {
     [{ permits: 4 }, "permits must be an integer from 1 to 3, not 4"],
     [{ permits: 0 }, "permits must be an integer from 1 to 3, not 0"],
     [{ permits: "2" }, 'permits must be an integer from 1 to 3, not "2"'],
-    [{ weight: 2 }, 'did you mean "permits"?'],
+    [{ weight: 2 }, "unknown option"],
     [{ permits: 2, metadata: "x".repeat(4_096) }, "metadata must be at most 4078 bytes"],
   ])("rejects invalid request %# without calling the store", async (options, message) => {
     const { locks, flaky } = new LockWorld().process();

@@ -61,7 +61,7 @@ describe.each([
       [{ requestTimeoutMs: "3000" }, 'requestTimeoutMs must be .*, not "3000"'],
       [{ pollMs: Number.NaN }, "pollMs must be .*, not NaN"],
       [{ [location]: 7 }, `${location} must be .*, not 7`],
-      [{ [location.toUpperCase()]: "/locks" }, `did you mean "${location}"`],
+      [{ [location.toUpperCase()]: "/locks" }, "unknown option"],
     ];
     for (const [options, message] of cases) {
       expect(() => createStore(client, options)).toThrow(invalidOption(message));

@@ -36,3 +36,8 @@ await mutex.run(() => {}, { waitMs: "2s" });
 await mutex.run(Promise.resolve());
 // @ts-expect-error: locks need a store.
 createLocks();
+
+expectTypeOf(locks.metrics()).toBeObject();
+expectTypeOf(locks.election("e").metrics()).toBeObject();
+// @ts-expect-error The limit of a wait is `waitMs`.
+void mutex.acquire({ timeoutMs: 1 });

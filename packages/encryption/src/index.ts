@@ -13,4 +13,3 @@ export { type EncryptedObjects, encryptedObjects, type ObjectStore } from "./enc
 export { createKey, KeyDirectory } from "./key-directory.ts";
 export { type KeyService, rsaKeys, secretKey, type WrappedKey } from "./key-service.ts";
 export type { EncryptionMetrics } from "./metrics.ts";
-export { KeyFolder, type Objects } from "./deprecated.ts";

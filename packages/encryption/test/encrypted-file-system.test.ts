@@ -12,9 +12,9 @@ const KEYS = rsaKeys(RING, { current: "old" });
 
 async function setUp(options = {}) {
   const disk = new MemoryFileSystem();
-  await disk.makeDirectory("/folder");
+  await disk.makeDirectory("/directory");
   const fileSystem = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk, ...options });
-  return { disk, fileSystem, directory: "/folder" };
+  return { disk, fileSystem, directory: "/directory" };
 }
 
 async function bytesOf(file) {
@@ -30,32 +30,32 @@ fileSystemCompliance("EncryptedFileSystem", setUp);
 describe("EncryptedFileSystem", () => {
   it("counts its open files for Prometheus", async () => {
     const { fileSystem: files } = await setUp();
-    await files.open("/folder/a", { create: "new" });
+    await files.open("/directory/a", { create: "new" });
     expect(await renderMetrics({ files })).toContain('encryption_open_files{name="files"} 1\n');
   });
 
   it("stores no plaintext, and reads the file back with the key", async () => {
     const { disk, fileSystem } = await setUp();
-    const file = await fileSystem.open("/folder/a", { create: "new" });
+    const file = await fileSystem.open("/directory/a", { create: "new" });
     const secret = "the recipe of the soup ".repeat(20_000);
     await file.writeDurably(Buffer.from(secret), 0);
     await file.close();
-    const stored = await disk.open("/folder/a");
+    const stored = await disk.open("/directory/a");
     expect(await textOf(stored)).not.toContain("recipe");
 
     const again = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk });
-    expect(await textOf(await again.open("/folder/a"))).toBe(secret);
+    expect(await textOf(await again.open("/directory/a"))).toBe(secret);
   });
 
   it("rotates a file that another instance has open, without losing its writes", async () => {
     const { disk, fileSystem } = await setUp();
-    const file = await fileSystem.open("/folder/a", { create: "new" });
+    const file = await fileSystem.open("/directory/a", { create: "new" });
     await file.writeDurably(Buffer.from("one,"), 0);
     const rotating = new EncryptedFileSystem({
       keys: rsaKeys(RING, { current: "new" }),
       fileSystem: disk,
     });
-    expect([await rotating.rotate("/folder/a"), await rotating.rotate("/folder/a")]).toEqual([
+    expect([await rotating.rotate("/directory/a"), await rotating.rotate("/directory/a")]).toEqual([
       true,
       false,
     ]);
@@ -63,11 +63,11 @@ describe("EncryptedFileSystem", () => {
     await file.close();
     const keys = rsaKeys({ new: RING.new }, { current: "new" });
     const later = new EncryptedFileSystem({ keys, fileSystem: disk });
-    expect(await textOf(await later.open("/folder/a"))).toBe("one,two");
-    expect(await textOf(await fileSystem.open("/folder/a"))).toBe("one,two");
+    expect(await textOf(await later.open("/directory/a"))).toBe("one,two");
+    expect(await textOf(await fileSystem.open("/directory/a"))).toBe("one,two");
     const lost = rsaKeys({ old: RING.old }, { current: "old" });
     const without = new EncryptedFileSystem({ keys: lost, fileSystem: disk });
-    await expect(without.open("/folder/a")).rejects.toThrow('key "new" not found');
+    await expect(without.open("/directory/a")).rejects.toThrow('key "new" not found');
   });
 
   it("rotateAll misses no file that is concurrently created or renamed", async () => {
@@ -79,13 +79,13 @@ describe("EncryptedFileSystem", () => {
     };
     const fileSystem = new EncryptedFileSystem({ keys, fileSystem: disk });
     const make = async (name) => {
-      await (await fileSystem.open(`/folder/${name}.part`, { create: "new" })).close();
-      await fileSystem.rename(`/folder/${name}.part`, `/folder/${name}`);
+      await (await fileSystem.open(`/directory/${name}.part`, { create: "new" })).close();
+      await fileSystem.rename(`/directory/${name}.part`, `/directory/${name}`);
     };
     for (const name of ["a", "b"]) await make(name);
     const making = ["c", "d", "e", "f"].map(make); // These use the old key, and are in flight.
     current = "new";
-    const list = async () => (await disk.list("/folder")).map((name) => `/folder/${name}`);
+    const list = async () => (await disk.list("/directory")).map((name) => `/directory/${name}`);
     await fileSystem.rotateAll(async () => {
       const names = await list();
       making.push(make(`g${making.length}`)); // This file is not in the listing.
@@ -111,22 +111,22 @@ describe("EncryptedFileSystem", () => {
       let left = Infinity;
       const disk = new MemoryFileSystem();
       disk.onOperation = () => {
-        if (left-- === 0) throw new FileSystemError("no-space", "/folder", "the disk is full");
+        if (left-- === 0) throw new FileSystemError("no-space", "/directory", "the disk is full");
       };
-      await disk.makeDirectory("/folder");
-      const plain = await disk.open("/folder/a", { create: "new" });
+      await disk.makeDirectory("/directory");
+      const plain = await disk.open("/directory/a", { create: "new" });
       await plain.write(bytes, 0);
       const fileSystem = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk });
       left = steps;
-      isDone = await fileSystem.encrypt("/folder/a").catch(() => false);
+      isDone = await fileSystem.encrypt("/directory/a").catch(() => false);
       left = Infinity;
-      if (!isDone) await fileSystem.encrypt("/folder/a");
-      expect(await fileSystem.encrypt("/folder/a")).toBe(false);
-      expect([await disk.list("/folder"), await isEncrypted("/folder/a", disk)]).toEqual([
+      if (!isDone) await fileSystem.encrypt("/directory/a");
+      expect(await fileSystem.encrypt("/directory/a")).toBe(false);
+      expect([await disk.list("/directory"), await isEncrypted("/directory/a", disk)]).toEqual([
         ["a"],
         true,
       ]);
-      expect((await bytesOf(await fileSystem.open("/folder/a"))).equals(bytes)).toBe(true);
+      expect((await bytesOf(await fileSystem.open("/directory/a"))).equals(bytes)).toBe(true);
     }
     expect(steps).toBeGreaterThan(10);
   });
@@ -137,17 +137,17 @@ describe("EncryptedFileSystem", () => {
       const { disk, fileSystem } = await setUp({ keys });
       const reopen = () => {
         disk.kill();
-        return new EncryptedFileSystem({ keys, fileSystem: disk }).open("/folder/a");
+        return new EncryptedFileSystem({ keys, fileSystem: disk }).open("/directory/a");
       };
-      const file = await fileSystem.open("/folder/a", { create: "new" });
+      const file = await fileSystem.open("/directory/a", { create: "new" });
       await file.writeDurably(Buffer.from("kept"), 0);
-      await disk.syncDirectory("/folder");
-      const tornAt = disk.file("/folder/a").size;
+      await disk.syncDirectory("/directory");
+      const tornAt = disk.file("/directory/a").size;
       await file.write(Buffer.from("torn"), 4);
       await file.write(Buffer.from("lost"), 0);
       // A power loss has kept the second write, and torn the first.
-      disk.file("/folder/a").sync();
-      disk.file("/folder/a").flipBit(tornAt, 0);
+      disk.file("/directory/a").sync();
+      disk.file("/directory/a").flipBit(tornAt, 0);
 
       disk.onOperation = ({ operation, path }) => {
         if (operation === "sync") throw new FileSystemError("io-error", path, "killed");
@@ -162,11 +162,11 @@ describe("EncryptedFileSystem", () => {
 
   it("names the key if it differs from the one that encrypted the file", async () => {
     const { disk, fileSystem } = await setUp();
-    await (await fileSystem.open("/folder/a", { create: "new" })).close();
+    await (await fileSystem.open("/directory/a", { create: "new" })).close();
     const keys = rsaKeys({ old: RING.new }, { current: "old" });
     const other = new EncryptedFileSystem({ keys, fileSystem: disk });
-    await expect(other.open("/folder/a")).rejects.toThrow(
-      '/folder/a cannot be decrypted: the data was encrypted with a different key named "old"',
+    await expect(other.open("/directory/a")).rejects.toThrow(
+      '/directory/a cannot be decrypted: the data was encrypted with a different key named "old"',
     );
   });
 
@@ -174,31 +174,31 @@ describe("EncryptedFileSystem", () => {
     const { disk } = await setUp();
     const by = (byte) =>
       new EncryptedFileSystem({ keys: secretKey("s", Buffer.alloc(32, byte)), fileSystem: disk });
-    const file = await by(1).open("/folder/a", { create: "new" });
+    const file = await by(1).open("/directory/a", { create: "new" });
     await file.write(Buffer.from("soup"), 0);
-    expect(await textOf(await by(1).open("/folder/a"))).toBe("soup");
-    await expect(by(2).open("/folder/a")).rejects.toThrow("/folder/a cannot be decrypted");
+    expect(await textOf(await by(1).open("/directory/a"))).toBe("soup");
+    await expect(by(2).open("/directory/a")).rejects.toThrow("/directory/a cannot be decrypted");
   });
 
   it("opens unencrypted files only with allowPlain", async () => {
     const { disk, fileSystem } = await setUp();
-    await (await disk.open("/folder/plain", { create: "new" })).write(Buffer.from("soup"), 0);
-    await expect(fileSystem.open("/folder/plain")).rejects.toThrow("is not encrypted");
+    await (await disk.open("/directory/plain", { create: "new" })).write(Buffer.from("soup"), 0);
+    await expect(fileSystem.open("/directory/plain")).rejects.toThrow("is not encrypted");
     const both = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk, allowPlain: true });
-    expect(await textOf(await both.open("/folder/plain"))).toBe("soup");
+    expect(await textOf(await both.open("/directory/plain"))).toBe("soup");
   });
 
   it("rejects invalid arguments, and never prints a secret", async () => {
     const { fileSystem } = await setUp();
-    const file = await fileSystem.open("/folder/a", { create: "new" });
+    const file = await fileSystem.open("/directory/a", { create: "new" });
     const calls = [
-      [() => new EncryptedFileSystem({ key: KEYS }), 'did you mean "keys"'],
+      [() => new EncryptedFileSystem({ key: KEYS }), "unknown option"],
       [() => new EncryptedFileSystem({ keys: "hunter2" }), "keys must be a KeyService"],
       [() => new EncryptedFileSystem({ keys: KEYS, allowPlain: "false" }), "allowPlain must be"],
       [() => secretKey("a", "hunter2"), "secret must be 32 bytes"],
       [() => rsaKeys({ a: "hunter2" }, { current: "a" }), "must be a private RSA key"],
       [() => rsaKeys(RING, { current: "constructor" }), "not found"],
-      [() => fileSystem.open("/folder/b", { create: true }), "create must be"],
+      [() => fileSystem.open("/directory/b", { create: true }), "create must be"],
       [() => file.write("text", 0), "the buffer must be"],
       [() => file.writeDurably(Buffer.alloc(1), Number.NaN), "position must be"],
       [() => file.read(Buffer.alloc(1), -1), "position must be"],

@@ -1,6 +1,6 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { expect, it, vi } from "vitest";
-import { EncryptedFileSystem, KeyDirectory, KeyFolder, secretKey } from "../src/index.ts";
+import { EncryptedFileSystem, secretKey } from "../src/index.ts";
 
 const keys = secretKey("a", new Uint8Array(32));
 
@@ -19,5 +19,3 @@ it("creates a file with the requested permissions", async () => {
   await new EncryptedFileSystem({ keys, fileSystem }).open("/secret", options);
   expect(open).toHaveBeenCalledWith("/secret", options);
 });
-
-it("still exports KeyDirectory as KeyFolder", () => expect(KeyFolder).toBe(KeyDirectory));

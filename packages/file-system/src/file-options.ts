@@ -1,11 +1,4 @@
-import { emitWarning } from "@quorate/runtime/internal";
-import {
-  describeValue,
-  is,
-  type OptionRules,
-  renamedTo,
-  type Rule,
-} from "@quorate/runtime/options/internal";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { Attributes } from "./core/entries.ts";
 import { validate } from "./dfs-error.ts";
 
@@ -36,8 +29,6 @@ export interface WriteOptions
   readonly overwrite?: boolean;
   /** Whether to create missing parent directories. @default true */
   readonly makeDirectories?: boolean;
-  /** @deprecated Use `makeDirectories`. */
-  readonly makeFolders?: boolean;
 }
 
 /** Options for `rename`. */
@@ -88,7 +79,6 @@ export const WRITE_RULES: OptionRules<WriteOptions & Partial<Attributes>> = {
   ...ATTRIBUTE_RULES,
   overwrite: is.boolean,
   makeDirectories: is.boolean,
-  makeFolders: renamedTo("makeDirectories"),
 };
 
 export const RENAME_RULES: OptionRules<RenameOptions> = {
@@ -97,32 +87,10 @@ export const RENAME_RULES: OptionRules<RenameOptions> = {
 };
 
 const RANGE_RULES: OptionRules<ByteRange> = {
-  // Ignoring a misspelled offset or length would return the wrong bytes.
   from: is.integer({ min: 0 }),
   length: is.integer({ min: 0 }),
 };
 
 export function validateRange(range: ByteRange | undefined): ByteRange {
-  return validate.options("read", withoutEncoding(range), RANGE_RULES);
+  return validate.options("read", range, RANGE_RULES);
 }
-
-/** `node:fs` accepts an encoding in place of options. Programs that pass one get a warning. */
-export function withoutEncoding<Options>(options: Options | undefined): Options | undefined {
-  if (typeof options !== "string") return options ?? undefined;
-  if (!warnedEncodings.has(options)) {
-    validate.argument("options", options, ENCODING);
-    warnedEncodings.add(options);
-    emitWarning(
-      "QUORATE_UNKNOWN_OPTION",
-      `the file system ignores the encoding ${describeValue(options)}; it writes strings as UTF-8 and reads bytes`,
-      { encoding: options },
-    );
-  }
-  return undefined;
-}
-
-const ENCODING: Rule = {
-  expected: "an object",
-  accepts: (value) => Buffer.isEncoding(value as string),
-};
-const warnedEncodings = new Set<string>();

@@ -11,7 +11,6 @@ import {
   LAYOUT_RULES,
   RENAME_RULES,
   type RenameOptions,
-  withoutEncoding,
   WRITE_RULES,
   type WriteOptions,
 } from "./file-options.ts";
@@ -43,7 +42,7 @@ export interface BlockLocation {
 
 type ClientOptions = FileSystemOptions & Partial<StorageNodeOptions>;
 
-/** A node's options are ignored without a warning, so that one object can configure both. */
+/** A node's options are accepted too, so that one object can configure both. */
 const RULES: OptionRules<ClientOptions> = {
   ...SHARED_RULES,
   ...LAYOUT_RULES,
@@ -246,11 +245,6 @@ export class DistributedFileSystem {
     });
   }
 
-  /** @deprecated Use `makeDirectory`. */
-  makeFolder(path: string, attributes?: Partial<Attributes>): Promise<void> {
-    return this.makeDirectory(path, attributes);
-  }
-
   /**
    * Moves a file, or a directory of any size. The parent directory of `to` must exist.
    *
@@ -378,7 +372,7 @@ export class DistributedFileSystem {
   #startWrite(method: string, path: string, options: WriteOptions): Promise<Writing> {
     const checked = validate.options<WriteOptions & Partial<Attributes>>(
       method,
-      withoutEncoding(options),
+      options,
       WRITE_RULES,
     );
     return this.#writer.create(path, { ...this.layout, ...checked });

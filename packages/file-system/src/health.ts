@@ -1,4 +1,5 @@
 import { pause } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { type Block, holdersOf, type Member } from "./core/placement.ts";
 import { DfsError } from "./dfs-error.ts";
 import { DiskCheck } from "./disk-check.ts";
@@ -19,8 +20,8 @@ export interface NodeHealth extends Member {
   /** Why the node cannot store replicas, such as a full disk or a deleted directory. */
   readonly problem?: string;
   /**
-   * Set if the node runs a version that cannot check its disk. Its replicas are then counted from
-   * the metadata, and may not exist.
+   * Set, together with `isDead` and `problem`, if the node runs an unsupported release that cannot
+   * check its disk. Its replicas are not counted.
    */
   readonly isUnchecked?: true;
 }
@@ -32,8 +33,6 @@ export interface Health {
   readonly missing: number;
   /** Blocks with at least one such replica, but fewer than their file specifies. */
   readonly underReplicated: number;
-  /** @deprecated Use `underReplicated`. */
-  readonly tooFew: number;
   /** Blocks with a replica that was found corrupt or unreadable and has not been replaced yet. */
   readonly corrupt: number;
   readonly nodes: readonly NodeHealth[];
@@ -43,7 +42,7 @@ const POLL_INTERVAL_MS = 250;
 
 export async function healthOf(store: Store, calls: NodeCalls): Promise<Health> {
   const nodes = await Promise.all((await store.members()).map((member) => probe(calls, member)));
-  const checkable = nodes.filter(({ isDead, isUnchecked }) => !isDead && !isUnchecked);
+  const checkable = nodes.filter(({ isDead }) => !isDead);
   const check = new DiskCheck(
     store,
     calls,
@@ -61,7 +60,7 @@ export async function healthOf(store: Store, calls: NodeCalls): Promise<Health> 
     else if (intact < recorded.wanted) health.underReplicated++;
     if (recorded.copies.some(({ isDamaged }) => isDamaged)) health.corrupt++;
   }
-  return { ...health, tooFew: health.underReplicated };
+  return health;
 }
 
 async function probe(
@@ -69,6 +68,10 @@ async function probe(
   member: Member,
 ): Promise<NodeHealth & { isDead: boolean; bytes: number }> {
   const status = await calls.statusOf(member.name);
+  if (status && !status.checksDisk) {
+    const problem = unsupportedRelease(`node "${member.name}"`);
+    return { ...member, isDead: true, isUnchecked: true, bytes: 0, problem };
+  }
   const { isFull = false, orphans = 0, problem } = status ?? {};
   return {
     ...member,
@@ -77,7 +80,6 @@ async function probe(
     bytes: 0,
     ...(orphans > 0 && { orphans }),
     ...(problem !== undefined && { problem }),
-    ...(status && !status.checksDisk && { isUnchecked: true }),
   };
 }
 
@@ -120,7 +122,6 @@ export async function purgeOrphans(store: Store, calls: NodeCalls): Promise<numb
   let purged = 0;
   const purges = (await store.members()).map(async ({ name }) => {
     for (;;) {
-      // A node of an earlier version retains no orphans, and sends an empty response.
       const count = Number(String(await calls.call(name, { kind: "purge" })));
       if (!(count > 0)) return;
       purged += count;

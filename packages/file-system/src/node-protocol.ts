@@ -16,7 +16,7 @@ export type Request =
   | { readonly kind: "look"; readonly blocks: readonly string[]; readonly isSuspect?: boolean }
   /**
    * Responds with the blocks of those replicas that have no file. With `relist`, the node first
-   * lists its directory. Only for a node that reports `checksDisk`.
+   * lists its directory.
    */
   | { readonly kind: "absent"; readonly replicas: readonly ReplicaId[]; readonly relist: boolean }
   /** Deletes a batch of orphaned replicas, and responds with the number of blocks. */
@@ -33,7 +33,7 @@ export interface NodeStatus {
   readonly orphans: number;
   /** The reason for `isFull`. */
   readonly problem?: string | undefined;
-  /** Whether the node handles `absent` requests. */
+  /** Always true, except from a release that is not supported. Clients of 0.2.0 read it. */
   readonly checksDisk: boolean;
 }
 
@@ -77,16 +77,7 @@ export function decodeRequest(message: Uint8Array): readonly [Request, frames: B
 
 /** @throws {SyntaxError} If the response is not JSON. */
 export function decodeStatus(response: Uint8Array): NodeStatus {
-  // Nodes of earlier versions report only some of these fields.
-  const { isFull, orphans, problem, checksDisk } = JSON.parse(
-    asBuffer(response).toString(),
-  ) as Partial<NodeStatus>;
-  return {
-    isFull: isFull === true,
-    orphans: isCount(orphans) ? orphans : 0,
-    problem: typeof problem === "string" ? problem : undefined,
-    checksDisk: checksDisk === true,
-  };
+  return JSON.parse(asBuffer(response).toString()) as NodeStatus;
 }
 
 /** `BlockFiles` validates block IDs and tokens, when it turns them into a path. */

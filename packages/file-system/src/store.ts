@@ -65,7 +65,7 @@ export interface Dependencies {
 }
 
 /**
- * `fileSystem` and `name` cause no warning, so that a client can take a node's dependencies or a
+ * `fileSystem` and `name` are accepted, so that a client can take a node's dependencies or a
  * simulation's environment.
  */
 export const DEPENDENCY_RULES: OptionRules<

@@ -17,9 +17,9 @@ const contentOf = (number) => bytesOf(8_192 + number);
 async function startMachine(name, list) {
   const probes = await freePort();
   let directory;
-  const server = await startServer("files", async (folder, port) => {
-    await installExample(folder);
-    directory = join(folder, name);
+  const server = await startServer("files", async (project, port) => {
+    await installExample(project);
+    directory = join(project, name);
     return {
       command: [process.execPath, "machine.mjs", name, list, `${port}`, "60000", `${probes}`],
       ready: { says: "files are at" },

@@ -205,13 +205,13 @@ describe("the directory tree", () => {
   });
 });
 
-it("deprecated members and options work like their replacements", async () => {
+it("a write without makeDirectories needs its parent, and health counts missing replicas", async () => {
   const { fs } = await inMemory();
-  const write = () => fs.writeFile("/a/f", "x", { makeFolders: false });
+  const write = () => fs.writeFile("/a/f", "x", { makeDirectories: false });
   await expect(write()).rejects.toMatchObject({ code: "not-found" });
-  await fs.makeFolder("/a");
+  await fs.makeDirectory("/a");
   await write();
   await fs.writeFile("/large", bytesOf(70_000));
   await fs.setCopies("/large", 4);
-  expect(await fs.health()).toMatchObject({ tooFew: 1, underReplicated: 1 });
+  expect(await fs.health()).toMatchObject({ underReplicated: 1 });
 });

@@ -108,7 +108,7 @@ it("health() does not count a block that is freed during the call as missing", a
   expect(free).toHaveBeenCalledOnce();
 });
 
-it("health() marks a node of an earlier version, which cannot check its disk", async () => {
+it("health() refuses a node of an unsupported release by name, and does not count its replicas", async () => {
   const { world } = await filled();
   const fs = clientWith(world, async (node, kind, send) => {
     if (node !== "n0") return send();
@@ -116,7 +116,8 @@ it("health() marks a node of an earlier version, which cannot check its disk", a
     return Buffer.from('{"isFull":false,"orphans":0}');
   });
   const { underReplicated, nodes } = await fs.health();
-  expect(underReplicated).toBe(0);
+  expect(underReplicated).toBeGreaterThan(0);
+  expect(nodes[0].problem).toContain('node "n0" runs Quorate 0.1.0 or earlier');
   expect(nodes.map(({ isUnchecked }) => isUnchecked)).toEqual([true, undefined, undefined]);
 });
 

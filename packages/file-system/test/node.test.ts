@@ -153,7 +153,7 @@ it("a backup restores the files into an empty file system, and into no other", a
 
 it.each([
   [{ listen: undefined }, "listen"],
-  [{ rack: "r1" }, 'did you mean "zone"?'],
+  [{ rack: "r1" }, "unknown option"],
   [{ copies: 0 }, "copies"],
   [{ listen: "0.0.0.0:1" }, "set advertise"],
 ])("rejects the options %j", async (options, message) => {

@@ -155,7 +155,7 @@ it("a misspelled or misplaced fileSystem is an error", async () => {
   const { kv, transport, fileSystem } = (await inMemory(0)).world;
   const options = { directory: "/b" };
   expect(() => createStorageNode(options, { kv, transport, filesystem: fileSystem })).toThrow(
-    'did you mean "fileSystem"?',
+    "unknown option",
   );
   expect(() => createStorageNode({ ...options, fileSystem }, { kv, transport })).toThrow(
     "pass it in the second argument",

@@ -1,8 +1,7 @@
 import type { Committed, DurableState, StateMachine } from "@quorate/replication";
-import { emitWarning } from "@quorate/runtime/internal";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { type BackupPart, exportBackup } from "./backup/export-backup.ts";
-import { importBackup, type ImportOptions } from "./backup/import-backup.ts";
+import { IMPORT_RULES, importBackup, type ImportOptions } from "./backup/import-backup.ts";
 import type { ByteString } from "./byte-string.ts";
 import { ByteWriter } from "./codec/byte-writer.ts";
 import { decodeCommand, decodeQuery } from "./codec/decode-operation.ts";
@@ -17,8 +16,9 @@ import type { Lease } from "./lease/lease-table.ts";
 import { MAX_RESULT_BYTES } from "./limits.ts";
 import {
   type KvMachineOptions,
+  MACHINE_OPTION_RULES,
   type MachineSettings,
-  validatedMachineOptions,
+  machineSettings,
 } from "./machine-options.ts";
 import type { CommandResult } from "./operation-result.ts";
 import type { DecodedCommand, DecodedOperation } from "./operation.ts";
@@ -83,17 +83,18 @@ export class KvStateMachine implements StateMachine {
 
   /** @throws {KvError} `invalid-option`. */
   constructor(options?: KvMachineOptions, dependencies?: KvMachineDependencies) {
-    if (Object(options).engine || [options, dependencies].some(ENGINE_RULE.accepts)) {
-      // The engine was passed in `options`, or as a whole argument. A warning is enough: the state
-      // is then held in memory, and the log and its snapshots rebuild it after a restart.
-      emitWarning(
-        "QUORATE_UNKNOWN_OPTION",
-        "KvStateMachine ignores an engine in the wrong argument, and holds its state in memory; " +
-          "use new KvStateMachine(options, { engine })",
-      );
+    if ([options, dependencies].some(ENGINE_RULE.accepts)) {
+      const message = "pass the engine as new KvStateMachine(options, { engine })";
+      throw new KvError("invalid-option", message);
     }
-    const { engine } = validate.options("KvStateMachine", dependencies, MACHINE_DEPENDENCY_RULES);
-    this.#options = validatedMachineOptions(options);
+    const [checked, { engine }] = validate.withDependencies(
+      "KvStateMachine",
+      options,
+      MACHINE_OPTION_RULES,
+      dependencies,
+      MACHINE_DEPENDENCY_RULES,
+    );
+    this.#options = machineSettings(checked);
     this.#store = Store.of(engine ?? new MemoryEngine());
   }
 
@@ -245,8 +246,9 @@ export class KvStateMachine implements StateMachine {
    */
   async importFrom(
     parts: readonly AsyncIterable<Uint8Array>[],
-    options: ImportOptions = {},
+    options?: ImportOptions,
   ): Promise<void> {
+    const checked = validate.options("importFrom", options, IMPORT_RULES);
     if (this.revision > 1 || this.#store.leases.size > 0) {
       throw new KvError(
         "not-empty",
@@ -254,7 +256,7 @@ export class KvStateMachine implements StateMachine {
       );
     }
     const engine = await this.#freshEngine();
-    this.#adopt(engine, await importBackup(engine, parts, options));
+    this.#adopt(engine, await importBackup(engine, parts, checked));
   }
 
   /** Returns an empty engine to load into, so that a failed load leaves the state unchanged. */

@@ -1,5 +1,4 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { validate } from "./kv-error.ts";
 
 /** Options of a store. They must be the same on every replica, or the replicas diverge. */
 export interface KvMachineOptions {
@@ -35,12 +34,11 @@ export const MACHINE_OPTION_RULES: OptionRules<KvMachineOptions> = {
   minLeaseTtlSeconds: is.integer({ min: 1 }),
 };
 
-/** Validates the options and applies the defaults. */
-export function validatedMachineOptions(options: KvMachineOptions | undefined): MachineSettings {
-  const {
-    quotaBytes = 2_147_483_648,
-    keepRevisions = 0,
-    minLeaseTtlSeconds = 2,
-  } = validate.options("KvStateMachine", options, MACHINE_OPTION_RULES);
+/** Applies the defaults to validated options. */
+export function machineSettings({
+  quotaBytes = 2_147_483_648,
+  keepRevisions = 0,
+  minLeaseTtlSeconds = 2,
+}: KvMachineOptions): MachineSettings {
   return { quotaBytes, keepRevisions, minLeaseTtlSeconds };
 }

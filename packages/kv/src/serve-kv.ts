@@ -6,6 +6,7 @@ import {
 } from "@quorate/replication";
 import { VersionGate } from "@quorate/replication/internal";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { inTrace } from "@quorate/runtime/tracing/internal";
 import type { TraceHeaders } from "@quorate/runtime/tracing";
@@ -13,17 +14,19 @@ import { batchTraces } from "@quorate/transport/internal";
 import type { Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
+import { trivialRead } from "./client/stream-silence.ts";
 import { COMMAND_VERSIONS, isFromNewerClient, versionedNameOf } from "./command-versions.ts";
 import { holdsOf, WriteGate } from "./cut/write-gate.ts";
+import { ENVIRONMENT_RULES } from "./environment-rules.ts";
 import { HistoryTrimmer } from "./history-trimmer.ts";
-import { validate } from "./kv-error.ts";
+import { KvError, validate } from "./kv-error.ts";
 import type { KvStateMachine } from "./kv-state-machine.ts";
 import { type KeepAlivesOutcome, LeaseKeeper } from "./lease/lease-keeper.ts";
 import { encodeReplies } from "./protocol/reply-codec.ts";
-import { type Reply, MAX_REPLY_BYTES, type Request } from "./protocol/protocol.ts";
+import { FIRST_VERSION, type Reply, MAX_REPLY_BYTES, type Request } from "./protocol/protocol.ts";
 import { decodeRequests } from "./protocol/request-codec.ts";
 import { identityOf } from "./protocol/store-identity.ts";
-import { exportsOf, protocolOf, STORE_NAME } from "./protocol/store-protocol.ts";
+import { protocolOf, STORE_NAME } from "./protocol/store-protocol.ts";
 import { ReadBatcher } from "./read-batcher.ts";
 import { WatchHub } from "./watch/watch-hub.ts";
 import { WatchServer } from "./watch/watch-server.ts";
@@ -34,6 +37,8 @@ const MAX_WATCH_MESSAGE_BYTES = 4_194_304;
 const DRAIN_TIMEOUT_MS = 5_000;
 /** A log that has ignored a request's timeout for this long is stuck. */
 const STUCK_AFTER_MS = 100;
+/** A client of 0.2.0 sends this to a node whose stream is silent, and needs only some reply. */
+const FIRST_VERSION_PROBE = Buffer.from(trivialRead()).fill(FIRST_VERSION, 0, 1);
 const UNSUPPORTED: Reply = { kind: "refused", code: "unsupported-version" };
 
 /** Options for `serveKv`. */
@@ -85,13 +90,18 @@ export interface KvServer extends AsyncDisposable {
    * transport afterwards.
    */
   stop(): Promise<void>;
-  /** Reports a full store, and older nodes that caused a command to be rejected. */
+  /** Reports a full store, and the nodes whose version caused a command to be rejected. */
   explain(): string[];
 }
 
 const RULES: OptionRules<ServeKvOptions> = {
   store: STORE_NAME,
   watchMessageBytes: is.number({ min: 1, max: MAX_WATCH_MESSAGE_BYTES }),
+};
+const DEPENDENCY_RULES: OptionRules<ServeKvDependencies> = {
+  ...ENVIRONMENT_RULES,
+  leases: is.object(),
+  watches: is.object(),
 };
 const LOG = is.object("a replicated log", ["propose", "openSession", "read", "status"]);
 const MACHINE = is.object("a KvStateMachine", ["query", "listen"]);
@@ -121,12 +131,13 @@ export function serveKv(
   log: ReplicatedLog<KvStateMachine>,
   transport: Transport,
   options?: ServeKvOptions,
-  { clock = systemClock, leases, watches }: ServeKvDependencies = {},
+  dependencies?: ServeKvDependencies,
 ): KvServer {
   validate.argument("log", log, LOG);
   validate.argument("log.machine", log.machine, MACHINE);
   validate.argument("transport", transport, TRANSPORT);
-  const { store, watchMessageBytes = 1_048_576 } = validate.options("serveKv", options, RULES);
+  const [{ store, watchMessageBytes = 1_048_576 }, { clock = systemClock, leases, watches }] =
+    validate.withDependencies("serveKv", options, RULES, dependencies, DEPENDENCY_RULES);
   const protocol = protocolOf(store);
   const versions = new VersionGate({
     log,
@@ -154,10 +165,12 @@ export function serveKv(
     for (const cleanup of cleanups.splice(0)) cleanup();
   };
   try {
-    cleanups.push(transport.onRequest(protocol, (_from, bytes) => handleMessage(served, bytes)));
+    cleanups.push(
+      transport.onRequest(protocol, (from, bytes) => handleMessage(served, from, bytes)),
+    );
     cleanups.push(transport.onStream(protocol, (_from, stream) => watchServer.serve(stream)));
     cleanups.push(transport.onRequest(holdsOf(protocol), (_from, bytes) => gate.handle(bytes)));
-    cleanups.push(serveExports(log, transport, exportsOf(protocol), clock));
+    cleanups.push(serveExports(log, transport, protocol, clock));
   } catch (error) {
     close();
     throw error;
@@ -173,9 +186,18 @@ export function serveKv(
   });
 }
 
-function handleMessage(served: Served, message: Uint8Array): Promise<Uint8Array> | Uint8Array {
+function handleMessage(
+  served: Served,
+  from: string,
+  message: Uint8Array,
+): Promise<Uint8Array> | Uint8Array {
+  if (message[0] === FIRST_VERSION) {
+    if (FIRST_VERSION_PROBE.equals(message)) return encodeReplies([], 0);
+    // Such a client cannot decode a reply, but it reports the error of a handler.
+    throw new KvError("unsupported-version", unsupportedRelease(`client "${from}"`));
+  }
   try {
-    const { version, maxReplyBytes, requests } = decodeRequests(message);
+    const { maxReplyBytes, requests } = decodeRequests(message);
     const maxBytes = Math.min(maxReplyBytes, MAX_REPLY_BYTES);
     const replies = new ReplyBatch(requests.length, maxBytes);
     const traces = batchTraces();
@@ -186,7 +208,7 @@ function handleMessage(served: Served, message: Uint8Array): Promise<Uint8Array>
     const encoded = replies.complete.then((all) => {
       const isConfirmed = all.some((each, at) => involvedQuorum(requests[at]!, each));
       const store = isConfirmed ? identityOf(served.log) : undefined;
-      return encodeReplies(all, maxBytes, version, store);
+      return encodeReplies(all, maxBytes, store);
     });
     // A client waits until its deadline for a node whose transport is alive. If the log is stuck,
     // fail the message, so that the client can try another node.

@@ -1,4 +1,5 @@
 import type { BytesLike } from "./byte-string.ts";
+import { checkOptions, DELETE_FIELDS, PUT_FIELDS, RANGE_FIELDS } from "./client/call-arguments.ts";
 import type { CompareNumber, CompareValue, Delete, Put, Range, Relation } from "./operation.ts";
 import type { KeyRange } from "./prefix.ts";
 
@@ -9,22 +10,22 @@ import type { KeyRange } from "./prefix.ts";
 export function put(
   key: BytesLike,
   newValue: BytesLike,
-  options: Omit<Put, "kind" | "key" | "value"> = {},
+  options?: Omit<Put, "kind" | "key" | "value">,
 ): Put {
-  return { kind: "put", key, value: newValue, ...options };
+  return { kind: "put", key, value: newValue, ...checkOptions("put", options, PUT_FIELDS) };
 }
 
 /** Builds a delete of a key or a range for a transaction. */
-export function remove(keys: BytesLike | KeyRange, options: Pick<Delete, "prevKv"> = {}): Delete {
-  return { kind: "delete", ...rangeOf(keys), ...options };
+export function remove(keys: BytesLike | KeyRange, options?: Pick<Delete, "prevKv">): Delete {
+  return { kind: "delete", ...rangeOf(keys), ...checkOptions("remove", options, DELETE_FIELDS) };
 }
 
 /** Builds a read of a key or a range for a transaction. */
 export function range(
   keys: BytesLike | KeyRange,
-  options: Omit<Range, "kind" | "key" | "rangeEnd"> = {},
+  options?: Omit<Range, "kind" | "key" | "rangeEnd">,
 ): Range {
-  return { kind: "range", ...rangeOf(keys), ...options };
+  return { kind: "range", ...rangeOf(keys), ...checkOptions("range", options, RANGE_FIELDS) };
 }
 
 /** Compares the number of puts since a key was created. It is 0 for a missing key. */

@@ -114,7 +114,7 @@ describe("a command of a newer version", () => {
     const { lastIndex } = log.status();
     const session = { sessionId: 1, sequence: 1, answeredBelow: 1 };
     const requests = [{ kind: "propose", timeoutMs: 1_000, ...session, command }] as const;
-    const request = encodeRequests({ version: 2, maxReplyBytes: 1_024, requests });
+    const request = encodeRequests({ maxReplyBytes: 1_024, requests });
     const { replies } = decodeReplies(
       await settled(transport.request("a", protocolOf(undefined), request)),
     );

@@ -234,10 +234,10 @@ describe("LmdbEngine", () => {
   });
 
   it("opens the single file that earlier versions created for a name with a dot", async () => {
-    const engine = openAt("folder");
+    const engine = openAt("directory");
     run(new KvStateMachine({}, { engine }), put("a", "kept"));
     await close(engine);
-    renameSync(join(directory, "folder", "data.mdb"), join(directory, "10.0.0.1"));
+    renameSync(join(directory, "directory", "data.mdb"), join(directory, "10.0.0.1"));
     const again = new KvStateMachine({}, { engine: openAt("10.0.0.1") });
     expect(query(again, all)).toMatchObject({ kvs: [{ value: "kept" }] });
   });

@@ -21,7 +21,7 @@ describe("startMember", () => {
     [{ join: A }, /another node/],
     [{ join: [] }, /non-empty/],
     [{ voting: false }, /requires join/],
-    [{ peer: [B] } as object, /did you mean "peers"/],
+    [{ peer: [B] } as object, /unknown option "peer"/],
     [{ log: { heartbeatMs: 900 } }, /heartbeatMs/],
   ])("rejects %j and stores nothing", async (options, message) => {
     const cluster = new MemberCluster(raftConsensus);

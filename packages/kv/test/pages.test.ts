@@ -126,33 +126,12 @@ describe("maxBytes", () => {
     expect(decodeResult(result)).toEqual({ kind: "refused", code: "malformed" });
   });
 
-  describe.each([[["maxBytes"]], [["maxBytes", "skipCount"]]])("on a node without %j", (names) => {
-    beforeEach(() => {
-      const { machine } = store;
-      const answer = machine.query.bind(machine);
-      vi.spyOn(machine, "query").mockImplementation((command) => {
-        const read = decodeQuery(command);
-        const isUnknown = names.some((name) => (read.success?.[0] ?? read)[name]);
-        return isUnknown ? machine.apply([{ index: 1, command }])[0] : answer(command);
-      });
-    });
-
-    it("becomes a number of keys, although the caller reuses its buffers", async () => {
-      fill(10);
-      const key = Buffer.from("item/");
-      const success = [range({ ...ITEMS, key }, { maxBytes: 2_048, skipCount: true })];
-      const reading = kv.read({ compares: [], success, failure: [] });
-      key.fill("z");
-      const count = names.includes("skipCount") ? 10 : 3;
-      expect((await reading).results).toMatchObject([{ kvs: [{}, {}], more: true, count }]);
-    });
-
-    it("lets a scan exceed the size of a result, and still fails a read without it", async () => {
-      for (let at = 0; at < 6; at++) run(store.machine, put(keyAt(at), "v".repeat(1_500_000)));
-      expect(await Readable.from(scan(kv, ITEMS)).toArray()).toHaveLength(6);
-      const success = [range(ITEMS, { maxBytes: 8_192 }), range(ITEMS)];
-      await expect(kv.read({ compares: [], success, failure: [] })).rejects.toThrow("too-large");
-    });
+  it("is not resent to a node that rejects it, which is refused by name", async () => {
+    const { machine } = store;
+    vi.spyOn(machine, "query").mockImplementation(
+      (command) => machine.apply([{ index: 1, command }])[0],
+    );
+    await expect(kv.range(ITEMS, { maxBytes: 2_048 })).rejects.toThrow("runs Quorate 0.1.0");
   });
 });
 

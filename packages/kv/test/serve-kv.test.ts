@@ -49,7 +49,6 @@ const request: fc.Arbitrary<Request> = fc.oneof(
 
 const store = fc.record({ clusterId: fc.string(), era: number, revision: number });
 const requests = fc.record({
-  version: fc.constant(2 as const),
   maxReplyBytes: number,
   requests: fc.array(request, { minLength: 1 }),
 });
@@ -129,8 +128,8 @@ describe("the protocol between client and node", () => {
     fc.assert(
       fc.property(requests, fc.array(answer), store, (some, replies, identity) => {
         expect(decodeRequests(encodeRequests(some))).toEqual(some);
-        expect(decodeReplies(encodeReplies(replies, Infinity))).toEqual({ version: 1, replies });
-        const decoded = decodeReplies(encodeReplies(replies, Infinity, 2, identity));
+        expect(decodeReplies(encodeReplies(replies, Infinity))).toEqual({ version: 2, replies });
+        const decoded = decodeReplies(encodeReplies(replies, Infinity, identity));
         expect(decoded).toEqual({ version: 2, replies, store: identity });
       }),
       { numRuns: 500 },
@@ -185,13 +184,19 @@ describe("the protocol between client and node", () => {
       kind: "refused",
       code: "unsupported-version",
     });
-    expect(
-      await ask(encodeRequests({ version: 1, maxReplyBytes: 0, requests: [read] })),
-    ).toMatchObject({
+    expect(await ask(encodeRequests({ maxReplyBytes: 0, requests: [read] }))).toMatchObject({
       kind: "value",
     });
     expect(cluster.machine.machine.revision).toBe(1);
     expect(await cluster.settled(client.put("k", "v"))).toMatchObject({ kind: "committed" });
+  });
+
+  it("a node replies to the probe of a client of 0.2.0, which has version 1", async () => {
+    cluster = new TestCluster();
+    await cluster.start();
+    const probe = Buffer.from("0180804001020101080103040000010000", "hex");
+    const reply = await cluster.settled(cluster.clientTransport.request("a", PROTOCOL, probe));
+    expect(reply.length).toBeGreaterThan(0);
   });
 });
 

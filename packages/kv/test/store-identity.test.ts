@@ -88,20 +88,34 @@ describe("identities that a client generates", () => {
   });
 });
 
-describe("a node that only knows protocol version 1", () => {
-  it("is asked in version 1 after one rejection, and in version 2 again later", async () => {
-    const versions: number[] = [];
+describe("protocol version 1", () => {
+  type Handler = Parameters<typeof store.transport.onRequest>[1];
+  function intercept(wrap: (handler: Handler) => Handler): void {
     const onRequest = store.transport.onRequest.bind(store.transport);
-    store.transport.onRequest = (protocol, handler) =>
-      onRequest(protocol, (from, message, context) => {
-        versions.push(message[0]!);
-        if (message[0] === 1) return handler(from, message, context);
-        return encodeReplies([{ kind: "refused", code: "unsupported-version" }], 0);
-      });
+    store.transport.onRequest = (protocol, handler) => onRequest(protocol, wrap(handler));
     store.replace({ clusterId: "first" });
-    expect(await store.settled(client.put("k", "v"))).toMatchObject({ kind: "committed" });
-    await store.clock.advance(60_000);
-    expect(await store.settled(client.getString("k"))).toBe("v");
-    expect(versions).toEqual([2, 1, 1, 2, 1]);
+  }
+  function rejectionInVersion1(code: "unsupported-version" | "malformed"): Uint8Array {
+    return encodeReplies([{ kind: "refused", code }], 0)
+      .slice(0, -1)
+      .fill(1, 0, 1);
+  }
+
+  it("a client refuses a node that knows no other by name", async () => {
+    intercept(() => () => rejectionInVersion1("unsupported-version"));
+    await expect(store.settled(client.get("k"))).rejects.toThrow('node "node" runs Quorate 0.1.0');
+    expect(await store.settled(client.put("k", "v"))).toMatchObject({ kind: "rejected" });
+  });
+
+  it("a node refuses a client that sends it by name", async () => {
+    intercept(
+      (handler) => (from, message, signal) => handler(from, message.slice().fill(1, 0, 1), signal),
+    );
+    await expect(store.settled(client.get("k"))).rejects.toThrow(/client ".*" runs Quorate 0.1.0/);
+  });
+
+  it("a client reads the reply with which a node of 0.2.0 rejects a message", async () => {
+    intercept(() => () => rejectionInVersion1("malformed"));
+    await expect(store.settled(client.get("k"))).rejects.toMatchObject({ code: "malformed" });
   });
 });

@@ -1,5 +1,7 @@
 import { expectTypeOf } from "vitest";
-import { connectKv, startKvNode } from "../src/index.ts";
+import { type ConnectKvOptions, connectKv, type KvNodeOptions, startKvNode } from "../src/index.ts";
+import type { KvInputOptions } from "../src/mapreduce/index.ts";
+import { KvTables } from "../src/stream/index.ts";
 
 const node = await startKvNode({ directory: "data", listen: "127.0.0.1:7101" });
 const kv = await connectKv({ nodes: [node.address, { host: "b", port: 7_101 }] });
@@ -23,3 +25,15 @@ await startKvNode({ directory: "data" });
 await startKvNode({ directory: "data", listen: 7_101 });
 // @ts-expect-error: a port alone is not an address.
 await connectKv({ nodes: [7_101] });
+
+// @ts-expect-error A port alone is not an address.
+void ({ directory: "data", listen: 7_000 } satisfies KvNodeOptions);
+// @ts-expect-error A port alone is not an address.
+void ({ nodes: 7_000 } satisfies ConnectKvOptions);
+// @ts-expect-error A port alone is not an address.
+void ({ a: 7_000 } satisfies KvInputOptions["nodes"]);
+expectTypeOf<KvNodeOptions<string>["listen"]>().toEqualTypeOf<string>();
+// @ts-expect-error `retentionMs` is required.
+void new KvTables({ prefix: "t/", windows: [] });
+expectTypeOf(kv.metrics()).toBeObject();
+expectTypeOf((await kv.cache("order/")).metrics().revision).toBeNumber();

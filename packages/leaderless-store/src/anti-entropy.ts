@@ -3,9 +3,8 @@ import { emitWarning } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { TransportError } from "@quorate/transport";
 import { FullCopy } from "./core/full-copy.ts";
-import type { Page } from "./core/page.ts";
 import { Recovery } from "./core/recovery.ts";
-import { type Change, type Context, coversAll, find, NO_CONTEXT } from "./core/versions.ts";
+import { type Change, type Context, find, NO_CONTEXT } from "./core/versions.ts";
 import { LeaderlessError } from "./leaderless-error.ts";
 import type { MissingResponse } from "./protocol.ts";
 import { MAX_TRANSFER_MS, type Parts, type RemoteNodes } from "./remote-nodes.ts";
@@ -228,10 +227,7 @@ export class AntiEntropy {
     const stored = this.#stored;
     const copy = new FullCopy(start.seen.upTo, start);
     for (let after: string | undefined; !copy.isComplete && !isObsolete();) {
-      let page = await this.#remote.copy(peer, after, this.#partsOf(progress));
-      if (page.incarnation === undefined && page.changes.length === 0) {
-        page = { ...page, ...(await this.#confirmEnd(peer, after, copy.upTo)) };
-      }
+      const page = await this.#remote.copy(peer, after, this.#partsOf(progress));
       if (!copy.add(page, page)) throw interrupted(peer);
       await this.#apply(page.changes);
       after = page.changes.at(-1)?.key ?? after;
@@ -283,23 +279,6 @@ export class AntiEntropy {
       const currentMs = nowMs - other.pageStartMs;
       return isAhead && Math.max(averageMs, currentMs) <= 2 * pageMs;
     });
-  }
-
-  /**
-   * A peer of an earlier version ends a copy with an empty page. But after a restart, it also sends
-   * empty pages until a first page is requested. So this requests a first page, and then repeats
-   * the request. If the page is still empty, the copy lacks only the key `""`, which that version
-   * never sends. That key is fetched separately, and returned as the last page.
-   */
-  async #confirmEnd(peer: string, after: string | undefined, upTo: Context): Promise<Page> {
-    await this.#remote.copy(peer, undefined);
-    const rest = await this.#remote.copy(peer, after);
-    if (rest.changes.length > 0) return rest;
-    const versions = await this.#remote.get(peer, "");
-    const { seen, incarnation } = await this.#remote.missing(peer, this.#stored.replica.seen);
-    const isUnchanged = incarnation === undefined && coversAll(seen.upTo, upTo);
-    if (!isUnchanged) throw interrupted(peer);
-    return { changes: [{ key: "", dots: [], versions }], isLast: true };
   }
 
   #apply(changes: readonly Change[]): Promise<void> {

@@ -27,4 +27,3 @@ export {
 export type { ListeningLeaderlessNode, ListeningLeaderlessNodeOptions } from "./listening-node.ts";
 export type { LeaderlessClientMetrics, LeaderlessNodeMetrics } from "./metrics.ts";
 export { startLeaderlessNode } from "./start-leaderless-node.ts";
-export type { Found, Written } from "./deprecated.ts";

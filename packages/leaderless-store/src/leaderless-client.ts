@@ -57,7 +57,7 @@ export interface CallOptions {
   /**
    * Number of nodes that must respond to a read, or persist a write. Fewer are faster and more
    * available; more miss fewer writes. Above the number of nodes, reads throw and writes are
-   * `unknown`. 0 is treated as 1. Both cases emit a warning.
+   * `unknown`, with a warning. The minimum is 1.
    */
   readonly copies?: number;
 }
@@ -104,7 +104,7 @@ type From<Response> = Response & { readonly node: string };
 /** Pause before a read is repeated because some of the responding nodes are recovering. */
 const RECOVERY_POLL_MS = 50;
 
-const COPIES = is.number({ min: 0 });
+const COPIES = is.number({ min: 1 });
 const OPTION_RULES: OptionRules<LeaderlessClientOptions> = {
   nodes: required(NODES),
   name: is.string,
@@ -119,7 +119,8 @@ const DEPENDENCY_RULES: OptionRules<Dependencies & { random?: unknown; fileSyste
   random: is.anything,
   fileSystem: is.anything,
 };
-const CALL_RULES: OptionRules<WriteOptions & { values?: unknown }> = {
+const READ_RULES: OptionRules<CallOptions> = { copies: COPIES };
+const WRITE_RULES: OptionRules<WriteOptions & { values?: unknown }> = {
   copies: COPIES,
   context: is.string,
   values: is.anything,
@@ -169,7 +170,7 @@ export class LeaderlessClient {
    */
   async get(key: string, options?: CallOptions): Promise<ReadResult> {
     key = checkedKey(key);
-    const { copies = this.#defaultCopies } = validate.options("get", options, CALL_RULES);
+    const { copies = this.#defaultCopies } = validate.options("get", options, READ_RULES);
     const responses = await this.readQuorum(copies, (node) => this.remote.get(node, key));
     const versions = responses.reduce(merge, NO_VERSIONS);
     const { siblings } = versions;
@@ -194,7 +195,7 @@ export class LeaderlessClient {
    * @throws {UnavailableError} Too few nodes responded in time for a page.
    */
   async *keys(options?: CallOptions): AsyncGenerator<string, void, undefined> {
-    const { copies } = validate.options("keys", options, CALL_RULES);
+    const { copies } = validate.options("keys", options, READ_RULES);
     let after: string | undefined;
     do {
       const start = after;
@@ -224,7 +225,7 @@ export class LeaderlessClient {
       typeof value === "string"
         ? Buffer.from(value)
         : Buffer.from(new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
-    return this.#write(key, bytes, validate.options("put", options, CALL_RULES));
+    return this.#write(key, bytes, validate.options("put", options, WRITE_RULES));
   }
 
   /** Deletes the values that the read with this `context` returned. Concurrent writes survive. */
@@ -232,7 +233,7 @@ export class LeaderlessClient {
     key: string,
     options: CallOptions & { readonly context: string },
   ): Promise<WriteOutcome> {
-    const checked = validate.options<WriteOptions>("delete", options, CALL_RULES);
+    const checked = validate.options<WriteOptions>("delete", options, WRITE_RULES);
     if (checked.context === undefined) {
       this.#warnOnce("delete without a context deletes nothing; pass the context of a get");
     }
@@ -253,7 +254,6 @@ export class LeaderlessClient {
     copies: number,
     request: (node: string) => Promise<Response>,
   ): Promise<readonly From<Response>[]> {
-    copies = this.#atLeastOne(copies);
     this.#counts.reads++;
     const deadline = this.#clock.now() + this.#options.timeoutMs;
     for (;;) {
@@ -305,12 +305,6 @@ export class LeaderlessClient {
     return { responses: [...responses], failure };
   }
 
-  /** With no copies, a read that no node responds to would report the key as missing. */
-  #atLeastOne(copies: number): number {
-    if (copies === 0) this.#warnOnce("copies must be at least 1, so 0 is treated as 1");
-    return Math.max(1, copies);
-  }
-
   #warnOnce(message: string): void {
     if (this.#warnings.has(message)) return;
     this.#warnings.add(message);
@@ -348,7 +342,7 @@ export class LeaderlessClient {
             reason: response.isTooLarge ? "too-large" : "full",
           });
         }
-        const isWritten = response.copies >= this.#atLeastOne(copies);
+        const isWritten = response.copies >= copies;
         // This is no error, because the client may list only some of the nodes.
         if (!isWritten && copies > this.remote.names.length) {
           this.#warnOnce("a write is unknown because copies exceeds the number of nodes; lower it");

@@ -86,7 +86,7 @@ export interface LeaderlessNode extends AsyncDisposable {
    * does not count toward a majority read.
    */
   readonly isRecovering?: boolean;
-  metrics?(): LeaderlessNodeMetrics;
+  metrics(): LeaderlessNodeMetrics;
   /** Waits up to 5 s for work in flight, then closes the log and unlocks the directory. */
   stop(): Promise<void>;
 }
@@ -113,7 +113,7 @@ export const DEPENDENCY_RULES: OptionRules<LeaderlessNodeDependencies> = {
 
 /** A node with the state that its probes report. */
 export interface RunningReplica {
-  readonly node: LeaderlessNode;
+  readonly node: Omit<LeaderlessNode, "metrics">;
   readonly stored: StoredReplica;
   readonly antiEntropy: AntiEntropy;
   /** Why the node no longer serves requests, if it does not. */
@@ -172,7 +172,7 @@ export async function startReplica(
   };
   const { stored, antiEntropy } = await start(settings, environment, cleanup);
   cleanup.add(() => (stopReason ??= stopped));
-  const node: LeaderlessNode = {
+  const node: RunningReplica["node"] = {
     get size() {
       return stored.replica.size;
     },

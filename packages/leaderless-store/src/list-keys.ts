@@ -1,18 +1,15 @@
 import { precedes } from "./core/key-table.ts";
 import { merge, type Versions } from "./core/versions.ts";
 import { LeaderlessError } from "./leaderless-error.ts";
-import type { CopyResponse } from "./protocol.ts";
+import type { KeysResponse } from "./protocol.ts";
 import type { RemoteNodes } from "./remote-nodes.ts";
 
 /** One node's page of keys. */
-export interface KeyPage extends CopyResponse {
+export interface KeyPage extends KeysResponse {
   readonly recovering: boolean;
 }
 
-/**
- * Reads the keys that follow `after`, as many as `PAGE_BYTES` allows. A node of an earlier version
- * adds the values.
- */
+/** Reads the keys that follow `after`, as many as `PAGE_BYTES` allows. */
 export async function readKeyPage(
   remote: RemoteNodes,
   node: string,
@@ -31,7 +28,7 @@ export async function readKeyPage(
  *
  * @returns The keys that have a value, and the key to continue after, unless these are the last.
  */
-export function mergeKeyPages(pages: readonly CopyResponse[]): {
+export function mergeKeyPages(pages: readonly KeysResponse[]): {
   readonly keys: readonly string[];
   readonly end: string | undefined;
 } {

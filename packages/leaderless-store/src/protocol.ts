@@ -1,7 +1,5 @@
-/**
- * The requests that a node handles, and their responses. Fields marked "version 2" are absent in
- * messages from earlier versions, which ignore them.
- */
+/** The requests that a node handles, and their responses. */
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { describeValue, is } from "@quorate/runtime/options/internal";
 import type { CopySource } from "./core/full-copy.ts";
 import type { Page } from "./core/page.ts";
@@ -27,11 +25,8 @@ export function protocolOf(store = "store"): string {
 /** The encodings that a requester accepts in the response. */
 export interface Accepts {
   readonly deflate?: boolean;
-  /**
-   * The requester's maximum message size, sent since protocol version 2. A requester that sends it
-   * also accepts responses that omit contexts and values.
-   */
-  readonly maxBytes?: number | undefined;
+  /** The requester's maximum message size. A response omits values that would not fit. */
+  readonly maxBytes: number;
 }
 
 export interface WriteRequest {
@@ -49,9 +44,9 @@ export interface WriteRequest {
 export interface CopyRequest extends Accepts {
   readonly kind: "copy";
   readonly after: string;
-  /** Version 2: continues after `after` even if that is the empty key. */
+  /** Continues after `after` even if that is the empty key. */
   readonly resume?: boolean;
-  /** Asks for empty values, to list keys. A node that ignores it sends the same keys. */
+  /** Asks for empty values, to list keys. */
   readonly keysOnly?: boolean | undefined;
   /**
    * Limits the node's wait for its disk. The node must enforce this, because the requester cannot
@@ -68,27 +63,26 @@ export type Request =
   /** Requests the changes that `seen` does not include. */
   | ({ readonly kind: "missing"; readonly seen: SeenState } & Accepts)
   | CopyRequest
-  /** Version 2: requests a value that a response omitted. */
+  /** Requests a value that a response omitted. */
   | {
       readonly kind: "value";
       readonly key: string;
       readonly dot: Dot;
-      /** Asks for one page of the value, from this byte. */
+      /** Asks for one page of the value, from this byte, instead of the whole value. */
       readonly offset?: number | undefined;
       /** Limits that page to fewer bytes than usual. */
       readonly maxBytes?: number | undefined;
     }
-  /** Version 2. A recovering node passes its own incarnation. */
+  /** A recovering node passes its own incarnation. */
   | { readonly kind: "status"; readonly recoveringAs?: string | undefined };
 
 export interface GetResponse extends Versions {
-  /** Version 2. */
   readonly recovering: boolean;
 }
 
 export type WriteResponse =
   | { readonly kind: "written"; readonly copies: number }
-  /** Nothing was written. `isTooLarge` (version 2): the value alone exceeds the limit for a key. */
+  /** Nothing was written. `isTooLarge`: the value alone exceeds the limit for a key. */
   | { readonly kind: "full"; readonly isTooLarge?: boolean };
 
 export interface MissingResponse extends CopySource {
@@ -96,15 +90,17 @@ export interface MissingResponse extends CopySource {
   readonly seen: SeenState;
   /** Undefined if the requester needs a full copy. */
   readonly changes: readonly Change[] | undefined;
-  /** Version 2, like `recovering`. */
   readonly isLast: boolean;
   readonly recovering: boolean;
 }
 
 export interface CopyResponse extends Page, CopySource {
-  /** The source's clock when it read the page. Version 2, like `isLast`. */
+  /** The source's clock when it read the page. */
   readonly clock: Context;
 }
+
+/** A page of keys with empty values. */
+export type KeysResponse = Omit<CopyResponse, "evictions">;
 
 export interface StatusResponse {
   readonly incarnation: string;
@@ -119,16 +115,16 @@ export interface StatusResponse {
 const WRITTEN = is.oneOf("written");
 
 /** @throws {LeaderlessError} `invalid-data`, like the other parsers. */
-export function parseRequest(message: unknown): Request {
+export function parseRequest(message: unknown, from: string): Request {
   const fields = parseObject("a request", message);
   const { kind, deflate, maxBytes, value, diskTimeoutMs, offset } = fields;
-  const accepts: Accepts = {
-    deflate: deflate === true,
-    maxBytes: maxBytes === undefined ? undefined : parseNumber("maxBytes", maxBytes),
+  const accepts = (): Accepts => {
+    if (maxBytes === undefined) throw unsupportedPeer(from);
+    return { deflate: deflate === true, maxBytes: parseNumber("maxBytes", maxBytes) };
   };
   switch (kind) {
     case "get":
-      return { kind, key: parseKey(fields["key"]), ...accepts };
+      return { kind, key: parseKey(fields["key"]), ...accepts() };
     case "write":
       return {
         kind,
@@ -141,7 +137,7 @@ export function parseRequest(message: unknown): Request {
     case "take":
       return { kind, changes: parseChanges(fields["changes"]) };
     case "missing":
-      return { kind, seen: parseSeen(fields["seen"]), ...accepts };
+      return { kind, ...accepts(), seen: parseSeen(fields["seen"]) };
     case "copy":
       return {
         kind,
@@ -149,7 +145,7 @@ export function parseRequest(message: unknown): Request {
         resume: fields["resume"] === true,
         keysOnly: fields["keysOnly"] === true,
         diskTimeoutMs: typeof diskTimeoutMs === "number" ? diskTimeoutMs : undefined,
-        ...accepts,
+        ...accepts(),
       };
     case "value":
       return {
@@ -157,7 +153,7 @@ export function parseRequest(message: unknown): Request {
         key: parseKey(fields["key"]),
         dot: parseDot(fields["dot"]),
         offset: offset === undefined ? undefined : parseNumber("offset", offset),
-        maxBytes: accepts.maxBytes,
+        maxBytes: maxBytes === undefined ? undefined : parseNumber("maxBytes", maxBytes),
       };
     case "status":
       return { kind, recoveringAs: parseIncarnation(fields["recoveringAs"]) };
@@ -182,25 +178,35 @@ export function parseWriteResponse(message: unknown): WriteResponse {
   return { kind: "written", copies: parseNumber("copies", copies) };
 }
 
-export function parseMissingResponse(message: unknown): MissingResponse {
+export function parseMissingResponse(message: unknown, from: string): MissingResponse {
   const fields = parseObject("a response", message);
   const { seen, changes, isLast, recovering } = fields;
   return {
     seen: parseSeen(seen),
     changes: changes === undefined ? undefined : parseChanges(changes, true),
     isLast: isLast === true,
-    ...parseCopySource(fields),
+    ...parseCopySource(fields, from),
     recovering: recovering === true,
   };
 }
 
-export function parseCopyResponse(message: unknown): CopyResponse {
+export function parseCopyResponse(message: unknown, from: string): CopyResponse {
   const fields = parseObject("a response", message);
-  const { changes, isLast, clock = {} } = fields;
+  const { changes, isLast, clock } = fields;
   return {
     changes: parseChanges(changes, true),
     isLast: isLast === true,
-    ...parseCopySource(fields),
+    ...parseCopySource(fields, from),
+    clock: parseContext(clock),
+  };
+}
+
+export function parseKeysResponse(message: unknown): KeysResponse {
+  const { changes, isLast, incarnation, clock } = parseObject("a response", message);
+  return {
+    changes: parseChanges(changes, true),
+    isLast: isLast === true,
+    incarnation: parseString("incarnation", incarnation),
     clock: parseContext(clock),
   };
 }
@@ -225,12 +231,18 @@ function parseIncarnation(value: unknown): string | undefined {
   return value === undefined ? undefined : parseString("incarnation", value);
 }
 
-function parseCopySource({
-  incarnation,
-  evictions,
-}: Readonly<Record<string, unknown>>): CopySource {
+function parseCopySource(
+  { incarnation, evictions }: Readonly<Record<string, unknown>>,
+  from: string,
+): CopySource {
+  if (incarnation === undefined || evictions === undefined) throw unsupportedPeer(from);
   return {
-    incarnation: parseIncarnation(incarnation),
-    evictions: evictions === undefined ? undefined : parseNumber("evictions", evictions),
+    incarnation: parseString("incarnation", incarnation),
+    evictions: parseNumber("evictions", evictions),
   };
+}
+
+/** The error for a message that lacks something which every supported release sends. */
+export function unsupportedPeer(peer: string): LeaderlessError {
+  return new LeaderlessError("invalid-data", unsupportedRelease(`"${peer}"`));
 }

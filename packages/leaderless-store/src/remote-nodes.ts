@@ -9,15 +9,18 @@ import { LeaderlessError, validate } from "./leaderless-error.ts";
 import {
   type CopyResponse,
   type GetResponse,
+  type KeysResponse,
   type MissingResponse,
   parseCopyResponse,
   parseGetResponse,
+  parseKeysResponse,
   parseMissingResponse,
   parseStatusResponse,
   parseWriteResponse,
   protocolOf,
   type Request,
   type StatusResponse,
+  unsupportedPeer,
   type WriteRequest,
   type WriteResponse,
 } from "./protocol.ts";
@@ -27,13 +30,6 @@ type NodeNames = readonly string[] | (() => readonly string[]);
 
 /** Longest wait for a page or value from a live node. It allows 16 MiB at 0.5 Mbit/s. */
 export const MAX_TRANSFER_MS = 300_000;
-
-/**
- * Longest wait for a page of a listing with a large value, from a node of an earlier version, which
- * sends values with the keys. It allows 16 MiB at 8 Mbit/s. The client's deadline still limits the
- * listing as a whole.
- */
-const LISTED_KEY_MS = 20_000;
 
 /** A sync's first part is small, because it is wasted if another sync is as fast. */
 const FIRST_PART_BYTES = PAGE_BYTES / 8;
@@ -121,7 +117,12 @@ export class RemoteNodes {
 
   /** Requests a page of the writes that `node` has and `seen` does not cover. */
   async missing(node: string, seen: SeenState, parts?: Parts): Promise<MissingResponse> {
-    const request: Request = { kind: "missing", seen, deflate: true };
+    const request: Request = {
+      kind: "missing",
+      seen,
+      deflate: true,
+      maxBytes: this.maxMessageBytes,
+    };
     return this.#fetchPage(node, request, parseMissingResponse, parts);
   }
 
@@ -130,18 +131,14 @@ export class RemoteNodes {
     return this.#fetchPage(node, this.#copyRequest(after), parseCopyResponse, parts);
   }
 
-  /** Same as `copy`, without the values. A node of an earlier version sends them anyway. */
-  async keys(node: string, after: string | undefined): Promise<CopyResponse> {
+  /** Same as `copy`, without the values. */
+  async keys(node: string, after: string | undefined): Promise<KeysResponse> {
     const request = { ...this.#copyRequest(after), keysOnly: true };
-    const page = parseCopyResponse(await this.#request(node, this.#withoutLargeKeys(request)));
-    if (!page.changes.some(({ versions }) => hasOmitted(versions.siblings))) return page;
-    // That node has omitted a large value, so request the page again with more space and time.
-    const maxTimeoutMs = Math.max(LISTED_KEY_MS, this.#options.timeoutMs ?? 0);
-    const whole = { ...request, maxBytes: this.maxMessageBytes };
-    return this.#withOmittedValues(
-      node,
-      parseCopyResponse(await this.#request(node, whole, { maxTimeoutMs })),
-    );
+    const page = parseKeysResponse(await this.#request(node, this.#withoutLargeKeys(request)));
+    // Only a node that ignores `keysOnly` has values to omit.
+    if (page.changes.some(({ versions }) => hasOmitted(versions.siblings)))
+      throw unsupportedPeer(node);
+    return page;
   }
 
   async status(node: string, recoveringAs?: string): Promise<StatusResponse> {
@@ -156,6 +153,7 @@ export class RemoteNodes {
       resume: after !== undefined,
       diskTimeoutMs,
       deflate: true,
+      maxBytes: this.maxMessageBytes,
     };
   }
 
@@ -171,13 +169,11 @@ export class RemoteNodes {
   async #fetchPage<Page extends Pick<MissingResponse, "changes">>(
     node: string,
     request: PageRequest,
-    parse: (response: unknown) => Page,
+    parse: (response: unknown, from: string) => Page,
     parts?: Parts,
   ): Promise<Page> {
-    const sized = parts
-      ? this.#withoutLargeKeys(request)
-      : { ...request, maxBytes: this.maxMessageBytes };
-    const page = parse(await this.#request(node, sized, this.#transferLimits));
+    const sized = parts ? this.#withoutLargeKeys(request) : request;
+    const page = parse(await this.#request(node, sized, this.#transferLimits), node);
     try {
       return await this.#withOmittedValues(node, page, parts);
     } catch (error) {
@@ -226,7 +222,7 @@ export class RemoteNodes {
     return siblings;
   }
 
-  /** A node of an earlier version ignores `offset`, and sends the whole value without a `length`. */
+  /** Without `parts`, the node sends the whole value in one response, which has no `length`. */
   async #fetchValue(
     node: string,
     key: string,

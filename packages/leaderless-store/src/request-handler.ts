@@ -36,18 +36,13 @@ interface Dependencies {
   readonly clock: Clock;
 }
 
-/**
- * Handles the requests of clients and peers. A request without `maxBytes` comes from an earlier
- * version, which cannot read responses that omit contexts or values.
- */
+/** Handles the requests of clients and peers. */
 export class RequestHandler {
   readonly #limits: Limits;
   readonly #stored: StoredReplica;
   readonly #remote: RemoteNodes;
   readonly #antiEntropy: AntiEntropy;
   readonly #clock: Clock;
-  /** Peers of an earlier version that have started a full copy since this node started. */
-  readonly #earlierCopiers = new Set<string>();
 
   constructor(limits: Limits, { stored, remote, antiEntropy, clock }: Dependencies) {
     this.#limits = limits;
@@ -59,7 +54,7 @@ export class RequestHandler {
 
   /** @throws {LeaderlessError} `invalid-data` if the request is malformed. Nothing is changed. */
   async handle(from: string, message: Uint8Array): Promise<Uint8Array> {
-    const request = parseRequest(decode(message));
+    const request = parseRequest(decode(message), from);
     return encode(await this.#respond(from, request), "deflate" in request && request.deflate);
   }
 
@@ -165,17 +160,10 @@ export class RequestHandler {
   async #copy(from: string, request: CopyRequest): Promise<object> {
     const { replica } = this.#stored;
     const isFirst = request.after === "" && !request.resume;
-    const isEarlierVersion = request.maxBytes === undefined;
-    if (isEarlierVersion) this.#requireSameRun(from, isFirst);
     const keys = replica.scan(isFirst ? undefined : request.after);
     const page = fillPage(keys, this.#pageLimit(request));
-    const changes = [...page.changes];
-    // An earlier version cannot resume after the empty key, so the page ends with its successor.
-    if (isEarlierVersion && changes.at(-1)?.key === "") {
-      changes.push({ key: "\0", dots: [], versions: replica.get("\0") });
-    }
     const response = {
-      changes: this.#pack(changes, request),
+      changes: this.#pack(page.changes, request),
       isLast: page.isLast,
       incarnation: replica.actor,
       evictions: replica.evictions,
@@ -204,15 +192,6 @@ export class RequestHandler {
     return { changes: packChanges(changes, false), isLast, incarnation, clock };
   }
 
-  /**
-   * A peer on an earlier version cannot detect that this node restarted mid-copy, so check here.
-   */
-  #requireSameRun(from: string, isFirstPage: boolean): void {
-    if (isFirstPage) this.#earlierCopiers.add(from);
-    if (this.#earlierCopiers.has(from)) return;
-    throw new LeaderlessError("interrupted", "this node restarted during the copy; start again");
-  }
-
   #status(from: string, recoveringAs: string | undefined): StatusResponse {
     const isInitialMember =
       recoveringAs !== undefined && this.#antiEntropy.recordRecoveringPeer(from, recoveringAs);
@@ -223,25 +202,20 @@ export class RequestHandler {
 
   /** A page fills at most half of a message, which leaves room for the node's vector clock. */
   #pageLimit(accepts: Accepts): PageLimit {
-    return {
-      maxBytes: Math.min(this.#limits.pageBytes, this.#messageLimit(accepts) / 2),
-      repeatsContexts: accepts.maxBytes === undefined,
-    };
+    return { maxBytes: Math.min(this.#limits.pageBytes, this.#messageLimit(accepts) / 2) };
   }
 
   #pack(changes: readonly Change[], accepts: Accepts): readonly object[] {
-    if (accepts.maxBytes === undefined) return changes;
     const [first] = changes;
     return packChanges(changes, first && this.#isOversized(first, accepts));
   }
 
   /** Whether to omit a key's values. Writes at different nodes can add up to any size. */
   #isOversized(change: Change, accepts: Accepts): boolean {
-    if (accepts.maxBytes === undefined) return false;
     return encodedBytes(change) > this.#messageLimit(accepts) / 2;
   }
 
-  #messageLimit({ maxBytes = Infinity }: Accepts): number {
+  #messageLimit({ maxBytes }: Accepts): number {
     return Math.min(maxBytes, this.#remote.maxMessageBytes);
   }
 }

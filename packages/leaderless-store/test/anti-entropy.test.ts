@@ -155,7 +155,7 @@ it("fetches a large key that is always replaced before its second part", async (
   expect(nodeOf("n3").isRecovering).toBe(false);
 });
 
-it("fetches a whole value from earlier versions over a link that can carry only one in time", async () => {
+it("fetches a value that arrives whole over a link that can carry only one in time", async () => {
   let transfers = 0;
   await catchUpWithLargeKey(async (request, send, { maxTimeoutMs }) => {
     if (request.kind !== "value") return send(request);

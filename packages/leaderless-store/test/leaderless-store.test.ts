@@ -3,6 +3,7 @@ import { openWal } from "@quorate/wal";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { NODES, VirtualStore } from "../sim/virtual-store.ts";
 import { decode, encode } from "../src/codec.ts";
+import { parseCopyResponse } from "../src/protocol.ts";
 import { FullCopy } from "../src/core/full-copy.ts";
 import { Replica } from "../src/core/replica.ts";
 import { mergeSets, updateSet } from "../src/core/stored-set.ts";
@@ -308,15 +309,16 @@ describe("a node with an empty disk", () => {
     expect(nodeOf("n4")).toMatchObject({ size: KEYS.length, isRecovering: false });
   });
 
-  it("of an earlier version can copy, but cannot resume after the source restarts", async () => {
-    await fill();
-    const keys = [];
-    for (let page = [{ key: "" }]; page.length > 0; keys.push(...page.map(({ key }) => key))) {
-      page = decode(await request({ kind: "copy", after: page.at(-1).key, deflate: true })).changes;
-    }
-    expect(keys).toEqual(expect.arrayContaining(KEYS));
-    await restart("n1");
-    await expect(request({ kind: "copy", after: "order/1" })).rejects.toThrow("restarted");
+  it.each([
+    { kind: "copy", after: "" },
+    { kind: "get", key: "cart" },
+    { kind: "missing", seen: { upTo: {}, beyond: [] } },
+  ])("of an unsupported release is refused by name for $kind", async (message) => {
+    await expect(request(message)).rejects.toThrow("runs Quorate 0.1.0 or earlier");
+  });
+
+  it("of an unsupported release is refused by name as the source of a copy", () => {
+    expect(() => parseCopyResponse({ changes: [] }, "n2")).toThrow('"n2" runs Quorate 0.1.0');
   });
 });
 
@@ -392,12 +394,7 @@ describe("validation", () => {
     const client = store.clientAt("n1");
     expect(await store.run(client.delete("a", {}))).toMatchObject({ kind: "written" });
     expect(await put("n1", "a", "soup", { copies: 4 })).toEqual({ kind: "unknown", copies: 3 });
-    await store.stop("n2");
-    const cutOff = store.clientAt("n1", { nodes: ["n2"], copies: 0 });
-    await expect(store.run(cutOff.get("a"))).rejects.toMatchObject({ code: "unavailable" });
-    expect(JSON.stringify(warn.mock.calls)).toMatch(
-      /deletes nothing.*exceeds the number.*at least 1/,
-    );
+    expect(JSON.stringify(warn.mock.calls)).toMatch(/deletes nothing.*exceeds the number/);
   });
 
   it.each([

@@ -116,7 +116,7 @@ it.each([
   [{ peers: ["127.0.0.1:7001"] }, "listen"],
   [{ listen: "127.0.0.1:0" }, "a specific host and port"],
   [{ listen: "0.0.0.0:7001" }, "set advertise"],
-  [{ listen: "127.0.0.1:7001", nodes: ["n1"] }, 'did you mean "peers"?'],
+  [{ listen: "127.0.0.1:7001", nodes: ["n1"] }, "unknown option"],
 ])("rejects the options %j", async (options, message) => {
   await expect(start(options)).rejects.toThrow(message);
 });

@@ -40,7 +40,7 @@ import { ChangeTracker, type TopicChanges, type WatchRequest } from "./topic-cha
 interface FetchRequest extends Wanted {
   /** How long to wait if the partition has no message at the offset. */
   readonly waitMs: number;
-  /** Waits for a change in any partition of the topic. Nodes of earlier versions ignore it. */
+  /** Waits for a change in any partition of the topic. */
   readonly watch?: WatchRequest;
 }
 
@@ -161,7 +161,7 @@ export class Broker {
       const { group, member } = argument;
       if (this.deadlines.hasExpired(this.state.groups.get(group)?.consumers.get(member)?.leases))
         throw new QueueError("unavailable", "the worker's session has expired");
-      this.deadlines.heard(group, member);
+      this.deadlines.recordContact(group, member);
       return this.dispatchers.of(argument).exchange(argument);
     }
     if (name === "waitForJobs") return this.dispatchers.of(argument).waitForJobs(argument, signal);
@@ -226,7 +226,7 @@ export class Broker {
   /** Renews a member's session. Only a heartbeat that changes the group is written to the log. */
   async heartbeat(beat: Heartbeat): Promise<Assignment> {
     this.requireLeader();
-    this.deadlines.heard(beat.group, beat.member);
+    this.deadlines.recordContact(beat.group, beat.member);
     // A stale state could assign partitions that the member has already released.
     return unchangedBy(await this.current(), beat) ?? this.command("reconcile", beat);
   }

@@ -222,7 +222,7 @@ function isShallow(value: unknown, depth: number): boolean {
   return children.every((child) => isShallow(child, depth - 1));
 }
 
-export function orNull(rule: Rule): Rule {
+function orNull(rule: Rule): Rule {
   return { ...rule, accepts: (value) => value === null || rule.accepts(value) };
 }
 

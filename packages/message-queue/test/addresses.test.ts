@@ -38,12 +38,12 @@ it.each([
   await expect(createMessageQueue(options as never)).rejects.toThrow(message);
 });
 
-it("the deprecated onRefusal is called like onClientError", async () => {
+it("onClientError is called when the server closes a connection", async () => {
   await using queue = await createMessageQueue();
-  const onRefusal = vi.fn<() => void>();
-  const { port } = await serveKafka(queue, { port: 0, onRefusal });
+  const onClientError = vi.fn<() => void>();
+  const { port } = await serveKafka(queue, { port: 0, onClientError });
   const socket = connect(port, "127.0.0.1").on("error", () => {});
   socket.resume().write("not a Kafka request");
   await new Promise((resolve) => socket.on("close", resolve));
-  expect(onRefusal).toHaveBeenCalled();
+  expect(onClientError).toHaveBeenCalled();
 });

@@ -103,11 +103,11 @@ it("close() releases the directory even if the last write fails", async () => {
 
 it.each([
   ["data", undefined, "takes an options object"],
-  [{ dir: "data" }, undefined, 'did you mean "directory"'],
-  [{ path: "data" }, undefined, 'did you mean "directory"'],
-  [{ direcotry: "data" }, undefined, 'did you mean "directory"'],
+  [{ dir: "data" }, undefined, "unknown option"],
+  [{ path: "data" }, undefined, "unknown option"],
+  [{ direcotry: "data" }, undefined, "unknown option"],
   [{ directory: "" }, undefined, "directory must be"],
-  [{ nodes: ["n1", "n2"] }, undefined, 'did you mean "voters"'],
+  [{ nodes: ["n1", "n2"] }, undefined, "unknown option"],
   [{ fileSystem: {} }, undefined, "second argument"],
   [{}, { directory: "data" }, "first argument"],
   [{ cleanEveryMs: "100" }, undefined, "cleanEveryMs must be"],

@@ -279,8 +279,8 @@ describe("serveKafka", () => {
   it.each([
     [9_092, "options object"],
     [{ port: "0" }, "port"],
-    [{ port: 0, user: { ada: "sesame" } }, `did you mean "users"`],
-    [{ port: 0, ssl: {} }, `did you mean "tls"`],
+    [{ port: 0, user: { ada: "sesame" } }, "unknown option"],
+    [{ port: 0, ssl: {} }, "unknown option"],
     [{ port: 0, users: "ada:sesame" }, "users"],
     [{ port: 0, users: new Map([["ada", "sesame"]]) }, "users"],
     [{ port: 0, insecure: "false" }, "insecure"],

@@ -7,6 +7,7 @@ import {
   text,
   type Topic,
 } from "../src/index.ts";
+import type { KafkaOptions } from "../src/kafka/serve-kafka.ts";
 
 const queue = await createMessageQueue();
 const orders = queue.topic<{ dish: string }>("orders");
@@ -54,3 +55,7 @@ expectTypeOf(queue.topic("both", both)).toEqualTypeOf<Topic<number>>();
 expectTypeOf<Parameters<typeof queue.topic>[1]>().toEqualTypeOf<Codec<unknown> | undefined>();
 expectTypeOf(orders).toExtend<Topic<unknown>>();
 expectTypeOf(node.metrics().isLeader).toEqualTypeOf<number>();
+
+expectTypeOf(orders.work({ group: "g" }, () => {}).metrics()).toBeObject();
+// @ts-expect-error A port alone is not an address.
+void ({ advertise: 9_092 } satisfies KafkaOptions);

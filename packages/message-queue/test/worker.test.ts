@@ -442,7 +442,7 @@ describe("work", () => {
     [{ graceMs: Number.NaN }, "graceMs"],
     [{ graceMs: 2, stopTimeoutMs: 1 }, "stopTimeoutMs"],
     [{ onWarning: true }, "onWarning"],
-    [{ group: undefined, grup: "g" }, 'did you mean "group"'],
+    [{ group: undefined, grup: "g" }, "unknown option"],
     [{ group: "__quorate_dead_letters" }, "reserved"],
   ])("rejects %j", async (options, message) => {
     const app = await (await virtualQueue()).connect();

@@ -88,7 +88,7 @@ export interface Registry {
    */
   endpoints(service: string, options?: EndpointsOptions): RegistryWatch<readonly ServiceEndpoint[]>;
   /** Returns the metrics of its registrations and watches. Does not contact the store. */
-  metrics?(): RegistryMetrics;
+  metrics(): RegistryMetrics;
 }
 
 interface ReadOptions {

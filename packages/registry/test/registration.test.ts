@@ -197,7 +197,7 @@ describe("a registration", () => {
 
   it.each([
     [{ ttlSeconds: 0 }, "ttlSeconds must be"],
-    [{ ttl: 5 }, 'did you mean "ttlSeconds"'],
+    [{ ttl: 5 }, "unknown option"],
     [{ checks: { db: async () => {} } }, "checks.db must be an object"],
     [{ deregisterAfterCriticalMs: 0 }, "deregisterAfterCriticalMs must be"],
     [{ checks: { self: { check: async () => {} } } }, "is reserved"],

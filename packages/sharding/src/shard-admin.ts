@@ -1,6 +1,6 @@
 import { type BytesLike, scan } from "@quorate/kv";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { adopt } from "./core/adopt.ts";
 import { nextStep } from "./core/balance.ts";
 import { drain } from "./core/drain.ts";
@@ -87,10 +87,14 @@ export class ShardAdmin {
   constructor(options: { readonly groups: Groups }, dependencies: { readonly clock?: Clock }) {
     // Programs share one options object between the admin and `createShardedKv`.
     const rules = { groups: GROUPS, timeoutMs: is.anything };
-    const { groups } = validate.options("createShardAdmin", options, rules);
+    const [{ groups }, { clock = systemClock }] = validate.withDependencies(
+      "createShardAdmin",
+      options,
+      rules,
+      dependencies,
+      { clock: is.clock() },
+    );
     validateGroups(groups);
-    const { clock = systemClock } = dependencies ?? {};
-    validate.argument("clock", clock, is.clock());
     this.#groups = groups;
     this.#clock = clock;
   }
@@ -107,11 +111,6 @@ export class ShardAdmin {
   async initialize(group: string): Promise<void> {
     groupOf(this.#groups, group);
     await this.#execute(initialize(this.#names, group));
-  }
-
-  /** @deprecated Use `initialize`. */
-  found(group: string): Promise<void> {
-    return this.initialize(group);
   }
 
   /**
@@ -236,17 +235,8 @@ export class ShardAdmin {
    * @param options.abortMoves Also aborts undecided moves. A running move cannot be distinguished
    *   from a crashed one, so it is aborted too. The default is false.
    */
-  async tidy(
-    options: {
-      readonly abortMoves?: boolean;
-      /** @deprecated Use `abortMoves`. */
-      readonly endsMoves?: boolean;
-    } = {},
-  ): Promise<TidyResult> {
-    const { abortMoves = false } = validate.options("tidy", options, {
-      abortMoves: is.boolean,
-      endsMoves: renamedTo("abortMoves"),
-    });
+  async tidy(options: { readonly abortMoves?: boolean } = {}): Promise<TidyResult> {
+    const { abortMoves = false } = validate.options("tidy", options, { abortMoves: is.boolean });
     const kept = await this.#execute(tidy(this.#names, abortMoves));
     return { kept: kept.map(publicRange) };
   }

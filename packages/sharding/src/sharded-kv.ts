@@ -75,8 +75,7 @@ export function createShardedKv(
 /**
  * Reads and writes one ordered key space that spans several groups. A key must not be empty or
  * start with a zero byte; every method rejects such a key with `invalid-option`. The options of a
- * store's client are not supported: those that would change the result, such as `lease`, are
- * rejected too, and the others cause a warning.
+ * store's client, such as `lease` and `signal`, are not supported and are rejected too.
  *
  * Concurrent writes may be applied in any order, and may share a revision. Await one write to order
  * it before another.
@@ -90,10 +89,14 @@ export class ShardedKv {
   readonly #counts = { reads: 0, writes: 0 };
 
   constructor(options: ShardedKvOptions, dependencies: { readonly clock?: Clock }) {
-    const { groups, timeoutMs = 10_000 } = validate.options("createShardedKv", options, RULES);
+    const [{ groups, timeoutMs = 10_000 }, { clock = systemClock }] = validate.withDependencies(
+      "createShardedKv",
+      options,
+      RULES,
+      dependencies,
+      { clock: is.clock() },
+    );
     validateGroups(groups);
-    const { clock = systemClock } = dependencies ?? {};
-    validate.argument("clock", clock, is.clock());
     this.#groups = groups;
     this.#directory = new Directory(groups, clock);
     this.#batcher = new WriteBatcher(groups, (deadlineMs) => this.#timeoutUntil(deadlineMs));

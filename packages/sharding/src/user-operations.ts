@@ -13,38 +13,15 @@ interface Keys {
 const OPERATIONS: Rule = is.arrayOf(is.object("an operation such as put(key, value)"));
 const COMPARES: Rule = is.arrayOf(is.object("a compare such as value(key, relation, operand)"));
 
-/** A call that ignored one of these options would return or store something else. */
-const RESULT_OPTIONS = [
-  "lease",
-  "ttl",
-  "ttlMs",
-  "ttlSeconds",
-  "ignoreValue",
-  "ignoreLease",
-  "prevKv",
-  "revision",
-];
-
 /**
- * Checks the surplus arguments of a method, which may be the options of a store's client. Warns
- * about those that do not affect the result.
+ * Rejects the options of a store's client among the surplus arguments of a method.
  *
  * @throws {ShardingError} `invalid-option`.
  */
 export function rejectOptions(method: string, surplus: readonly unknown[]): void {
   const options = surplus[0];
-  if (!is.object().accepts(options)) return;
-  const name = RESULT_OPTIONS.find((each) => (options as Record<string, unknown>)[each]);
-  if (name === undefined)
-    return void validate.options(`a sharded ${method}`, { ...(options as object) }, {});
-  const advice =
-    name === "prevKv"
-      ? "read the key in a transaction instead"
-      : "use a store's own client for keys that need it";
-  throw new ShardingError(
-    "invalid-option",
-    `a sharded ${method} does not support the option ${name}; ${advice}`,
-  );
+  if (typeof options === "object" && options !== null)
+    validate.options(`a sharded ${method}`, options, {});
 }
 
 /**

@@ -77,14 +77,11 @@ describe("an initialized key space", () => {
     expect(transaction.mock.calls.length).toBeLessThan(20);
   });
 
-  it("rejects options that would change the result, and warns about others", async () => {
+  it("rejects the options of a store's client", async () => {
     await expect(db.put("a", "1", { lease: 7 })).rejects.toMatchObject(invalid("lease"));
     await expect(db.get("a", { revision: 1 })).rejects.toMatchObject(invalid("revision"));
     await expect(db.delete("a", { prevKv: true })).rejects.toMatchObject(invalid("prevKv"));
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    expect(await db.get("a", { timeoutMs: 5 })).toBeUndefined();
-    expect(warn.mock.calls[0][0]).toContain("timeoutMs");
+    await expect(db.get("a", { timeoutMs: 5 })).rejects.toMatchObject(invalid("timeoutMs"));
     await expect(admin.move("a", { to: "g2", keysPerSecond: 0 })).rejects.toThrow("above 0");
   });
 

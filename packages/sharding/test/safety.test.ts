@@ -102,8 +102,8 @@ describe("interrupted and concurrent operations", () => {
     expect(await orderCounts()).toEqual([0, ORDERS]);
   });
 
-  it.each(["abortMoves", "endsMoves"])("tidy with %s aborts an undecided move", async (name) => {
-    const outcome = await moveWithPause("frozen", () => admin.tidy({ [name]: true }));
+  it("tidy with abortMoves aborts an undecided move", async () => {
+    const outcome = await moveWithPause("frozen", () => admin.tidy({ abortMoves: true }));
     expect(outcome).toEqual({ kind: "given-up" });
   });
 

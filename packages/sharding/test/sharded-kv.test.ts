@@ -31,7 +31,7 @@ describe("a key space over several groups", () => {
 
   it("includes the existing keys of the initial store, and behaves like one store", async () => {
     await groups.g1.put("soup", "2");
-    await admin.found("g1"); // The deprecated alias.
+    await admin.initialize("g1");
     await admin.initialize("g1");
     expect(utf8(await db.get("soup"))).toBe("2");
     expect(await db.put("tea", "1")).toMatchObject({ kind: "committed" });

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { encryptedObjects, KeyFolder } from "@quorate/encryption";
+import { encryptedObjects, KeyDirectory } from "@quorate/encryption";
 import { utf8, withPrefix } from "@quorate/kv";
-import { Archive, folderObjects, type Moment } from "@quorate/kv/archive";
+import { Archive, directoryObjects, type PointInTime } from "@quorate/kv/archive";
 import { startLocalKv } from "@quorate/kv/local";
 import { describe, expect, it } from "vitest";
 import { releases, storedData } from "./releases.ts";
@@ -62,7 +62,7 @@ describe.each(releases("backups"))("backups written by $release", (recording) =>
 describe.each(releases("histories"))("an archive of two histories by $release", (recording) => {
   const shared = { "order/1": "soup", "order/2": "Käsespätzle" };
 
-  async function restoredValues(archive: Archive, moment: Moment) {
+  async function restoredValues(archive: Archive, moment: PointInTime) {
     await using store = await startLocalKv();
     const client = await store.client();
     await archive.restore(client, moment);
@@ -71,7 +71,7 @@ describe.each(releases("histories"))("an archive of two histories by $release", 
 
   it("restores the same revision of each history, and continues the newer one", async () => {
     const directory = await storedData(recording);
-    const archive = new Archive({ objects: folderObjects(join(directory, "archive")) });
+    const archive = new Archive({ objects: directoryObjects(join(directory, "archive")) });
     expect(await archive.verify()).toEqual([]);
     const original = await archive.locate({ timeMs: FIRST_BACKUP_MS + 210_000 });
     const copy = await archive.locate({});
@@ -99,15 +99,15 @@ describe.each(releases("histories"))("an archive of two histories by $release", 
 });
 
 async function openArchive(directory: string, kind: string): Promise<Archive> {
-  const objects = folderObjects(join(directory, kind));
+  const objects = directoryObjects(join(directory, kind));
   if (kind === "plain") return new Archive({ objects, store: "orders" });
   if (kind === "followed") return new Archive({ objects });
-  const keys = await KeyFolder.open(join(directory, "keys"));
+  const keys = await KeyDirectory.open(join(directory, "keys"));
   return new Archive({ objects: encryptedObjects(objects, { keys }) });
 }
 
 /** Restores into a new store, checks the courier's lease, and returns all keys. */
-async function restored(archive: Archive, moment: Moment) {
+async function restored(archive: Archive, moment: PointInTime) {
   await using store = await startLocalKv();
   const client = await store.client();
   await archive.restore(client, moment);

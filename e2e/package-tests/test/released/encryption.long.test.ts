@@ -1,6 +1,6 @@
 import { readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
-import { EncryptedFileSystem, isEncrypted, KeyFolder, secretKey } from "@quorate/encryption";
+import { EncryptedFileSystem, isEncrypted, KeyDirectory, secretKey } from "@quorate/encryption";
 import { openWal } from "@quorate/wal";
 import { describe, expect, it } from "vitest";
 import { releases, storedData } from "./releases.ts";
@@ -19,7 +19,7 @@ describe.each(releases("encryption"))("encrypted files written by $release", (re
 
   it("a log needs the old key until all of its files are rotated", async () => {
     const directory = await storedData(recording);
-    const keys = await KeyFolder.open(join(directory, "keys"));
+    const keys = await KeyDirectory.open(join(directory, "keys"));
     expect(keys.ids).toHaveLength(2);
     await rm(join(directory, "keys", `${keys.ids[0]}.pem`));
     expect(await readAndAppend(directory, "rotated")).toEqual(RECORDS);
@@ -79,7 +79,7 @@ describe.each(releases("rotated-file"))("a rotated file written by $release", (r
 
 /** Returns the records of a log, and appends the record "more". */
 async function readAndAppend(directory: string, log: string): Promise<readonly string[]> {
-  const keys = await KeyFolder.open(join(directory, "keys"));
+  const keys = await KeyDirectory.open(join(directory, "keys"));
   const fileSystem = new EncryptedFileSystem({ keys });
   const wal = await openWal({ directory: join(directory, log), segmentBytes: 512 }, { fileSystem });
   try {

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { utf8, withPrefix } from "@quorate/kv";
-import { Archive, folderObjects, storesIn } from "@quorate/kv/archive";
+import { Archive, directoryObjects, storesIn } from "@quorate/kv/archive";
 import { startLocalKv } from "@quorate/kv/local";
 import { createShardAdmin, createShardedKv } from "@quorate/sharding";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -56,7 +56,7 @@ it(
     };
     const keys = status.shards.reduce((sum, shard) => sum + shard.keys, 0);
 
-    const objects = folderObjects(backups);
+    const objects = directoryObjects(backups);
     const names = (await storesIn(objects)).filter((name) => name !== "coordination");
     const locals = await Promise.all(names.map(() => startLocalKv()));
     const clients = await Promise.all(locals.map((local) => local.client()));
@@ -64,7 +64,7 @@ it(
     for (const [name, kv] of Object.entries(groups))
       await new Archive({ objects, store: name }).restore(kv, {});
     const admin = createShardAdmin({ groups });
-    await admin.found(names[0]!);
+    await admin.initialize(names[0]!);
     for (const name of names.slice(1)) await admin.adopt(name);
     await admin.balance({ maxKeys: 100 });
 

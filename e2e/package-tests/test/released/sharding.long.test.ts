@@ -38,7 +38,7 @@ describe.each(releases("sharding"))("a sharded key space written by $release", (
   it("removes the leftovers of interrupted moves, repeats the moves, and accepts writes", async () => {
     const groups = await openGroups("g1", "g2");
     const admin = createShardAdmin({ groups });
-    await admin.tidy({ endsMoves: true });
+    await admin.tidy({ abortMoves: true });
     expect(await userKeys(groups.g1)).toEqual(written("acd"));
     expect(await userKeys(groups.g2)).toEqual(written("bef"));
 

@@ -66,11 +66,14 @@ export type QuorateClient = Pick<
   "grantLease" | "range" | "revokeLease" | "timeToLive" | "transaction" | "watch"
 >;
 
-/**
- * The methods by which a client is recognized. No more are required, because a partial client works
- * for callers that only list locks.
- */
-const CLIENT_METHODS = ["range", "transaction"];
+const CLIENT_METHODS: (keyof QuorateClient)[] = [
+  "grantLease",
+  "range",
+  "revokeLease",
+  "timeToLive",
+  "transaction",
+  "watch",
+];
 const CLIENT_REQUIREMENT =
   "createQuorateStore takes a client of @quorate/kv, such as `await connectKv(address)`";
 

@@ -48,7 +48,7 @@ export interface Election {
    * @throws {LockError} `refused`, `invalid-option`.
    */
   observe(options?: { readonly signal?: AbortSignal }): AsyncIterable<LockContender | undefined>;
-  metrics?(): ElectionMetrics;
+  metrics(): ElectionMetrics;
 }
 
 const LEADERSHIP = is.object("the result of campaign()", ["release"]);

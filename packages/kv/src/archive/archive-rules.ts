@@ -1,6 +1,6 @@
 import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
-import { validate } from "../kv-error.ts";
-import type { ArchiveOptions, FollowOptions } from "./archive.ts";
+import { ENVIRONMENT_RULES } from "../environment-rules.ts";
+import type { ArchiveDependencies, ArchiveOptions, FollowOptions } from "./archive.ts";
 import type { CreateOptions, WriterOptions } from "./archive-writer.ts";
 import type { Position } from "./archived-part.ts";
 import type { PointInTime } from "./locate-backup.ts";
@@ -35,6 +35,11 @@ export const ARCHIVE_RULES: OptionRules<ArchiveOptions> = {
   },
 };
 
+export const ARCHIVE_DEPENDENCY_RULES: OptionRules<ArchiveDependencies> = {
+  ...ENVIRONMENT_RULES,
+  clock: is.clock("wallTime"),
+};
+
 export const CREATE_RULES: OptionRules<CreateOptions> = {
   kind: is.oneOf("full", "incremental", "differential"),
   onProgress: is.function,
@@ -65,24 +70,13 @@ export const PRUNE_RULES: OptionRules<Retention & { readonly dryRun?: boolean }>
   dryRun: is.boolean,
 };
 
-const MOMENT_RULES: OptionRules<PointInTime> = {
+export const MOMENT_RULES: OptionRules<PointInTime> = {
   revision: REVISION,
   history: HISTORY,
   timeMs: is.number({ max: Infinity }),
 };
 
-/** Keys that look like an attempt to select the moment. */
-const MOMENT_KEY = /^(rev|hist|time(?!out)|at(Ms)?$|date$)/i;
-
-/**
- * Validates the options of `restore`. A misspelled key throws, because the newest state would be
- * restored silently. Unrelated keys belong to the target, which validates them itself.
- */
-export function validateMoment(moment: PointInTime): void {
-  validate.argument("moment", moment, {
-    expected: "{ revision }, { timeMs }, or {} for the newest state",
-    accepts: is.options({}).accepts,
-  });
-  const selectors = Object.entries(moment).filter(([key]) => MOMENT_KEY.test(key));
-  validate.options<PointInTime>("restore", Object.fromEntries(selectors), MOMENT_RULES);
-}
+export const MOMENT: Rule = {
+  expected: "{ revision }, { timeMs }, or {} for the newest state",
+  accepts: is.options({}).accepts,
+};

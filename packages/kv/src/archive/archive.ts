@@ -2,13 +2,15 @@ import { type Clock, pause, type Random, systemClock, systemRandom } from "@quor
 import { is } from "@quorate/runtime/options/internal";
 import { KvError, validate } from "../kv-error.ts";
 import {
+  ARCHIVE_DEPENDENCY_RULES,
   ARCHIVE_RULES,
   BACKUP_SOURCE,
   BACKUP_TARGET,
   CREATE_RULES,
   FOLLOW_RULES,
+  MOMENT,
+  MOMENT_RULES,
   PRUNE_RULES,
-  validateMoment,
   VERIFY_RULES,
   WRITER_RULES,
 } from "./archive-rules.ts";
@@ -90,13 +92,15 @@ export class Archive {
   readonly #random: Random;
 
   /** @throws {KvError} `invalid-option`. */
-  constructor(
-    options: ArchiveOptions,
-    { clock = systemClock, random = systemRandom }: ArchiveDependencies = {},
-  ) {
-    const { objects, store } = validate.options("Archive", options, ARCHIVE_RULES);
-    validate.argument("clock", clock, is.clock("wallTime"));
-    validate.argument("random", random, is.random());
+  constructor(options: ArchiveOptions, dependencies?: ArchiveDependencies) {
+    const [{ objects, store }, { clock = systemClock, random = systemRandom }] =
+      validate.withDependencies(
+        "Archive",
+        options,
+        ARCHIVE_RULES,
+        dependencies,
+        ARCHIVE_DEPENDENCY_RULES,
+      );
     this.#storage = new PartStorage(objects, store === "" ? undefined : store);
     this.#clock = clock;
     this.#random = random;
@@ -174,13 +178,14 @@ export class Archive {
    *   required part is missing, or `invalid-option` if the moment is in several histories.
    */
   async locate(moment: PointInTime = {}): Promise<LocatedBackup> {
-    validateMoment(moment);
-    return locateBackup(this.#storage.objects, await this.parts(), moment);
+    const checked = validate.options("locate", moment, MOMENT_RULES);
+    return locateBackup(this.#storage.objects, await this.parts(), checked);
   }
 
   /**
    * Restores an earlier state into `target`. Options that are not part of `PointInTime` are passed to
-   * `target.importFrom`. If a part is corrupt, another chain to the same state is used if one exists.
+   * `target.importFrom`, which must reject unknown ones. If a part is corrupt, another chain to the
+   * same state is used if one exists.
    *
    * @returns The result of `target.importFrom`.
    * @throws {KvError} The errors of `locate` and of `target.importFrom`.
@@ -198,8 +203,9 @@ export class Archive {
     moment: PointInTime & Omit<O, "revision">,
   ): Promise<RestoreReport<R>> {
     validate.argument("target", target, BACKUP_TARGET);
-    validateMoment(moment);
+    validate.argument("moment", moment, MOMENT);
     const { history, revision, timeMs, ...options } = moment;
+    validate.options<PointInTime>("restore", { history, revision, timeMs }, MOMENT_RULES);
     const { objects } = this.#storage;
     const parts = await this.parts();
     const backup = await locateBackup(objects, parts, { history, revision, timeMs });

@@ -10,6 +10,7 @@ import {
 import { fileSystemError, replaceFile } from "@quorate/runtime/internal";
 import { readChunks } from "@quorate/runtime/internal";
 import { is, type Rule } from "@quorate/runtime/options/internal";
+import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { KvError, validate } from "../kv-error.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
 
@@ -40,10 +41,13 @@ interface FileReader {
  */
 export function directoryObjects(
   directory: string,
-  { fileSystem = systemFileSystem }: { readonly fileSystem?: FileSystem } = {},
+  options?: { readonly fileSystem?: FileSystem },
 ): ObjectStore {
   validate.argument("directory", directory, is.nonEmptyString);
-  validate.argument("fileSystem", fileSystem, is.fileSystem());
+  const { fileSystem = systemFileSystem } = validate.options("directoryObjects", options, {
+    ...ENVIRONMENT_RULES,
+    fileSystem: is.fileSystem(),
+  });
   const reader = fileSystem === systemFileSystem ? SYSTEM_READER : readerOf(fileSystem);
   const pathOf = (name: string): string => {
     validate.argument("name", name, OBJECT_NAME);

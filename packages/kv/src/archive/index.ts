@@ -53,4 +53,3 @@ export {
 } from "./s3-objects.ts";
 
 export type { PositionFault, VerifyOptions } from "./verify-parts.ts";
-export { folderObjects, type Moment, type Fault } from "../deprecated.ts";

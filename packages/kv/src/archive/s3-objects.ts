@@ -16,6 +16,7 @@ import {
   S3Bucket,
   S3Error,
 } from "@quorate/runtime/s3/internal";
+import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { KvError, validate } from "../kv-error.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { upload } from "./s3-upload.ts";
@@ -79,7 +80,6 @@ const RULES: OptionRules<S3Options> = {
   endpoint: required(S3_ENDPOINT),
   addressing: S3_ADDRESSING,
   region: required(is.nonEmptyString),
-  // With a misspelled key, requests would silently be signed with the machine's own identity.
   credentials: secret(is.either(is.object(), is.function)),
   timeoutMs: is.positiveNumber,
   signal: is.abortSignal,
@@ -109,13 +109,19 @@ export interface S3Dependencies {
  * @throws {KvError} `invalid-option`.
  */
 export function s3Objects(options: S3Options, dependencies: S3Dependencies = {}): ObjectStore {
-  const checked = validate.options("s3Objects", options, RULES);
+  const [checked, injected] = validate.withDependencies(
+    "s3Objects",
+    options,
+    RULES,
+    dependencies,
+    ENVIRONMENT_RULES,
+  );
   const { bucket, region, timeoutMs, credentials = awsCredentials(region, loadProvider) } = checked;
   const configure = (): BucketOptions => {
     const url = bucketUrl(checked);
     return { bucket, region, url, credentials, timeoutMs, advice: OPTION_ADVICE };
   };
-  return bucketObjects(configure, checked, dependencies);
+  return bucketObjects(configure, checked, injected);
 }
 
 export const loadProvider: LoadProvider = async () => {

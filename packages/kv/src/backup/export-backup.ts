@@ -31,7 +31,7 @@ export interface BackupPart extends AsyncIterable<Uint8Array> {
   readonly after: string | undefined;
   /**
    * Returns hashes of all keys before and after the part. An archive compares them to tell apart
-   * stores whose last writes are equal. Absent if the node runs an earlier version.
+   * stores whose last writes are equal. A custom `BackupSource` may omit it.
    *
    * @param pause Awaited between slices of the computation. By default, it yields to the event loop.
    */

@@ -10,8 +10,8 @@ import type { StateHashes } from "./live-hash.ts";
  * request, the node sends an `ExportResponse`, and the part follows in frames, the last of which is
  * empty.
  *
- * On the protocol `withHashes`, the node first sends any number of `hashing` responses to show
- * progress, and a `hashes` response before the `part` response.
+ * Before a `part` response, the node sends any number of `hashing` responses to show progress, and
+ * then a `hashes` response.
  */
 export interface ExportRequest {
   readonly fromRevision: number;
@@ -35,11 +35,6 @@ export type ExportResponse =
 const RESPONSE_KINDS = ["part", "unreadable", "refused", "hashing", "hashes"] as const;
 const MAX_BYTES = 4_096;
 const writer = new ByteWriter(MAX_BYTES, "request-too-large");
-
-/** Returns the name of the export protocol with state hashes, which older nodes do not serve. */
-export function withHashes(protocol: string): string {
-  return `${protocol}2`;
-}
 
 export function encodeExportRequest({ fromRevision, timeoutMs }: ExportRequest): Uint8Array {
   return writer.message(() => {

@@ -1,4 +1,4 @@
-import { is, type Rule } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { readEntry } from "../codec/decode-result.ts";
 import type { StoreEngine } from "../engine/store-engine.ts";
 import type { Entry } from "../history/entry.ts";
@@ -21,12 +21,14 @@ export interface ImportOptions {
    * @default true
    */
   readonly keepHistory?: boolean;
-  /** @deprecated Use `keepHistory`. */
-  readonly keepsPast?: boolean;
 }
 
 /** The TTL of a lease that no part lists, because it was granted and revoked between two parts. */
 const SHORT_LEASE_SECONDS = 60;
+export const IMPORT_RULES: OptionRules<ImportOptions> = {
+  revision: is.integer({ min: 0 }),
+  keepHistory: is.boolean,
+};
 const PARTS: Rule = is.arrayOf(is.object("an async iterable of byte chunks"));
 
 /**
@@ -38,16 +40,12 @@ const PARTS: Rule = is.arrayOf(is.object("an async iterable of byte chunks"));
 export async function importBackup(
   engine: StoreEngine,
   parts: readonly AsyncIterable<Uint8Array>[],
-  options: ImportOptions = {},
+  { revision, keepHistory = true }: ImportOptions = {},
 ): Promise<Store> {
-  const { revision = 0 } = options;
-  const keepHistory = options.keepsPast ?? options.keepHistory ?? true;
   validate.argument("parts", parts, PARTS);
-  validate.argument("revision", revision, is.integer({ min: 0 }));
-  validate.argument("keepHistory", keepHistory, is.boolean);
   const readers = new PartReaders(parts);
   try {
-    return await buildStore(engine, readers, options.revision, keepHistory);
+    return await buildStore(engine, readers, revision, keepHistory);
   } catch (error) {
     if (error instanceof KvError && error.code === "malformed") {
       throw new KvError("corrupt", `the backup is corrupt: ${error.message}`);

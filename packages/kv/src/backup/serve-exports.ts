@@ -1,16 +1,17 @@
 import { type ReplicatedLog, ReplicationError } from "@quorate/replication";
 import { type Clock, pause } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import type { Transport, TransportStream, Unsubscribe } from "@quorate/transport";
 import { commandErrorCode, KvError } from "../kv-error.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
+import { exportsOf } from "../protocol/store-protocol.ts";
 import type { BackupPart } from "./export-backup.ts";
 import {
   decodeExportRequest,
   encodeExportResponse,
   type ExportRequest,
   type ExportResponse,
-  withHashes,
 } from "./export-codec.ts";
 
 type Rejection = Extract<ExportResponse, { readonly kind: "unreadable" | "refused" }>;
@@ -22,16 +23,19 @@ export function serveExports(
   protocol: string,
   clock: Clock,
 ): Unsubscribe {
-  const serve = (name: string, sendsHashes: boolean): Unsubscribe =>
-    transport.onStream(name, async (_from, stream) => {
+  const subscriptions = [
+    transport.onStream(exportsOf(protocol), async (_from, stream) => {
       for await (const frame of readFrames(stream)) {
         const part = await exportPart(log, decodeExportRequest(frame));
         if ("kind" in part) await writeFrame(stream, encodeExportResponse(part));
-        else await sendPart(stream, part, sendsHashes, clock);
+        else await sendPart(stream, part, clock);
         return stream.end();
       }
-    });
-  const subscriptions = [serve(protocol, false), serve(withHashes(protocol), true)];
+    }),
+    transport.onStream(`${protocol}/export`, (from, stream) =>
+      stream.reset(unsupportedRelease(`client "${from}"`)),
+    ),
+  ];
   return () => {
     for (const unsubscribe of subscriptions) unsubscribe();
   };
@@ -56,17 +60,12 @@ async function exportPart(
   }
 }
 
-async function sendPart(
-  stream: TransportStream,
-  part: BackupPart,
-  sendsHashes: boolean,
-  clock: Clock,
-): Promise<void> {
+async function sendPart(stream: TransportStream, part: BackupPart, clock: Clock): Promise<void> {
   let hasResponded = false;
   // Leaving the loop releases the part's view of the store, so enter it before anything can fail.
   for await (const chunk of part) {
     if (!hasResponded) {
-      if (sendsHashes) await sendHashes(stream, part, clock);
+      await sendHashes(stream, part, clock);
       await writeFrame(stream, encodeExportResponse({ kind: "part", ...part }));
     }
     hasResponded = true;

@@ -18,14 +18,14 @@ const RANGE: Rule = {
   accepts: (value) => KEYS.accepts(value) && !is.bytes.accepts(value),
 };
 
-const PUT_FIELDS: OptionRules<Omit<Put, "kind" | "key" | "value">> = {
-  // Ignoring a misspelled lease would store a key that never expires.
+export const PUT_FIELDS: OptionRules<Omit<Put, "kind" | "key" | "value">> = {
   lease: { ...NATURAL, expected: "a lease ID" },
   ignoreValue: is.boolean,
   ignoreLease: is.boolean,
   prevKv: is.boolean,
 };
-const RANGE_FIELDS: OptionRules<Omit<Range, "kind" | "key" | "rangeEnd">> = {
+export const DELETE_FIELDS: OptionRules<Pick<Delete, "prevKv">> = { prevKv: is.boolean };
+export const RANGE_FIELDS: OptionRules<Omit<Range, "kind" | "key" | "rangeEnd">> = {
   limit: NATURAL,
   maxBytes: NATURAL,
   sort: is.options<Partial<Sort>>({
@@ -42,19 +42,6 @@ const RANGE_FIELDS: OptionRules<Omit<Range, "kind" | "key" | "rangeEnd">> = {
   maxCreateRevision: NATURAL,
 };
 
-/** Rejects an option that other stores' clients have. Ignoring it would give a wrong result. */
-function unsupported(alternative: string): Rule {
-  return { expected: `omitted (${alternative})`, accepts: () => false };
-}
-
-/** Rules for the ways in which other clients select a range. */
-export const RANGE_AS_OPTION: Readonly<Record<string, Rule>> = Object.fromEntries(
-  ["prefix", "withPrefix", "recursive", "recurse"].map((name) => [
-    name,
-    unsupported("for a prefix, pass withPrefix(prefix) to range, delete or watch"),
-  ]),
-);
-
 export const CALL_RULES: OptionRules<CallOptions> = {
   signal: is.abortSignal,
   timeoutMs: is.positiveNumber,
@@ -63,22 +50,9 @@ export const READ_RULES: OptionRules<ReadCallOptions> = {
   ...CALL_RULES,
   consistency: is.oneOf("linearizable", "stale"),
 };
-export const GET_RULES: OptionRules<ReadCallOptions & { readonly revision?: never }> = {
-  ...READ_RULES,
-  ...RANGE_AS_OPTION,
-  revision: unsupported("use range to read at a revision"),
-};
 export const PUT_RULES: OptionRules<PutOptions> = { ...CALL_RULES, ...PUT_FIELDS };
-export const DELETE_RULES: OptionRules<DeleteOptions> = {
-  ...CALL_RULES,
-  ...RANGE_AS_OPTION,
-  prevKv: is.boolean,
-};
-export const RANGE_RULES: OptionRules<RangeOptions> = {
-  ...READ_RULES,
-  ...RANGE_AS_OPTION,
-  ...RANGE_FIELDS,
-};
+export const DELETE_RULES: OptionRules<DeleteOptions> = { ...CALL_RULES, ...DELETE_FIELDS };
+export const RANGE_RULES: OptionRules<RangeOptions> = { ...READ_RULES, ...RANGE_FIELDS };
 
 const NO_OPTIONS = Object.freeze({});
 

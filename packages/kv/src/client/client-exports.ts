@@ -1,7 +1,8 @@
 import { Backoff, type Clock, pause, type Random, type Timer } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
-import { decodeExportResponse, encodeExportRequest, withHashes } from "../backup/export-codec.ts";
+import { decodeExportResponse, encodeExportRequest } from "../backup/export-codec.ts";
 import type { StateHashes } from "../backup/live-hash.ts";
 import { KvError } from "../kv-error.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
@@ -96,12 +97,11 @@ export class ClientExports {
     try {
       const { signal } = controller;
       const stream = await withTimeout(() =>
-        this.#transport
-          .openStream(node, withHashes(this.#protocol), { signal })
-          .catch((error: unknown) => {
-            if (!(error instanceof TransportError && error.code === "no-handler")) throw error;
-            return this.#transport.openStream(node, this.#protocol, { signal });
-          }),
+        this.#transport.openStream(node, this.#protocol, { signal }).catch((error: unknown) => {
+          if (!(error instanceof TransportError && error.code === "no-handler")) throw error;
+          const reason = `${error.message}; if it serves this store, ${unsupportedRelease(`node "${node}"`)}`;
+          throw new Error(reason, { cause: error });
+        }),
       );
       const request: Uint8Array[] = [];
       addFrame(request, encodeExportRequest({ fromRevision, timeoutMs }));

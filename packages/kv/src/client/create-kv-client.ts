@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { OperationDetails, TraceHeaders } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
@@ -8,6 +8,7 @@ import type { BackupPart } from "../backup/export-backup.ts";
 import { BYTES_LIKE_RULE, type BytesLike, utf8 } from "../byte-string.ts";
 import { encodeCommand, encodeQuery } from "../codec/encode-operation.ts";
 import { encodeHold, holdsOf } from "../cut/write-gate.ts";
+import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { commandErrorCode, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
 import type { Command, Load, Range, Transaction } from "../operation.ts";
@@ -27,7 +28,7 @@ import type {
 import { type KeyRange, withPrefix } from "../prefix.ts";
 import type { TimeToLive } from "../protocol/protocol.ts";
 import { protocolOf } from "../protocol/store-protocol.ts";
-import { put, remove } from "../transaction-parts.ts";
+import { remove } from "../transaction-parts.ts";
 import { Attempts } from "./attempts.ts";
 import type { CacheOptions, KvCache } from "./cache/kv-cache.ts";
 import { WatchedCache } from "./cache/watched-cache.ts";
@@ -38,7 +39,6 @@ import {
   checkRange,
   checkTransaction,
   DELETE_RULES,
-  GET_RULES,
   NATURAL,
   PUT_RULES,
   RANGE_RULES,
@@ -48,6 +48,7 @@ import { CallLimits } from "./call-limits.ts";
 import type { KvClientMetrics } from "./call-metrics.ts";
 import {
   type CallOptions,
+  CLIENT_OPTION_RULES,
   type KvClientOptions,
   type ValidatedClientOptions,
   validateClientOptions,
@@ -65,7 +66,6 @@ import type {
 } from "./kv-client.ts";
 import type { KvLease } from "./lease/client-lease.ts";
 import { ClientLeases, type GrantLeaseOptions, type LeaseCalls } from "./lease/client-leases.ts";
-import { isPaged, withPageFallback } from "./page-fallback.ts";
 import { type ResultPicker, ReadCall, unwrapRead } from "./read-call.ts";
 import { ReadTask } from "./read-task.ts";
 import { StoreTracker } from "./store-tracker.ts";
@@ -94,8 +94,10 @@ export interface KvClientDependencies {
 
 const CALLS = new OperationChannel("kv:call");
 
-const DEPENDENCIES = is.object("an object such as { transport }");
-const TRANSPORT = is.transport("request", "openStream");
+const DEPENDENCY_RULES: OptionRules<KvClientDependencies> = {
+  ...ENVIRONMENT_RULES,
+  transport: required(is.transport("request", "openStream")),
+};
 /** Leaves room for further writes within the 48 bits that LMDB keys have for a revision. */
 const ADVANCED_REVISION = is.integer({ min: 0, max: 2 ** 46 });
 
@@ -108,13 +110,15 @@ export function createKvClient(
   options: KvClientOptions,
   dependencies: KvClientDependencies,
 ): ExtendedKvClient {
-  const checked = validateClientOptions(options);
-  validate.argument("dependencies", dependencies, DEPENDENCIES);
-  const { transport, clock = systemClock, random = systemRandom } = dependencies;
-  validate.argument("transport", transport, TRANSPORT);
-  validate.argument("clock", clock, is.clock());
-  validate.argument("random", random, is.random());
-  return new RetryingKvClient(checked, { transport, clock, random });
+  const [checked, { transport, clock = systemClock, random = systemRandom }] =
+    validate.withDependencies(
+      "createKvClient",
+      options,
+      CLIENT_OPTION_RULES,
+      dependencies,
+      DEPENDENCY_RULES,
+    );
+  return new RetryingKvClient(validateClientOptions(checked), { transport, clock, random });
 }
 
 class RetryingKvClient implements ExtendedKvClient {
@@ -177,7 +181,7 @@ class RetryingKvClient implements ExtendedKvClient {
       validate.argument("key", key, BYTES_LIKE_RULE);
       validate.argument("value", value, BYTES_LIKE_RULE);
       const call = checkOptions("put", options, PUT_RULES);
-      return this.#write(put(key, value, call), call);
+      return this.#write({ kind: "put", key, value, ...call }, call);
     });
   }
 
@@ -202,7 +206,7 @@ class RetryingKvClient implements ExtendedKvClient {
   get(key: BytesLike, options?: ReadCallOptions): Promise<KeyValue | undefined> {
     return rejectOnThrow(() => {
       validate.argument("key", key, BYTES_LIKE_RULE);
-      const call = checkOptions("get", options, GET_RULES);
+      const call = checkOptions("get", options, READ_RULES);
       return this.#read({ kind: "range", key, rangeEnd: "" }, call, firstEntry);
     });
   }
@@ -214,7 +218,7 @@ class RetryingKvClient implements ExtendedKvClient {
 
   async getStrings(prefix: BytesLike, options?: ReadCallOptions): Promise<Map<string, string>> {
     validate.argument("prefix", prefix, BYTES_LIKE_RULE);
-    const call = checkOptions("getStrings", options, GET_RULES);
+    const call = checkOptions("getStrings", options, READ_RULES);
     const { kvs } = await this.range(withPrefix(prefix), call);
     return new Map(kvs.map(({ key, value }) => [utf8(key), utf8(value)]));
   }
@@ -354,11 +358,7 @@ class RetryingKvClient implements ExtendedKvClient {
       const deadline = this.#limits.deadline(options);
       if (!this.#limits.enter()) throw this.#limits.overloaded();
       const call = new ReadCall(this.#limits, deadline, pick, resolve, reject);
-      if (!isPaged(read)) return this.#attempts.start(task, deadline, call);
-      const caller = withPageFallback(read, call, (query, next) =>
-        this.#attempts.start(new ReadTask(query, consistency), deadline, next),
-      );
-      this.#attempts.start(task, deadline, caller);
+      this.#attempts.start(task, deadline, call);
     });
   }
 

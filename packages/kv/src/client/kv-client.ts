@@ -163,7 +163,7 @@ export interface ExtendedKvClient extends KvClient {
    * node has reported one.
    */
   readonly storeId: string | undefined;
-  metrics?(): KvClientMetrics;
+  metrics(): KvClientMetrics;
   /**
    * Returns a key's value decoded as UTF-8, or undefined if the key does not exist.
    *

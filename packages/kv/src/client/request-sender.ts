@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
@@ -6,18 +6,14 @@ import { withTraces } from "@quorate/transport/internal";
 import { KvError } from "../kv-error.ts";
 import { decodeReplies, type ReplyMessage } from "../protocol/reply-codec.ts";
 import {
+  FIRST_VERSION,
   type Reply,
   MAX_REPLY_BYTES,
   MAX_REQUESTS,
   type Request,
-  type Version,
-  VERSION_WITH_IDENTITY,
 } from "../protocol/protocol.ts";
 import { encodeRequests, MAX_BATCH_BYTES } from "../protocol/request-codec.ts";
 import type { StoreTracker } from "./store-tracker.ts";
-
-/** How long the client uses version 1 with a node before it checks for an upgrade. */
-const OLD_VERSION_MS = 60_000;
 
 /**
  * A batch times out with its most urgent request. A request therefore joins one only if its `maxMs`
@@ -88,21 +84,13 @@ class Batch {
 /** Sends requests, and batches similar ones from the same turn of the event loop. */
 export class RequestSender {
   readonly #transport: Transport;
-  readonly #clock: Clock;
   readonly #protocol: string;
   readonly #store: StoreTracker;
-  /** The nodes that only know version 1, with the time at which to try version 2 again. */
-  readonly #oldNodes = new Map<NodeId, number>();
   /** The batches of this turn. They hold at most one request per call in flight. */
   #batches: Batch[] = [];
 
-  constructor(
-    { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
-    protocol: string,
-    store: StoreTracker,
-  ) {
+  constructor(transport: Transport, protocol: string, store: StoreTracker) {
     this.#transport = transport;
-    this.#clock = clock;
     this.#protocol = protocol;
     this.#store = store;
   }
@@ -139,15 +127,14 @@ export class RequestSender {
     };
     const limits = { timeoutMs: batch.patience.silenceMs, maxTimeoutMs: batch.maxMs, onSilence };
     const maxReplyBytes = Math.min(MAX_REPLY_BYTES, this.#transport.maxMessageBytes >>> 1);
-    const version = this.#versionFor(node);
     try {
-      const message = encodeRequests({ version, maxReplyBytes, requests });
+      const message = encodeRequests({ maxReplyBytes, requests });
       const options = traces ? withTraces(limits, { batch: traces }) : limits;
       this.#transport.request(node, this.#protocol, message, options).then(
         (reply) => {
           // A late reply may come from a store that has been replaced since.
           if (isLate && generation !== this.#store.generation) return;
-          this.#receive(batch, version, reply, isLate);
+          this.#receive(batch, reply, isLate);
         },
         (error: unknown) => isLate || this.#fail(batch, asError(error)),
       );
@@ -156,22 +143,19 @@ export class RequestSender {
     }
   }
 
-  #versionFor(node: NodeId): Version {
-    const untilMs = this.#oldNodes.get(node);
-    if (untilMs !== undefined && this.#clock.now() < untilMs) return 1;
-    this.#oldNodes.delete(node);
-    return VERSION_WITH_IDENTITY;
-  }
-
-  #receive(batch: Batch, sentVersion: Version, bytes: Uint8Array, isLate: boolean): void {
+  #receive(batch: Batch, bytes: Uint8Array, isLate: boolean): void {
     const { node, handlers } = batch;
     const message = decodeFor(handlers.length, bytes);
     if (message instanceof Error) return isLate ? undefined : this.#fail(batch, message);
     const { version, store, replies } = message;
     const first = replies[0]!;
-    if (version < sentVersion && first.kind === "refused" && first.code === "unsupported-version") {
-      this.#oldNodes.set(node, this.#clock.now() + OLD_VERSION_MS);
-      return isLate ? undefined : this.#send(batch);
+    if (
+      version === FIRST_VERSION &&
+      first.kind === "refused" &&
+      first.code === "unsupported-version"
+    ) {
+      const error = new KvError(first.code, unsupportedRelease(`node "${node}"`));
+      return isLate ? undefined : this.#fail(batch, error);
     }
     // This comes first, so that no caller acts on a new store's reply while it holds old leases.
     if (store) this.#store.observe(store);

@@ -21,7 +21,7 @@ export interface ScanOptions extends ReadCallOptions {
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1_048_576;
 /** Options of `range`, such as `keysOnly`, are passed on to it. */
-const RULES: OptionRules<RangeOptions & ScanOptions> = {
+export const SCAN_RULES: OptionRules<RangeOptions & ScanOptions> = {
   ...RANGE_RULES,
   pageKeys: is.integer({ min: 0, max: Infinity }),
 };
@@ -40,7 +40,7 @@ export async function* scan(
   keys: KeyRange,
   scanOptions?: ScanOptions,
 ): AsyncGenerator<KeyValue> {
-  const checked = validate.options<RangeOptions & ScanOptions>("scan", scanOptions, RULES);
+  const checked = validate.options<RangeOptions & ScanOptions>("scan", scanOptions, SCAN_RULES);
   const { pageKeys = PAGE_KEYS, maxBytes = PAGE_BYTES, ...options } = checked;
   let limit = pageKeys;
   const page = async (range: KeyRange): Promise<RangeResult> => {

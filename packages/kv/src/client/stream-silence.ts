@@ -42,8 +42,8 @@ export function silenceTimers(
   };
 }
 
-function trivialRead(): Uint8Array {
+export function trivialRead(): Uint8Array {
   const command = encodeCommand({ kind: "range", key: "\0", countOnly: true });
   const read = { kind: "read", timeoutMs: 1, consistency: "stale", command } as const;
-  return encodeRequests({ version: 1, maxReplyBytes: MAX_REPLY_BYTES, requests: [read] });
+  return encodeRequests({ maxReplyBytes: MAX_REPLY_BYTES, requests: [read] });
 }

@@ -1,6 +1,7 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { is, type Rule } from "@quorate/runtime/options/internal";
 import type { ExtendedKvClient } from "../client/kv-client.ts";
+import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { KvError, validate } from "../kv-error.ts";
 import { MAX_HOLD_MS } from "./write-gate.ts";
 
@@ -49,9 +50,14 @@ const STORES: Rule = {
 export async function consistentCut<T = undefined>(
   stores: ReadonlyMap<string, CutStore>,
   options?: CutOptions<T>,
-  { clock = systemClock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): Promise<Cut<T>> {
   validate.argument("stores", stores, STORES);
+  const { clock = systemClock } = validate.options(
+    "consistentCut",
+    dependencies,
+    ENVIRONMENT_RULES,
+  );
   const { during, timeoutMs = 30_000 } = validate.options("consistentCut", options, {
     during: is.function,
     timeoutMs: is.positiveNumber,

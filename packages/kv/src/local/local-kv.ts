@@ -1,16 +1,17 @@
 import { LocalLog } from "@quorate/replication";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options/internal";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
-import type { KvClientOptions } from "../client/client-options.ts";
+import { CLIENT_OPTION_RULES, type KvClientOptions } from "../client/client-options.ts";
 import { createKvClient } from "../client/create-kv-client.ts";
 import type { ExtendedKvClient } from "../client/kv-client.ts";
+import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { validate } from "../kv-error.ts";
 import { KvStateMachine } from "../kv-state-machine.ts";
-import type { KvMachineOptions } from "../machine-options.ts";
+import { type KvMachineOptions, MACHINE_OPTION_RULES } from "../machine-options.ts";
 import { serveKv } from "../serve-kv.ts";
 
 const NODE = "local";
+const { nodes: _nodes, store: _store, ...CLIENT_RULES } = CLIENT_OPTION_RULES;
 
 /** Dependencies of `startLocalKv`. */
 export interface LocalKvDependencies {
@@ -35,9 +36,16 @@ export interface LocalKv extends AsyncDisposable {
  * @throws {KvError} `invalid-option`.
  */
 export async function startLocalKv(
-  options: KvMachineOptions = {},
-  { clock = systemClock, random = systemRandom }: LocalKvDependencies = {},
+  options?: KvMachineOptions,
+  dependencies?: LocalKvDependencies,
 ): Promise<LocalKv> {
+  const [checked, { clock = systemClock, random = systemRandom }] = validate.withDependencies(
+    "startLocalKv",
+    options,
+    MACHINE_OPTION_RULES,
+    dependencies,
+    ENVIRONMENT_RULES,
+  );
   const network = createMemoryNetwork({}, { clock, random });
   const started: Transport[] = [];
   const startTransport = async (name: string): Promise<Transport> => {
@@ -46,7 +54,7 @@ export async function startLocalKv(
     await transport.start();
     return transport;
   };
-  const machine = new KvStateMachine(options);
+  const machine = new KvStateMachine(checked);
   const log = new LocalLog(machine, { nodeId: NODE }, { clock });
   const server = serveKv(log, await startTransport(NODE), {}, { clock });
   const clients: ExtendedKvClient[] = [];
@@ -58,11 +66,13 @@ export async function startLocalKv(
   };
   return {
     machine,
-    client: async (clientOptions = {}) => {
-      validate.argument("options", clientOptions, is.object("an options object"));
+    client: async (given) => {
+      const clientOptions = validate.options("client", given, CLIENT_RULES);
       const transport = await startTransport(`client-${started.length}`);
-      const dependencies = { transport, clock, random };
-      const client = createKvClient({ ...clientOptions, nodes: [NODE] }, dependencies);
+      const client = createKvClient(
+        { ...clientOptions, nodes: [NODE] },
+        { transport, clock, random },
+      );
       clients.push(client);
       return client;
     },

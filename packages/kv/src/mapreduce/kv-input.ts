@@ -9,7 +9,7 @@ import { validate } from "../kv-error.ts";
 import { withPrefix } from "../prefix.ts";
 
 /** Selects the stores and the keys to read. */
-export interface KvInputOptions<Address extends NetworkAddress = any> {
+export interface KvInputOptions<Address extends NetworkAddress = NetworkAddress> {
   readonly clusterId: string;
   /** The address of each node by its ID, as reachable from the master and the workers. */
   readonly nodes: Readonly<Record<string, Address>>;
@@ -20,13 +20,13 @@ export interface KvInputOptions<Address extends NetworkAddress = any> {
 }
 
 /** Everything that a worker needs to read a split. It is encoded in the split's name. */
-type SplitLocation = Pick<KvInputOptions<NetworkAddress>, "clusterId" | "nodes" | "prefix"> & {
+type SplitLocation = Pick<KvInputOptions, "clusterId" | "nodes" | "prefix"> & {
   readonly store: string;
   readonly revision: number;
 };
 
 const SCHEME = "quorate:";
-const RULES: OptionRules<KvInputOptions<NetworkAddress>> = {
+const RULES: OptionRules<KvInputOptions> = {
   clusterId: required(is.nonEmptyString),
   nodes: required(is.object("an object of addresses by node ID")),
   stores: required(is.arrayOf(is.nonEmptyString)),
@@ -39,7 +39,7 @@ const RULES: OptionRules<KvInputOptions<NetworkAddress>> = {
  *
  * @param options Omit them if the program that starts the job supplies the splits with `kvSplits`.
  */
-export function kvInput(options?: KvInputOptions<NetworkAddress>): Input {
+export function kvInput(options?: KvInputOptions): Input {
   if (options !== undefined) validate.options("kvInput", options, RULES);
   return customInput({
     splits: () => {
@@ -60,7 +60,7 @@ export function kvInput(options?: KvInputOptions<NetworkAddress>): Input {
  *
  * @throws {KvError} `invalid-option`, `unavailable`.
  */
-export async function kvSplits(options: KvInputOptions<NetworkAddress>): Promise<readonly Split[]> {
+export async function kvSplits(options: KvInputOptions): Promise<readonly Split[]> {
   const { stores, ...all } = validate.options("kvSplits", options, RULES);
   const splits: Split[] = [];
   for (const store of stores) {

@@ -24,7 +24,7 @@ import type { ExtendedKvClient } from "../client/kv-client.ts";
 import { KvError, validate } from "../kv-error.ts";
 
 /** Options for `connectKv`. `timeoutMs` also limits how long it retries the first connection. */
-export interface ConnectKvOptions<Address extends NetworkAddress = any> extends Omit<
+export interface ConnectKvOptions<Address extends NetworkAddress = NetworkAddress> extends Omit<
   KvClientOptions,
   "nodes" | "store"
 > {
@@ -67,7 +67,7 @@ export interface ConnectedKvClient extends ExtendedKvClient {
 }
 
 const { store: _store, ...SHARED_RULES } = CLIENT_OPTION_RULES;
-const OPTION_RULES: OptionRules<ConnectKvOptions<NetworkAddress>> = {
+const OPTION_RULES: OptionRules<ConnectKvOptions> = {
   ...SHARED_RULES,
   nodes: required(ADDRESSES_RULE),
   clusterName: MEMBER_OPTION_RULES.clusterName,
@@ -89,12 +89,10 @@ const DEPENDENCY_RULES: OptionRules<ConnectKvDependencies> = {
  * @throws {TransportError} `invalid-option` if the TLS credentials are unusable.
  */
 export async function connectKv(
-  target: ConnectKvOptions<NetworkAddress> | ConnectKvOptions<NetworkAddress>["nodes"],
+  target: ConnectKvOptions | ConnectKvOptions["nodes"],
   dependencies?: ConnectKvDependencies,
 ): Promise<ConnectedKvClient> {
-  const given = (
-    isOnlyNodes(target) ? { nodes: target } : target
-  ) as ConnectKvOptions<NetworkAddress>;
+  const given = (isOnlyNodes(target) ? { nodes: target } : target) as ConnectKvOptions;
   const [options, checked] = validate.withDependencies(
     "connectKv",
     given,
@@ -121,12 +119,7 @@ function isOnlyNodes(target: unknown): boolean {
 }
 
 async function connect(
-  {
-    nodes,
-    clusterName = DEFAULT_CLUSTER_NAME,
-    tls,
-    ...clientOptions
-  }: ConnectKvOptions<NetworkAddress>,
+  { nodes, clusterName = DEFAULT_CLUSTER_NAME, tls, ...clientOptions }: ConnectKvOptions,
   { clock = systemClock, random = systemRandom, createTransport }: ConnectKvDependencies,
   cleanup: CleanupStack,
 ): Promise<ConnectedKvClient> {

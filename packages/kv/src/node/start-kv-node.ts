@@ -22,7 +22,7 @@ import { type KvServer, serveKv } from "../serve-kv.ts";
 import { backUpNode, restoreNode } from "./node-backups.ts";
 
 /** Options for `startKvNode`. Those of `KvMachineOptions` must be the same on every node. */
-export interface KvNodeOptions<Address extends NetworkAddress = any>
+export interface KvNodeOptions<Address extends NetworkAddress = NetworkAddress>
   extends MemberOptions<Address>, KvMachineOptions {
   /** Address on which the node serves other nodes and clients. */
   readonly listen: Address;
@@ -61,7 +61,7 @@ export interface KvNode extends Member<KvStateMachine> {
   restore(path: string): Promise<void>;
 }
 
-const OPTION_RULES: OptionRules<KvNodeOptions<NetworkAddress>> = {
+const OPTION_RULES: OptionRules<KvNodeOptions> = {
   ...MEMBER_OPTION_RULES,
   ...MACHINE_OPTION_RULES,
   listen: required(MEMBER_OPTION_RULES.listen),
@@ -91,7 +91,7 @@ const STORE_METRICS: MetricTable<
  * @throws The errors of `startMember` from `@quorate/replication/member`.
  */
 export async function startKvNode(
-  options: KvNodeOptions<NetworkAddress>,
+  options: KvNodeOptions,
   dependencies?: KvNodeDependencies,
 ): Promise<KvNode> {
   const [checked, { engine, ...shared }] = validate.withDependencies(

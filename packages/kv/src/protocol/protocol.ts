@@ -1,22 +1,19 @@
 import type { ReadConsistency, RejectionReason, UnknownReason } from "@quorate/replication";
-import type { ByteReader } from "../codec/byte-reader.ts";
 import { type CommandErrorCode, KvError } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
 
+/** The first byte of a request or reply message. */
+export const VERSION = 2;
+
 /**
- * The first byte of a request or reply message. Version 2 adds the store's identity to replies and
- * a nonce to `open-session`. A node replies in the version of the request. A node that only knows
- * version 1 replies `unsupported-version` and executes nothing, so the client can resend.
+ * The version without the store's identity and the nonce of `open-session`. Requests in it are
+ * refused, except the probe of a client of 0.2.0. Replies are still read, because a node of 0.2.0
+ * uses it to reject a whole message.
  */
-export type Version = 1 | 2;
+export const FIRST_VERSION = 1;
 
-export const VERSION_WITH_IDENTITY: Version = 2;
-
-/** @throws {KvError} `malformed`, `unsupported-version`. */
-export function readVersion(reader: ByteReader): Version {
-  const version = reader.byte();
-  if (version === 1 || version === 2) return version;
-  throw new KvError("unsupported-version", `protocol version ${version} is not 1 or 2`);
+export function unsupportedVersion(version: number): KvError {
+  return new KvError("unsupported-version", `protocol version ${version} is not ${VERSION}`);
 }
 
 /** A client's request. One message carries a batch of them. `command` is from `encodeCommand`. */

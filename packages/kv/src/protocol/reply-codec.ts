@@ -7,20 +7,20 @@ import {
   type Reply,
   REPLY_KINDS,
   DEFERRED,
+  FIRST_VERSION,
   type RenewalResult,
   MAX_REPLY_BYTES,
   REJECTION_REASONS,
-  readVersion,
   type TimeToLive,
   UNKNOWN_REASONS,
-  type Version,
-  VERSION_WITH_IDENTITY,
+  unsupportedVersion,
+  VERSION,
 } from "./protocol.ts";
 import { readIdentity, type StoreIdentity, writeIdentity } from "./store-identity.ts";
 
 /** A decoded reply message. */
 export interface ReplyMessage {
-  readonly version: Version;
+  readonly version: number;
   /** Set if the node confirmed with a quorum that it belongs to the current store. */
   readonly store: StoreIdentity | undefined;
   readonly replies: Reply[];
@@ -33,24 +33,22 @@ const writer = new ByteWriter(MAX_MESSAGE_BYTES, "result-too-large");
 
 /**
  * Encodes the replies to one request message, in request order. A reply that would start after
- * `maxBytes` is replaced by `deferred`, except the first. Version 1 cannot carry `store`.
+ * `maxBytes` is replaced by `deferred`, except the first.
  *
  * @throws {KvError} `result-too-large`.
  */
 export function encodeReplies(
   replies: readonly Reply[],
   maxBytes: number,
-  version: Version = 1,
   store?: StoreIdentity,
 ): Uint8Array {
   return writer.message(() => {
-    writer.byte(version);
+    writer.byte(VERSION);
     writer.varint(replies.length);
     for (let at = 0; at < replies.length; at++) {
       const isDeferred = at > 0 && writer.length > maxBytes;
       writeReply(isDeferred ? DEFERRED : replies[at]!);
     }
-    if (version < VERSION_WITH_IDENTITY) return;
     writer.byte(store ? 1 : 0);
     if (store) writeIdentity(writer, store);
   });
@@ -109,9 +107,10 @@ function writeTimeToLive({ id, ttlSeconds, remainingMs, keys }: TimeToLive): voi
  */
 export function decodeReplies(bytes: Uint8Array): ReplyMessage {
   const reader = new ByteReader(bytes);
-  const version = readVersion(reader);
+  const version = reader.byte();
+  if (version !== VERSION && version !== FIRST_VERSION) throw unsupportedVersion(version);
   const replies = readMany(reader, () => readReply(reader));
-  const hasStore = version >= VERSION_WITH_IDENTITY && reader.oneOf([false, true]);
+  const hasStore = version === VERSION && reader.oneOf([false, true]);
   const store = hasStore ? readIdentity(reader) : undefined;
   reader.end();
   return { version, store, replies };

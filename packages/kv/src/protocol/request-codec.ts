@@ -7,9 +7,8 @@ import {
   MAX_REQUESTS,
   type Request,
   REQUEST_KINDS,
-  readVersion,
-  type Version,
-  VERSION_WITH_IDENTITY,
+  unsupportedVersion,
+  VERSION,
 } from "./protocol.ts";
 
 /** Maximum total size of the commands in a batch. A larger command is sent alone. */
@@ -20,7 +19,6 @@ const MAX_MESSAGE_BYTES = MAX_REQUEST_BYTES + MAX_BATCH_BYTES + 4_096;
 
 /** A batch of requests. */
 export interface RequestMessage {
-  readonly version: Version;
   /** Approximate maximum size of the reply message. */
   readonly maxReplyBytes: number;
   readonly requests: readonly Request[];
@@ -29,21 +27,21 @@ export interface RequestMessage {
 const writer = new ByteWriter(MAX_MESSAGE_BYTES, "request-too-large");
 
 /** @throws {KvError} `request-too-large`. */
-export function encodeRequests({ version, maxReplyBytes, requests }: RequestMessage): Uint8Array {
+export function encodeRequests({ maxReplyBytes, requests }: RequestMessage): Uint8Array {
   return writer.message(() => {
-    writer.byte(version);
+    writer.byte(VERSION);
     writer.varint(maxReplyBytes);
     writer.varint(requests.length);
-    for (const request of requests) writeRequest(request, version);
+    for (const request of requests) writeRequest(request);
   });
 }
 
-function writeRequest(request: Request, version: Version): void {
+function writeRequest(request: Request): void {
   writer.byte(REQUEST_KINDS.indexOf(request.kind));
   writer.varint(request.timeoutMs);
   switch (request.kind) {
     case "open-session":
-      if (version >= VERSION_WITH_IDENTITY) writer.varint(request.nonce);
+      writer.varint(request.nonce);
       return;
     case "leases":
       return;
@@ -73,24 +71,25 @@ function writeRequest(request: Request, version: Version): void {
  */
 export function decodeRequests(bytes: Uint8Array): RequestMessage {
   const reader = new ByteReader(bytes);
-  const version = readVersion(reader);
+  const version = reader.byte();
+  if (version !== VERSION) throw unsupportedVersion(version);
   const maxReplyBytes = reader.varint();
   const count = reader.count();
   if (count === 0 || count > MAX_REQUESTS) {
     throw malformed(`a message must have 1 to ${MAX_REQUESTS} requests, not ${count}`);
   }
   const requests: Request[] = [];
-  while (requests.length < count) requests.push(readRequest(reader, version));
+  while (requests.length < count) requests.push(readRequest(reader));
   reader.end();
-  return { version, maxReplyBytes, requests };
+  return { maxReplyBytes, requests };
 }
 
-function readRequest(reader: ByteReader, version: Version): Request {
+function readRequest(reader: ByteReader): Request {
   const kind = reader.oneOf(REQUEST_KINDS);
   const timeoutMs = reader.varint();
   switch (kind) {
     case "open-session":
-      return { kind, timeoutMs, nonce: version >= VERSION_WITH_IDENTITY ? reader.varint() : 0 };
+      return { kind, timeoutMs, nonce: reader.varint() };
     case "leases":
       return { kind, timeoutMs };
     case "time-to-live":

@@ -22,5 +22,5 @@ export function protocolOf(store: string | undefined): string {
 
 /** Returns the protocol name for a store's backup exports. */
 export function exportsOf(protocol: string): string {
-  return `${protocol}/export`;
+  return `${protocol}/export2`;
 }

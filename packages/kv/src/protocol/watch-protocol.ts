@@ -9,7 +9,7 @@ export type WatchCall =
       readonly watchId: number;
       /** `startRevision` is never 0, because the node's current revision may be out of date. */
       readonly request: Required<WatchRequest>;
-      /** Whether the client can decode `store` updates. Older nodes ignore this flag. */
+      /** Whether the client wants `store` updates. */
       readonly wantsIdentity: boolean;
     }
   | { readonly kind: "cancel"; readonly watchId: number }

@@ -1,7 +1,7 @@
-import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Sink } from "@quorate/stream";
 import type { KvClient } from "../client/kv-client.ts";
-import { scan, type ScanOptions } from "../client/scan.ts";
+import { scan, SCAN_RULES, type ScanOptions } from "../client/scan.ts";
 import { validate } from "../kv-error.ts";
 import { withPrefix } from "../prefix.ts";
 import { utf8 } from "../byte-string.ts";
@@ -33,10 +33,8 @@ export interface KvTablesOptions<Table extends string> {
   readonly prefix: string;
   /** The tables that have rows per window. */
   readonly windows: readonly Table[];
-  /** Windows that start more than this long before the newest one are deleted, in ms. Required. */
-  readonly retentionMs?: number;
-  /** @deprecated Use `retentionMs`. Typed `any`, so that it can be both omitted and read. */
-  readonly keptMs?: any;
+  /** Windows that start more than this long before the newest one are deleted, in ms. */
+  readonly retentionMs: number;
 }
 
 /** Pads any timestamp, so that key order equals time order. */
@@ -45,8 +43,8 @@ const RULES: OptionRules<KvTablesOptions<string>> = {
   prefix: required(is.string),
   windows: required(is.arrayOf(is.string)),
   retentionMs: required(is.number({ min: 0, max: Infinity })),
-  keptMs: renamedTo("retentionMs"),
 };
+const ROWS_RULES = { ...SCAN_RULES, fromMs: is.number({ min: -Infinity, max: Infinity }) };
 
 /**
  * Stores a pipeline's totals and recent windows in a store, where any process can read them.
@@ -73,8 +71,7 @@ export class KvTables<Table extends string = string> {
     store: KvSinkOptions<never>["store"],
     checkpoints: KvSinkOptions<never>["checkpoints"],
   ): Sink<TableRow<Table>> {
-    const { prefix, windows } = this.#options;
-    const retentionMs = this.#options.retentionMs!;
+    const { prefix, windows, retentionMs } = this.#options;
     return kvSink<TableRow<Table>>({
       store,
       prefix,
@@ -98,8 +95,9 @@ export class KvTables<Table extends string = string> {
   async rows<T>(
     kv: Pick<KvClient, "range">,
     table: Table,
-    { fromMs = 0, ...how }: { readonly fromMs?: number } & ScanOptions = {},
+    options?: { readonly fromMs?: number } & ScanOptions,
   ): Promise<readonly ReadRow<T>[]> {
+    const { fromMs = 0, ...how } = validate.options("rows", options, ROWS_RULES);
     const hasWindows = this.#options.windows.includes(table);
     const prefix = `${this.#options.prefix}${table}/`;
     const first = hasWindows ? timeKey(Math.max(0, fromMs)) : "";

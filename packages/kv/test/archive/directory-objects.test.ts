@@ -20,16 +20,16 @@ describe("a directory", () => {
   itIsAnObjectStore(() => directoryObjects(join(directory, `${opened++}`, "made")));
 
   it("leaves no file behind after a failed put", async () => {
-    const folder = join(directory, "broken");
-    const objects = directoryObjects(folder);
+    const location = join(directory, "broken");
+    const objects = directoryObjects(location);
     await objects.put("a", once(Buffer.from("old")));
     async function* broken(): AsyncGenerator<Uint8Array> {
       yield Buffer.from("new");
       throw new Error("the source is gone");
     }
     await expect(objects.put("a", broken())).rejects.toThrow("the source is gone");
-    expect(readdirSync(folder)).toEqual(["a"]);
-    expect(readFileSync(join(folder, "a"), "utf8")).toBe("old");
+    expect(readdirSync(location)).toEqual(["a"]);
+    expect(readFileSync(join(location, "a"), "utf8")).toBe("old");
   });
 
   it("ignores subdirectories, also through another file system", async () => {
@@ -67,10 +67,10 @@ describe("a directory", () => {
     const fileSystem = new EncryptedFileSystem({
       keys: rsaKeys({ k: privateKey }, { current: "k" }),
     });
-    const folder = join(directory, "encrypted");
-    const objects = directoryObjects(folder, { fileSystem });
+    const location = join(directory, "encrypted");
+    const objects = directoryObjects(location, { fileSystem });
     await objects.put("a", once(Buffer.from("the recipe")));
-    expect(readFileSync(join(folder, "a")).includes("recipe")).toBe(false);
+    expect(readFileSync(join(location, "a")).includes("recipe")).toBe(false);
     const read: Uint8Array[] = [];
     for await (const chunk of objects.get("a")) read.push(chunk);
     expect(Buffer.concat(read).toString()).toBe("the recipe");

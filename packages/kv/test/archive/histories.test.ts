@@ -86,7 +86,7 @@ describe("histories", () => {
     }
   });
 
-  it("a client falls back to the protocol without hashes, which older nodes serve", async () => {
+  it("a node and a client that export without hashes are refused by name", async () => {
     const network = createMemoryNetwork();
     await using node = network.transport("node");
     await using transport = network.transport("client");
@@ -98,11 +98,12 @@ describe("histories", () => {
     const log = new LocalLog(storeWith("a"), { nodeId: "node" });
     const server = serveKv(log, node);
     onTestFinished(() => server.stop());
-    await using kv = createKvClient({ nodes: ["node"] }, { transport });
-    expect(await archive.create(kv)).toMatchObject({ part: { stateHash: undefined } });
-    await kv.put("k", "b");
-    expect(await archive.create(kv)).toMatchObject({ part: { fromRevision: 3 } });
-    expect(await valueAt()).toBe("b");
+    await using kv = createKvClient({ nodes: ["node"], timeoutMs: 20 }, { transport });
+    await expect(archive.create(kv)).rejects.toThrow('node "node" runs Quorate 0.1.0');
+    const read = async () => {
+      for await (const _ of await transport.openStream("node", "quorate/kv/export"));
+    };
+    await expect(read()).rejects.toThrow('client "client" runs Quorate 0.1.0');
   });
 
   it("an archive without history IDs is continued only by its own store", async () => {

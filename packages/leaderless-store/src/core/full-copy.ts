@@ -2,11 +2,11 @@ import { KeyTable } from "./key-table.ts";
 import type { Page } from "./page.ts";
 import type { Context } from "./versions.ts";
 
-/** Identifies the source of a page. Both fields are undefined for an earlier version. */
+/** Identifies the source of a page. */
 export interface CopySource {
-  readonly incarnation: string | undefined;
+  readonly incarnation: string;
   /** Same as `Replica.evictions`. */
-  readonly evictions: number | undefined;
+  readonly evictions: number;
 }
 
 /**

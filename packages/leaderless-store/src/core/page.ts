@@ -19,8 +19,6 @@ export interface Page {
 export interface PageLimit {
   /** A page exceeds this size only if it holds a single change. */
   readonly maxBytes: number;
-  /** Whether the encoding repeats a context that consecutive changes share. */
-  readonly repeatsContexts?: boolean;
 }
 
 /** Collects changes until the page is full. */
@@ -28,8 +26,7 @@ export function fillPage(source: Iterable<Change>, limit: PageLimit): Page {
   const changes: Change[] = [];
   let bytes = 0;
   for (const change of source) {
-    const previous = limit.repeatsContexts ? undefined : changes.at(-1)?.versions.context;
-    bytes += encodedBytes(change, previous);
+    bytes += encodedBytes(change, changes.at(-1)?.versions.context);
     if (bytes > limit.maxBytes && changes.length > 0) return { changes, isLast: false };
     changes.push(change);
   }

@@ -244,6 +244,16 @@ const validateStored = new Validator(
 
 /** @throws {QueueError} `corrupt`, also for the state of a later version. */
 export function parseState(value: unknown): CapturedState {
-  validateStored.argument("state", value, STATE);
+  checkStored("state", value, STATE);
   return value as CapturedState;
+}
+
+/** Checks the fields that have a rule. Unlike options, a stored state may have further ones. */
+function checkStored(name: string, value: unknown, { items, fields = {}, ...rule }: Rule): void {
+  validateStored.argument(name, value, rule);
+  if (items) (value as unknown[]).forEach((item, at) => checkStored(`${name}[${at}]`, item, items));
+  for (const [key, field] of Object.entries(fields)) {
+    const stored: unknown = Reflect.get(value as object, key);
+    if (stored !== undefined || field.required) checkStored(`${name}.${key}`, stored, field);
+  }
 }

@@ -9,7 +9,7 @@
  */
 import { isDeepStrictEqual, promisify } from "node:util";
 import { inflateRaw } from "node:zlib";
-import { isUnknownCall, type LeaderLink } from "../client/leader-link.ts";
+import type { LeaderLink } from "../client/leader-link.ts";
 import { countOf, headerOf, splitBatches, withoutProducer } from "../core/record-batch.ts";
 import { keyOf, type PartitionKey } from "../core/state.ts";
 import { hasCode, QueueError } from "../queue-error.ts";
@@ -34,21 +34,14 @@ export async function capture(link: LeaderLink): Promise<unknown> {
 
 /**
  * Same as `capture`, but only fixes the instant. The returned function fetches the state, or returns
- * undefined if the leader no longer has it. A leader of an earlier version sends it immediately.
+ * undefined if the leader no longer has it.
  */
 export async function captureInTwoSteps(link: LeaderLink): Promise<() => Promise<unknown>> {
-  const token = await link.call("retainBackup", {}).catch(ignoreUnknownCall);
-  const sent = token === undefined ? await link.call("captureBackup", {}) : undefined;
+  const token = await link.call("retainBackup", {});
   return async () => {
-    const captured = token
-      ? await link.call("fetchBackup", { token }).catch(ignoreUnknownCall)
-      : sent;
+    const captured = token && (await link.call("fetchBackup", { token }));
     return captured ? inflate(link, captured) : undefined;
   };
-}
-
-function ignoreUnknownCall(error: unknown): undefined {
-  if (!isUnknownCall(error)) throw error;
 }
 
 async function inflate(link: LeaderLink, captured: Uint8Array): Promise<unknown> {

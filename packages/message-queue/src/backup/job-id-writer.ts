@@ -1,7 +1,7 @@
 // Rebuilds the IDs of unfinished jobs from the headers of their messages. Unlike a copy of the
 // table, these always match the captured instant, and add nothing to an incremental part.
 import { emitWarning } from "@quorate/runtime/internal";
-import { isUnknownCall, type LeaderLink } from "../client/leader-link.ts";
+import type { LeaderLink } from "../client/leader-link.ts";
 import { headersOf, JOB_ID_HEADER, newJobOf } from "../client/messages.ts";
 import { digestsOf } from "../client/publisher.ts";
 import { MAX_JOB_IDS, type RestoredJobId } from "../core/job-ids.ts";
@@ -66,9 +66,9 @@ export class JobIdWriter {
           this.#warn(`a topic holds at most ${MAX_JOB_IDS} IDs`);
       }
     } catch (error) {
-      // A leader that knows the command rejects it with this text until all nodes are upgraded.
+      // The leader rejects the command with this text until the nodes have agreed on a version.
       const isGated = String(error).includes("until every node knows it");
-      if (!isUnknownCall(error) && !isGated) throw error;
+      if (!isGated) throw error;
       this.#isSupported = false;
       this.#warn((error as Error).message);
     }

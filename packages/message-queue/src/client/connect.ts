@@ -40,7 +40,7 @@ const ADDRESS_RULES: OptionRules<ConnectQueueOptions> = {
   clusterName: MEMBER_OPTION_RULES.clusterName,
   tls: MEMBER_OPTION_RULES.tls,
 };
-/** `name` causes no warning, so that a node's dependencies can be passed. */
+/** `name` is accepted, so that a node's dependencies can be passed. */
 const DEPENDENCY_RULES: OptionRules<
   Partial<ClientDependencies> & ConnectQueueDependencies & { name?: unknown }
 > = {

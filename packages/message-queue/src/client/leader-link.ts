@@ -1,4 +1,5 @@
 import { Backoff, pause } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { RequestHandler, Transport } from "@quorate/transport";
 import { wasNotSent } from "@quorate/transport/internal";
@@ -49,7 +50,7 @@ const RETRY_BACKOFF = { minBackoffMs: 5, maxBackoffMs: 250, jitter: 0 };
  * The incarnation ID of each transport. A transport starts only once and its node ID is unique, so
  * it identifies a run of a process.
  */
-const lives = new WeakMap<object, string>();
+const incarnations = new WeakMap<object, string>();
 
 /**
  * These calls use a separate protocol, which a node of the first version does not serve. It would
@@ -110,10 +111,10 @@ export function serveCalls(broker: Broker, transport: Transport, name: string): 
 }
 
 /**
- * Whether the error is that of a node whose version does not have the call. Older nodes report
+ * Whether the error is that of a node whose version does not have the call. Nodes report
  * this only in the text of the message, so that text must never change.
  */
-export function isUnknownCall(error: unknown): boolean {
+function isUnknownCall(error: unknown): boolean {
   return hasCode(error, "invalid-option") && messageOf(error).startsWith("unknown call");
 }
 
@@ -129,7 +130,7 @@ function decodeRequest(request: Uint8Array): unknown {
 export class LeaderLink {
   readonly options: LinkOptions;
   /** Distinguishes this run of the process from earlier runs with the same node ID. */
-  readonly life: string;
+  readonly incarnation: string;
   readonly users: Set<LinkUser> = new Set();
   readonly lookups: LookupLimiter = new LookupLimiter();
   readonly #closed = sharedController();
@@ -142,8 +143,8 @@ export class LeaderLink {
   constructor(options: LinkOptions) {
     this.options = options;
     this.#overdue = new OverdueRequests(options, protocolOf(options.name, false), this.closed);
-    this.life = lives.get(options.transport) ?? randomId(options.random);
-    lives.set(options.transport, this.life);
+    this.incarnation = incarnations.get(options.transport) ?? randomId(options.random);
+    incarnations.set(options.transport, this.incarnation);
   }
 
   get closed(): AbortSignal {
@@ -192,11 +193,11 @@ export class LeaderLink {
           signal,
         )) as Result<Name>;
       } catch (error) {
-        if (isUnknownCall(error))
-          throw new QueueError(
-            "invalid-option",
-            `${messageOf(error)}; upgrade the nodes of the queue`,
-          );
+        // Every supported release knows every call. A call that is added later needs its own advice.
+        if (isUnknownCall(error)) {
+          const problem = `${messageOf(error)}; ${unsupportedRelease("the leader of the queue")}`;
+          throw new QueueError("invalid-option", problem);
+        }
         if (!isTransient(error)) throw error;
         isInDoubt ||= name in commands && hasCode(error, "unknown");
         cause = error as Error;

@@ -8,7 +8,6 @@ import {
 } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { randomId } from "../broker.ts";
-import { orNull } from "../call-rules.ts";
 import { type Assignment, type Heartbeat, JOINS, LEAVES } from "../core/consumer-group.ts";
 import { DEAD_LETTER_GROUP } from "../core/dead-letters.ts";
 import type { TopicInfo } from "../core/queries.ts";
@@ -74,9 +73,8 @@ export const GROUP_RULES: OptionRules<GroupOptions> = {
   from: is.oneOf("earliest", "latest"),
   sessionTimeoutMs: is.integer({ min: 1_000 }),
   rebalanceTimeoutMs: is.integer({ min: 1_000 }),
-  // Earlier versions accepted null for these two.
-  signal: orNull(is.abortSignal),
-  onWarning: orNull(is.function),
+  signal: is.abortSignal,
+  onWarning: is.function,
 };
 
 type GroupDefaults = Required<Omit<GroupOptions, "group" | "signal" | "onWarning">>;
@@ -155,7 +153,7 @@ export class Membership {
       instance: null,
       client: "quorate",
       host: link.options.transport.nodeId,
-      life: link.life,
+      life: link.incarnation,
       sessionMs: options.sessionTimeoutMs,
       rebalanceMs: options.rebalanceTimeoutMs,
       protocolType: "consumer",

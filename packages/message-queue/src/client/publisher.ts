@@ -265,7 +265,7 @@ export class Publisher {
     }
   }
 
-  /** Uses the commands for jobs only where needed, because older nodes lack them. */
+  /** Uses the commands for jobs only where needed, because they need a later command version. */
   async #append(
     key: PartitionKey,
     batch: Buffer,

@@ -4,7 +4,7 @@ import type { Transport } from "@quorate/transport";
 import { backUpToFile, restoreFromFile } from "../backup/backup-file.ts";
 import { randomId } from "../broker.ts";
 import type { GroupInfo, PartitionLag, TopicInfo } from "../core/queries.ts";
-import type { TopicSettings } from "../core/state.ts";
+import type { Retention, TopicSettings } from "../core/state.ts";
 import { requireName, requireSettings } from "../core/topics.ts";
 import { hasCode, validate } from "../queue-error.ts";
 import type { LeaderLink } from "./leader-link.ts";
@@ -48,11 +48,16 @@ export interface CreateTopicOptions extends TopicSettings {
 }
 
 /** `requireSettings` checks the ranges. */
-const SETTINGS_RULES: OptionRules<TopicSettings> = {
+export const SETTINGS_RULES: OptionRules<TopicSettings> = {
   partitions: is.anything,
   retention: {
+    ...is.options<Retention>({
+      ageMs: is.anything,
+      bytes: is.anything,
+      byKey: is.boolean,
+      tombstoneMs: is.anything,
+    }),
     expected: "an object such as { ageMs: 86400000 }",
-    accepts: (value) => Object.prototype.toString.call(value) === "[object Object]",
   },
   maxMessageBytes: is.integer(),
 };
@@ -265,8 +270,6 @@ function validatedSettings<Settings extends TopicSettings>(
   rules: OptionRules<Settings>,
 ): Settings {
   const checked = validate.options(owner, settings, rules);
-  const byKey = checked.retention?.byKey;
-  if (byKey !== undefined) validate.argument("retention.byKey", byKey, is.boolean);
   requireSettings(checked);
   return checked;
 }

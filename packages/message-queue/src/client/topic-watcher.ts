@@ -35,7 +35,7 @@ export class TopicWatcher {
   /**
    * Resolves when the partition has a message at `offset`, or `signal` aborts. It resolves earlier
    * if the caller should use a long poll of its own: with only one partition, where that saves a
-   * round trip, or with a leader that does not support watching. One call per partition at a time.
+   * round trip, or after a watch has failed. One call per partition at a time.
    */
   async waitFor(partition: number, offset: number, signal: AbortSignal): Promise<void> {
     if (signal.aborted || this.#countPartitions() === 1) return;
@@ -61,28 +61,30 @@ export class TopicWatcher {
     this.#isPolling = true;
     while (this.#waiters.size > 0) {
       // Each partition's own fetch reports a permanent error, such as a deleted topic.
-      if (await this.#poll().catch(() => false)) continue;
+      const hasFailed = await this.#poll().then(
+        () => false,
+        () => true,
+      );
+      if (!hasFailed) continue;
       this.#fallbackUntilMs = this.#link.options.clock.now() + FALLBACK_MS;
       for (const { wake } of this.#waiters.values()) wake();
     }
     this.#isPolling = false;
   }
 
-  /** Returns false if the leader is of an earlier version, which treats this as an empty fetch. */
-  async #poll(): Promise<boolean> {
+  async #poll(): Promise<void> {
     const watch = { cursor: this.#cursor, waitMs: POLL_MS };
-    const { changes } = await this.#link.call(
+    const response = await this.#link.call(
       "fetch",
       { key: keyOf(this.topicId, 0), offset: 0, maxBytes: 0, waitMs: 0, watch },
       { signal: this.#stopping.signal, timeoutMs: Infinity },
     );
-    if (!changes) return false;
-    this.#cursor = changes.cursor;
-    for (const [partition, end] of changes.ends) {
+    const { cursor, ends } = response.changes!;
+    this.#cursor = cursor;
+    for (const [partition, end] of ends) {
       this.#ends.set(partition, end);
       const waiter = this.#waiters.get(partition);
       if (waiter && end > waiter.offset) waiter.wake();
     }
-    return true;
   }
 }

@@ -6,7 +6,7 @@ import { type ExchangeResponse, MAX_RESULTS, type WorkerIdentity } from "../jobs
 import { isTransient, QueueError } from "../queue-error.ts";
 import { missedWarning } from "./claim.ts";
 import type { JobRunner, PendingResult } from "./job-runner.ts";
-import { isUnknownCall, type LeaderLink } from "./leader-link.ts";
+import type { LeaderLink } from "./leader-link.ts";
 import { findTopic, heartbeatLimits, LEAVE_TIMEOUT_MS } from "./membership.ts";
 import type { Warn } from "./warnings.ts";
 import type { WorkSettings } from "./worker.ts";
@@ -95,11 +95,11 @@ export class WorkerSession {
   /** Each session has its own member ID, so that no late call of an earlier one affects it. */
   async #join(skips: string | undefined): Promise<void> {
     const { link, settings, stopping: signal, warn } = this.#context;
-    const { clock, random, transport } = link.options;
+    const { random, transport } = link.options;
     this.#identity = { ...this.#identity, member: randomId(random) };
     this.#received = 0;
     const { attempts, sessionTimeoutMs: sessionMs } = settings;
-    const process = { host: transport.nodeId, life: link.life };
+    const process = { host: transport.nodeId, life: link.incarnation };
     const join = { ...this.#identity, ...process, sessionMs, attempts, skips };
     const command = settings.ordered ? "joinOrderedWorker" : "joinWorker";
     const options = { ...heartbeatLimits(sessionMs), timeoutMs: JOIN_WARNING_MS, signal };
@@ -108,13 +108,10 @@ export class WorkerSession {
         return await link.call(command, join, options);
       } catch (cause) {
         if (signal.aborted) return;
-        const isOld = isUnknownCall(cause);
-        if (!isOld && !isTransient(cause)) throw cause;
-        const problem = isOld ? "upgrade the nodes of the queue" : messageOf(cause);
-        const message = `${this.#describe()} cannot join yet and keeps retrying: ${problem}`;
+        if (!isTransient(cause)) throw cause;
+        const message = `${this.#describe()} cannot join yet and keeps retrying: ${messageOf(cause)}`;
         if (!hasWarned)
           warn("QUORATE_QUEUE_UNAVAILABLE", new QueueError("unavailable", message, { cause }));
-        if (isOld) await pause(clock, HEARTBEAT_MS, [signal]);
       }
     }
   }

@@ -83,7 +83,7 @@ export interface Worker extends AsyncDisposable {
    * Never rejects.
    */
   stop(): Promise<void>;
-  metrics?(): WorkerMetrics;
+  metrics(): WorkerMetrics;
 }
 
 const MAX_CONCURRENCY = 10_000;

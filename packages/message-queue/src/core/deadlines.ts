@@ -20,7 +20,7 @@ export class Deadlines {
   readonly #expired = new WeakSet<Leases>();
 
   /** Restarts a member's session timeout. */
-  heard(group: string, member: string): void {
+  recordContact(group: string, member: string): void {
     this.#waitedMs.delete(`session ${member} ${group}`);
   }
 

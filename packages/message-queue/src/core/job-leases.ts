@@ -197,11 +197,11 @@ export function interruptJobs(step: Step, { positions }: Group, { leases, life }
 }
 
 /** Returns the leases of all workers that share a connection to the queue, in any group. */
-export function leasesOfProcess({ groups }: QueueState, life: Consumer["life"]): Leases[] {
+export function leasesOfProcess({ groups }: QueueState, incarnation: Consumer["life"]): Leases[] {
   const found: Leases[] = [];
   for (const { consumers } of groups.values()) {
     for (const other of consumers.values())
-      if (other.leases && other.life === life) found.push(other.leases);
+      if (other.leases && other.life === incarnation) found.push(other.leases);
   }
   return found;
 }

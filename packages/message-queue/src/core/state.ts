@@ -187,7 +187,7 @@ export interface ClassicMember extends Member {
 }
 
 export interface Consumer extends Member {
-  /** The random incarnation ID of a Quorate client. Kafka clients have none. */
+  /** The random incarnation ID of a Quorate client. Kafka clients have none. The name is stored. */
   readonly life?: string | undefined;
   topics: readonly string[];
   epoch: number;

@@ -276,8 +276,8 @@ export class JobPlanner {
   }
 
   #isIsolated(member: string): boolean {
-    const life = this.group.consumers.get(member)?.life;
-    return this.#trials.isIsolated(life, this.#broker.env.clock.now());
+    const incarnation = this.group.consumers.get(member)?.life;
+    return this.#trials.isIsolated(incarnation, this.#broker.env.clock.now());
   }
 
   async #offerAll(grant: Grant, take: () => WaitingJob | undefined): Promise<void> {

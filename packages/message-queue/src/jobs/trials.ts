@@ -22,7 +22,7 @@ interface Trial {
 /** The trials of one worker. It may have one more than it has survived, so their number doubles. */
 interface Series {
   readonly group: Group;
-  readonly life: Consumer["life"];
+  readonly incarnation: Consumer["life"];
   trials: Trial[];
   survived: number;
   /** Trials that end before this time do not add to `survived`. */
@@ -48,9 +48,9 @@ export class Trials {
   readonly #series = new Map<string, Series>();
 
   /** Whether the worker's process waits for an exclusive trial, or runs one. */
-  isIsolated(life: Consumer["life"], nowMs: number): boolean {
+  isIsolated(incarnation: Consumer["life"], nowMs: number): boolean {
     for (const series of this.#series.values()) {
-      if (series.life !== life) continue;
+      if (series.incarnation !== incarnation) continue;
       if (series.trials.some(({ isExclusive, untilMs }) => isExclusive && nowMs < untilMs))
         return true;
     }
@@ -78,10 +78,10 @@ export class Trials {
     if (!worker?.leases || (!this.#series.has(member) && waiting.suspects.size === 0)) return;
     const held = new Set(worker.leases.held.keys());
     for (const [key, offset] of results) held.delete(leaseId(key, offset));
-    const { life } = worker;
+    const { life: incarnation } = worker;
     const series = this.#series.get(member) ?? {
       group,
-      life,
+      incarnation,
       trials: [],
       survived: 0,
       countsFromMs: 0,
@@ -129,8 +129,10 @@ export class Trials {
   }
 }
 
-function hasBusySibling(state: QueueState, { life, leases: own }: Consumer): boolean {
-  return leasesOfProcess(state, life).some((leases) => leases !== own && leases.held.size > 0);
+function hasBusySibling(state: QueueState, { life: incarnation, leases: own }: Consumer): boolean {
+  return leasesOfProcess(state, incarnation).some(
+    (leases) => leases !== own && leases.held.size > 0,
+  );
 }
 
 /** The time doubles, so that a job that crashes only after a long time is eventually identified. */

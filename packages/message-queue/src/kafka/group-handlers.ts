@@ -54,7 +54,7 @@ export const GROUP_HANDLERS: Handlers<
   Heartbeat: (request, { broker }) =>
     orErrorCode(async () => {
       const who = { ...identityOf(request), epoch: request.generationId };
-      broker.deadlines.heard(who.group, who.member);
+      broker.deadlines.recordContact(who.group, who.member);
       const { groups } = await leadingState(broker);
       if (requireGeneration(groups.get(who.group), who).phase === "PreparingRebalance")
         throw rebalancing();
@@ -137,7 +137,7 @@ async function waitForGroup<T>(
     broker.requireLeader();
     const group = broker.state.groups.get(who.group);
     requireMember(group, who);
-    broker.deadlines.heard(who.group, who.member);
+    broker.deadlines.recordContact(who.group, who.member);
     const response = responseOf(group!);
     if (response) return response;
     await broker.changeOf([who.group], POLL_INTERVAL_MS, signal);

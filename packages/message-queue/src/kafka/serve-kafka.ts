@@ -3,13 +3,7 @@
  *
  * @packageDocumentation
  */
-import {
-  is,
-  type OptionRules,
-  renamedTo,
-  required,
-  secret,
-} from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import {
   ADDRESS,
   isLoopback,
@@ -20,6 +14,7 @@ import type { NetworkAddress, TcpAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
 import { type AddressInfo, createServer, isIPv6, type Socket } from "node:net";
 import { createServer as createTlsServer, type TlsOptions } from "node:tls";
+import { SETTINGS_RULES } from "../client/queue-client.ts";
 import type { TopicSettings } from "../core/state.ts";
 import { requireSettings } from "../core/topics.ts";
 import { MessageQueue } from "../message-queue.ts";
@@ -36,10 +31,9 @@ type AdvertisedAddress = string | { readonly host: string; readonly port?: numbe
 /**
  * Options for `serveKafka`.
  *
- * @typeParam Address The form of `advertise`. The default lets code assign either form, and read the
- * one that it uses without narrowing.
+ * @typeParam Address The form of `advertise`.
  */
-export interface KafkaOptions<Address extends AdvertisedAddress = any> {
+export interface KafkaOptions<Address extends AdvertisedAddress = AdvertisedAddress> {
   /** `host` and `port` as one address. Ignored if either of them is set. */
   readonly listen?: NetworkAddress;
   /** The port to listen on; 0 picks a free one. @default 9_092 */
@@ -62,8 +56,6 @@ export interface KafkaOptions<Address extends AdvertisedAddress = any> {
   readonly minSessionTimeoutMs?: number;
   /** Called with the reason when the server closes a connection, which the client never learns. */
   readonly onClientError?: (error: Error) => void;
-  /** @deprecated Use `onClientError`. */
-  readonly onRefusal?: (error: Error) => void;
 }
 
 export interface KafkaServer extends AsyncDisposable {
@@ -86,7 +78,7 @@ const ADVERTISE_FIELDS = is.options<{ host: string; port?: number }>({
   host: required(is.nonEmptyString),
   port: is.integer({ min: 1, max: 65_535 }),
 });
-const OPTION_RULES: OptionRules<KafkaOptions<AdvertisedAddress>> = {
+const OPTION_RULES: OptionRules<KafkaOptions> = {
   listen: ADDRESS,
   port: is.integer({ min: 0, max: 65_535 }),
   host: is.string,
@@ -95,14 +87,9 @@ const OPTION_RULES: OptionRules<KafkaOptions<AdvertisedAddress>> = {
   users: secret(is.either(is.object("passwords by user name"), is.oneOf(false, null))),
   insecure: is.boolean,
   autoCreateTopics: is.boolean,
-  topicDefaults: is.options<TopicSettings>({
-    partitions: is.anything,
-    retention: is.anything,
-    maxMessageBytes: is.anything,
-  }),
+  topicDefaults: is.options(SETTINGS_RULES),
   minSessionTimeoutMs: is.integer({ min: 1, max: MAX_SESSION_MS }),
   onClientError: is.function,
-  onRefusal: renamedTo("onClientError"),
 };
 
 /**
@@ -112,7 +99,7 @@ const OPTION_RULES: OptionRules<KafkaOptions<AdvertisedAddress>> = {
  */
 export async function serveKafka(
   queue: MessageQueue,
-  given: KafkaOptions<AdvertisedAddress> = {},
+  given: KafkaOptions = {},
 ): Promise<KafkaServer> {
   validate.argument("queue", queue, is.object("the result of createMessageQueue", ["onFailure"]));
   const options = validate.options("serveKafka", given, OPTION_RULES);
@@ -190,9 +177,7 @@ export async function serveKafka(
   };
 }
 
-function advertisedAddress({
-  advertise,
-}: KafkaOptions<AdvertisedAddress>): Partial<TcpAddress> | undefined {
+function advertisedAddress({ advertise }: KafkaOptions): Partial<TcpAddress> | undefined {
   if (typeof advertise === "string")
     return toTcpAddress(validate, "advertise", advertise, "connect");
   if (advertise) validate.argument("advertise", advertise, ADVERTISE_FIELDS);
@@ -202,7 +187,7 @@ function advertisedAddress({
 function requireSafe(
   host: string,
   advertisedHost: string,
-  { tls, users, insecure }: KafkaOptions<AdvertisedAddress>,
+  { tls, users, insecure }: KafkaOptions,
 ): void {
   if (!isLoopback(host) && !(tls && users) && !insecure) {
     throw new QueueError(

@@ -96,7 +96,7 @@ const NAMED_RULES: Partial<OptionRules<AllOptions>> = {
   log: LOG,
 };
 
-/** `name` causes no warning, so that a simulation's environment can be passed. */
+/** `name` is accepted, so that a simulation's environment can be passed. */
 const DEPENDENCY_RULES: OptionRules<MessageQueueDependencies & { name?: unknown }> = {
   transport: is.transport("request", "onRequest"),
   createTransport: MEMBER_DEPENDENCY_RULES.createTransport,

@@ -31,7 +31,7 @@ const ALWAYS_ACCEPTED: ReadonlySet<string> = new Set([
 /**
  * Tracks which nodes have a full disk. A follower cannot reject log entries, so the leader stops
  * publishing for all nodes before that follower runs out of reserved space. Reports use their own
- * protocol, which nodes of earlier versions ignore.
+ * protocol.
  */
 export class DiskAlarms {
   readonly #reserve: Reserve;

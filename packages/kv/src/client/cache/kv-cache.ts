@@ -84,7 +84,7 @@ export interface KvCache extends AsyncDisposable {
   readonly isStale: boolean;
   /** The most recent failure, while the cache is stale. Undefined if there was none. */
   readonly error: unknown;
-  metrics?(): Pick<KvCache, "revision" | "size" | "bytes" | "isStale">;
+  metrics(): Pick<KvCache, "revision" | "size" | "bytes" | "isStale">;
   /** Returns a copy of a key's entry, or undefined if the key does not exist. */
   get(key: BytesLike): KeyValue | undefined;
   /** Returns a key's value decoded as UTF-8, or undefined if the key does not exist. */

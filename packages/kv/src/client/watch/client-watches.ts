@@ -2,17 +2,15 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { BytesLike } from "../../byte-string.ts";
 import type { KeyRange } from "../../prefix.ts";
 import { targetOf } from "../../watch/watch-request.ts";
-import { checkKeys, checkOptions, NATURAL, RANGE_AS_OPTION } from "../call-arguments.ts";
+import { checkKeys, checkOptions, NATURAL } from "../call-arguments.ts";
 import type { ValidatedClientOptions } from "../client-options.ts";
 import { ClientWatch } from "./client-watch.ts";
 import type { ExtendedKvWatch, WatchOptions } from "./kv-watch.ts";
 import type { WatchLink } from "./watch-link.ts";
 
 const RULES: OptionRules<WatchOptions> = {
-  ...RANGE_AS_OPTION,
   signal: is.abortSignal,
   timeoutMs: is.either(is.positiveNumber, is.oneOf(Infinity)),
-  // Ignoring a misspelled start revision would silently skip events.
   startRevision: NATURAL,
   progress: is.boolean,
   prevKv: is.boolean,

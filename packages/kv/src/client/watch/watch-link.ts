@@ -192,9 +192,9 @@ export class WatchLink implements WatchSource {
   }
 
   /**
-   * Detects a replaced store by its lower revision. This covers the cases without a new identity:
-   * nodes of earlier versions, and data directories that were restored from copies. The read is
-   * linearizable, so a node that merely lags does not trigger it.
+   * Detects a replaced store by its lower revision. This covers data directories that were restored
+   * from copies, which have no new identity. The read is linearizable, so a node that merely lags
+   * does not trigger it.
    */
   async #checkRevision(): Promise<void> {
     const positions = [...this.#watches.values()].map(
