@@ -3,7 +3,7 @@ import { csvSplitter } from "./csv.ts";
 import { columnIndex, type CsvHead, type CsvOptions } from "./csv-head.ts";
 import { type Fields, type FieldSpec, parseFields, type RowOf } from "./fields.ts";
 import { type JsonOptions, type LargeIntegers, parseJson } from "./json/parse-json.ts";
-import { type NumberFormat, numberReader } from "./number.ts";
+import { type NumberFormat, numberReaderOf } from "./number.ts";
 import { RecordsError } from "./records-error.ts";
 
 interface Column extends FieldSpec {
@@ -28,7 +28,7 @@ export class CsvRows<F extends Fields = Record<string, "text">> {
   ) {
     this.#split = csvSplitter(delimiter, options.quoting, options.escape);
     this.#width = columns.length;
-    this.#toNumber = numberReader(options);
+    this.#toNumber = numberReaderOf(options);
     this.#largeIntegers = options.largeIntegers;
     // An empty file has no columns, and no records that could lack a field.
     this.#selected =

@@ -1,4 +1,10 @@
-import { describeValue, is, messageOf, type Rule } from "@quorate/runtime/options/internal";
+import {
+  describeValue,
+  is,
+  messageOf,
+  type OptionRules,
+  type Rule,
+} from "@quorate/runtime/options/internal";
 import { RecordsError, validate } from "./records-error.ts";
 
 /**
@@ -142,18 +148,25 @@ export interface CsvRecordOptions {
 export function csvRecord(
   values: readonly CsvValue[],
   delimiter: string,
-  { escapeFormulas = false }: CsvRecordOptions = {},
+  options?: CsvRecordOptions,
 ): string {
   if (!Array.isArray(values)) validate.argument("values", values, is.arrayOf(is.anything));
   if (delimiter !== lastValidDelimiter) checkDelimiter(delimiter);
-  if (typeof escapeFormulas !== "boolean") {
-    validate.argument("escapeFormulas", escapeFormulas, is.boolean);
-  }
+  if (options !== undefined && !isPlainlyValid(options))
+    validate.options("csvRecord", options, RECORD_RULES);
   // Without quotes, this record would be an empty line, which readers skip.
   if (values.length === 1 && (values[0] ?? "") === "") return '""';
-  const cell = escapeFormulas ? spreadsheetCell : csvCell;
+  const cell = options?.escapeFormulas ? spreadsheetCell : csvCell;
   const [separator] = separatorOf(delimiter);
   return values.map((value) => cell(cellText(value), separator)).join(delimiter);
+}
+
+const RECORD_RULES: OptionRules<CsvRecordOptions> = { escapeFormulas: is.boolean };
+
+/** Accepts the usual options without the copy that `validate` would make for each record. */
+function isPlainlyValid(options: CsvRecordOptions): boolean {
+  for (const key in options) if (key !== "escapeFormulas") return false;
+  return typeof options?.escapeFormulas === "boolean";
 }
 
 function cellText(value: unknown): string {

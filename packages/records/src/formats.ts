@@ -6,7 +6,7 @@ import { CsvRows } from "./csv-rows.ts";
 import { checkFields, type Fields, type RowOf } from "./fields.ts";
 import { JsonFields } from "./json/json-fields.ts";
 import { JSON_OPTION_RULES, type JsonOptions, parseJson } from "./json/parse-json.ts";
-import { NUMBER_FORMAT_RULES, type NumberFormat, numberReader } from "./number.ts";
+import { NUMBER_FORMAT_RULES, type NumberFormat, numberReaderOf } from "./number.ts";
 import { CsvOpening, type OpenedCsv } from "./open-csv.ts";
 import {
   checkTextOptions,
@@ -218,7 +218,7 @@ const JSON_LINES_RULES: OptionRules<JsonLinesOptions<Fields>> = {
 /** Rejects invalid options when the format is created, instead of at the first record. */
 function checkValueOptions(options: JsonLinesOptions<Fields>): void {
   checkTextOptions(options);
-  numberReader(options);
+  numberReaderOf(options);
   if (options.fields !== undefined) checkFields(options.fields);
 }
 
@@ -254,19 +254,24 @@ function jsonFormat(
   isJsonArray: boolean,
 ): RecordFormat<unknown> {
   checkValueOptions(options);
-  const { fields, largeIntegers } = options;
+  const { fields, largeIntegers, decimal, thousands } = options;
+  const valueOptions = {
+    largeIntegers,
+    ...(decimal && { decimal }),
+    ...(thousands && { thousands }),
+  };
   const parse = (line: string): unknown => parseJson(line, largeIntegers);
   let lineReader: JsonFields<Fields> | undefined;
   const decode = (line: string): unknown => {
     if (line.trim() === "") return undefined;
     if (!fields) return parse(line);
-    lineReader ??= new JsonFields(fields, options);
+    lineReader ??= new JsonFields(fields, valueOptions);
     return lineReader.parse(Buffer.from(line));
   };
   return new BatchFormat(decode, { text: options, isJsonArray }, async ({ source }) => {
     const layout = { source, above: NO_HEADER, skipsBlank: true };
     if (!fields) return { ...layout, ...decodeEach(parse) };
-    const reader = new JsonFields(fields, options);
+    const reader = new JsonFields(fields, valueOptions);
     return { ...layout, use: (batch) => reader.use(batch), value: (index) => reader.row(index) };
   });
 }

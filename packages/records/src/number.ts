@@ -28,11 +28,14 @@ const SPACES = /[\s\u00a0\u2009\u202f]/g;
  *
  * @throws {RecordsError} `invalid-option`
  */
-export function numberReader(format: NumberFormat = {}): (text: string) => number {
-  validate.argument("the number format", format, is.object());
-  const { decimal = ".", thousands } = format;
-  validate.argument("decimal", decimal, NUMBER_FORMAT_RULES.decimal);
-  if (thousands) validate.argument("thousands", thousands, NUMBER_FORMAT_RULES.thousands);
+export function numberReader(format?: NumberFormat): (text: string) => number {
+  return numberReaderOf(validate.options("numberReader", format, NUMBER_FORMAT_RULES));
+}
+
+/** Same as `numberReader`, for options that are already validated and may have further keys. */
+export function numberReaderOf({ decimal = ".", thousands }: NumberFormat = {}): (
+  text: string,
+) => number {
   if (thousands === decimal) {
     throw new RecordsError(
       "invalid-option",

@@ -17,11 +17,14 @@ import type { SinkWorld, TransactionalLog } from "./transactional-log.ts";
 
 const SLOW_CALL_MS = 60_000;
 const SLOW_STORE_MS = 300;
-/** An incarnation without faults is stuck if nothing but checkpoints happens for this many, and this long. */
+/**
+ * An incarnation without faults is stuck if nothing but checkpoints happens for this many, and this
+ * long.
+ */
 const STALL = { commits: 100, ms: 3_000 };
 /** Longest time between two checkpoints in an incarnation with slow calls. */
 const MAX_CHECKPOINT_GAP_MS = 20_000;
-/** Options for such an incarnation. Most of it is spent waiting, which shorter periods make expensive. */
+/** Options for such an incarnation. It mostly waits, which shorter periods make expensive. */
 const SLOW_OPTIONS = { checkpointIntervalMs: 4_000, checkpointTimeoutMs: 600_000, tickMs: 500 };
 
 /** The parts of the simulation that survive a process. */

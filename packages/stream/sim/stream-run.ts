@@ -39,7 +39,7 @@ const DEADLINE_MS = 600_000;
 const TODAY_MS = 1.7e12;
 
 /**
- * One seed of the simulation. A series of processes ("incarnations") runs the pipeline on one machine
+ * One seed of the simulation. A series of incarnations runs the pipeline on one machine
  * until it finishes; the last of them has no faults.
  */
 export class StreamRun {
@@ -113,7 +113,7 @@ export class StreamRun {
     return failure ? { ...result, failure } : result;
   }
 
-  /** Runs the program through its planned incarnations until it finishes, and checks the new output. */
+  /** Runs the planned incarnations until the program finishes, and checks the new output. */
   async #runToEnd(random: Random, firstNumber: number): Promise<void> {
     const linesBefore = this.#logs.map(({ lines }) => lines.length);
     const { incarnations, last } = this.#plan(random, firstNumber);

@@ -165,7 +165,8 @@ export class DataStream<T> {
 
   /**
    * Declares that the values of one state of this stream's operator have a new shape. Values from
-   * earlier versions are migrated when a checkpoint or savepoint is restored.
+   * earlier versions are migrated when a checkpoint or savepoint is restored. If a keyed operator
+   * has no state of that name, the run fails at its start with `invalid-option`.
    */
   migrateState(state: string, migration: StateMigration): this {
     this.#pipeline.addMigration(this.#output.from, state, migration);

@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { changesOf, layersOf } from "../src/core/state/changelog.ts";
 import type { CheckpointLayer } from "../src/core/state/layer.ts";
 import type { ProcessFactory } from "../src/core/process.ts";
@@ -138,7 +138,7 @@ describe("incorrect use of state", () => {
     [{ ttlMs: "5" }, "ttl.ttlMs must be a finite number greater than 0"],
     [{ ttlMs: 5, domain: "events" }, "ttl.domain must be"],
     [{ ttlMs: 5, refreshOn: "read" }, "ttl.refreshOn must be"],
-    [{ ttlMs: 5, refreshon: "write" }, "did you mean"],
+    [{ ttlMs: 5, refreshon: "write" }, 'refreshon"; valid options: domain, refreshOn, ttlMs'],
   ])("rejects the time to live %j", (ttl, message) => {
     const factory: Factory = ({ state }) => {
       state.value("count", ttl as never);
@@ -147,10 +147,9 @@ describe("incorrect use of state", () => {
     expect(() => start(factory)).toThrow(message);
   });
 
-  it("warns about a migration of an unknown state", () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    start(counting, [], "cuont");
-    expect(String(warn.mock.calls[0]?.[0])).toContain("unknown state cuont; its states are: count");
+  it("rejects a migration of an unknown state", () => {
+    expect(() => start(counting, [], "cuont")).toThrow(
+      "unknown state cuont; its states are: count",
+    );
   });
 });

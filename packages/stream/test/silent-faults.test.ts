@@ -305,11 +305,14 @@ describe("promises", () => {
 describe("options that would change the result", () => {
   it.each<[string, () => unknown]>([
     ["keep", () => timed([]).deduplicate({ keep: "frist" as never })],
-    ['"ttl"', () => timed([]).deduplicate({ keep: "first", ttlMs: 5 } as never)],
+    ['unknown option "ttlMs"', () => timed([]).deduplicate({ keep: "first", ttlMs: 5 } as never)],
     ["order", () => from([]).asyncMap(String, { order: "orderd" as never })],
     ["domain", () => tumbling(1, { domain: "eventTime" as never })],
-    ['"offsetMs"', () => tumbling(1, { offset: 5 } as never)],
-    ['"watermarks"', () => createPipeline().from(fromArray([]), watermarks as never)],
+    ['unknown option "offset"', () => tumbling(1, { offset: 5 } as never)],
+    [
+      "valid options: loadedAfterMs, watermarks",
+      () => createPipeline().from(fromArray([]), watermarks as never),
+    ],
     ["tumbling(60_000)", () => timed([]).window(1_000 as never)],
     ["onError", () => from([]).onError("ignore" as never)],
     ["outputTag", () => from([]).sideOutput("late" as never)],

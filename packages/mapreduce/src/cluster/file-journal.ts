@@ -1,5 +1,5 @@
 import type { FileSystem, Random } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options/internal";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { openWal, type Wal } from "@quorate/wal";
 import { validate } from "../mapreduce-error.ts";
 import type { JobJournal, OpenedJournal } from "./job-journal.ts";
@@ -12,6 +12,11 @@ export interface FileJournalDependencies {
   /** @default systemRandom */
   readonly random?: Random;
 }
+
+const DEPENDENCY_RULES: OptionRules<FileJournalDependencies> = {
+  fileSystem: is.fileSystem(),
+  random: is.random(),
+};
 
 // An entry's first byte is its kind. Each `open` appends `OPENED`, and the epoch is their number.
 const OPENED = Uint8Array.of(0);
@@ -31,7 +36,10 @@ export function fileJournal(
   dependencies: FileJournalDependencies = {},
 ): JobJournal {
   validate.argument("directory", directory, is.nonEmptyString);
-  return new FileJournal(directory, dependencies);
+  return new FileJournal(
+    directory,
+    validate.options("fileJournal", dependencies, DEPENDENCY_RULES),
+  );
 }
 
 class FileJournal implements JobJournal {

@@ -4,10 +4,7 @@ import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { InputSummary } from "./input-summary.ts";
 import type { JobProgress } from "./job-progress.ts";
 
-/**
- * Options for running a job on this machine. A misspelling of `output` or `input` fails with
- * `invalid-job`, and any other unknown option emits a process warning.
- */
+/** Options for running a job on this machine. An unknown option fails with `invalid-job`. */
 export interface RunOptions {
   /**
    * The output directory, with `part-00000` and so on, and `_SUCCESS`. It appears atomically when

@@ -28,21 +28,13 @@ const PROGRESS_INTERVAL_MS = 100;
 function serve(port: MessagePort, data: ThreadData): void {
   const { job, memoryBytes, options, forwardsLogs, maxLeftoverBytes } = data;
   const send = (message: ThreadMessage): void => port.postMessage(message);
-  let isLoaded = false;
-  if (forwardsLogs) {
-    forwardLogs((line) => {
-      // The process that runs the job has loaded the module too, and has logged these.
-      if (isLoaded || line.fields.code !== "QUORATE_UNKNOWN_OPTION") send({ kind: "log", line });
-    });
-  }
+  if (forwardsLogs) forwardLogs((line) => send({ kind: "log", line }));
   const memory = new TaskMemory();
   let modules: JobModules | undefined;
   /** The URL from which the job was loaded. After a deployment, `loadRelease` may try several. */
   let release: string | undefined;
   const load = async (reference: JobReference): Promise<RunAssignment> => {
-    isLoaded = false;
     const loaded = await loadReferenced(reference);
-    isLoaded = true;
     warnIfOtherVersion(release!, job.version, (code, message, details) =>
       send({ kind: "log", line: { level: "warn", fields: { code, ...details }, message } }),
     );

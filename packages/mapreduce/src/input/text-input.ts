@@ -4,13 +4,13 @@ import {
   CSV_OPTION_RULES,
   JSON_OPTION_RULES,
   NUMBER_FORMAT_RULES,
+  numberReaderOf,
   TEXT_OPTION_RULES,
 } from "@quorate/records/internal";
-import {
-  type CsvOptions as CsvLayoutOptions,
-  type JsonOptions as JsonValueOptions,
-  type NumberFormat,
-  numberReader,
+import type {
+  CsvOptions as CsvLayoutOptions,
+  JsonOptions as JsonValueOptions,
+  NumberFormat,
 } from "@quorate/records";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../mapreduce-error.ts";
@@ -103,7 +103,7 @@ function jsonOptions(owner: string, options: JsonOptions): JsonOptions {
   const checked = validate.options(owner, options, JSON_RULES);
   checkJob(() => {
     checkTextOptions(checked);
-    numberReader(checked);
+    numberReaderOf(checked);
   });
   return checked;
 }
@@ -123,7 +123,7 @@ export function csvFiles(
   checkJob(() => {
     checkTextOptions(checked);
     checkCsvOptions(checked);
-    numberReader(checked);
+    numberReaderOf(checked);
   });
   return new FileInput(paths, new TextFormat("csv", checked), dependencies);
 }

@@ -36,6 +36,8 @@ export const JOB_RULES: {
   output: required(OUTPUT),
 };
 
+const SOURCE = is.options<JobSource<object>>({ input: INPUT, map: required(SYNC_FUNCTION) });
+
 /** Normalizes one input with the job's `map`, or several inputs that each have their own. */
 export function checkedSources<M>(
   input: Input | readonly JobSource<M>[],
@@ -48,8 +50,7 @@ export function checkedSources<M>(
   if (map !== undefined) invalid("remove the job's map: in a list, each input has its own");
   if (input.length === 0) invalid("input must not be an empty array");
   return input.map((source, index) => {
-    validate.argument(`input[${index}].input`, source?.input, INPUT);
-    validate.argument(`input[${index}].map`, source.map, SYNC_FUNCTION);
+    validate.argument(`input[${index}]`, source, SOURCE);
     return { input: source.input, map: source.map };
   });
 }

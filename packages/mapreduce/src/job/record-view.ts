@@ -2,10 +2,11 @@ import {
   checkRowWidth,
   columnIndex,
   JsonRecord,
+  numberReaderOf,
   parseJson,
   RecordTexts,
 } from "@quorate/records/internal";
-import { csvFields, type NumberFormat, numberReader } from "@quorate/records";
+import { csvFields, type NumberFormat } from "@quorate/records";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { utf8Text } from "../codec/text.ts";
 import type { RecordBatch } from "../input/input.ts";
@@ -38,7 +39,7 @@ export class RecordView implements InputRecord {
   #columns: readonly string[] | undefined;
   readonly #indexes = new Map<string, number>();
   #numbers: NumberFormat | undefined;
-  #toNumber = numberReader();
+  #toNumber = numberReaderOf();
   #decimalSeparator = ".".charCodeAt(0);
   bytes: Uint8Array = EMPTY_BATCH.bytes;
   start = 0;
@@ -131,7 +132,7 @@ export class RecordView implements InputRecord {
   number(column: string): number {
     if (this.#numbers !== this.#batch.numbers) {
       this.#numbers = this.#batch.numbers;
-      this.#toNumber = numberReader(this.#numbers);
+      this.#toNumber = numberReaderOf(this.#numbers);
       this.#decimalSeparator = (this.#numbers?.decimal ?? ".").charCodeAt(0);
     }
     if (this.#batch.isJson) return this.#jsonNumber(column);

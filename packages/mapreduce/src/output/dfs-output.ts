@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join, posix } from "node:path";
-import { is, messageOf } from "@quorate/runtime/options/internal";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { DFS, dfsFailure, dfsTree, dfsUrl, inDfs } from "../disk/dfs-disk.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
@@ -17,6 +17,8 @@ export interface DfsOutputOptions {
   readonly overwrite?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
+
+const RULES: OptionRules<DfsOutputOptions> = { overwrite: is.boolean, signal: is.abortSignal };
 
 /**
  * Checks that a result may be written to `path`, and returns whether it would replace one.
@@ -51,10 +53,7 @@ export async function copyToDfs(
 ): Promise<void> {
   validate.argument("directory", directory, is.nonEmptyString);
   validate.argument("output", output, is.string);
-  // Unknown keys are allowed, because callers pass their `runJob` options.
-  validate.argument("options", options, is.object());
-  const { overwrite = false, signal } = options;
-  validate.argument("overwrite", overwrite, is.boolean);
+  const { overwrite = false, signal } = validate.options("copyToDfs", options, RULES);
   const path = inDfs(output);
   if (path === undefined) {
     throw new MapReduceError("invalid-job", `output must start with ${DFS}/, not ${output}`);

@@ -331,7 +331,7 @@ describe("runJob", () => {
     await rejected({ badRecords: 5 }).toThrow("badRecords must be an object");
     await rejected({ input: "" }).toThrow("input must be a path");
     await rejected({ input: [] }).toThrow("input must be a path");
-    await rejected({ input: undefined, inputs: "a" }).toThrow('did you mean "input"?');
+    await rejected({ input: undefined, inputs: "a" }).toThrow('unknown option "inputs"');
     await rejected({ input: "/nowhere" }).toMatchObject({ code: "invalid-input" });
     await rejected({}, new URL("file:///nowhere.ts")).toThrow("/nowhere.ts: ");
     await rejected({}, new URL("./run-job.long.test.ts", import.meta.url)).toThrow();

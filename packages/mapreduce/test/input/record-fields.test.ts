@@ -98,7 +98,7 @@ describe("CSV fields", () => {
   it("options are validated when the input is created", () => {
     expect(() => csvFiles("/a", { skipRows: -1 })).toThrow("skipRows must be");
     expect(() => csvFiles("/a", { header: "false" as never })).toThrow("header must be");
-    expect(() => csvFiles("/a", { charset: "gbk" } as never)).toThrow('did you mean "encoding"');
+    expect(() => csvFiles("/a", { charset: "gbk" } as never)).toThrow('unknown option "charset"');
     expect(() => textLines("/a", { compression: "gz" as never })).toThrow("compression must be");
   });
 });

@@ -24,8 +24,8 @@ const asyncFunction: () => unknown = async () => {};
 
 describe("defineJob", () => {
   it.each([
-    [{ sortBy: {} }, 'did you mean "sort"'],
-    [{ partitioner: () => 0 }, 'did you mean "partition"'],
+    [{ sortBy: {} }, 'unknown option "sortBy"'],
+    [{ partitioner: () => 0 }, 'unknown option "partitioner"'],
     [{ reduce: undefined }, "use defineMapJob"],
     [{ reduce: function* () {} }, "neither async nor a generator"],
     [{ key: json() }, "key must be an ordered codec"],

@@ -316,7 +316,7 @@ describe("options of built-in jobs", () => {
     const side = { input, key: () => "", value: () => 0 };
     const sides = { left: side, right: side };
     expect(() => join({ ...sides, kind: "full" as never })).toThrow('kind must be "inner" or');
-    expect(() => join({ ...sides, how: "outer" } as never)).toThrow('did you mean "kind"');
+    expect(() => join({ ...sides, how: "outer" } as never)).toThrow('unknown option "how"');
   });
 
   it("are checked before anything runs", () => {

@@ -1,9 +1,21 @@
+import type { OptionRules } from "@quorate/runtime/options/internal";
 import { type Fields, type FieldType, parseFields, type RowOf } from "../fields.ts";
-import { type NumberFormat, numberReader } from "../number.ts";
+import { NUMBER_FORMAT_RULES, type NumberFormat, numberReaderOf } from "../number.ts";
+import { validate } from "../records-error.ts";
 import { type Ranges, RecordTexts } from "../text.ts";
 import { JsonRecord, missingField, numberField, wrongType } from "./json-record.ts";
 import { Found, JsonScanner } from "./json-scanner.ts";
-import { type JsonOptions, type LargeIntegers, parseJson } from "./parse-json.ts";
+import {
+  JSON_OPTION_RULES,
+  type JsonOptions,
+  type LargeIntegers,
+  parseJson,
+} from "./parse-json.ts";
+
+const RULES: OptionRules<NumberFormat & JsonOptions> = {
+  ...NUMBER_FORMAT_RULES,
+  ...JSON_OPTION_RULES,
+};
 
 const EMPTY_BATCH: Ranges = {
   bytes: new Uint8Array(),
@@ -34,6 +46,7 @@ export class JsonFields<F extends Fields> {
 
   /** @throws {RecordsError} `invalid-option` */
   constructor(fields: F, options?: NumberFormat & JsonOptions) {
+    const checked = validate.options("JsonFields", options, RULES);
     const specs = parseFields(fields);
     this.#names = specs.map(({ name }) => name);
     this.#types = specs.map(({ type }) => type);
@@ -41,8 +54,8 @@ export class JsonFields<F extends Fields> {
     this.#template = Object.fromEntries(this.#names.map((name) => [name, undefined]));
     this.#previous = this.#names.map(() => "");
     this.#scanner = new JsonScanner(this.#names);
-    this.#toNumber = numberReader(options);
-    this.#largeIntegers = options?.largeIntegers;
+    this.#toNumber = numberReaderOf(checked);
+    this.#largeIntegers = checked.largeIntegers;
   }
 
   /** Selects the batch that `row` reads from. */

@@ -14,7 +14,10 @@ export interface Site {
   readonly clock: Clock;
   /** Returns the duration of an asynchronous call, in ms. */
   readonly callMs: () => number;
-  /** Set in an incarnation with slow calls, which has no restarts. Called when a queue is nearly full. */
+  /**
+   * Set in an incarnation with slow calls, which has no restarts. Called when a queue is nearly
+   * full.
+   */
   readonly filledQueue?: () => void;
   /** Decides whether a user function throws now. */
   readonly throws: () => boolean;

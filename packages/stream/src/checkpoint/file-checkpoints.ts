@@ -76,7 +76,8 @@ export function fileCheckpoints(
 ): CheckpointStore {
   const given = validate.options("fileCheckpoints", options, RULES);
   const { retain = 3, maxLayers = MAX_LAYERS } = given;
-  const fileSystem = given.fileSystem ?? dependencies?.fileSystem ?? systemFileSystem;
+  const passed = validate.options("fileCheckpoints", dependencies, { fileSystem: FILE_SYSTEM });
+  const fileSystem = given.fileSystem ?? passed.fileSystem ?? systemFileSystem;
   return new FileCheckpoints({
     codec: v8Codec,
     lock: (directory) => lockDataDirectory(fileSystem, directory),

@@ -128,7 +128,7 @@ describe("connectors reject wrong arguments immediately:", () => {
   const write = async (): Promise<void> => {};
   it.each<[string, () => unknown]>([
     ["filesSource takes an options object", () => filesSource(wrong("in"))],
-    ['did you mean "directory"', () => filesSource(wrong({ path: "in", format: textLines() }))],
+    ['unknown option "path"', () => filesSource(wrong({ path: "in", format: textLines() }))],
     ["format must be a format", () => filesSource({ ...files, format: wrong(textLines) })],
     ["follow must be true or false", () => filesSource({ ...files, follow: wrong("true") })],
     ["matches must be a function", () => filesSource({ ...files, matches: wrong("*.csv") })],

@@ -298,7 +298,7 @@ describe("a state file", () => {
   });
 
   it("needs the option directory, and at most 65,536 key groups", () => {
-    expect(() => lmdbState({ path: directory } as never)).toThrow('did you mean "directory"?');
+    expect(() => lmdbState({ path: directory } as never)).toThrow('unknown option "path"');
     expect(() => lmdbState(directory as never)).toThrow("such as { directory: ... }");
     const place = { keyGroups: 65_537, codec: v8Codec, subtask: 0, subtasks: 1 };
     expect(() => lmdbState({ directory }).open(place).rowsOf("sum")).toThrow("at most 65536");

@@ -321,12 +321,12 @@ describe("options", () => {
   const run = (options: unknown) => runPipeline(copy(fromArray([])), options as never);
 
   it.each<[string, () => unknown]>([
-    ['did you mean "checkpoints"', () => run({ checkpoint: memoryCheckpoints() })],
-    ['did you mean "checkpoints"', () => run({ directory: "data" })],
+    ['unknown option "checkpoint"', () => run({ checkpoint: memoryCheckpoints() })],
+    ['unknown option "directory"', () => run({ directory: "data" })],
     ["checkpoints must be a store", () => run({ checkpoints: "data" })],
     ["from must be a savepoint", () => run({ from: "data" })],
     ["stopTimeoutMs must be", () => run({ stopTimeoutMs: "3000" })],
-    ['did you mean "directory"', () => fileCheckpoints({ path: "data" } as never)],
+    ['unknown option "path"', () => fileCheckpoints({ path: "data" } as never)],
     ["takes an options object", () => fileCheckpoints("data" as never)],
     ["directory must be", () => savepointDirectory(undefined as never)],
     ["pipeline must be", () => runPipeline({} as never)],

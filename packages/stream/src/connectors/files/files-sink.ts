@@ -7,7 +7,12 @@ import {
   systemRandom,
 } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
-import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
+import {
+  CLOCK_AND_RANDOM,
+  is,
+  type OptionRules,
+  required,
+} from "@quorate/runtime/options/internal";
 import type { Sink } from "../../connector.ts";
 import { EXAMPLE_FILE, type WritesFiles } from "../../file-loops.ts";
 import { validate } from "../../stream-error.ts";
@@ -79,6 +84,11 @@ export interface FilesSinkDependencies {
   readonly clock?: Clock;
 }
 
+const DEPENDENCY_RULES: OptionRules<FilesSinkDependencies> = {
+  fileSystem: is.fileSystem(),
+  ...CLOCK_AND_RANDOM,
+};
+
 /**
  * Writes records to files named `bucket-run-subtask-number`, plus the suffix. A file appears,
  * complete and durable, when the checkpoint of its records is committed. Until then, its name
@@ -91,13 +101,16 @@ export interface FilesSinkDependencies {
  */
 export function filesSink<T>(
   options: FilesSinkOptions<T, string | Uint8Array | PromiseLike<string | Uint8Array>>,
-  {
-    fileSystem = systemFileSystem,
-    random = systemRandom,
-    clock = systemClock,
-  }: FilesSinkDependencies = {},
+  dependencies?: FilesSinkDependencies,
 ): Sink<T> {
-  const checked = validate.options("filesSink", options, RULES);
+  const [checked, given] = validate.withDependencies(
+    "filesSink",
+    options,
+    RULES,
+    dependencies,
+    DEPENDENCY_RULES,
+  );
+  const { fileSystem = systemFileSystem, random = systemRandom, clock = systemClock } = given;
   const { directory, rollBytes = 2 ** 27, rollAfterMs = Infinity, maxOpenFiles = 64 } = checked;
   checkLocalPath(directory);
   const encode = checked.encode === String ? strictString : checked.encode;

@@ -106,6 +106,11 @@ export interface FilesSourceDependencies {
   readonly clock?: Clock;
 }
 
+const DEPENDENCY_RULES: OptionRules<FilesSourceDependencies> = {
+  fileSystem: is.fileSystem(),
+  clock: is.clock(),
+};
+
 /**
  * Reads the files of a directory. Each file is a split with the file's name, and its position is a
  * byte offset. Files are assigned to subtasks by name, and a log stays with its rotated files.
@@ -154,9 +159,16 @@ export interface FilesSourceDependencies {
  */
 export function filesSource<T>(
   options: FilesSourceOptions<T>,
-  { fileSystem = systemFileSystem, clock = systemClock }: FilesSourceDependencies = {},
+  dependencies?: FilesSourceDependencies,
 ): Source<T> {
-  const checked = { ...DEFAULTS, ...validate.options("filesSource", options, RULES) };
+  const [given, { fileSystem = systemFileSystem, clock = systemClock }] = validate.withDependencies(
+    "filesSource",
+    options,
+    RULES,
+    dependencies,
+    DEPENDENCY_RULES,
+  );
+  const checked = { ...DEFAULTS, ...given };
   checkLocalPath(checked.directory);
   const settings = { settledAfterMs: 10 * checked.pollMs, ...checked };
   const disk = inputDisk(fileSystem);

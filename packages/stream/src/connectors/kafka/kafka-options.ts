@@ -1,5 +1,4 @@
 import type { BaseOptions } from "@platformatic/kafka";
-import type { Clock } from "@quorate/runtime";
 import {
   is,
   type OptionRules,
@@ -7,7 +6,6 @@ import {
   type Rule,
   secret,
 } from "@quorate/runtime/options/internal";
-import { validate } from "../../stream-error.ts";
 
 /** The address of a broker: `"host:port"` or `{ host, port }`. */
 export type BrokerAddress = string | { readonly host: string; readonly port: number };
@@ -70,14 +68,6 @@ export function nonEmptyArrayOf(items: Rule, example: string): Rule {
     accepts: (value) => Array.isArray(value) && value.length > 0,
     items,
   };
-}
-
-/** Validates the `dependencies` argument of a public function, and returns its clock. */
-export function clockOf(
-  owner: string,
-  dependencies: { readonly clock?: Clock } | undefined,
-): Clock | undefined {
-  return validate.options(owner, dependencies, { clock: is.clock("now") }).clock;
 }
 
 /** Converts validated options to those of the client library. */

@@ -4,15 +4,11 @@ import { is, type OptionRules, required } from "@quorate/runtime/options/interna
 import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import { KafkaClient } from "./kafka-client.ts";
-import {
-  type BrokerAddress,
-  clockOf,
-  CONNECTION_RULES,
-  type KafkaOptions,
-} from "./kafka-options.ts";
+import { type BrokerAddress, CONNECTION_RULES, type KafkaOptions } from "./kafka-options.ts";
 import { Outgoing, type KafkaMessage } from "./outgoing.ts";
 import { type PreparedTransaction, recoverTransactions } from "./recovery.ts";
 import { PlainWriter, TransactionalWriter } from "./writers.ts";
+import { clockOf } from "../dependencies.ts";
 
 /** Options for `kafkaSink`. */
 export interface KafkaSinkOptions<
@@ -106,9 +102,9 @@ export function kafkaSink<T>(
 export class KafkaSink<T> implements Sink<T> {
   readonly options: SinkOptions<T>;
   readonly #connection: KafkaOptions<BrokerAddress>;
-  readonly #clock: Clock | undefined;
+  readonly #clock: Clock;
 
-  constructor(options: AnyOptions<T>, clock: Clock | undefined) {
+  constructor(options: AnyOptions<T>, clock: Clock) {
     this.options = withDefaults(options);
     this.#connection = options;
     this.#clock = clock;

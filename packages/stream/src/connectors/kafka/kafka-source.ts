@@ -6,7 +6,6 @@ import type { OnInvalid } from "../decoding.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import {
   type BrokerAddress,
-  clockOf,
   CONNECTION_RULES,
   type KafkaOptions,
   nonEmptyArrayOf,
@@ -14,6 +13,7 @@ import {
 import { KafkaReader } from "./kafka-reader.ts";
 import type { KafkaRecord } from "./kafka-record.ts";
 import { OwnPartitions, type TaskShare } from "./own-partitions.ts";
+import { clockOf } from "../dependencies.ts";
 
 /** Options for `kafkaSource`. */
 export interface KafkaSourceOptions<
@@ -92,6 +92,8 @@ export interface KafkaSourceOptions<
   readonly maxResponseBytes?: number;
 }
 
+const FROM_TIME = is.options<{ timeMs: number }>({ timeMs: required(is.integer({ min: 0 })) });
+
 const RULES: OptionRules<KafkaSourceOptions<unknown, BrokerAddress>> = {
   ...CONNECTION_RULES,
   topics: required(nonEmptyArrayOf(is.nonEmptyString, '["orders"]')),
@@ -131,6 +133,7 @@ export function kafkaSource<T>(
 ): Source<T> {
   const checked = validate.options("kafkaSource", options, RULES);
   const { from, group, topics } = checked;
+  if (typeof from === "object") validate.argument("from", from, FROM_TIME);
   if (from === "committed" && !group) {
     throw new StreamError("invalid-option", 'from: "committed" requires the option group');
   }
@@ -150,12 +153,12 @@ export class KafkaSource<T> implements Source<T> {
   readonly partitions: readonly number[] | undefined;
   /** Private, so that inspecting a pipeline does not print credentials. */
   readonly #options: KafkaSourceOptions<T | PromiseLike<T>, BrokerAddress>;
-  readonly #clock: Clock | undefined;
+  readonly #clock: Clock;
   readonly #share: TaskShare | undefined;
 
   constructor(
     options: KafkaSourceOptions<T | PromiseLike<T>, BrokerAddress>,
-    clock: Clock | undefined,
+    clock: Clock,
     share?: TaskShare,
   ) {
     this.topics = options.topics;

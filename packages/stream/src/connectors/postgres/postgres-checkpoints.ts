@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { type Clock, pause } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Pool } from "pg";
 import type { Checkpoint, StoredCheckpoint } from "../../checkpoint/checkpoint.ts";
@@ -23,6 +23,7 @@ import { StreamError, validate } from "../../stream-error.ts";
 import { v8Codec } from "../../v8-codec.ts";
 import { type CheckpointFiles, CheckpointTables } from "./checkpoint-tables.ts";
 import { POOL, TABLE_NAME } from "./option-rules.ts";
+import { clockOf } from "../dependencies.ts";
 
 /** Options for `postgresCheckpoints`. */
 export interface PostgresCheckpointsOptions {
@@ -69,8 +70,9 @@ const RULES: OptionRules<PostgresCheckpointsOptions> = {
 export function postgresCheckpoints(
   pool: Pool,
   options: PostgresCheckpointsOptions,
-  { clock = systemClock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): CheckpointStore {
+  const clock = clockOf("postgresCheckpoints", dependencies);
   validate.argument("pool", pool, POOL);
   return new PostgresCheckpoints(pool, clock, {
     table: "quorate_stream_checkpoints",

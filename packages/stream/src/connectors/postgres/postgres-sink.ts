@@ -67,10 +67,13 @@ const RULES: OptionRules<PostgresSinkOptions<unknown>> = {
 export function postgresSink<T>(
   pool: Pool,
   options: PostgresSinkOptions<T>,
-  { random = systemRandom }: { readonly random?: Random } = {},
+  dependencies?: { readonly random?: Random },
 ): Sink<T> {
   validate.argument("pool", pool, POOL);
   const checked = validate.options("postgresSink", options, RULES);
+  const { random = systemRandom } = validate.options("postgresSink", dependencies, {
+    random: is.random(),
+  });
   const { write, progressTable = "quorate_stream_progress", maxRecords = 100_000 } = checked;
   if (checked.guarantee === "at-least-once") {
     return atLeastOnce((records) =>

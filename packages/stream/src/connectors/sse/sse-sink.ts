@@ -1,5 +1,10 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
+import {
+  CLOCK_AND_RANDOM,
+  describeValue,
+  is,
+  type OptionRules,
+} from "@quorate/runtime/options/internal";
 import { andThen } from "../../async/and-then.ts";
 import { validate } from "../../stream-error.ts";
 import {
@@ -51,6 +56,7 @@ export function sseSink<T>(
   dependencies: BroadcastDependencies = {},
 ): SseSink<T> {
   const checked = validate.options("sseSink", options, RULES);
+  validate.options("sseSink", dependencies, CLOCK_AND_RANDOM);
   const { encode = (record: T): string => JSON.stringify(record), retryMs = 1_000 } = checked;
   const toEvent = encode === String ? strictString : encode;
   const { broadcaster, sink } = broadcastSink<T>(

@@ -1,5 +1,5 @@
 import type { Agent, OutgoingHttpHeaders } from "node:http";
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import type { Batch, Source, SourceContext } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
@@ -19,6 +19,7 @@ import {
   startPosition,
 } from "../reconnect/resume-position.ts";
 import { connect, type ConnectionOptions, eventsOf, type Received } from "./connection.ts";
+import { clockOf } from "../dependencies.ts";
 
 /** An event as the server sent it. */
 export interface SseEvent {
@@ -96,8 +97,9 @@ const RULES: OptionRules<SseSourceOptions<unknown>> = {
  */
 export function sseSource<T>(
   options: SseSourceOptions<T | PromiseLike<T>>,
-  { clock = systemClock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): Source<T> {
+  const clock = clockOf("sseSource", dependencies);
   const checked = validate.options("sseSource", options, RULES);
   const { url, from, decode, headers = {}, agent } = checked;
   const { maxEventBytes = 2 ** 20, maxSilenceMs = 120_000 } = checked;

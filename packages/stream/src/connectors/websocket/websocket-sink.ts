@@ -1,4 +1,4 @@
-import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { CLOCK_AND_RANDOM, is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { WebSocket } from "ws";
 import { validate } from "../../stream-error.ts";
 import {
@@ -51,6 +51,7 @@ export function webSocketSink<T>(
   dependencies: BroadcastDependencies = {},
 ): WebSocketSink<T> {
   const checked = validate.options("webSocketSink", options, RULES);
+  validate.options("webSocketSink", dependencies, CLOCK_AND_RANDOM);
   const { encode = (record: T): string => JSON.stringify(record), socketBytes = 2 ** 16 } = checked;
   const toMessage = encode === String ? strictString : encode;
   const { broadcaster, sink } = broadcastSink<T>(toMessage, checked, dependencies);

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import { type ClientOptions, createWebSocketStream, WebSocket } from "ws";
 import { isPromiseLike } from "../../async/is-promise-like.ts";
@@ -22,6 +22,7 @@ import {
   startPosition,
 } from "../reconnect/resume-position.ts";
 import { keepAlive } from "./keep-alive.ts";
+import { clockOf } from "../dependencies.ts";
 
 /** A text message as a string, or a binary message as a `Buffer`. */
 export type WebSocketMessage = string | Buffer;
@@ -101,8 +102,9 @@ const RULES: OptionRules<WebSocketSourceOptions<unknown>> = {
  */
 export function webSocketSource<T, P = never>(
   options: WebSocketSourceOptions<T, P, T | PromiseLike<T>>,
-  { clock = systemClock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): Source<T> {
+  const clock = clockOf("webSocketSource", dependencies);
   const checked = validate.options("webSocketSource", options, RULES);
   const { url, protocols = [], client, decode, hello, positionOf, from } = checked;
   const { maxPayload = 2 ** 20, maxMessages = 1_024, pingMs = 30_000 } = checked;

@@ -1,4 +1,4 @@
-import { emitWarning } from "@quorate/runtime/internal";
+import { StreamError } from "../../stream-error.ts";
 import { addTimer, type EncodedTimer, type KeyTimers } from "../time/key-timers.ts";
 import { loggedRows } from "./changelog.ts";
 import { rowsOfGroup } from "./group-chunks.ts";
@@ -96,7 +96,7 @@ export function restoreKeyed<K extends Key>(
   codec: StateCodec,
   restoring: (filling: Filling) => void = () => {},
 ): number {
-  warnOfUnusedMigrations(rows);
+  rejectUnusedMigrations(rows);
   if (rows.paged) {
     const filling = rows.paged.restore(layers, timers);
     if (filling) restoring(filling);
@@ -127,13 +127,12 @@ export function restoreKeyed<K extends Key>(
 }
 
 /** A misspelled name would leave the old values unconverted. */
-function warnOfUnusedMigrations<K>({ id, names, migrations }: KeyedRows<K>): void {
+function rejectUnusedMigrations<K>({ id, names, migrations }: KeyedRows<K>): void {
   for (const name of Object.keys(migrations)) {
     if (names.includes(name)) continue;
-    emitWarning(
-      "QUORATE_UNKNOWN_OPTION",
-      `operator ${id} ignores migrateState for the unknown state ${name}; its states are: ${names.join(", ")}`,
-      { operator: id, state: name },
+    throw new StreamError(
+      "invalid-option",
+      `migrateState of operator ${id} names the unknown state ${name}; its states are: ${names.join(", ")}. Correct the name, or remove the call`,
     );
   }
 }

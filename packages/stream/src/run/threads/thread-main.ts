@@ -23,7 +23,7 @@ import {
 } from "./thread-messages.ts";
 
 /** The main thread builds the same pipeline, so it has already logged the warnings about that. */
-const BUILD_WARNING = /^QUORATE_(STREAM_|UNKNOWN_OPTION)/;
+const BUILD_WARNING = /^QUORATE_STREAM_/;
 
 /**
  * Runs one subtask in a worker thread. It follows the main thread's commands and exchanges batches

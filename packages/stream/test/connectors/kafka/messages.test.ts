@@ -45,7 +45,7 @@ describe("an invalid option is rejected by name before connecting:", () => {
     [read, { brokers: "localhost:9092" }, 'brokers must be a non-empty array such as ["local'],
     [read, { brokers: [] }, "brokers must be a non-empty array"],
     [read, { brokers: ["kafka://host:1"] }, "brokers[0] must be host:port without a scheme"],
-    [read, { ssl: true }, 'unknown option "ssl"; did you mean "tls"?'],
+    [read, { ssl: true }, 'unknown option "ssl"'],
     [
       read,
       { topics: "orders" },
@@ -58,7 +58,7 @@ describe("an invalid option is rejected by name before connecting:", () => {
     [read, { from: "committed" }, "requires the option group"],
     [read, { isolation: "read_uncommitted" }, "isolation must be"],
     [read, { partitions: ["1"] }, 'partitions[0] must be an integer of at least 0, not "1"'],
-    [write, { transactionalId: "totals" }, 'did you mean "transactionalIdPrefix"?'],
+    [write, { transactionalId: "totals" }, 'unknown option "transactionalId"'],
     [write, { guarantee: "exactly_once" }, "guarantee must be"],
     [write, { guarantee: "exactly-once" }, "requires transactionalIdPrefix"],
     [write, { compression: "zip" }, "compression must be"],
@@ -69,7 +69,7 @@ describe("an invalid option is rejected by name before connecting:", () => {
       'commitEveryMs must be a finite number greater than 0, not "3',
     ],
     [run, { commitEveryMs: 60_000 }, "transactionTimeoutMs (60000) must exceed commitEveryMs"],
-    [run, { replicationFactor: 3 }, 'did you mean "changelogReplicas"?'],
+    [run, { replicationFactor: 3 }, 'unknown option "replicationFactor"'],
     [run, { state: "/var/lib/state" }, "state must be a state backend"],
   ])("%# %o %j", async (call, options, message) => {
     await expect(call(options)).rejects.toMatchObject({

@@ -3,7 +3,7 @@ import { createPipeline, fromArray, MemorySink, type Pipeline } from "../../../s
 
 /** Causes one warning while it is built, and another in each thread while it runs. */
 export default function program(): Pipeline {
-  emitWarning("QUORATE_UNKNOWN_OPTION", "built");
+  emitWarning("QUORATE_STREAM_TEST", "built");
   const pipeline = createPipeline();
   pipeline
     .from(fromArray(Array.from({ length: 50 }, (_, at) => `word ${at % 25}`)))

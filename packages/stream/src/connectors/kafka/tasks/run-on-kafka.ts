@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { StateBackend } from "../../../core/state/state-backend.ts";
@@ -7,18 +7,14 @@ import type { Pipeline } from "../../../pipeline.ts";
 import { type DropReport, warnOfDropped } from "../../../run/dropped-records.ts";
 import { StreamError, validate } from "../../../stream-error.ts";
 import { KafkaClient } from "../kafka-client.ts";
-import {
-  type BrokerAddress,
-  clockOf,
-  CONNECTION_RULES,
-  type KafkaOptions,
-} from "../kafka-options.ts";
+import { type BrokerAddress, CONNECTION_RULES, type KafkaOptions } from "../kafka-options.ts";
 import { checkPartitionCounts, createInternalTopic } from "./internal-topics.ts";
 import { lastCommit } from "./logged-rows.ts";
 import { Membership } from "./membership.ts";
 import { edgeId, RECEIVED_ID } from "./repartitioned-graph.ts";
 import { type KafkaProgram, RunningProgram } from "./running-program.ts";
 import { inputTopics, planTasks, type TaskPlan } from "./task-plan.ts";
+import { clockOf } from "../../dependencies.ts";
 
 /** Options for `runOnKafka`. */
 export interface KafkaProgramOptions<
@@ -111,7 +107,7 @@ export async function runOnKafka(
 ): Promise<KafkaProgram> {
   validate.argument("pipeline", pipeline, is.object("a pipeline from createPipeline()", ["from"]));
   const settings = settingsOf(options);
-  const clock = clockOf("runOnKafka", dependencies) ?? systemClock;
+  const clock = clockOf("runOnKafka", dependencies);
   const { application, commitEveryMs, transactionTimeoutMs, sessionTimeoutMs, state } = settings;
   const graph = pipeline.checkedGraph();
   const { plan, changelog, repartition } = await prepareApplication(graph, settings);

@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Pool } from "pg";
 import type { Source, SourceContext } from "../../../connector.ts";
@@ -12,6 +12,7 @@ import { unpublish } from "./publication.ts";
 import { Session } from "./session.ts";
 import { unmarkSlot } from "./slot-marker.ts";
 import { dropSlot, lockSlot } from "./slot.ts";
+import { clockOf } from "../../dependencies.ts";
 
 /** Options for `postgresChanges`. */
 export interface PostgresChangesOptions<Table extends string = string> {
@@ -76,8 +77,9 @@ const RULES: OptionRules<PostgresChangesOptions> = {
 export function postgresChanges<Tables = Record<string, Record<string, unknown>>>(
   pool: Pool,
   options: PostgresChangesOptions<Extract<keyof Tables, string>>,
-  { clock = systemClock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): Source<PostgresChange<Tables>> {
+  const clock = clockOf("postgresChanges", dependencies);
   validate.argument("pool", pool, POOL);
   const {
     slot,

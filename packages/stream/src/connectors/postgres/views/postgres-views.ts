@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options/internal";
 import type { Pool } from "pg";
 import { StreamError, validate } from "../../../stream-error.ts";
@@ -14,6 +14,7 @@ import {
   type PostgresViewsOptions,
 } from "./views-options.ts";
 import { ViewsRun } from "./views-run.ts";
+import { clockOf } from "../../dependencies.ts";
 
 /** Views that are kept up to date together. Its methods throw `invalid-option` or `invalid-graph`. */
 export interface PostgresViews {
@@ -37,8 +38,9 @@ const KIND = is.oneOf(...Object.keys(KINDS).flatMap((kind) => [kind, `${kind}?`]
 export function postgresViews(
   pool: Pool,
   options: PostgresViewsOptions,
-  { clock = systemClock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): PostgresViews {
+  const clock = clockOf("postgresViews", dependencies);
   validate.argument("pool", pool, POOL);
   const settings = checkViewsOptions(options);
   const declared = new Map<string, Columns>();
