@@ -1,12 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  committedOutputs,
-  fileJournal,
-  type JobOutput,
-  startMaster,
-  startWorker,
-} from "@quorate/mapreduce/cluster";
+import { fileJournal, startMaster, startWorker } from "@quorate/mapreduce/cluster";
+import { committedOutputs, type JobOutput } from "@quorate/mapreduce/cluster/internal";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, vi } from "vitest";
 import { releases, storedData } from "./releases.ts";
