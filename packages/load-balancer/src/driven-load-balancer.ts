@@ -52,8 +52,8 @@ export class DrivenLoadBalancer implements LoadBalancer {
   readonly #probes: Probes | undefined;
   /** By slot, which is an endpoint's index in the core's fleet. */
   readonly #meters: (EndpointMeter | undefined)[] = [];
-  readonly #listeners = new Listeners<[event: HealthEvent]>();
-  readonly #avoidanceListeners = new Listeners<[event: AvoidanceEvent]>();
+  readonly #listeners = new Listeners<[event: HealthEvent]>(warnOfListener);
+  readonly #avoidanceListeners = new Listeners<[event: AvoidanceEvent]>(warnOfListener);
   readonly #source: SnapshotIterator<EndpointInput> | undefined;
   readonly #ignored: IgnoredOptions;
   /** The latest consecutive picks of one endpoint, not counting sticky ones, for `explain`. */
@@ -320,8 +320,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
       else this.#listeners.emit({ type, ...change });
     } catch (error) {
       // The core is in the middle of a change, often on behalf of an unrelated request.
-      const message = `an onChange listener of a load balancer threw: ${messageOf(error)}`;
-      emitWarning("QUORATE_BALANCER_LISTENER", message, { endpoint: endpoint.id, err: error });
+      warnOfListener(error, { endpoint });
     }
     if (this.#timer !== undefined) this.#scheduleWake();
   };
@@ -390,4 +389,9 @@ export class DrivenLoadBalancer implements LoadBalancer {
       }
     }
   }
+}
+
+function warnOfListener(error: unknown, { endpoint }: { readonly endpoint: Endpoint }): void {
+  const message = `an onChange listener of a load balancer threw: ${messageOf(error)}`;
+  emitWarning("QUORATE_BALANCER_LISTENER", message, { endpoint: endpoint.id, err: error });
 }

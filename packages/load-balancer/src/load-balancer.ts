@@ -117,7 +117,7 @@ export interface LoadBalancer {
   ): () => void;
   /**
    * Subscribes to changes of endpoint state, and returns a function that unsubscribes. Listeners
-   * are called synchronously and in order. An error that one throws becomes a process warning.
+   * are called synchronously and in order. A listener that throws or rejects causes a warning.
    */
   onChange(listener: (event: HealthEvent) => void): () => void;
   /** Returns counters and latency summaries. `renderMetrics` also renders latency histograms. */

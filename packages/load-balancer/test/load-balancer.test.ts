@@ -578,6 +578,17 @@ describe("lifecycle", () => {
     expect(balancer.metrics().inFlight).toBe(0);
     expect(warn).toHaveBeenCalledOnce();
   });
+
+  it("a listener that rejects causes the same warning", async () => {
+    const warned = new Promise((resolve) => {
+      const warn = vi.spyOn(process, "emitWarning").mockImplementation(resolve);
+      onTestFinished(() => warn.mockRestore());
+    });
+    const { balancer } = setUp([endpoint("a")]);
+    balancer.onChange(() => Promise.reject(new Error("bug")));
+    fail(balancer, "a", 5);
+    expect(await warned).toBe("an onChange listener of a load balancer threw: bug");
+  });
 });
 
 describe("limits", () => {

@@ -3,7 +3,13 @@ import { validate } from "./runtime-error.ts";
 
 /** The subscribers to one kind of event. */
 export class Listeners<Args extends readonly unknown[] = []> {
-  readonly #listeners = new Set<(...args: Args) => void>();
+  readonly #listeners = new Set<(...args: Args) => unknown>();
+  readonly #onRejection: ((error: unknown, ...args: Args) => void) | undefined;
+
+  /** @param onRejection Called when an `async` listener rejects. Without it, that is unhandled. */
+  constructor(onRejection?: (error: unknown, ...args: Args) => void) {
+    this.#onRejection = onRejection;
+  }
 
   get size(): number {
     return this.#listeners.size;
@@ -23,11 +29,13 @@ export class Listeners<Args extends readonly unknown[] = []> {
    * @throws The first error that a listener threw, after all the others have been called.
    */
   emit(...args: Args): void {
+    const onRejection = this.#onRejection;
     const errors: unknown[] = [];
     for (const listener of Array.from(this.#listeners)) {
       if (!this.#listeners.has(listener)) continue;
       try {
-        listener(...args);
+        const result = listener(...args);
+        if (onRejection) Promise.resolve(result).catch((error) => onRejection(error, ...args));
       } catch (error) {
         errors.push(error);
       }
