@@ -71,7 +71,5 @@ function isDocumented(member: Symbol, checker: Checker): boolean {
   if (!declaration?.path.includes("/@quorate/") || !/^(?!__)\w+$/.test(member.name)) return false;
   const { modifierFlags = 0 } = declaration.resolve() as { readonly modifierFlags?: number };
   if ((modifierFlags & ModifierFlags.NonPublicAccessibilityModifier) !== 0) return false;
-  return !member
-    .getJsDocTags(checker)
-    .some(({ name }) => ["internal", "deprecated"].includes(name));
+  return !member.getJsDocTags(checker).some(({ name }) => name === "internal");
 }

@@ -70,7 +70,7 @@ it("an encrypted log locks its directory", async () => {
 it("a queue rejects a misspelled or misplaced fileSystem, and accepts its own options", async () => {
   const directory = await newDirectory();
   await expect(createMessageQueue({ directory }, { filesystem: encrypted() })).rejects.toThrow(
-    'did you mean "fileSystem"?',
+    /unknown option .*filesystem.*valid options: .*fileSystem/,
   );
   await expect(createMessageQueue({ directory, fileSystem: encrypted() })).rejects.toThrow(
     "pass it in the second argument",

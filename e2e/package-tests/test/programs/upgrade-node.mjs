@@ -38,7 +38,7 @@ function runClient() {
       const outcomes = await Promise.all(keys.map((key) => kv.put(key, "x")));
       return outcomes.map(({ kind }) => kind);
     },
-    count: async () => await kv.range({ key: "a", rangeEnd: "z", countOnly: true }),
+    count: async () => await kv.range({ key: "a", rangeEnd: "z" }, { countOnly: true }),
   };
 }
 

@@ -79,7 +79,7 @@ describe.each(releases("machines"))("a cluster of $release on three machines", (
       // The stored authority issues a certificate, because s2 is a new name. n2 starts with it below.
       const [issued] = await makeCertificates({
         cluster: "orders",
-        folder: join(directory, "operator/certificates"),
+        directory: join(directory, "operator/certificates"),
         machines: { "127.0.43.2": ["n2", "g1", "s2"] },
       });
       expect(issued).toMatchObject({ isNew: true });
@@ -105,7 +105,7 @@ describe.each(releases("machines"))("a cluster of $release on three machines", (
       await eventually(["write", "PUT", "/orders/released-7", ORDER], { totalCents: 5_000 });
 
       // n4 stops first, so n2 must vote with its own data and cannot be repaired by the others.
-      await cp(issued!.folder, join(directory, "machine-2/certificates"), { recursive: true });
+      await cp(issued!.directory, join(directory, "machine-2/certificates"), { recursive: true });
       expect(await n4.interrupt()).toBe(0);
       start(2, "node", "n2");
       await eventually(["admin", "PUT", "/orders/released-8", ORDER], { totalCents: 5_000 });
