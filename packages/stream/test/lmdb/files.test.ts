@@ -299,7 +299,7 @@ describe("a state file", () => {
 
   it("needs the option directory, and at most 65,536 key groups", () => {
     expect(() => lmdbState({ path: directory } as never)).toThrow('unknown option "path"');
-    expect(() => lmdbState(directory as never)).toThrow("such as { directory: ... }");
+    expect(() => lmdbState(directory as never)).toThrow("valid options: directory");
     const place = { keyGroups: 65_537, codec: v8Codec, subtask: 0, subtasks: 1 };
     expect(() => lmdbState({ directory }).open(place).rowsOf("sum")).toThrow("at most 65536");
   });
