@@ -145,7 +145,6 @@ export function serveKv(
     clock,
     versions: COMMAND_VERSIONS,
     protocol: `${protocol}/version`,
-    earlyProtocols: [protocol, holdsOf(protocol)],
   });
   const keeper = leases ?? new LeaseKeeper(log, log.machine, { clock });
   const hub = watches ?? new WatchHub(log.machine);

@@ -18,11 +18,9 @@ import { protocolOf } from "../src/protocol/store-protocol.ts";
 import { put } from "./machine.ts";
 
 const VOTERS = ["a", "b", "c"];
-/** The protocols that each kind of node does not serve. */
-const MISSING = { first: /\/(version|hold)$/, second: /\/version$/, current: /^$/ };
 const UNSUPPORTED = { kind: "rejected", reason: "unsupported-version" };
 
-/** Three nodes, of which `a` leads. `serve` makes a node look like an earlier version. */
+/** Three nodes, of which `a` leads. `serve` makes a node report a command version. */
 async function cluster() {
   const clock = new VirtualClock();
   const random = seededRandom("versions");
@@ -39,18 +37,21 @@ async function cluster() {
     }),
   );
   const servers = new Map<string, KvServer>();
-  const serve = (name: string, version: keyof typeof MISSING): void => {
+  const serve = (name: string, version: number): void => {
     const transport = transports.get(name)!;
     const limited = {
       request: transport.request.bind(transport),
       onStream: transport.onStream.bind(transport),
       onRequest: (protocol, handler) =>
-        MISSING[version].test(protocol) ? () => {} : transport.onRequest(protocol, handler),
+        transport.onRequest(
+          protocol,
+          protocol.endsWith("/version") ? () => Uint8Array.of(version) : handler,
+        ),
     } as Transport;
     servers.get(name)?.();
     servers.set(name, serveKv(logs.get(name)!, limited, {}, { clock }));
   };
-  for (const name of VOTERS) serve(name, "current");
+  for (const name of VOTERS) serve(name, 2);
   await settled(Promise.all([...logs.values()].map((log) => log.start())));
   const transport = transports.get("client")!;
   const kv = createKvClient({ nodes: VOTERS }, { transport, clock, random });
@@ -70,7 +71,7 @@ async function cluster() {
 describe("a command that the first version does not know", () => {
   it("is rejected without effect, and explained, until that node is upgraded", async () => {
     const { kv, clock, log, serve, settled, explain } = await cluster();
-    serve("c", "first");
+    serve("c", 1);
     const { lastIndex } = log.status();
     expect(await settled(kv.advanceRevision(1_000))).toEqual(UNSUPPORTED);
     const exempt = { compares: [QUOTA_EXEMPT], success: [put("a")], failure: [] };
@@ -80,15 +81,14 @@ describe("a command that the first version does not know", () => {
     const mention = { compares: [], success: [put("a", QUOTA_EXEMPT.key)], failure: [] };
     expect(await settled(kv.transaction(mention))).toMatchObject({ kind: "committed" });
 
-    serve("c", "current");
+    serve("c", 2);
     await clock.advance(1_000);
     expect(explain()).toEqual([]);
     expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
   });
 
-  it("works with a node that knows it without reporting that, and with a silent one", async () => {
-    const { kv, network, serve, settled } = await cluster();
-    serve("b", "second");
+  it("works while a node is silent", async () => {
+    const { kv, network, settled } = await cluster();
     network.partition("a", "c");
     expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
   });

@@ -9,18 +9,16 @@ import { createMessageQueue, MessageQueue } from "../src/message-queue.ts";
 import { pack } from "../src/packing.ts";
 
 const NAMES = ["n1", "n2", "n3"];
-/** The protocols that each version lacks. */
-const MISSING = { 1: /queue-(ver|backup)/, 2: /queue-ver/ };
 
 /** Makes a node look like an earlier version to the others. */
 function disguised(transport, version) {
-  const missing = MISSING[version];
-  if (!missing) return transport;
+  if (version > 2) return transport;
+  const reported = Uint8Array.of(version);
   const overrides = {
     onRequest: (protocol, handler) =>
-      missing.test(protocol) ? () => {} : transport.onRequest(protocol, handler),
+      transport.onRequest(protocol, protocol.includes("queue-ver") ? () => reported : handler),
     request: (to, protocol, ...rest) =>
-      missing.test(protocol)
+      protocol.includes("queue-ver")
         ? Promise.reject(new TransportError("unreachable", "this version does not send that"))
         : transport.request(to, protocol, ...rest),
   };

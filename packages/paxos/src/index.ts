@@ -60,4 +60,3 @@ export type {
 export type { SynodOptions } from "./options.ts";
 export type { SynodStorage } from "./storage/synod-storage.ts";
 export { WalSynodStorage, type WalSynodStorageOptions } from "./storage/wal-synod-storage.ts";
-export { Backoff, type BackoffOptions, showBallot } from "./deprecated.ts";

@@ -3,7 +3,6 @@ import { expect, it } from "vitest";
 import { NO_BALLOT } from "../src/core/ballot.ts";
 import { KeyCopy } from "../src/register/driver/key-copy.ts";
 import type { KeyPage } from "../src/register/storage/register-storage.ts";
-import { FIRST_SNAPSHOT_CURSOR } from "../src/register/storage/key-scans.ts";
 
 const KEYS = ["a", "b", "c", "d", "e"];
 const MAX_RESUMES = 10;
@@ -39,15 +38,6 @@ function onePage(keys: readonly string[]): () => KeyPage {
   return () => ({ keys, next: undefined });
 }
 
-/** Pages through a log to its current end, as older versions do. */
-function logScan(log: readonly string[], recordsInFlight = 0): (cursor: number) => KeyPage {
-  return (cursor) => {
-    const keys = log.slice(cursor, cursor + 2);
-    const next = cursor + keys.length;
-    return { keys, next: next >= log.length + recordsInFlight ? undefined : next };
-  };
-}
-
 it("each key of a majority of the old members is copied once", async () => {
   const sources = [["a", "b"], ["b", "c"], ["d"]].map(onePage);
   expect(await copyFrom(sources)).toEqual(["a", "b", "c"]);
@@ -65,20 +55,7 @@ it("a page that takes ten seconds arrives", async () => {
   expect(await copyFrom([slow])).toEqual(KEYS);
 });
 
-it.each([0, 1])(
-  "a log scan that lists the copy's own writes ends, with %i in flight",
-  async (inFlight) => {
-    const log = [...KEYS];
-    expect(await copyFrom([logScan(log, inFlight)], (key) => log.push(key) > 0)).toEqual(KEYS);
-  },
-);
-
-it("a log scan that never ends does not block the other members", async () => {
-  const endless: Source = (cursor) => ({ keys: ["a"], next: cursor + 1 });
-  expect(await copyFrom([endless, onePage(KEYS), onePage(KEYS)])).toEqual(KEYS);
-});
-
-it("a member that is downgraded during its scan still lists every key", async () => {
-  const before = [{ keys: ["a"], next: FIRST_SNAPSHOT_CURSOR + 1 }];
-  expect(await copyFrom([(cursor) => before.pop() ?? logScan(KEYS)(cursor)])).toEqual(KEYS);
+it("a scan continues after a page without keys", async () => {
+  const pages = [{ keys: ["a"], next: 1 }, { keys: [], next: 2 }, onePage(["b"])()];
+  expect(await copyFrom([(cursor) => pages[cursor]!])).toEqual(["a", "b"]);
 });

@@ -133,18 +133,6 @@ describe("a voter without its data", () => {
 });
 
 describe("a first start without `bootstrap`", () => {
-  it("gets a response even from an earlier version that sends only its storage ID", async () => {
-    const cluster = await newCluster().start();
-    await commit(cluster, "a");
-    const old = cluster.network.transport("n4");
-    await old.start();
-    const birth = new Uint8Array(new Float64Array([7]).buffer);
-    const answer = old.request("n1", "quorate/raft/birth", birth, { timeoutMs: 100 });
-    expect(await cluster.settled(answer)).toEqual(Uint8Array.of(2)); // The voter has data and knows no other storage ID.
-    await old.stop();
-    await cluster.stop();
-  });
-
   it("bootstraps a cluster with a majority of its voters", async () => {
     const cluster = newCluster(3);
     await cluster.boot("n1");

@@ -270,49 +270,6 @@ describe("snapshot transfers", () => {
   });
 });
 
-describe("snapshots between versions", () => {
-  const body = new TextEncoder().encode("the state");
-  const CHECKSUM = 0xf3_db_7e_eb;
-  /** The head that all versions send: 1, the term, the position, the length and the CRC-32. */
-  const offer = new ByteWriter()
-    .byte(1)
-    .number(3)
-    .number(POSITION.index)
-    .number(POSITION.term)
-    .number(body.length)
-    .number(CHECKSUM)
-    .finish();
-  let nodes: Nodes;
-  beforeEach(() => void (nodes = new Nodes()));
-  afterEach(() => nodes.stopAll());
-
-  it("a snapshot from a sender that cannot resume is accepted", async () => {
-    const store = await nodes.receiver();
-    const earlier = await nodes.transport("earlier");
-    const stream = await earlier.openStream("to", PROTOCOL);
-    await stream.write(offer);
-    await stream.write(body);
-    await stream.end();
-    expect(await collected(stream)).toHaveLength(0);
-    expect(nodes.taken).toEqual([{ term: 3, last: POSITION }]);
-    expect(await kept(store)).toBe(CHECKSUM);
-  });
-
-  it("a receiver that cannot resume is sent the whole snapshot", async () => {
-    const earlier = await nodes.transport("to");
-    let received: Buffer | undefined;
-    earlier.onStream(PROTOCOL, async (_from, stream) => {
-      received = await collected(stream);
-      await stream.end();
-    });
-    const whole = (async function* () {
-      yield body;
-    })();
-    expect(await (await nodes.sender("from", whole)).send(3)).toBe(0);
-    expect(received).toEqual(Buffer.concat([offer, body]));
-  });
-});
-
 describe("the snapshot throttle", () => {
   it("limits the rate, with bursts of an eighth of a second", async () => {
     const clock = new VirtualClock();

@@ -17,7 +17,6 @@
  */
 export { Backoff, type BackoffOptions } from "./backoff.ts";
 export type { Clock, Timer } from "./clock.ts";
-export { inTime } from "./deprecated.ts";
 export { makeDurableDirectory } from "./durable-directory.ts";
 export type { LogFields, Logger } from "./emit-warning.ts";
 export { setLogger } from "./logger.ts";

@@ -7,12 +7,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { emitWarning } from "./emit-warning.ts";
 
-type Peer = "@platformatic/kafka" | "hyparquet" | "hyparquet-writer" | "lmdb" | "undici" | "ws";
+type Peer = "@platformatic/kafka" | "hyparquet-writer" | "lmdb" | "undici" | "ws";
 
 const SUPPORTED: Readonly<Record<Peer, readonly [lowest: string, below: string]>> = {
   "@platformatic/kafka": ["1.35", "3"],
-  // Earlier versions of @quorate/records ask for it.
-  hyparquet: ["1.35", "2"],
   "hyparquet-writer": ["0.17", "0.18"],
   lmdb: ["3.5", "4"],
   undici: ["7", "9"],

@@ -21,7 +21,7 @@ describe("an optional peer", () => {
   it.each([
     ["@platformatic/kafka", "1.35.0"],
     ["@platformatic/kafka", "2.15.0"],
-    ["hyparquet", "1.100.0"],
+    ["@platformatic/kafka", "1.100.0"],
     ["hyparquet-writer", "0.17.9"],
     ["undici", "8.0.0-rc.1"],
   ])("%s %s is accepted silently", (peer, version) => {

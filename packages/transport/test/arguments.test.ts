@@ -1,5 +1,5 @@
 import { runInNewContext } from "node:vm";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { bytes, text } from "../src/compliance/bytes.ts";
 import { createMemoryNetwork, type Transport } from "../src/index.ts";
 import { createClientId, createTcpTransport } from "../src/tcp/index.ts";

@@ -22,4 +22,3 @@ export type { IndexedRecord } from "./log-reader.ts";
 export type { ReadOptions, WalDependencies, WalOptions } from "./options.ts";
 export type { WalRecovery } from "./recovery.ts";
 export { WalError, type WalErrorCode, type WalPosition } from "./wal-error.ts";
-export { makeDurableDirectory, type WalPlace } from "./deprecated.ts";

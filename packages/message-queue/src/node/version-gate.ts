@@ -2,7 +2,6 @@ import type { RaftNode } from "@quorate/raft";
 import { VersionGate } from "@quorate/replication/internal";
 import type { Clock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
-import { protocolOf } from "../client/leader-link.ts";
 import { COMMAND_VERSIONS } from "../core/command-versions.ts";
 import { packCommand, type QueueMachine } from "../storage/queue-machine.ts";
 
@@ -18,7 +17,6 @@ export function createVersionGate(
     clock,
     versions: COMMAND_VERSIONS,
     protocol: `quorate/queue-ver/1/${name}`,
-    earlyProtocols: [protocolOf(name, false), protocolOf(name, true)],
     record: {
       agreed: () => log.machine.agreedVersion,
       isNew: () => log.machine.isNew,

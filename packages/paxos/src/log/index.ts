@@ -25,7 +25,6 @@ export type {
 export { LogWalStorage, type LogWalStorageOptions } from "./storage/log-wal-storage.ts";
 export { recoverPaxosLog } from "./storage/recover-paxos-log.ts";
 export type { PaxosLogStorage } from "./storage/paxos-log-storage.ts";
-export type { Change, Life } from "../deprecated.ts";
 export type {
   Outcome as ProposalOutcome,
   ReadResult as LogReadResult,

@@ -50,4 +50,3 @@ export {
   type LogRegisterStorageOptions,
 } from "./storage/log-register-storage.ts";
 export type { RegisterStorage } from "./storage/register-storage.ts";
-export type { Compared, RegisterUncertainty } from "../deprecated.ts";

@@ -13,4 +13,3 @@ export type {
   ReconfigureOptions,
 } from "./reconfigurable-log.ts";
 export type { RecoverDependencies, RecoverOptions, Recovery } from "./recovery.ts";
-export type { Change, DrivenNode } from "./deprecated.ts";

@@ -2,12 +2,9 @@
  * Keeps a command out of the log until every member can apply it. Members exchange their versions
  * outside the log. Once all know a version, the leader records it in the replicated state, and from
  * then on no member is asked again.
- *
- * Early releases do not report a version, and are recognized by the protocols that they serve. They
- * used their own commands without asking, so a silent member is assumed to know those commands.
  */
 import { type Clock, pause, type Timer } from "@quorate/runtime";
-import { type Transport, TransportError } from "@quorate/transport";
+import type { Transport } from "@quorate/transport";
 import { memberViewOf } from "../identity/cluster-gate.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { ReplicationError } from "../replication-error.ts";
@@ -31,17 +28,14 @@ interface Parts {
   /** The protocol on which members exchange their versions, as one byte. */
   readonly protocol: string;
   /**
-   * For each version that does not report itself, starting at 1, a protocol that it was the first
-   * to serve. An empty request must have no effect.
-   */
-  readonly earlyProtocols: readonly string[];
-  /**
-   * Without a record, the versions after the early ones stay unusable, and members are first asked
+   * Without a record, the versions after `BASE_VERSION` stay unusable, and members are first asked
    * by `refresh`. With one, they are asked as soon as there is a leader.
    */
   readonly record?: VersionRecord;
 }
 
+/** Commands up to this version were used without an agreement, so a silent member must know them. */
+const BASE_VERSION = 2;
 const REQUEST_TIMEOUT_MS = 2_000;
 /** How long `refresh` waits for a member. A later response still counts. */
 const RESPONSE_WAIT_MS = 400;
@@ -81,11 +75,11 @@ export class VersionGate {
 
   /** The highest version that this node may propose now. */
   get usable(): number {
-    const { log, versions, earlyProtocols, record } = this.#parts;
+    const { log, versions, record } = this.#parts;
     const agreed = record?.agreed() ?? 0;
     if (agreed >= versions.known) return versions.known;
     // Only the leader is certain to know every member.
-    const limit = record && log.status().role === "leader" ? Infinity : earlyProtocols.length;
+    const limit = record && log.status().role === "leader" ? Infinity : BASE_VERSION;
     const ofPeers = this.#peers().map((peer) => this.#versionOf(peer));
     return Math.max(agreed, Math.min(versions.known, limit, ...ofPeers));
   }
@@ -154,12 +148,12 @@ export class VersionGate {
   }
 
   async #agree(record: VersionRecord): Promise<void> {
-    const { log, clock, earlyProtocols } = this.#parts;
+    const { log, clock } = this.#parts;
     const hasSilent = this.#peers().some((peer) => !this.#found.has(peer));
     if (hasSilent && clock.now() >= this.#startedAtMs + NEW_CLUSTER_WAIT_MS)
       this.#isNewCluster = (await log.read(() => record.isNew())).value;
     const { usable } = this;
-    if (usable > Math.max(record.agreed(), earlyProtocols.length)) await record.propose(usable);
+    if (usable > Math.max(record.agreed(), BASE_VERSION)) await record.propose(usable);
   }
 
   #ask(peer: string): Promise<void> {
@@ -176,29 +170,12 @@ export class VersionGate {
 
   /** Resolves to undefined if the member is unreachable, or is not running this state machine. */
   async #findVersion(peer: string): Promise<number | undefined> {
-    const { protocol, earlyProtocols, versions } = this.#parts;
-    const response = await this.#request(peer, protocol, Uint8Array.of(versions.known));
-    if (response !== "no-handler") return response?.[0];
-    const responses = await Promise.all(
-      earlyProtocols.map((each) => this.#request(peer, each, new Uint8Array())),
-    );
-    if (responses.includes(undefined)) return undefined;
-    return responses.findLastIndex((each) => each !== "no-handler") + 1 || undefined;
-  }
-
-  /** A handler that throws counts as an empty response, and any other failure as undefined. */
-  async #request(
-    peer: string,
-    protocol: string,
-    message: Uint8Array,
-  ): Promise<Uint8Array | "no-handler" | undefined> {
+    const { transport, protocol, versions } = this.#parts;
     const options = { timeoutMs: REQUEST_TIMEOUT_MS };
     try {
-      return await this.#parts.transport.request(peer, protocol, message, options);
-    } catch (error) {
-      const code = error instanceof TransportError ? error.code : undefined;
-      if (code === "remote-error") return new Uint8Array();
-      return code === "no-handler" ? code : undefined;
+      return (await transport.request(peer, protocol, Uint8Array.of(versions.known), options))[0];
+    } catch {
+      return undefined;
     }
   }
 
@@ -208,8 +185,8 @@ export class VersionGate {
   }
 
   #versionOf(peer: string): number {
-    const { versions, earlyProtocols } = this.#parts;
-    return this.#found.get(peer) ?? (this.#isNewCluster ? versions.known : earlyProtocols.length);
+    const { versions } = this.#parts;
+    return this.#found.get(peer) ?? (this.#isNewCluster ? versions.known : BASE_VERSION);
   }
 
   /** Says what to do about the members that may not know `version`, if there are any. */

@@ -1,4 +1,4 @@
-/** The wire format of `Admission`. New fields go at the end, because earlier releases omit them. */
+/** The wire format of `Admission`. New fields go at the end, where release 0.2.0 ignores them. */
 import { ByteReader } from "../core/byte-reader.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
 import type { LogPosition } from "../core/entry.ts";
@@ -39,24 +39,17 @@ export function encodeAnnouncement(announcement: Announcement): Uint8Array {
     .finish();
 }
 
-/** `isOldestFormat` is true if the request has only the storage ID. */
-export function decodeAnnouncement(bytes: Uint8Array): Announcement & { isOldestFormat: boolean } {
+export function decodeAnnouncement(bytes: Uint8Array): Announcement {
   const reader = new ByteReader(bytes);
-  const flag = (): boolean => !reader.isAtEnd && reader.byte() === 1;
-  const numberOr = (absent: number): number => (reader.isAtEnd ? absent : reader.number());
-  const storageId = reader.number();
-  const isOldestFormat = reader.isAtEnd;
-  const term = numberOr(0);
   return {
-    storageId,
-    isOldestFormat,
-    term,
-    clusterId: numberOr(0),
-    isConfirmed: flag(),
-    isJoining: flag(),
-    currentTerm: numberOr(term),
-    needsStorageId: flag(),
-    joinIndex: numberOr(0),
+    storageId: reader.number(),
+    term: reader.number(),
+    clusterId: reader.number(),
+    isConfirmed: reader.byte() === 1,
+    isJoining: reader.byte() === 1,
+    currentTerm: reader.number(),
+    needsStorageId: reader.byte() === 1,
+    joinIndex: reader.number(),
   };
 }
 

@@ -89,7 +89,7 @@ export class Admission {
   readonly #inFlight = new Set<string>();
   /** The voters that have sent their storage ID since this node started. */
   readonly #announcers = new Set<string>();
-  /** Nodes that a joining node has heard from or of, because its `voters` may be outdated. */
+  /** Nodes that a joining node has received messages from or learned about, because its `voters` may be outdated. */
   readonly #contacts = new Set<string>();
   /** The voters that each node reported while this node was joining. */
   readonly #reportedVoters = new Map<string, readonly string[]>();
@@ -378,7 +378,7 @@ export class Admission {
     await durable;
     this.#noteAnnouncement(from);
     const response = hasData() ? "has-data" : "blank";
-    if (announcement.isOldestFormat || voters().includes(from)) return encodeResponse(response);
+    if (voters().includes(from)) return encodeResponse(response);
     const position = configuredAt() ?? { term: 0, index: 0 };
     return encodeResponse(response, { position, voters: isJoining ? voters() : [] });
   }

@@ -190,7 +190,7 @@ export class ClusterWatch {
     if (this.#lastClusterId !== undefined) return false;
     const status = this.#log.status();
     const omitting = [...views].filter(([, view]) => !allMembers(view).includes(status.nodeId));
-    // Older releases report no storage ID.
+    // A storage that cannot record storage IDs reports none.
     if (omitting.every(([, view]) => view.storageId === undefined)) return false;
     // A member of the first cluster also omits this node while it is starting or is far behind.
     const following = omitting.filter(

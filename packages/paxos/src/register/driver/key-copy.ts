@@ -1,7 +1,6 @@
 import { TransportError } from "@quorate/transport";
 import { type Ballot, higherBallot } from "../../core/ballot.ts";
 import type { RegisterConfig } from "../core/register-config.ts";
-import { FIRST_SNAPSHOT_CURSOR } from "../storage/key-scans.ts";
 import type { Keys } from "./member-protocol.ts";
 
 /** The coordinator's services that a copy uses. */
@@ -28,8 +27,6 @@ const PAGE_TIMEOUT_MS = { first: 1_000, max: 32_000 } as const;
 const MAX_REMEMBERED_BYTES = 128 * 1024 * 1024;
 /** Approximate heap size of a remembered key without its characters. */
 const KEY_OVERHEAD_BYTES = 48;
-/** Pages after which a member whose scan may never end yields to the other members. */
-const MAX_LOG_PAGES_PER_TURN = 64;
 
 /** An old member, and the position in its keys. */
 interface Source {
@@ -79,7 +76,7 @@ export class KeyCopy {
 
   /** Rewrites the keys of one member. Returns its fence, or undefined if keys remain. */
   async #copyFrom(source: Source, parts: KeyCopyParts): Promise<Ballot | undefined> {
-    for (let logPages = 0; logPages < MAX_LOG_PAGES_PER_TURN && !parts.isCanceled();) {
+    while (!parts.isCanceled()) {
       const page = await parts.list(source.node, source.cursor, source.timeoutMs);
       if (page instanceof TransportError) {
         if (page.code === "timeout") {
@@ -88,14 +85,9 @@ export class KeyCopy {
         return undefined;
       }
       if (!(await this.#copyPage(page.keys, parts))) return undefined;
-      const next = cursorAfter(source.cursor, page);
-      if (next === undefined) return page.forgotten;
-      if (next === source.cursor) return undefined;
-      // A lower cursor comes from an older version, which scans its log. The rewrites lengthen that
-      // log, so such a page is no proof of progress.
-      if (next >= FIRST_SNAPSHOT_CURSOR) parts.progressed();
-      else logPages++;
-      source.cursor = next;
+      if (page.next === undefined) return page.forgotten;
+      parts.progressed();
+      source.cursor = page.next;
     }
     return undefined;
   }
@@ -122,16 +114,4 @@ export class KeyCopy {
     }
     return true;
   }
-}
-
-/**
- * Returns the next cursor to request, or undefined when the member has listed all its keys. An
- * empty page comes from an older version, which pages through its log to the moving end.
- */
-function cursorAfter(cursor: number, { keys, next }: Keys): number | undefined {
-  if (keys.length > 0) return next;
-  // The member was downgraded during the scan, and takes the cursor for an index beyond its log.
-  if (cursor >= FIRST_SNAPSHOT_CURSOR) return 0;
-  // The scan has passed every durable record. A busy member always has further ones in flight.
-  return next === cursor ? undefined : next;
 }

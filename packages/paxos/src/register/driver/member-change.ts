@@ -194,8 +194,7 @@ export class MemberChange {
    */
   async #mayJoin(node: string, config: RegisterConfig): Promise<boolean> {
     const response = await this.#request(node, encodeMemberRequest({ kind: "describe" }));
-    // An older version does not know this request, and joins unchecked.
-    if (response instanceof TransportError) return response.code === "remote-error";
+    if (response instanceof TransportError) return false;
     const description = decodeDescription(response);
     if (!isForeign(node, description, config)) return true;
     // The node may only be ahead because of a concurrent change in this cluster.

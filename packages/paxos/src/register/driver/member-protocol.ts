@@ -14,7 +14,7 @@ const KINDS = ["hello", "keys", "describe"] as const satisfies readonly MemberRe
 /**
  * - `hello`: requests the node's identity.
  * - `keys`: requests a page of the node's keys, which it returns only if it is in `epoch`.
- * - `describe`: requests the node's configuration. Older versions respond with an error.
+ * - `describe`: requests the node's configuration.
  */
 export type MemberRequest =
   | { readonly kind: "hello" | "describe" }

@@ -40,7 +40,7 @@ export function serveMembers(
     const maxBytes = transport.maxMessageBytes - PAGE_OVERHEAD_BYTES;
     const page = await storage.keys(request.cursor, maxBytes);
     requireEpoch(request.epoch);
-    // The coordinator recognizes older versions by their empty pages; see `cursorAfter`.
+    // A coordinator of release 0.2.0 would restart its scan after an empty page.
     const keys = page.keys.length > 0 ? page.keys : [CONFIG_KEY];
     return encodeKeys({ keys, next: page.next, forgotten: core.forgotten });
   });

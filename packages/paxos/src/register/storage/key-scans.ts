@@ -1,8 +1,8 @@
 import type { KeyHash } from "./key-hash.ts";
 import type { KeyPage } from "./register-storage.ts";
 
-/** The lowest cursor of a snapshot. Older versions use log indexes, which are far below it. */
-export const FIRST_SNAPSHOT_CURSOR: number = 2 ** 52;
+/** The lowest cursor of a snapshot. A coordinator of release 0.2.0 counts no lower one as progress. */
+const FIRST_SNAPSHOT_CURSOR: number = 2 ** 52;
 /** Each incarnation has its own range of cursors, so that none is valid after a restart. */
 const CURSORS_PER_INCARNATION = 2 ** 38;
 /** Maximum number of snapshots. The least recently used one is evicted, and its scan restarts. */

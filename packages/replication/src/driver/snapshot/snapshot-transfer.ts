@@ -1,9 +1,4 @@
-import {
-  type Transport,
-  TransportError,
-  type TransportStream,
-  type Unsubscribe,
-} from "@quorate/transport";
+import type { Transport, TransportStream, Unsubscribe } from "@quorate/transport";
 import { ChunkSource } from "../../chunk-source.ts";
 import { ByteReader } from "../../core/byte-reader.ts";
 import { ByteWriter } from "../../core/byte-writer.ts";
@@ -56,24 +51,22 @@ const PREFIX_BYTES = 2 * 8;
  * Sends and receives snapshots over transport streams.
  *
  * The sender offers a snapshot, the receiver lists the prefixes of it that it already has, and the
- * sender resumes after the longest that matches. Older versions always send the whole snapshot,
- * under a separate protocol name.
+ * sender resumes after the longest that matches.
  */
 export class SnapshotTransfer {
   readonly #parts: TransferParts;
-  readonly #resumable: string;
+  readonly #protocol: string;
   readonly #stopped = new AbortController();
-  readonly #subscriptions: readonly Unsubscribe[];
+  readonly #unsubscribe: Unsubscribe;
   #receiving: Receiving | undefined;
 
   constructor(parts: TransferParts) {
     const { transport, protocol } = parts;
     this.#parts = parts;
-    this.#resumable = `${protocol}/resumable`;
-    this.#subscriptions = [
-      transport.onStream(protocol, (from, stream) => this.#receive(from, stream, false)),
-      transport.onStream(this.#resumable, (from, stream) => this.#receive(from, stream, true)),
-    ];
+    this.#protocol = `${protocol}/resumable`;
+    this.#unsubscribe = transport.onStream(this.#protocol, (from, stream) =>
+      this.#receive(from, stream),
+    );
   }
 
   /**
@@ -82,10 +75,10 @@ export class SnapshotTransfer {
    */
   async send(to: string, term: number, { position, file }: OpenSnapshot): Promise<number> {
     const { signal } = this.#stopped;
-    const { stream, isResumable } = await this.#open(to);
+    const stream = await this.#parts.transport.openStream(to, this.#protocol, { signal });
     try {
       await stream.write(head({ term, last: position, members: file.members }, file.summary));
-      const after = isResumable ? await choosePrefix(stream, file) : NO_BYTES;
+      const after = await choosePrefix(stream, file);
       const chunks = this.#parts.throttle.pass(file.read(after), signal);
       for await (const chunk of chunks) await stream.write(chunk);
       await stream.end();
@@ -102,31 +95,17 @@ export class SnapshotTransfer {
 
   /** Aborts all transfers. Resolves when nothing more is being written. */
   async stop(): Promise<void> {
-    for (const unsubscribe of this.#subscriptions) unsubscribe();
+    this.#unsubscribe();
     this.#stopped.abort(new ReplicationError("stopped", "the node was stopped"));
     this.#receiving?.stream.reset("the node was stopped");
     await this.#receiving?.kept.catch(() => {});
-  }
-
-  async #open(
-    to: string,
-  ): Promise<{ readonly stream: TransportStream; readonly isResumable: boolean }> {
-    const { transport, protocol } = this.#parts;
-    const { signal } = this.#stopped;
-    try {
-      const stream = await transport.openStream(to, this.#resumable, { signal });
-      return { stream, isResumable: true };
-    } catch (error) {
-      if (!(error instanceof TransportError && error.code === "no-handler")) throw error;
-      return { stream: await transport.openStream(to, protocol, { signal }), isResumable: false };
-    }
   }
 
   /**
    * Receives a snapshot if it is wanted, and notifies the taker once it is on disk. Only one is
    * received at a time. A snapshot from a later leader replaces a transfer that may have stalled.
    */
-  async #receive(from: string, stream: TransportStream, isResumable: boolean): Promise<void> {
+  async #receive(from: string, stream: TransportStream): Promise<void> {
     const { taker, store } = this.#parts;
     const source = new ChunkSource(stream);
     const { offer, summary } = await readHead(source);
@@ -143,7 +122,7 @@ export class SnapshotTransfer {
     };
     const keep = (): Promise<void> =>
       store.receive(snapshot, async (prefixes) =>
-        restAfter(isResumable ? await offerPrefixes(prefixes, stream, source) : NO_BYTES),
+        restAfter(await offerPrefixes(prefixes, stream, source)),
       );
     // The previous transfer may still have the same file open.
     const kept = before ? before.kept.then(keep, keep) : keep();

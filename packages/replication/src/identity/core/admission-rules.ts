@@ -102,8 +102,8 @@ export function decideAdmission(
  * removed node, the voters accept its ID only while it is not a voter. The addition must therefore
  * wait until a majority of them has recorded the ID.
  *
- * @param voters As one node reported them. An earlier release reports none, and so does a node that
- * already counts this one as a voter.
+ * @param voters As one node reported them. A node that already counts this one as a voter reports
+ * none.
  */
 export function mayJoin(voters: readonly string[], responses: Evidence["responses"]): boolean {
   const recorded = voters.filter((voter) => responses.get(voter) === "has-data");
