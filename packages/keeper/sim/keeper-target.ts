@@ -106,7 +106,7 @@ class KeeperRun implements SwarmRun<Pod> {
       return sessions.length === CLIENTS && sessions.every((id) => current.has(id));
     };
     return (
-      this.#clients.every(({ heardAtMs }) => nowMs - heardAtMs < 1_000) &&
+      this.#clients.every(({ lastContactMs }) => nowMs - lastContactMs < 1_000) &&
       core.every(hasOnlyCurrent)
     );
   }
@@ -171,9 +171,9 @@ class KeeperRun implements SwarmRun<Pod> {
         for (const id of before) {
           if (machine.state.sessions.has(id) || this.#ended.has(id)) continue;
           this.#ended.add(id);
-          const heardAtMs =
-            this.#clients.find(({ session }) => session === id)?.heardAtMs ?? -Infinity;
-          if (world.clock.now() - heardAtMs < (2 * TIMEOUT_MS) / 3 - 2 * LATENCY_MS)
+          const lastContactMs =
+            this.#clients.find(({ session }) => session === id)?.lastContactMs ?? -Infinity;
+          if (world.clock.now() - lastContactMs < (2 * TIMEOUT_MS) / 3 - 2 * LATENCY_MS)
             world.fail(new Error("a session expired while its client could trust it"));
         }
         return results;

@@ -41,7 +41,7 @@ type Check = (status: number, body: Reader) => void;
 export class SimulatedClient implements LinkListener {
   session = 0;
   /** When the last response arrived. */
-  heardAtMs = -Infinity;
+  lastContactMs = -Infinity;
   readonly #context: ClientContext;
   readonly #path: string;
   readonly #watched: string;
@@ -129,7 +129,7 @@ export class SimulatedClient implements LinkListener {
     this.session = session;
     this.#password = input.data()!;
     this.#isConnected = true;
-    this.heardAtMs = this.#waitingSinceMs = this.#context.clock.now();
+    this.lastContactMs = this.#waitingSinceMs = this.#context.clock.now();
     if (this.#watch?.hasFired === false) {
       this.#request(OPCODE.setWatches, (output) =>
         output.long(this.#zxid).int(1).text(this.#watched).int(0).int(0),
@@ -159,7 +159,7 @@ export class SimulatedClient implements LinkListener {
     assert.equal(xid, expectedXid, "responses are out of order");
     assert(zxid >= this.#zxid, "the zxid went backwards");
     this.#zxid = zxid;
-    this.heardAtMs = this.#waitingSinceMs = this.#context.clock.now();
+    this.lastContactMs = this.#waitingSinceMs = this.#context.clock.now();
     this.#context.onOperation();
     check!(status, input);
   }

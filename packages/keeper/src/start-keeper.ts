@@ -11,7 +11,7 @@ import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replicati
 import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules, secret } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
-import { formatAddress, type NetworkAddress } from "@quorate/transport/tcp";
+import { formatAddress } from "@quorate/transport/tcp";
 import { isLoopback } from "@quorate/transport/tcp/internal";
 import { randomBytes } from "node:crypto";
 import type { TlsOptions } from "node:tls";

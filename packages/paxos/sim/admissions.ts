@@ -29,13 +29,13 @@ export class Admissions {
     return {
       saveIdentity: async (identity) => {
         await storage.saveIdentity(identity);
-        const { node, birth, admission } = identity;
+        const { node, storageId, admission } = identity;
         this.#durable.set(node, identity);
         if (admission?.stage !== "admitted") return;
-        if ((this.#admitted.get(node) ?? birth) !== birth) {
+        if ((this.#admitted.get(node) ?? storageId) !== storageId) {
           this.#context.world.fail(new Error(`${node} was admitted again after losing its data`));
         }
-        this.#admitted.set(node, birth);
+        this.#admitted.set(node, storageId);
       },
     };
   }

@@ -77,8 +77,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a promise counts after only its first chunk",
       file: `${LOG}/phase1.ts`,
-      original: "if (next === 0 && configuration.admits(node, life))",
-      planted: "if (configuration.admits(node, life))",
+      original: "if (next === 0 && configuration.admits(node, storageIdentity))",
+      planted: "if (configuration.admits(node, storageIdentity))",
     },
     {
       bug: "a minority decides",

@@ -12,7 +12,7 @@ import type { Identity } from "../src/core/identity.ts";
 import { Write } from "../src/core/persistence.ts";
 import type { Ballot } from "../src/index.ts";
 import { NO_BALLOT } from "../src/core/ballot.ts";
-import { reborn } from "../src/core/identity.ts";
+import { nextIncarnation } from "../src/core/identity.ts";
 import { type AcceptedSlot, SlotLog } from "../src/log/core/slot-log.ts";
 import type { DecidedConfiguration } from "../src/log/core/configurations.ts";
 import { LogCore } from "../src/log/core/log-core.ts";
@@ -47,8 +47,8 @@ export class LogDisk extends ExploredDisk<Write<LogRecord>> {
   constructor(id: string, setup: Setup, wipes: number = 0) {
     super();
     const number = wipes * setup.nodes + nodeNames(setup.nodes).indexOf(id) + 1;
-    const birth = number * INCARNATIONS_PER_DISK;
-    this.identity = { node: id, birth, incarnation: birth, votes: number <= setup.voters };
+    const storageId = number * INCARNATIONS_PER_DISK;
+    this.identity = { node: id, storageId, incarnation: storageId, votes: number <= setup.voters };
     // The window already limits the entries in flight.
     const options = { maxInflightMessages: 256, ...setup.options };
     this.#options = { ...coreOptions(id, { ...setup, options }), window: windowOf(setup) };
@@ -128,10 +128,10 @@ export class LogDisk extends ExploredDisk<Write<LogRecord>> {
 
   mismatchIn(found: RecoveredNode): string | undefined {
     const { identity, promised, snapshot, log } = found;
-    const earlierStarts = this.identity.incarnation - this.identity.birth - 1;
+    const earlierStarts = this.identity.incarnation - this.identity.storageId - 1;
     if (
       identity.votes !== this.identity.votes ||
-      identity.incarnation - identity.birth < earlierStarts
+      identity.incarnation - identity.storageId < earlierStarts
     )
       return "identity";
     if (compare(promised, this.#binding) < 0 || compare(promised, this.promised) > 0)
@@ -153,7 +153,7 @@ export class LogDisk extends ExploredDisk<Write<LogRecord>> {
     const { promised, contestedRound, configurations, snapshot } = this;
     const decided = Math.max(this.decided, snapshot.index);
     const log = new SlotLog(snapshot, this.#retained);
-    this.identity = reborn(this.identity);
+    this.identity = nextIncarnation(this.identity);
     const recovered = { promised, contestedRound, decided, configurations, snapshot, log };
     return new LogCore(this.#options, this.identity, recovered, random);
   }

@@ -16,8 +16,8 @@ const mutants: MutantsOfTarget = {
       bug: "a node that lost its data votes under its old identity",
       file: `${LOG}/configuration.ts`,
       original:
-        "return voter.birth === undefined ? identity.votes : voter.birth === identity.birth;",
-      planted: "return identity.birth > 0;",
+        "return voter.storageId === undefined ? identity.votes : voter.storageId === identity.storageId;",
+      planted: "return identity.storageId > 0;",
     },
     {
       bug: "a leader accepts commands before new voters have reported what they accepted",

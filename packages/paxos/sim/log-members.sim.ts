@@ -92,9 +92,9 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
         for (const voter of [...cluster.voters, ...cluster.voters]) {
           for (let tries = 0; tries < 20; tries++) {
             const leader = cluster.leaders.at(-1);
-            const { life } = cluster.core(voter).server;
+            const { storageIdentity } = cluster.core(voter).server;
             const { latest } = cluster.acceptor(leader ?? voter).configurations;
-            if (leader !== undefined && latest.admits(voter, life)) break;
+            if (leader !== undefined && latest.admits(voter, storageIdentity)) break;
             if (leader !== undefined) cluster.reconfigure(leader, { add: voter });
             for (let round = 0; round < 20; round++) {
               cluster.run(20);

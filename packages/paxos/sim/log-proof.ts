@@ -68,7 +68,7 @@ export class LogProof implements Proof<LogFact> {
   constructor(voters: readonly string[], window: number) {
     this.#window = window;
     this.#configurations = [
-      { from: 0, voters: voters.map((node) => ({ node, birth: undefined })) },
+      { from: 0, voters: voters.map((node) => ({ node, storageId: undefined })) },
     ];
   }
 
@@ -79,9 +79,9 @@ export class LogProof implements Proof<LogFact> {
         this.#requireKeptPromise(by, fact.ballot, "promised");
         // A candidate's promise to itself is stored, but never sent.
         if (fact.ballot.node === by.node)
-          this.#roundPromises.set(`${by.birth}/${fact.ballot.round}`, fact.ballot);
+          this.#roundPromises.set(`${by.storageId}/${fact.ballot.round}`, fact.ballot);
         this.#everPromised.add(promiseKey(by, fact.ballot));
-        return void this.#promises.set(by.birth, fact);
+        return void this.#promises.set(by.storageId, fact);
       case "reported":
         this.#requireOnePerRound(by, fact.ballot);
         if (this.#everPromised.has(promiseKey(by, fact.ballot))) return;
@@ -137,7 +137,7 @@ export class LogProof implements Proof<LogFact> {
     const rival = earlier.find((other) => {
       if (other.value.bytes === value.bytes || compare(other.ballot, ballot) > 0) return false;
       const neverVoting = promises.filter(
-        (each) => compare(each.ballot, other.ballot) > 0 && !other.acceptors.has(each.by.birth),
+        (each) => compare(each.ballot, other.ballot) > 0 && !other.acceptors.has(each.by.storageId),
       );
       return !this.#isMajority(
         slot,
@@ -151,7 +151,7 @@ export class LogProof implements Proof<LogFact> {
     const { slot } = value;
     this.#requireKeptPromise(by, ballot, `accepted slot ${slot} under`);
     const votes = this.#proposals.get(slot)!.find((each) => compare(each.ballot, ballot) === 0)!;
-    votes.acceptors.set(by.birth, by);
+    votes.acceptors.set(by.storageId, by);
     if (!this.#isMajority(slot, [...votes.acceptors.values()])) return;
     if (this.#chosen.has(slot)) throw new Error(`two values are chosen in slot ${slot}`);
     this.#chosen.set(slot, value);
@@ -162,24 +162,24 @@ export class LogProof implements Proof<LogFact> {
   }
 
   /** A lower ballot would hide a vote of the deciding quorum from later leaders. */
-  #requireRisingBallot({ node, birth }: Acceptor, { ballot, value: { slot } }: Proposal): void {
-    const key = `${birth}/${slot}`;
+  #requireRisingBallot({ node, storageId }: Acceptor, { ballot, value: { slot } }: Proposal): void {
+    const key = `${storageId}/${slot}`;
     if (compare(ballot, this.#storedBallots.get(key) ?? ballot) < 0) {
       throw new Error(`${node} lowers the ballot of its entry in slot ${slot}`);
     }
     this.#storedBallots.set(key, ballot);
   }
 
-  #requireOnePerRound({ node, birth }: Acceptor, ballot: Ballot): void {
-    const key = `${birth}/${ballot.round}`;
+  #requireOnePerRound({ node, storageId }: Acceptor, ballot: Ballot): void {
+    const key = `${storageId}/${ballot.round}`;
     if (compare(ballot, this.#roundPromises.get(key) ?? ballot) !== 0) {
       throw new Error(`${node} promised two ballots of round ${ballot.round}`);
     }
     this.#roundPromises.set(key, ballot);
   }
 
-  #requireKeptPromise({ node, birth }: Acceptor, ballot: Ballot, action: string): void {
-    const promised = this.#promises.get(birth)?.ballot;
+  #requireKeptPromise({ node, storageId }: Acceptor, ballot: Ballot, action: string): void {
+    const promised = this.#promises.get(storageId)?.ballot;
     if (!promised || compare(ballot, promised) >= 0) return;
     throw new Error(
       `${node} ${action} ballot ${formatBallot(ballot)} after promising ${formatBallot(promised)}`,
@@ -192,17 +192,19 @@ export class LogProof implements Proof<LogFact> {
 
   #isMajority(slot: number, acceptors: readonly Acceptor[]): boolean {
     const { voters } = this.#configurations.findLast(({ from }) => from <= slot)!;
-    const present = voters.filter(({ node, birth }) =>
+    const present = voters.filter(({ node, storageId }) =>
       acceptors.some(
-        (each) => each.node === node && (birth === undefined ? each.votes : each.birth === birth),
+        (each) =>
+          each.node === node &&
+          (storageId === undefined ? each.votes : each.storageId === storageId),
       ),
     );
     return 2 * present.length > voters.length;
   }
 }
 
-function promiseKey({ birth }: Acceptor, { round, node, incarnation }: Ballot): string {
-  return `${birth}/${round}/${node}/${incarnation}`;
+function promiseKey({ storageId }: Acceptor, { round, node, incarnation }: Ballot): string {
+  return `${storageId}/${round}/${node}/${incarnation}`;
 }
 
 export function compare(a: Ballot, b: Ballot): number {

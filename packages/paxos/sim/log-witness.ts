@@ -21,9 +21,9 @@ export class LogWitness implements Witness {
 
   before(core: LogCore): void {
     if (core === this.#core) return;
-    const { id, life, acceptor } = core.server;
+    const { id, storageIdentity, acceptor } = core.server;
     this.#core = core;
-    this.#by = { node: id, ...life };
+    this.#by = { node: id, ...storageIdentity };
     this.#decided = 0;
     this.#report({ kind: "promised", by: this.#by, ballot: acceptor.promised });
   }

@@ -28,8 +28,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a node whose disk was wiped votes as if it had never run",
       file: `${LOG}/storage/log-wal-storage.ts`,
-      original: "return born(nodeId, bootstrap && voters.includes(nodeId), this.#random);",
-      planted: "return { ...born(nodeId, voters.includes(nodeId), this.#random), birth: 1 };",
+      original: "return newIdentity(nodeId, bootstrap && voters.includes(nodeId), this.#random);",
+      planted:
+        "return { ...newIdentity(nodeId, voters.includes(nodeId), this.#random), storageId: 1 };",
     },
     {
       bug: "a read does not wait until its read index is applied",

@@ -85,9 +85,9 @@ export class RegisterChange {
 
   #wanted({ epoch, members }: RegisterConfig, target: readonly string[]): readonly Member[] {
     return target.map((node) => {
-      const { birth } = this.#cluster.disk(node).identity!;
+      const { storageId } = this.#cluster.disk(node).identity!;
       const known = members.find((member) => member.node === node);
-      return known ?? { node, birth, joined: epoch + 1 };
+      return known ?? { node, storageId, joined: epoch + 1 };
     });
   }
 

@@ -15,7 +15,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a node with bootstrap: true votes before a quorum has responded",
       file: RULES,
-      original: "quorums.isPhase1Quorum(heard) && quorums.isPhase2Quorum(heard)",
+      original: "quorums.isPhase1Quorum(responders) && quorums.isPhase2Quorum(responders)",
       planted: "true",
     },
   ],

@@ -111,8 +111,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a node that lost its disk votes again",
       file: `${REGISTER}/core/register-config.ts`,
-      original: "member?.birth === 0 ? mayVote(identity) : member?.birth === identity.birth",
-      planted: "member?.birth === 0 || member?.birth === identity.birth",
+      original:
+        "member?.storageId === 0 ? mayVote(identity) : member?.storageId === identity.birth",
+      planted: "member?.storageId === 0 || member?.storageId === identity.birth",
     },
     {
       bug: "new members count before the keys are copied",

@@ -63,7 +63,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
   readonly #pageBytes: number;
   readonly #chosen = new ChosenValues(() => this.#cover("chosen values checked after a change"));
   readonly #booted = new Set<string>();
-  readonly #births = new Map<string, number>();
+  readonly #storageIds = new Map<string, number>();
   readonly #durable = new DurableStates();
   readonly #collected = new Map<RegisterNode, number>();
   /** The node whose disk is currently much slower than the others. */
@@ -253,8 +253,8 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     return {
       load: async () => {
         const loaded = await storage.load();
-        if (this.#births.get(name) !== loaded.identity.birth) this.#durable.lost(name);
-        this.#births.set(name, loaded.identity.birth);
+        if (this.#storageIds.get(name) !== loaded.identity.storageId) this.#durable.lost(name);
+        this.#storageIds.set(name, loaded.identity.storageId);
         this.#chosen.loaded(name, loaded.config);
         await this.#durable.check(name, storage).catch((error: unknown) => {
           if (isDiskError(error)) throw error;

@@ -28,7 +28,7 @@ export class WindowMembership implements Membership {
         index: 0,
         round: 0,
         from: 0,
-        voters: voters.map((node) => ({ node, birth: undefined })),
+        voters: voters.map((node) => ({ node, storageId: undefined })),
         learners: [],
       },
     ];
@@ -76,7 +76,7 @@ export class WindowMembership implements Membership {
       const listed = JSON.parse(Buffer.from(payloadOf(entry)).toString()) as (Voter & {
         learners?: string[];
       })[];
-      const voters = listed.map(({ node, birth }) => ({ node, birth }));
+      const voters = listed.map(({ node, storageId }) => ({ node, storageId }));
       this.#decided.push({
         index,
         round: entry.term,

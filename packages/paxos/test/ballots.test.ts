@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Ballot } from "../src/index.ts";
 import { BallotSource } from "../src/core/ballot-source.ts";
-import { born, reborn } from "../src/core/identity.ts";
+import { newIdentity, nextIncarnation } from "../src/core/identity.ts";
 import { compareBallots, higherBallot, isSameBallot, NO_BALLOT } from "../src/core/ballot.ts";
 
 const ballot: fc.Arbitrary<Ballot> = fc.record({
@@ -28,13 +28,13 @@ describe("ballots", () => {
   });
 
   it("B1: no two are the same, over restarts and observed ballots", () => {
-    const life = fc.array(fc.option(ballot), { maxLength: 10 });
+    const run = fc.array(fc.option(ballot), { maxLength: 10 });
     fc.assert(
-      fc.property(fc.array(life, { maxLength: 5 }), fc.integer(), (lives, seed) => {
+      fc.property(fc.array(run, { maxLength: 5 }), fc.integer(), (runs, seed) => {
         const given = new Set<string>();
         for (const node of ["a", "b"]) {
-          let identity = born(node, true, seededRandom(`${seed}/${node}`));
-          for (const observed of lives) {
+          let identity = newIdentity(node, true, seededRandom(`${seed}/${node}`));
+          for (const observed of runs) {
             const source = new BallotSource(identity);
             let last = NO_BALLOT;
             for (const other of observed) {
@@ -47,7 +47,7 @@ describe("ballots", () => {
               given.add(key);
               last = next;
             }
-            identity = reborn(identity);
+            identity = nextIncarnation(identity);
           }
         }
       }),
@@ -56,10 +56,14 @@ describe("ballots", () => {
 
   it("a wiped node gets a new storage ID, does not vote, and reuses no incarnation", () => {
     const random = seededRandom("births");
-    const first = born("a", true, random);
-    const second = born("a", false, random);
-    expect([first.votes, second.votes, reborn(second).votes]).toEqual([true, false, false]);
-    expect(Math.abs(second.birth - first.birth)).toBeGreaterThan(1_000_000);
-    expect(reborn(first)).toEqual({ ...first, incarnation: first.incarnation + 1 });
+    const first = newIdentity("a", true, random);
+    const second = newIdentity("a", false, random);
+    expect([first.votes, second.votes, nextIncarnation(second).votes]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+    expect(Math.abs(second.storageId - first.storageId)).toBeGreaterThan(1_000_000);
+    expect(nextIncarnation(first)).toEqual({ ...first, incarnation: first.incarnation + 1 });
   });
 });

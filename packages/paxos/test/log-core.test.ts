@@ -163,8 +163,8 @@ describe("a new leader", () => {
 
   it("continues a chunked promise at the first slot that is still undecided", () => {
     const ballot = { round: 1, node: "n1", incarnation: 1 };
-    const life = { birth: 2, votes: true };
-    const chunk = { type: "promise", ballot, life, accepted: [] } as const;
+    const storageIdentity = { storageId: 2, votes: true };
+    const chunk = { type: "promise", ballot, storageIdentity, accepted: [] } as const;
     const phase1 = new Phase1(ballot, 1);
     phase1.add("n2", { ...chunk, from: 1, next: 3 });
     phase1.decidedUpTo(5); // n2 may compact these slots, and could then never report them.
@@ -205,7 +205,7 @@ describe("acceptances", () => {
     }
     expect(cluster.acceptor("n1").decided).toBe(slot - 1);
     cluster.act("n1", (core) =>
-      core.receive("n9", { ...accepted, life: { birth: 1, votes: true } }),
+      core.receive("n9", { ...accepted, storageIdentity: { storageId: 1, votes: true } }),
     );
     expect(cluster.acceptor("n1").decided).toBe(slot - 1);
   });
@@ -563,7 +563,7 @@ describe("a stable leader", () => {
   it("takes a recovered cluster's snapshot only once it has that era and its voters", () => {
     const cluster = new LogCoreCluster(2, {}, "test", 1);
     const ballot = { round: nextEra(1, seededRandom("era")), node: "n1", incarnation: 1 };
-    const configurations = [{ index: 3, voters: [{ node: "n1", birth: 1 }] }];
+    const configurations = [{ index: 3, voters: [{ node: "n1", storageId: 1 }] }];
     const deliver = (message: LogMessage): void =>
       cluster.deliver({ from: "n1", to: "n2", message });
     const wants = (): boolean =>
@@ -581,7 +581,7 @@ describe("a stable leader", () => {
     const cluster = new LogCoreCluster(2, {}, "test", 1);
     cluster.disksAreFast = false;
     const ballot = { round: 1, node: "n1", incarnation: 1 };
-    const membership = { voters: [{ node: "n1", birth: 1 }] };
+    const membership = { voters: [{ node: "n1", storageId: 1 }] };
     const entries = [createEntry(1, "configuration", encodeMembership(membership))];
     const messages: LogMessage[] = [
       { type: "configurations", upTo: 20, configurations: [{ index: 1, ...membership }] },
@@ -669,10 +669,14 @@ it("a leader does not commit its entry because one follower knows the slot as de
   const slot = cluster.propose("n1", "stale") as number;
   cluster.run(10);
   const { promised: ballot } = cluster.acceptor("n1");
-  const { life } = cluster.core("n2").server;
-  cluster
-    .core("n1")
-    .receive("n2", { type: "heartbeat-reply", ballot, life, decided: slot, readRound: 0 });
+  const { storageIdentity } = cluster.core("n2").server;
+  cluster.core("n1").receive("n2", {
+    type: "heartbeat-reply",
+    ballot,
+    storageIdentity,
+    decided: slot,
+    readRound: 0,
+  });
   expect(cluster.acceptor("n1").log.lastIndex).toBe(slot);
   expect(cluster.acceptor("n1").decided).toBe(slot - 1);
 });

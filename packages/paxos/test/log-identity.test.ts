@@ -6,7 +6,7 @@ import { identityCases } from "@quorate/test-kit/log-cases";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, onTestFinished } from "vitest";
 import { createPaxosLog, recoverPaxosLog } from "../src/log/index.ts";
-import { decodeState } from "../src/log/storage/state-record.ts";
+import { decodeState, encodeState } from "../src/log/storage/state-record.ts";
 import { VirtualPaxosCluster } from "./log-virtual-cluster.ts";
 
 identityCases("paxos-log", (size) => new VirtualPaxosCluster(size, () => new Ledger()));
@@ -30,4 +30,22 @@ it("a state record with an invalid field is reported as damaged", () => {
   expect(() => decodeState(record)).toThrow(
     expect.objectContaining({ code: "damaged", message: expect.stringContaining("birth") }),
   );
+});
+
+it("a state record keeps its stored field names, and may have unknown nested fields", () => {
+  const voter = { node: "a", birth: 7 };
+  const stored = {
+    version: 1,
+    identity: { ...voter, incarnation: 8, votes: true },
+    voters: ["a"],
+    window: 8,
+    promised: { round: 1, node: "a", incarnation: 8, unknown: 1 },
+    decided: 0,
+    configurations: [{ index: 1, voters: [voter, { node: "b" }], unknown: 1 }],
+    survivor: voter,
+    births: { a: 7 },
+  };
+  const state = decodeState(Buffer.from(`\x10${JSON.stringify(stored)}`));
+  expect([state.identity.storageId, state.survivor?.storageId]).toEqual([7, 7]);
+  expect(JSON.parse(Buffer.from(encodeState(state)).toString("utf8", 1))).toEqual(stored);
 });

@@ -100,7 +100,7 @@ describe("a committed change", () => {
     cluster.allowForgery();
     // Two deposed leaders have each left a configuration on a majority.
     const entries = [["n2"], ["n1", "n2", "n3"]].map((nodes, at) => {
-      const voters = nodes.map((node) => ({ node, birth: undefined }));
+      const voters = nodes.map((node) => ({ node, storageId: undefined }));
       return createEntry(2 - at, "configuration", encodeMembership({ voters }));
     });
     const ballot = { round: 2, node: "n2", incarnation: 1 };

@@ -14,7 +14,7 @@ const ballot = fc.record({
   node: fc.string({ minLength: 1, maxLength: 20 }),
   incarnation: number,
 });
-const life = fc.record({ birth: number, votes: fc.boolean() });
+const storageIdentity = fc.record({ storageId: number, votes: fc.boolean() });
 const entry = fc
   .record({
     term: fc.nat({ max: 2 ** 48 - 1 }),
@@ -27,7 +27,7 @@ const name = fc.string({ minLength: 1 });
 const membership = fc.record(
   {
     voters: fc.uniqueArray(
-      fc.record({ node: name, birth: fc.option(number, { nil: undefined }) }),
+      fc.record({ node: name, storageId: fc.option(number, { nil: undefined }) }),
       {
         minLength: 1,
         maxLength: 5,
@@ -48,9 +48,9 @@ function of(type: LogMessage["type"], fields: object): fc.Arbitrary<LogMessage> 
 
 const message: fc.Arbitrary<LogMessage> = fc.oneof(
   of("canvass", { round: number, decided: number }),
-  of("canvass-reply", { round: number, granted: fc.boolean(), promised: ballot, life }),
+  of("canvass-reply", { round: number, granted: fc.boolean(), promised: ballot, storageIdentity }),
   of("prepare", { ballot, from: number }),
-  of("promise", { ballot, life, from: number, next: number, accepted: slots }),
+  of("promise", { ballot, storageIdentity, from: number, next: number, accepted: slots }),
   of("trimmed", { ballot, base: number }),
   of("take-over", { ballot, isSuccessor: fc.boolean() }),
   of("nack", { ballot, promised: ballot }),
@@ -60,10 +60,10 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
     decided: number,
     entries: fc.array(entry, { maxLength: 5 }),
   }),
-  of("accepted", { ballot, life, match: number }),
-  of("missing", { ballot, life, first: number, match: number }),
+  of("accepted", { ballot, storageIdentity, match: number }),
+  of("missing", { ballot, storageIdentity, first: number, match: number }),
   of("heartbeat", { ballot, decided: number, readRound: number }),
-  of("heartbeat-reply", { ballot, life, decided: number, readRound: number }),
+  of("heartbeat-reply", { ballot, storageIdentity, decided: number, readRound: number }),
   of("configurations", { upTo: number, configurations }),
   of("chosen", { decided: slots }),
 );
@@ -100,8 +100,8 @@ describe("the log's message codec", () => {
 
 describe("configuration entries", () => {
   const voters = [
-    { node: "ada", birth: 7 },
-    { node: "bob", birth: undefined },
+    { node: "ada", storageId: 7 },
+    { node: "bob", storageId: undefined },
   ];
 
   it("keep the bytes of earlier versions if there are no learners", () => {
@@ -112,7 +112,7 @@ describe("configuration entries", () => {
   it("show only the voters to a version without learners", () => {
     const json = new TextDecoder().decode(encodeMembership({ voters, learners: ["cyd"] }));
     const listed = JSON.parse(json) as typeof voters;
-    expect(listed.map(({ node, birth }) => ({ node, birth }))).toEqual(voters);
+    expect(listed.map(({ node, birth }) => ({ node, storageId: birth }))).toEqual(voters);
   });
 
   it.each([

@@ -118,7 +118,7 @@ describe("a Multi-Paxos node", () => {
     [{ window: "64" }, "window"],
     [{ voters: "n1" }, "voters"],
     [{ bootstrap: "false" }, "bootstrap"],
-    [{ bootstrapp: false }, 'did you mean "bootstrap"'],
+    [{ bootstrapp: false }, 'unknown option "bootstrapp"'],
     [{ directory: "" }, "directory"],
     [{ electionTimeoutMs: 10, heartbeatMs: 10 }, "electionTimeoutMs"],
     [{ group: "a/b" }, "group"],

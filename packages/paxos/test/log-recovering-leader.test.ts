@@ -7,7 +7,7 @@ import { LogCoreCluster } from "../sim/scripted-log.ts";
 it("a recovering leader steps down when it learns a slot in which it has proposed", () => {
   const cluster = new LogCoreCluster(3);
   // A leader that finds a configuration is not established until that is decided.
-  const voters = cluster.voters.map((node) => ({ node, birth: undefined }));
+  const voters = cluster.voters.map((node) => ({ node, storageId: undefined }));
   const entry = createEntry(1, "configuration", encodeMembership({ voters }));
   const ballot = { round: 1, node: "n2", incarnation: 1 };
   cluster.allowForgery();

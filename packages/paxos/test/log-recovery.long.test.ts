@@ -62,7 +62,7 @@ describe("recoverPaxosLog", () => {
           return false;
         }
         expect({ slots, decided }).toEqual({ slots: [1, 2, 3], decided: 3 });
-        expect(survivor).toEqual({ node: "n1", birth: identity.birth });
+        expect(survivor).toEqual({ node: "n1", storageId: identity.storageId });
         return true;
       },
     );

@@ -78,7 +78,7 @@ describe("LogWalStorage", () => {
 
   it("keeps learners and a contested round across restarts", async () => {
     const disk = new MemoryFileSystem();
-    const configurations = [{ index: 1, voters: [{ node: "n1", birth: 7 }], learners: ["n4"] }];
+    const configurations = [{ index: 1, voters: [{ node: "n1", storageId: 7 }], learners: ["n4"] }];
     const state = { promised: HIGH, decided: 0, configurations, contestedRound: HIGH.round };
     await (await opened(disk)).storage.persist(write({ kind: "state", ...state }));
     for (let restarts = 0; restarts < 2; restarts++) {
@@ -122,7 +122,7 @@ describe("LogWalStorage", () => {
     const { identity } = await storage.load();
     expect(first.votes).toBe(true);
     expect(identity.votes).toBe(false);
-    expect(identity.birth).not.toBe(first.birth);
+    expect(identity.storageId).not.toBe(first.storageId);
   });
 
   it("keeps every acknowledged promise after a torn write", async () => {

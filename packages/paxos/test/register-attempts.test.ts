@@ -59,7 +59,7 @@ describe("the quorums of a configuration", () => {
   const names = ["n1", "n2", "n3", "n4", "n5", "n6"];
   const members = fc
     .subarray(names, { minLength: 1, maxLength: 5 })
-    .map((some) => some.map((node) => ({ node, birth: 0, joined: 0 })));
+    .map((some) => some.map((node) => ({ node, storageId: 0, joined: 0 })));
   const config = (
     some: RegisterConfig["members"],
     next: RegisterConfig["members"] | undefined,
@@ -84,7 +84,7 @@ describe("the quorums of a configuration", () => {
   });
 
   it("a key counts as rewritten only when the ballots of both majorities have risen", () => {
-    const [a, b] = ["a", "b"].map((node) => [{ node, birth: 0, joined: 0 }]);
+    const [a, b] = ["a", "b"].map((node) => [{ node, storageId: 0, joined: 0 }]);
     const tally = new RewriteTally(quorumsOf(config(a!, b)));
     const report = (from: string, round: number): boolean => {
       tally.add(from, { ...NO_BALLOT, round });
@@ -96,7 +96,7 @@ describe("the quorums of a configuration", () => {
 
   it("a unanimous quorum needs all old and new members", () => {
     const quorums = unanimousQuorumsOf(
-      config([{ node: "a", birth: 0, joined: 0 }], [{ node: "b", birth: 1, joined: 0 }]),
+      config([{ node: "a", storageId: 0, joined: 0 }], [{ node: "b", storageId: 1, joined: 0 }]),
     );
     expect([1, 2, 3].map((set) => quorums.isPhase2Quorum(set))).toEqual([false, false, true]);
   });

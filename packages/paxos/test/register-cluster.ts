@@ -1,6 +1,6 @@
 import { type Envelope as Packet, SteppedCores } from "@quorate/sim/stepped-cores";
 import { seededRandom } from "@quorate/runtime";
-import { born, type Identity, reborn } from "../src/core/identity.ts";
+import { newIdentity, type Identity, nextIncarnation } from "../src/core/identity.ts";
 import { NO_BALLOT } from "../src/core/ballot.ts";
 import type { Persisted } from "@quorate/replication/internal";
 import type { Write } from "../src/core/persistence.ts";
@@ -70,7 +70,7 @@ export class RegisterCluster extends SteppedCores<
     this.nodes = nodes;
     this.#options = { ...CORE_DEFAULTS, ...options };
     this.#seed = seed;
-    const first = members.map((node): Member => ({ node, birth: 0, joined: 0 }));
+    const first = members.map((node): Member => ({ node, storageId: 0, joined: 0 }));
     this.#first = { epoch: 0, members: first, next: undefined, forgotten: NO_BALLOT };
     for (const id of nodes) this.wipe(id, true);
   }
@@ -80,7 +80,9 @@ export class RegisterCluster extends SteppedCores<
     const disk = this.disk(id);
     const random = seededRandom(`${this.#seed}/${id}/${this.#boots++}`);
     disk.pending = [];
-    disk.identity = disk.identity ? reborn(disk.identity) : born(id, isBootstrap, random);
+    disk.identity = disk.identity
+      ? nextIncarnation(disk.identity)
+      : newIdentity(id, isBootstrap, random);
     const { identity, config, forgotten } = disk;
     this.cores.set(id, new RegisterCore(this.#options, { identity, config, forgotten }, random));
   }

@@ -441,7 +441,7 @@ describe("deletion (CASPaxos §3.1)", () => {
 
 it("a configuration of an earlier epoch is ignored", () => {
   const cluster = new RegisterCluster(["n1", "n2", "n3"]);
-  const members = ["n1", "n2", "n3"].map((node) => ({ node, birth: 0, joined: 0 }));
+  const members = ["n1", "n2", "n3"].map((node) => ({ node, storageId: 0, joined: 0 }));
   const config = { epoch: 2, members, next: undefined, forgotten: NO_BALLOT };
   cluster.act("n1", (core) => core.adopt(config));
   cluster.act("n1", (core) => core.adopt({ ...config, epoch: 1 }));
@@ -452,7 +452,7 @@ it("a configuration of an earlier epoch is ignored", () => {
 it("an unfinished proposal of a joint configuration cannot replace a later write", () => {
   const cluster = new RegisterCluster([...NODES, "n4"], {}, "test", NODES);
   const first = cluster.core("n1").config;
-  const next = ["n1", "n2", "n4"].map((node) => ({ node, birth: 0, joined: 0 }));
+  const next = ["n1", "n2", "n4"].map((node) => ({ node, storageId: 0, joined: 0 }));
   const adopt = (config: typeof first): void => {
     for (const id of cluster.nodes) cluster.act(id, (core) => core.adopt(config));
   };
@@ -477,7 +477,7 @@ describe("an acceptor that joins again", () => {
   it("has no old keys, even before the reset is durable", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", put("k", "tea"));
-    const member = (node: string, joined = 0) => ({ node, birth: 0, joined });
+    const member = (node: string, joined = 0) => ({ node, storageId: 0, joined });
     const others = [member("n1"), member("n2")];
     const config = { members: others, next: undefined, forgotten: NO_BALLOT };
     cluster.act("n3", (core) => core.adopt({ ...config, epoch: 1 }));

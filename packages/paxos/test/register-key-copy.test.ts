@@ -14,8 +14,8 @@ async function copyFrom(
   sources: readonly Source[],
   commits: (key: string) => boolean = () => true,
 ): Promise<string[]> {
-  const members = sources.map((_, at) => ({ node: `${at}`, birth: 0, joined: 0 }));
-  const next = [{ node: "new", birth: 1, joined: 1 }];
+  const members = sources.map((_, at) => ({ node: `${at}`, storageId: 0, joined: 0 }));
+  const next = [{ node: "new", storageId: 1, joined: 1 }];
   const copy = new KeyCopy({ epoch: 1, members, next, forgotten: NO_BALLOT });
   const rewritten: string[] = [];
   for (let resumes = 0; resumes < MAX_RESUMES; resumes++) {

@@ -324,7 +324,7 @@ describe("arguments", () => {
     expect(create({ name: undefined, maxValueBytes: undefined })).not.toThrow();
     expect(create({ bootstrap: "false" })).toThrow(/bootstrap must be true or false/);
     expect(create({ timeoutMs: "3000" })).toThrow(/timeoutMs must be an integer/);
-    expect(create({ directory: undefined, dir: "/n1" })).toThrow(/did you mean "directory"/);
+    expect(create({ directory: undefined, dir: "/n1" })).toThrow(/unknown option "dir"/);
   });
 
   it("a buffer that is reused after the call does not change the stored value", async () => {

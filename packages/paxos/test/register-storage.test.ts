@@ -97,8 +97,8 @@ describe("LogRegisterStorage", () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 150 }), async (steps) => {
         const disk = new MemoryFileSystem();
-        let life = mounted(disk);
-        let { storage } = await opened(life.fileSystem, true);
+        let mount = mounted(disk);
+        let { storage } = await opened(mount.fileSystem, true);
         const naive = new Map<string, string | undefined>();
         let sequence = 0;
         for (const { key, value, isForgotten, crash } of steps) {
@@ -109,10 +109,10 @@ describe("LogRegisterStorage", () => {
           if (isForgotten) naive.delete(key);
           else naive.set(key, value);
           if (crash) {
-            life.end();
+            mount.end();
             disk.crash();
-            life = mounted(disk);
-            ({ storage } = await opened(life.fileSystem));
+            mount = mounted(disk);
+            ({ storage } = await opened(mount.fileSystem));
           }
         }
         expect(await allKeys(storage)).toEqual([...naive.keys()].toSorted());
@@ -186,7 +186,7 @@ describe("LogRegisterStorage", () => {
   it("the identity, the configuration and the fence survive cleaning", async () => {
     const disk = new MemoryFileSystem();
     const first = await opened(disk, true);
-    const members = [{ node: "n4", birth: 7, joined: 2 }];
+    const members = [{ node: "n4", storageId: 7, joined: 2 }];
     const config = { epoch: 3, members, next: undefined, forgotten: NO_BALLOT };
     const ballot = { round: 9, node: "n2", incarnation: 5 };
     const write = new Write<RegisterRecord>(1, [
@@ -200,7 +200,7 @@ describe("LogRegisterStorage", () => {
     disk.crash();
     const { storage, loaded } = await opened(disk);
     expect(loaded).toMatchObject({ config, forgotten: ballot });
-    expect(loaded.identity.birth).toBe(first.loaded.identity.birth);
+    expect(loaded.identity.storageId).toBe(first.loaded.identity.storageId);
     expect(loaded.identity.incarnation).toBe(first.loaded.identity.incarnation + 1);
     expect(loaded.identity.votes).toBe(true);
     await storage.close();

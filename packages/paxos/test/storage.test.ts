@@ -143,7 +143,7 @@ describe("the record codec", () => {
   const record = fc.record({
     identity: fc.record({
       node: name,
-      birth: fc.constant(7),
+      storageId: fc.constant(7),
       incarnation: fc.integer({ min: 7 }),
       votes: fc.boolean(),
     }),
@@ -166,7 +166,7 @@ describe("the record codec", () => {
   });
 
   it("the first byte is the version, and another version is rejected", () => {
-    const identity = { node: "a", birth: 1, incarnation: 1, votes: true };
+    const identity = { node: "a", storageId: 1, incarnation: 1, votes: true };
     const bytes = encodeSynodRecord({ identity, state: UNTOUCHED }).slice();
     expect(bytes[0]).toBe(1);
     bytes[0] = 9;

@@ -1,7 +1,7 @@
 import { type Envelope as Packet, SteppedCores } from "@quorate/sim/stepped-cores";
 import { seededRandom } from "@quorate/runtime";
 import type { AcceptorState } from "../src/core/acceptor-state.ts";
-import { born, type Identity, reborn } from "../src/core/identity.ts";
+import { newIdentity, type Identity, nextIncarnation } from "../src/core/identity.ts";
 import type { Message, QuorumSystem } from "../src/index.ts";
 import type { Persisted } from "@quorate/replication/internal";
 import { SynodCore, type SynodCoreOptions } from "../src/core/synod/synod-core.ts";
@@ -60,7 +60,9 @@ export class SynodCluster extends SteppedCores<
     const disk = this.disk(id);
     const random = seededRandom(`${this.#seed}/${id}/${this.#boots++}`);
     disk.pending = [];
-    disk.identity = disk.identity ? reborn(disk.identity) : born(id, isBootstrap, random);
+    disk.identity = disk.identity
+      ? nextIncarnation(disk.identity)
+      : newIdentity(id, isBootstrap, random);
     const options = { ...CORE_DEFAULTS, quorums: this.quorums };
     this.cores.set(id, new SynodCore(options, disk.identity, disk.state, random));
   }

@@ -8,7 +8,7 @@ export function counted(
   let lastIndex = 0;
   return {
     snapshots: storage.snapshots,
-    ...(storage.births && { births: storage.births }),
+    ...(storage.storageIds && { storageIds: storage.storageIds }),
     load: async () => {
       const recovered = await storage.load();
       lastIndex = recovered.log.last.index;

@@ -1,4 +1,8 @@
-/** Shared with sibling packages only. Any release can change it. */
+/**
+ * Parts for sibling packages. They can change in any release.
+ *
+ * @packageDocumentation
+ */
 export type { Message } from "./core/message.ts";
 export { type HardState, Write } from "./core/persistence.ts";
 export { RaftCore } from "./core/raft-core.ts";

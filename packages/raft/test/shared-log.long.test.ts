@@ -63,7 +63,7 @@ describe("a shared log", () => {
       const random = seededRandom(seed);
       const disk = new MemoryFileSystem();
       const plain = new Map(GROUPS.map((group) => [group, new PlainLog()]));
-      for (let life = 0; life < 20; life++) {
+      for (let run = 0; run < 20; run++) {
         const log = await open(disk);
         for (const [group, { firstIndex, entries, hardState: term }] of plain) {
           const found = await log.load(group);

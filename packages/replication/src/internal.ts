@@ -3,22 +3,11 @@
  *
  * @packageDocumentation
  */
-export { Delivery } from "./core/delivery.ts";
-export { EntryList } from "./core/entry-list.ts";
-export { FollowerSet, type Tracked } from "./core/follower-set.ts";
-export { MAX_REPEATED_BYTES } from "./core/progress.ts";
-export { Silence } from "./core/silence.ts";
-export { Transfer } from "./core/transfer.ts";
-export { algorithmMismatch, diagnoseLog } from "./driver/log-algorithm.ts";
-export { explainLosses } from "./driver/lost-entries.ts";
-export { followerStatuses } from "./driver/member-status.ts";
-export { transferLeadership } from "./driver/leadership-transfer.ts";
-export { ReadIndexService } from "./driver/read/read-index-service.ts";
-export { ReadLease } from "./driver/read/read-lease.ts";
 export { ChunkSource } from "./chunk-source.ts";
 export { BoundedLog } from "./core/bounded-log.ts";
 export { ByteReader } from "./core/byte-reader.ts";
 export { ByteWriter } from "./core/byte-writer.ts";
+export { Delivery } from "./core/delivery.ts";
 export { DiskReads, inRuns } from "./core/disk-reads.ts";
 export {
   Durability,
@@ -28,6 +17,7 @@ export {
   type Persisted,
 } from "./core/durability.ts";
 export { EarlyElection } from "./core/early-election.ts";
+export { EntryList } from "./core/entry-list.ts";
 export {
   bytesOnDisk,
   copiedEntry,
@@ -40,6 +30,7 @@ export {
   storedEntry,
 } from "./core/entry.ts";
 export { aheadOfRecovery, eraOf, isOfLaterEra, nextEra, outlived } from "./core/era.ts";
+export { FollowerSet, type Tracked } from "./core/follower-set.ts";
 export {
   Configuration,
   decodeMembers,
@@ -48,10 +39,18 @@ export {
 } from "./core/joint/configuration.ts";
 export { ConfiguredLog, readEntries } from "./core/joint/configured-log.ts";
 export { Reconfiguration } from "./core/joint/reconfiguration.ts";
-export { baseBehind, type CatchUpBytes, type FlowLimits, Progress } from "./core/progress.ts";
+export {
+  baseBehind,
+  type CatchUpBytes,
+  type FlowLimits,
+  MAX_REPEATED_BYTES,
+  Progress,
+} from "./core/progress.ts";
 export { ReadRounds } from "./core/read-rounds.ts";
 export type { ChangeEnd } from "./core/ready.ts";
+export { Silence } from "./core/silence.ts";
 export { Succession } from "./core/succession.ts";
+export { Transfer } from "./core/transfer.ts";
 export { isAtLeastAsUpToDate } from "./core/up-to-date.ts";
 export type { Algorithm, DriverDependencies } from "./driver/algorithm.ts";
 export { type CommandVersions, newerVersionError } from "./driver/command-versions.ts";
@@ -68,8 +67,11 @@ export { Engine } from "./driver/engine.ts";
 export { explainMember } from "./driver/explain-member.ts";
 export { FailureDetector } from "./driver/failure-detector.ts";
 export { warnOfFailure } from "./driver/failure.ts";
+export { transferLeadership } from "./driver/leadership-transfer.ts";
+export { algorithmMismatch, diagnoseLog } from "./driver/log-algorithm.ts";
 export { bytesInMemory, type LogStorage } from "./driver/log-storage.ts";
-export { ownTrouble, stoppedStatus } from "./driver/member-status.ts";
+export { explainLosses } from "./driver/lost-entries.ts";
+export { followerStatuses, ownTrouble, stoppedStatus } from "./driver/member-status.ts";
 export { namesIn } from "./driver/names-in.ts";
 export {
   NODE_OPTION_RULES,
@@ -78,6 +80,8 @@ export {
   validatedNodeOptions,
   type ValidatedNodeOptions,
 } from "./driver/node-options.ts";
+export { ReadIndexService } from "./driver/read/read-index-service.ts";
+export { ReadLease } from "./driver/read/read-lease.ts";
 export {
   learnersAfter,
   MAX_LEARNERS,
@@ -91,10 +95,10 @@ export { SnapshotStore } from "./driver/snapshot/snapshot-store.ts";
 export type { Stalls } from "./driver/stalls.ts";
 export { startTicking } from "./driver/start-ticking.ts";
 export { requireOwnSnapshot } from "./driver/state-origin.ts";
-export { BIRTHS_RULE, parseStoredRecord } from "./driver/stored-record.ts";
+export { parseStoredRecord, STORAGE_IDS_RULE } from "./driver/stored-record.ts";
 export { trySend } from "./driver/try-send.ts";
 export { VersionGate } from "./driver/version-gate.ts";
-export { type Births, CLUSTER_ID_KEY } from "./identity/identity-record.ts";
+export { CLUSTER_ID_KEY, type StorageIds } from "./identity/identity-record.ts";
 export { encodeLogCommand } from "./log-command.ts";
 export { invariant, validate } from "./replication-error.ts";
 export { type Applied, SessionedStateMachine } from "./sessioned-state-machine.ts";

@@ -8,7 +8,6 @@ import {
   type TransportStream,
 } from "@quorate/transport";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ByteWriter } from "../src/core/byte-writer.ts";
 import { type SnapshotOffer, SnapshotTransfer } from "../src/driver/snapshot/snapshot-transfer.ts";
 import { SnapshotStore } from "../src/driver/snapshot/snapshot-store.ts";
 import { Throttle } from "../src/driver/snapshot/throttle.ts";

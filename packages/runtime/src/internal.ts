@@ -1,16 +1,20 @@
-/** Shared with sibling packages only. Any release can change it. */
-export { type Cancellation, sharedSignal, unlessAborted } from "./cancellation.ts";
-export { LruMap } from "./lru-map.ts";
-export { readChunks } from "./read-chunks.ts";
-export { serialQueue } from "./serial-queue.ts";
-export { stopListening } from "./stop-listening.ts";
-export { renewed } from "./renewed.ts";
+/**
+ * Parts for sibling packages. They can change in any release.
+ *
+ * @packageDocumentation
+ */
 export { backoffBoundMs } from "./backoff.ts";
+export { type Cancellation, sharedSignal, unlessAborted } from "./cancellation.ts";
 export { CleanupStack } from "./cleanup-stack.ts";
 export { emitFailure, emitWarning, hasLogger, tryToLog } from "./emit-warning.ts";
 export { ENCRYPTED_HEAD_BYTES, rejectEncrypted, usesSystemPaths } from "./layered-files.ts";
 export { Listeners } from "./listeners.ts";
+export { LruMap } from "./lru-map.ts";
+export { readChunks } from "./read-chunks.ts";
+export { renewed } from "./renewed.ts";
 export { createFile, replaceFile } from "./replace-file.ts";
+export { serialQueue } from "./serial-queue.ts";
+export { stopListening } from "./stop-listening.ts";
 export { makeDirectories, makeDirectoriesSync } from "./system-directories.ts";
 export { fileSystemError } from "./system-error.ts";
 export { timeOrderedId } from "./time-ordered-id.ts";

@@ -3,5 +3,5 @@
  *
  * @packageDocumentation
  */
-export { wasNotSent } from "./transport-error.ts";
 export { batchTraces, withTraces } from "./session/request-traces.ts";
+export { wasNotSent } from "./transport-error.ts";

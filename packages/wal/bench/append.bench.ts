@@ -3,7 +3,7 @@ import { performance } from "node:perf_hooks";
 import { type Bench, defineBench, measured, type Sample } from "@quorate/bench";
 import { openWal } from "../src/index.ts";
 import { bareAsync, bareSync, FRAME_BYTES, latencies, sequentialRate } from "./bare.ts";
-import { inFolder } from "./temporary.ts";
+import { inDirectory } from "./temporary.ts";
 
 const WRITERS = 1_000;
 const RECORD = new Uint8Array(1_024).fill(7);
@@ -11,7 +11,7 @@ const APPENDING = "writeSync+fdatasyncSync, appending";
 const PREALLOCATED = "writeSync+fdatasyncSync, preallocated";
 
 function oneWriter(count: number): Promise<Sample> {
-  return inFolder(async (directory) => {
+  return inDirectory(async (directory) => {
     const wal = await openWal({ directory });
     const sample = await latencies(count, () => wal.append([RECORD]));
     await wal.close();
@@ -20,7 +20,7 @@ function oneWriter(count: number): Promise<Sample> {
 }
 
 function manyWriters(count: number): Promise<Sample> {
-  return inFolder(async (directory) => {
+  return inDirectory(async (directory) => {
     const wal = await openWal({ directory });
     let left = count;
     const startedAt = performance.now();
@@ -38,7 +38,9 @@ const bench: Bench = defineBench(async (options) => {
   const appends = options.quick ? 20 : 3_000;
   const many = options.quick ? 2_000 : 500_000;
   const bare = (preallocated: boolean) => () =>
-    inFolder((directory) => bareSync(join(directory, "bare"), RECORD, appends, { preallocated }));
+    inDirectory((directory) =>
+      bareSync(join(directory, "bare"), RECORD, appends, { preallocated }),
+    );
   return [
     await measured(options, {
       case: "durable append of 1 KiB, one writer, p50",
@@ -48,7 +50,7 @@ const bench: Bench = defineBench(async (options) => {
         [APPENDING]: bare(false),
         [PREALLOCATED]: bare(true),
         "fs/promises write+datasync, appending": () =>
-          inFolder((directory) => bareAsync(join(directory, "bare"), RECORD, appends)),
+          inDirectory((directory) => bareAsync(join(directory, "bare"), RECORD, appends)),
       },
       goal: ({ ours, peers }) => {
         const goal = 1.5 * peers[APPENDING];
@@ -60,7 +62,7 @@ const bench: Bench = defineBench(async (options) => {
       unit: "MB/s",
       ours: () => manyWriters(many),
       limit: () =>
-        inFolder((directory) =>
+        inDirectory((directory) =>
           sequentialRate(join(directory, "bare"), many * (RECORD.length + FRAME_BYTES)),
         ),
       goal: ({ ours, limit }) => {

@@ -5,7 +5,7 @@ import { crc32 } from "node:zlib";
 import { type Bench, defineBench, measured, type Sample } from "@quorate/bench";
 import { systemFileSystem } from "@quorate/runtime";
 import { openWal, type Wal } from "../src/index.ts";
-import { inFolder } from "./temporary.ts";
+import { inDirectory } from "./temporary.ts";
 
 const MIB = 2 ** 20;
 const RECORD = new Uint8Array(1_024).fill(7);
@@ -13,9 +13,9 @@ const RECORD = new Uint8Array(1_024).fill(7);
 /** Fills a log, and times what `work` does with it; MB of records a second. */
 function withLog(
   bytes: number,
-  work: (folder: string, opened: () => Promise<Wal>) => Promise<number>,
+  work: (directory: string, opened: () => Promise<Wal>) => Promise<number>,
 ): Promise<Sample> {
-  return inFolder(async (directory) => {
+  return inDirectory(async (directory) => {
     const open = (): Promise<Wal> => openWal({ directory });
     const wal = await open();
     const batch = Array.from({ length: 1_024 }, () => RECORD);

@@ -1,2 +1,6 @@
-/** Shared with sibling packages only. Any release can change it. */
+/**
+ * Parts for sibling packages. They can change in any release.
+ *
+ * @packageDocumentation
+ */
 export { LogCleaner } from "./log-cleaner.ts";

@@ -15,7 +15,7 @@ describe("openWal", () => {
   it.each([
     [undefined, "directory must be"],
     ["/log", "an options object such as { directory: ... }"],
-    [{ dir: "/log" }, 'did you mean "directory"?'],
+    [{ dir: "/log" }, 'unknown option "dir"'],
     [{ directory: "" }, "directory must be"],
     [{ directory, segmentBytes: 511 }, "segmentBytes must be"],
     [{ directory, segmentBytes: 2 ** 30 + 1 }, "segmentBytes must be"],

@@ -16,7 +16,7 @@ const FIELDS: Record<Message["type"], object> = {
     ...history,
     isCandidate: flag,
     isInitiator: flag,
-    hearsYou: flag,
+    receivesYou: flag,
     votesForYou: flag,
   },
   "new-epoch": { byTransfer: flag },

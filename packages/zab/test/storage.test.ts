@@ -198,11 +198,11 @@ it("a snapshot that overtakes the write of its epoch is not taken for a recovery
   const disk = await diskWith(write(1, LOG_START, entriesOf(1, "a")));
   const storage = open(disk);
   await storage.load();
-  await storage.births.note("n2", 7);
+  await storage.storageIds.note("n2", 7);
   await storage.snapshots.save({ index: 5, term: 2 }, noState());
   await storage.close();
   const restarted = open(disk);
   expect(await restarted.load()).toMatchObject({ acceptedEpoch: 1, currentEpoch: 1 });
-  expect(restarted.births.known.get("n2")).toBe(7);
+  expect(restarted.storageIds.known.get("n2")).toBe(7);
   await restarted.close();
 });

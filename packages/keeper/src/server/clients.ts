@@ -9,7 +9,7 @@ export interface KeeperClient {
   readonly session: string | undefined;
 }
 
-/** A session that ended because the leader had not heard of it for its whole timeout. */
+/** A session that ended because the leader had no contact with it for its whole timeout. */
 export interface SessionExpiry extends KeeperClient {
   readonly session: string;
   readonly timeoutMs: number;

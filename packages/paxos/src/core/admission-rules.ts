@@ -62,12 +62,12 @@ export function decideVote(
     return { ...identity, votes: false, admission: { ...admission, stage: "fixed" } };
   }
   const { nodes } = quorums;
-  const heard = [node, ...responses.keys()].reduce(
+  const responders = [node, ...responses.keys()].reduce(
     (set, each) => withNode(set, nodes, each),
     NOBODY,
   );
   const isAdmitted = isBootstrap
-    ? quorums.isPhase1Quorum(heard) && quorums.isPhase2Quorum(heard)
+    ? quorums.isPhase1Quorum(responders) && quorums.isPhase2Quorum(responders)
     : nodes.every((each) => each === node || responses.get(each) === "vouches");
   if (!isAdmitted || admission.stage === "admitted") return identity;
   return { ...identity, votes: true, admission: { ...admission, stage: "admitted" } };

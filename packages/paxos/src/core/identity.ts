@@ -7,8 +7,8 @@ export interface Identity {
    * The storage ID: a random number generated when the data directory is created, and stored with
    * the data. A different value means that the node's data was replaced.
    */
-  readonly birth: number;
-  /** Starts at `birth` and increases by one at every start, which keeps ballots unique. */
+  readonly storageId: number;
+  /** Starts at `storageId` and increases by one at every start, which keeps ballots unique. */
   readonly incarnation: number;
   /**
    * Whether the node may act as an acceptor. False if it lost its data, because it could then break
@@ -35,7 +35,7 @@ export interface AdmissionRecord {
 const LARGEST_STORAGE_ID = 2 ** 52;
 
 /** Returns the identity for a restart, given the stored one. */
-export function reborn(last: Identity): Identity {
+export function nextIncarnation(last: Identity): Identity {
   return { ...last, incarnation: last.incarnation + 1 };
 }
 
@@ -47,9 +47,9 @@ export function reborn(last: Identity): Identity {
  * Pass a `random` that differs at every start. A `fork` with a fixed label repeats within a
  * process.
  */
-export function born(node: string, isBootstrap: boolean, random: Random): Identity {
-  const birth = integerBetween(random, 1, LARGEST_STORAGE_ID);
-  return { node, birth, incarnation: birth, votes: isBootstrap };
+export function newIdentity(node: string, isBootstrap: boolean, random: Random): Identity {
+  const storageId = integerBetween(random, 1, LARGEST_STORAGE_ID);
+  return { node, storageId, incarnation: storageId, votes: isBootstrap };
 }
 
 /** Returns the identity with which a Synod or register node starts, given the stored one if any. */
@@ -58,9 +58,10 @@ export function identityAtStart(
   { nodeId, bootstrap }: { readonly nodeId: string; readonly bootstrap?: boolean },
   random: Random,
 ): Identity {
-  if (last?.admission?.stage === "pending" && bootstrap) return { ...reborn(last), votes: true };
-  if (last) return reborn(last);
-  const identity = born(nodeId, bootstrap === true, random);
+  if (last?.admission?.stage === "pending" && bootstrap)
+    return { ...nextIncarnation(last), votes: true };
+  if (last) return nextIncarnation(last);
+  const identity = newIdentity(nodeId, bootstrap === true, random);
   if (bootstrap === false) return identity;
   return { ...identity, admission: { stage: "pending", peers: new Map() } };
 }

@@ -118,7 +118,7 @@ export class Admission {
 
   #greet(to: string, storageId: number, testimony: Testimony): void {
     const greeting = new ByteWriter(GREETING_BYTES)
-      .number(this.#identity.birth)
+      .number(this.#identity.storageId)
       .number(storageId)
       .byte(TESTIMONIES.indexOf(testimony))
       .byte(Number(this.#silent.includes(to)));
@@ -130,7 +130,7 @@ export class Admission {
     const { isInitial } = this.#parts;
     const reader = new ByteReader(bytes);
     const storageId = reader.float();
-    const isResponse = reader.float() === this.#identity.birth;
+    const isResponse = reader.float() === this.#identity.storageId;
     const response = TESTIMONIES[reader.byte()];
     const wantsResponse = reader.byte() === 1;
     if (!Number.isSafeInteger(storageId) || storageId < 1 || !response) return;

@@ -1,4 +1,8 @@
-/** Shared with sibling packages only. Any release can change it. */
+/**
+ * Parts for sibling packages. They can change in any release.
+ *
+ * @packageDocumentation
+ */
 export type { RecoveredLog } from "./core/acceptor.ts";
 export { LogCore } from "./core/log-core.ts";
 export type { LogRecord } from "./core/log-record.ts";

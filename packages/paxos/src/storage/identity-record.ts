@@ -22,10 +22,10 @@ const STAGES: readonly (AdmissionRecord["stage"] | undefined)[] = [
 
 /** Write the identity to the same log as the acceptor state, so that neither is lost alone. */
 export function writeIdentity(writer: ByteWriter, identity: Identity): void {
-  const { node, birth, incarnation, votes, admission } = identity;
+  const { node, storageId, incarnation, votes, admission } = identity;
   writer
     .name(node)
-    .number(birth)
+    .number(storageId)
     .number(incarnation)
     .byte(Number(votes) | (STAGES.indexOf(admission?.stage) << 1));
   if (!admission) return;
@@ -36,13 +36,13 @@ export function writeIdentity(writer: ByteWriter, identity: Identity): void {
 /** @throws {PaxosError} `malformed`. */
 export function readIdentity(reader: ByteReader): Identity {
   const node = reader.name();
-  const birth = reader.number();
+  const storageId = reader.number();
   const incarnation = reader.number();
   const flags = reader.byte();
-  if (birth < 1 || incarnation < birth || flags >> 1 >= STAGES.length) {
+  if (storageId < 1 || incarnation < storageId || flags >> 1 >= STAGES.length) {
     throw malformed(`the stored identity of node ${node} is invalid`);
   }
-  const identity = { node, birth, incarnation, votes: (flags & 1) === 1 };
+  const identity = { node, storageId, incarnation, votes: (flags & 1) === 1 };
   const stage = STAGES[flags >> 1];
   if (!stage) return identity;
   const peers = new Map<string, number>();

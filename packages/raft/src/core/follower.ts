@@ -93,7 +93,7 @@ export class Follower implements Role {
     );
     this.#server.leader = from;
     this.#server.lease();
-    this.#timer.heard();
+    this.#timer.recordContact();
   }
 
   #append(from: string, { previous, entries, commitIndex }: AppendRequest): void {

@@ -439,7 +439,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   #preCampaign(): void {
-    // Followers that heard the leader a little later deny the first attempt, so schedule retries.
+    // Followers with a slightly later contact with the leader deny the first attempt, so retry.
     if (this.#server.leader !== undefined) this.#earlyElection.start();
     this.#server.leader = undefined;
     const role = new PreCandidate(this.#server);

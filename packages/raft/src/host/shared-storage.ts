@@ -10,7 +10,7 @@ import { type FileSystem, FileSystemError } from "@quorate/runtime";
 import { usesSystemPaths } from "@quorate/runtime/internal";
 import type { Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";
-import { type HardStateRecord, RecordedBirths } from "../storage/hard-state-record.ts";
+import { type HardStateRecord, RecordedStorageIds } from "../storage/hard-state-record.ts";
 import type { RaftStorage } from "../storage/raft-storage.ts";
 import { recover, requireOwn } from "../storage/recovered-state.ts";
 import type { SharedLog } from "./shared-log.ts";
@@ -20,7 +20,7 @@ const NO_ENTRIES = { resetTo: undefined, firstIndex: 0, entries: [] } as const;
 /** Storage of one group: snapshots in its own directory, and everything else in the shared log. */
 export class SharedStorage implements RaftStorage {
   readonly snapshots: SnapshotStore;
-  readonly births: RecordedBirths = new RecordedBirths((births) => {
+  readonly storageIds: RecordedStorageIds = new RecordedStorageIds((births) => {
     this.#hardState = { ...this.#hardState, births };
     return this.#log.append(this.#owner.group, NO_ENTRIES, this.#hardState);
   });
@@ -47,7 +47,7 @@ export class SharedStorage implements RaftStorage {
     requireOwn(records.hardState, this.#owner);
     const { state, hardState, hasOldLog } = await recover(records, this.snapshots, this.#owner);
     this.#hardState = hardState;
-    this.births.load(hardState);
+    this.storageIds.load(hardState);
     const resetTo = hasOldLog ? state.snapshot : undefined;
     if (hasOldLog || !records.hardState) {
       await this.#log.append(group, { ...NO_ENTRIES, resetTo }, hardState);

@@ -1,6 +1,6 @@
 import {
-  type Births,
-  BIRTHS_RULE,
+  type StorageIds,
+  STORAGE_IDS_RULE,
   CLUSTER_ID_KEY,
   parseStoredRecord,
 } from "@quorate/replication/internal";
@@ -20,7 +20,7 @@ export interface HardStateRecord extends HardState {
   readonly nodeId: string;
   /** The initial voters. */
   readonly voters: readonly string[];
-  /** The storage IDs, which identify each node's data, and the cluster ID. See `Births`. */
+  /** The storage IDs, which identify each node's data, and the cluster ID. See `StorageIds`. */
   readonly births?: Readonly<Record<string, number>>;
   /** The ID of the write-ahead log that holds the entries, if it is a separate one. */
   readonly logId?: number | undefined;
@@ -31,12 +31,12 @@ const RECORD_RULES: OptionRules<HardStateRecord> = {
   voters: required(is.arrayOf(is.string)),
   term: required(is.integer({ min: 0 })),
   votedFor: is.string,
-  births: BIRTHS_RULE,
+  births: STORAGE_IDS_RULE,
   logId: is.integer({ min: 0 }),
 };
 
-/** `Births` that are stored in the hard state. `write` persists a hard state with the given IDs. */
-export class RecordedBirths implements Births {
+/** `StorageIds` that are stored in the hard state. `write` persists a hard state with the given IDs. */
+export class RecordedStorageIds implements StorageIds {
   readonly known: Map<string, number> = new Map();
   readonly #write: (storageIds: Required<HardStateRecord>["births"]) => Promise<void>;
 
@@ -45,7 +45,7 @@ export class RecordedBirths implements Births {
   }
 
   load({ births = {} }: HardStateRecord): void {
-    for (const [node, birth] of Object.entries(births)) this.known.set(node, birth);
+    for (const [node, id] of Object.entries(births)) this.known.set(node, id);
   }
 
   note(node: string, storageId: number): Promise<void> {

@@ -11,7 +11,7 @@ import {
 import type { LogPosition } from "@quorate/replication/driver";
 import { diagnoseLog } from "@quorate/replication/internal";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { openWal, type Wal, WalError } from "@quorate/wal";
 import { type HardState, Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";
@@ -20,7 +20,7 @@ import {
   type HardStateRecord,
   lastHardState,
   openHardStates,
-  RecordedBirths,
+  RecordedStorageIds,
 } from "./hard-state-record.ts";
 import type { RaftStorage } from "./raft-storage.ts";
 import { recover, requireOwn } from "./recovered-state.ts";
@@ -42,6 +42,14 @@ export interface WalStorageOptions {
   readonly openWal?: typeof openWal;
 }
 
+const RULES: OptionRules<WalStorageOptions> = {
+  directory: required(is.nonEmptyString),
+  nodeId: required(is.nonEmptyString),
+  voters: required(is.arrayOf(is.nonEmptyString)),
+  segmentBytes: is.integer({ min: 512, max: 2 ** 30 }),
+  openWal: is.function,
+};
+
 /**
  * Stores a Raft node's data in one directory: `log/`, in which record i is entry i; `hard-state/`,
  * a log of which only the last record counts; and `snapshots/`.
@@ -49,7 +57,7 @@ export interface WalStorageOptions {
 export class WalStorage implements RaftStorage {
   readonly snapshots: SnapshotStore;
   /** @internal */
-  readonly births: RecordedBirths = new RecordedBirths((births) =>
+  readonly storageIds: RecordedStorageIds = new RecordedStorageIds((births) =>
     this.#appendHardState({ ...this.#hardState, births }),
   );
   readonly #options: WalStorageOptions;
@@ -75,10 +83,7 @@ export class WalStorage implements RaftStorage {
     fileSystem: FileSystem = systemFileSystem,
     random: Random = systemRandom,
   ) {
-    validate.argument("directory", options?.directory, is.nonEmptyString);
-    validate.argument("nodeId", options.nodeId, is.nonEmptyString);
-    validate.argument("voters", options.voters, is.arrayOf(is.nonEmptyString));
-    this.#options = options;
+    this.#options = validate.options("WalStorage", options, RULES);
     this.#fileSystem = fileSystem;
     this.#random = random;
     this.snapshots = new SnapshotStore(`${options.directory}/snapshots`, fileSystem);
@@ -147,7 +152,7 @@ export class WalStorage implements RaftStorage {
     const { state, hasOldLog } = found;
     if (hasOldLog) await this.#log.reset(state.snapshot.index + 1);
     this.#hardState = { ...found.hardState, logId };
-    this.births.load(this.#hardState);
+    this.storageIds.load(this.#hardState);
     if (!hardState) await this.#hardStates.append([encodeHardState(this.#hardState)]);
     return state;
   }

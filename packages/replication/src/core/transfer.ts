@@ -49,7 +49,7 @@ export class Transfer<F extends Tracked = Tracked> {
   }
 
   /**
-   * The possible successors, most recently heard first. A crashed voter stays responsive for an
+   * The possible successors, ordered by their last response, latest first. A crashed voter stays responsive for an
    * election timeout, so one that has missed more heartbeats than its peers is inactive too.
    * A difference of one means nothing, because that reply may be in flight.
    */

@@ -292,7 +292,8 @@ export class DrivenLog<
     let toRestore: OpenSnapshot | undefined;
     try {
       const recovered = await storage.load();
-      this.#identity = storage.births && new IdentityRecord(storage.births, transport.nodeId);
+      this.#identity =
+        storage.storageIds && new IdentityRecord(storage.storageIds, transport.nodeId);
       const storedLog = this.#algorithm.logOf?.(recovered);
       toRestore = await prepareRestore(storage.snapshots, this.#machine, storedLog);
       // A restore replaces the state, wherever it came from.
@@ -340,7 +341,7 @@ export class DrivenLog<
     return prepareAdmission(firstStart, recovered, {
       record: this.#identity,
       transport,
-      protocol: this.#protocols.birth,
+      protocol: this.#protocols.admission,
       voters: () => (this.#running && votersOf?.(this.#running.core)) ?? firstStart.voters,
       configuredAt: () => this.#running && configuredAt?.(this.#running.core),
       random: this.#idRandom,

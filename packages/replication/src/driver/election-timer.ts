@@ -36,7 +36,7 @@ export class ElectionTimer {
   }
 
   /** Records contact with the leader. */
-  heard(): void {
+  recordContact(): void {
     this.#silence.end();
   }
 

@@ -22,7 +22,7 @@ interface Watched {
   readonly listeners: Set<SilenceListener>;
   readonly silence: Silence;
   /** Whether a heartbeat has arrived since the last tick. */
-  isHeard: boolean;
+  hasSentMessage: boolean;
   /** The incarnation ID in the peer's last heartbeat. */
   incarnation: bigint | undefined;
 }
@@ -80,7 +80,7 @@ export class FailureDetector {
     const watched = this.#watched.get(peer) ?? {
       listeners: new Set(),
       silence: new Silence(this.#suspectAfterMs),
-      isHeard: false,
+      hasSentMessage: false,
       incarnation: undefined,
     };
     this.#watched.set(peer, watched);
@@ -103,8 +103,8 @@ export class FailureDetector {
     }
     for (const [peer, watched] of this.#watched) {
       if (watched.listeners.size === 0) continue;
-      if (!watched.isHeard) trySend(this.#transport, peer, PROTOCOL, new Uint8Array(0));
-      watched.isHeard = false;
+      if (!watched.hasSentMessage) trySend(this.#transport, peer, PROTOCOL, new Uint8Array(0));
+      watched.hasSentMessage = false;
       watched.silence.ms += elapsedMs;
       if (watched.silence.ms >= this.#suspectAfterMs) notifyAll(watched, watched.silence.ms);
     }
@@ -124,7 +124,7 @@ export class FailureDetector {
     const watched = this.#watched.get(from);
     if (!watched) return;
     watched.silence.end();
-    watched.isHeard = true;
+    watched.hasSentMessage = true;
     const hasRestarted = watched.incarnation !== undefined && watched.incarnation !== incarnation;
     watched.incarnation = incarnation;
     if (hasRestarted) notifyAll(watched, this.#suspectAfterMs);

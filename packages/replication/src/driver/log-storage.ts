@@ -1,5 +1,5 @@
 import type { Entry, LogPosition } from "../core/entry.ts";
-import type { Births } from "../identity/identity-record.ts";
+import type { StorageIds } from "../identity/identity-record.ts";
 import type { NodeOptions } from "./node-options.ts";
 import type { SnapshotStore } from "./snapshot/snapshot-store.ts";
 
@@ -34,7 +34,7 @@ export interface LogStorage<Recovered, Write, Proof> {
    * Stores the storage IDs and the cluster ID. Without it, the driver cannot detect lost data, and
    * the node learns its cluster ID again after each restart.
    */
-  readonly births?: Births;
+  readonly storageIds?: StorageIds;
   /** Reads the stored state. Must be called once, before any other method. */
   load(): Promise<Recovered>;
   /**

@@ -7,7 +7,7 @@ export interface Protocols {
   readonly readIndex: string;
   readonly snapshot: string;
   /** The storage ID check of `Admission`. */
-  readonly birth: string;
+  readonly admission: string;
   readonly forward: string;
 }
 
@@ -20,7 +20,7 @@ export function protocolsOf(algorithm: string, group: string | undefined): Proto
     cluster: `${message}/cluster`,
     readIndex: `${message}/read-index`,
     snapshot: `${message}/snapshot`,
-    birth: `${message}/birth`,
+    admission: `${message}/birth`,
     forward: `${message}/forward`,
   };
 }

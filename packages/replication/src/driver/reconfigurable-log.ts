@@ -145,14 +145,17 @@ const CHANGE_RULES = {
   voters: is.arrayOf(is.nonEmptyString),
 };
 
-const RECONFIGURE_RULES: OptionRules<ReconfigureOptions> = { ...WAIT_RULES, force: is.boolean };
+export const RECONFIGURE_RULES: OptionRules<ReconfigureOptions> = {
+  ...WAIT_RULES,
+  force: is.boolean,
+};
 
 /**
  * Checks the shape of a change and returns a copy that the caller cannot modify.
  *
  * @throws {ReplicationError} `invalid-option`.
  */
-function validatedChange(change: MembershipChange): MembershipChange {
+export function validatedChange(change: MembershipChange): MembershipChange {
   type Fields = Partial<Record<keyof typeof CHANGE_RULES, unknown>>;
   const fields = validate.options<Fields>("reconfigure", change, CHANGE_RULES);
   const keys = Object.keys(fields);

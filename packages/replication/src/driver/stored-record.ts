@@ -1,8 +1,8 @@
 import { type OptionRules, type Rule, Validator } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../replication-error.ts";
 
-/** Rule for the stored form of `Births`. */
-export const BIRTHS_RULE: Rule = {
+/** Rule for the stored form of `StorageIds`. */
+export const STORAGE_IDS_RULE: Rule = {
   expected: "an object whose values are non-negative integers",
   accepts: (value) =>
     typeof value === "object" &&
@@ -11,8 +11,8 @@ export const BIRTHS_RULE: Rule = {
 };
 
 /**
- * Parses a JSON record of version 1 and validates its fields. Top-level fields without a rule are
- * preserved.
+ * Parses a JSON record of version 1 and validates its fields. Fields without a rule are preserved,
+ * because another release may have written them.
  *
  * @param name Describes the record in messages.
  * @throws {ReplicationError} `damaged`.
@@ -36,6 +36,18 @@ export function parseStoredRecord<T extends object>(
   const validator = new Validator(
     (problem) => new ReplicationError("damaged", `${name} is corrupt: ${problem}`),
   );
-  const known = Object.fromEntries(Object.keys(rules).map((key) => [key, record[key]]));
-  return { ...record, ...validator.options<T>(name, known as T, rules) };
+  validator.options<T>(name, knownFields(record, rules) as T, rules);
+  return record as T;
+}
+
+function knownFields(value: object, rules: Readonly<Record<string, Rule>>): object {
+  return Object.fromEntries(
+    Object.entries(rules).map(([key, rule]) => [key, knownPart(Reflect.get(value, key), rule)]),
+  );
+}
+
+function knownPart(value: unknown, { accepts, items, fields }: Rule): unknown {
+  if (value === undefined || !accepts(value)) return value;
+  if (items) return (value as unknown[]).map((item) => knownPart(item, items));
+  return fields ? knownFields(value as object, fields) : value;
 }

@@ -3,8 +3,8 @@ import type { LogPosition } from "../core/entry.ts";
 import { randomId } from "../core/random-id.ts";
 import { NO_STORAGE_ID, type PeerIdentity } from "./core/admission-rules.ts";
 
-/** The stored form of an `IdentityRecord`: a durable map of numbers. A "birth" is a storage ID. */
-export interface Births {
+/** The stored form of an `IdentityRecord`: a durable map of numbers. */
+export interface StorageIds {
   /** Available after the storage is loaded. */
   readonly known: ReadonlyMap<string, number>;
   /**
@@ -32,11 +32,11 @@ export class IdentityRecord {
    * be creating a cluster. Not stored: a node that is still blank asks the voters at each start.
    */
   isBootstrapping = false;
-  readonly #stored: Births;
+  readonly #stored: StorageIds;
   readonly #nodeId: string;
   #peersDurable: Promise<void> = Promise.resolve();
 
-  constructor(stored: Births, nodeId: string) {
+  constructor(stored: StorageIds, nodeId: string) {
     this.#stored = stored;
     this.#nodeId = nodeId;
   }
@@ -125,7 +125,7 @@ export class IdentityRecord {
     return this.#stored.disown !== undefined;
   }
 
-  /** Same as `Births.disown`. */
+  /** Same as `StorageIds.disown`. */
   disown(): Promise<void> | undefined {
     return this.#stored.disown?.();
   }

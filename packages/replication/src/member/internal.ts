@@ -1,4 +1,8 @@
-/** Shared with sibling packages only. Any release can change it. */
+/**
+ * Parts for sibling packages. They can change in any release.
+ *
+ * @packageDocumentation
+ */
 export { canonicalAddresses } from "../identity/member-address.ts";
 export { addMemberFlags, type MemberFlags, memberOptionsOf } from "./member-flags.ts";
 export { MemberList } from "./member-list.ts";

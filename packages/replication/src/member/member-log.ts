@@ -6,10 +6,12 @@ import type { NodeMetrics } from "../driver/consensus-node.ts";
 import { warnOfFailure } from "../driver/failure.ts";
 import type { MemberStatus } from "../driver/member-status.ts";
 import { DEFAULT_TIMEOUT_MS } from "../driver/node-options.ts";
-import type {
-  MembershipChange,
-  ReconfigurableNode,
-  ReconfigureOptions,
+import {
+  type MembershipChange,
+  type ReconfigurableNode,
+  type ReconfigureOptions,
+  RECONFIGURE_RULES,
+  validatedChange,
 } from "../driver/reconfigurable-log.ts";
 import type { Outcome, RejectedOutcome } from "../outcome.ts";
 import type {
@@ -116,7 +118,10 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
     change: MembershipChange,
     options?: ReconfigureOptions,
   ): Promise<Outcome<readonly string[]>> {
-    return this.#waitReason ? NO_LEADER : this.#node.reconfigure(change, options);
+    if (!this.#waitReason) return this.#node.reconfigure(change, options);
+    validatedChange(change);
+    validate.options("reconfigure", options, RECONFIGURE_RULES);
+    return NO_LEADER;
   }
 
   async transferLeadership(to?: string): Promise<string> {

@@ -10,7 +10,7 @@ import { lockDirectory } from "@quorate/runtime/directory-lock";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
-import { type NetworkAddress, parseAddress } from "@quorate/transport/tcp";
+import { type parseAddress } from "@quorate/transport/tcp";
 import { withDirectoryAdvice } from "../driver/directory-advice.ts";
 import { requireThat } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
@@ -90,7 +90,7 @@ const POLL_MS = 1_000;
  * @throws {FileSystemError} `in-use` if another node is using the directory.
  */
 export async function startMember<S extends StateMachine>(
-  options: MemberOptions<NetworkAddress>,
+  options: MemberOptions,
   parts: MemberParts<S>,
 ): Promise<Member<S>> {
   const [given, checked] = validate.withDependencies(

@@ -10,11 +10,7 @@ import { type MetricTable, MetricWriter } from "./metric-writer.ts";
 
 /** A node, client, lock manager, worker or other long-lived object of a Quorate package. */
 export interface MetricsSource {
-  /**
-   * Required at run time. Many interfaces declare it as optional, so that wrappers and test doubles
-   * need not implement it.
-   */
-  metrics?(): object | Promise<object>;
+  metrics(): object | Promise<object>;
 }
 
 /** Options for `renderMetrics`. */

@@ -32,7 +32,7 @@ export class OutgoingRequests {
   #lastId = 0;
   #patientRequests = 0;
   /** The last arrival from the peer. Updated only while a patient request is pending. */
-  #heardAtMs = -Infinity;
+  #lastContactMs = -Infinity;
   /** Whether nothing has arrived since the last ping. All patient requests share one ping. */
   #isPinging = false;
 
@@ -67,9 +67,9 @@ export class OutgoingRequests {
   }
 
   /** Notes that something has arrived from the peer. */
-  heard(): void {
+  recordContact(): void {
     this.#isPinging = false;
-    if (this.#patientRequests > 0) this.#heardAtMs = this.#context.clock.now();
+    if (this.#patientRequests > 0) this.#lastContactMs = this.#context.clock.now();
   }
 
   /** Resolves a request. A response to a cancelled request is ignored. */
@@ -100,7 +100,7 @@ export class OutgoingRequests {
     if (!patience) return this.cancel(id, this.#timeoutError(timeoutMs));
     const nowMs = this.#context.clock.now();
     if (nowMs >= patience.endMs) {
-      const isAlive = nowMs - this.#heardAtMs < Math.min(timeoutMs, patience.maxTimeoutMs);
+      const isAlive = nowMs - this.#lastContactMs < Math.min(timeoutMs, patience.maxTimeoutMs);
       const hint = isAlive
         ? ", although it is alive; it may be waiting for other nodes, or need more time for this much data"
         : "";
@@ -108,10 +108,10 @@ export class OutgoingRequests {
     }
     const waitUntil = (atMs: number): void =>
       this.#context.deadlines.add(request, Math.max(1, Math.min(atMs, patience.endMs) - nowMs));
-    if (this.#heardAtMs > patience.silentSinceMs) {
-      patience.silentSinceMs = this.#heardAtMs;
+    if (this.#lastContactMs > patience.silentSinceMs) {
+      patience.silentSinceMs = this.#lastContactMs;
       patience.hasPinged = false;
-      waitUntil(this.#heardAtMs + timeoutMs / 2);
+      waitUntil(this.#lastContactMs + timeoutMs / 2);
     } else if (!patience.hasPinged) {
       if (!this.#isPinging) this.#link.push(FRAME.PING, 0, 0, NO_BYTES);
       patience.hasPinged = this.#isPinging = true;

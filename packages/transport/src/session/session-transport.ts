@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { PeerListener } from "../peer-event.ts";
 import { TransportError } from "../transport-error.ts";
@@ -32,6 +32,10 @@ const REQUEST_RULES: OptionRules<RequestOptions> = {
   maxTimeoutMs: CALL_TIMEOUT,
   onSilence: is.function,
 };
+const DRAIN_RULES: OptionRules<{ timeoutMs: number; clock?: Clock }> = {
+  timeoutMs: required(is.number({ min: 0, max: Infinity })),
+  clock: is.clock(),
+};
 const STREAM_RULES: OptionRules<Pick<RequestOptions, "signal">> = { signal: is.abortSignal };
 
 /**
@@ -55,6 +59,7 @@ export abstract class SessionTransport implements Transport {
     drain?: { readonly timeoutMs: number; readonly clock?: Clock },
   ) {
     validate.argument("nodeId", nodeId, NAME);
+    if (drain) validate.options("SessionTransport", drain, DRAIN_RULES);
     this.nodeId = nodeId;
     this.maxMessageBytes = limits.maxMessageBytes;
     this.#stopClock = drain?.clock ?? clock;

@@ -116,7 +116,7 @@ export class Session implements Route {
    */
   receive(kind: number, number: number, id: number, payload: Uint8Array): void {
     if (this.#closedBy) return;
-    this.#outgoing.heard();
+    this.#outgoing.recordContact();
     this.#arrival = undefined;
     switch (kind) {
       case FRAME.MESSAGE:
@@ -163,7 +163,7 @@ export class Session implements Route {
 
   /** Call it when a part of a frame has arrived, which shows that the peer is alive. */
   receivedPart(): void {
-    this.#outgoing.heard();
+    this.#outgoing.recordContact();
     const nowMs = this.#context.clock.now();
     const arrival = (this.#arrival ??= { startMs: nowMs, reportedAtMs: nowMs });
     if (this.#closedBy || nowMs - arrival.reportedAtMs < ARRIVAL_INTERVAL_MS) return;

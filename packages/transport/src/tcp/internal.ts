@@ -1,3 +1,7 @@
-/** Shared with sibling packages only. Any release can change it. */
+/**
+ * Parts for sibling packages. They can change in any release.
+ *
+ * @packageDocumentation
+ */
 export { ADDRESS, isLoopback, toListenAddress, toTcpAddress } from "./address.ts";
 export { describeWrongName } from "./credentials.ts";

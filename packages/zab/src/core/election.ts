@@ -17,7 +17,7 @@ export class Election {
   readonly #peer: Peer;
   readonly #isInitiator: boolean;
   readonly #givesWay: boolean;
-  readonly #heard = new Map<string, { readonly notification: Notification; ageMs: number }>();
+  readonly #received = new Map<string, { readonly notification: Notification; ageMs: number }>();
   #vote: string | undefined;
   #elapsedMs = 0;
   #sinceBroadcastMs = 0;
@@ -39,21 +39,21 @@ export class Election {
   }
 
   /**
-   * The epoch to propose once a quorum votes for this node: later than any that it has heard of.
+   * The epoch to propose once a quorum votes for this node: later than any that it knows of.
    */
   get wonEpoch(): number | undefined {
     const { id, term } = this.#peer;
     if (this.#vote !== id || !this.#hasQuorum(({ votesForYou }) => votesForYou)) return undefined;
-    const epochs = [...this.#heard.values()].map(({ notification }) => notification.epoch);
+    const epochs = [...this.#received.values()].map(({ notification }) => notification.epoch);
     return Math.max(term, ...epochs) + 1;
   }
 
   receive(from: string, notification: Notification): void {
-    this.#heard.set(from, { notification, ageMs: 0 });
+    this.#received.set(from, { notification, ageMs: 0 });
     const previous = this.#vote;
     this.#vote = this.#choose();
-    // Notify a sender that has not heard this node, and the candidates that gain or lose its vote.
-    const receivers = new Set(notification.hearsYou ? [] : [from]);
+    // Notify a sender that has not received this node's vote, and the candidates that gain or lose its vote.
+    const receivers = new Set(notification.receivesYou ? [] : [from]);
     if (this.#vote !== previous) {
       if (this.#vote === this.#peer.id) return this.#broadcast();
       for (const candidate of [previous, this.#vote]) if (candidate) receivers.add(candidate);
@@ -64,8 +64,9 @@ export class Election {
   tick(elapsedMs: number): boolean {
     const { heartbeatMs } = this.#peer.options;
     this.#elapsedMs += elapsedMs;
-    for (const [from, heard] of this.#heard) {
-      if ((heard.ageMs += elapsedMs) > VALID_HEARTBEATS * heartbeatMs) this.#heard.delete(from);
+    for (const [from, received] of this.#received) {
+      if ((received.ageMs += elapsedMs) > VALID_HEARTBEATS * heartbeatMs)
+        this.#received.delete(from);
     }
     if ((this.#sinceBroadcastMs += elapsedMs) < heartbeatMs) return false;
     this.#broadcast();
@@ -79,13 +80,13 @@ export class Election {
   get #isCandidate(): boolean {
     const { mayLead, history, options } = this.#peer;
     if (!mayLead || this.#elapsedMs < options.electionTimeoutMs) return mayLead && !this.#givesWay;
-    return this.#hasQuorum((other) => other.hearsYou && isAtLeastAsRecent(history, other));
+    return this.#hasQuorum((other) => other.receivesYou && isAtLeastAsRecent(history, other));
   }
 
   #hasQuorum(counts: (notification: Notification) => boolean): boolean {
     const { id, voters } = this.#peer;
     const supporters = new Set([id]);
-    for (const [from, { notification }] of this.#heard)
+    for (const [from, { notification }] of this.#received)
       if (counts(notification)) supporters.add(from);
     return voters.isQuorum(supporters);
   }
@@ -96,7 +97,7 @@ export class Election {
     const { currentEpoch, last } = history;
     let best: Candidacy | undefined;
     if (this.#isCandidate) best = { id, currentEpoch, last, isInitiator: this.#isInitiator };
-    for (const [from, { notification }] of this.#heard) {
+    for (const [from, { notification }] of this.#received) {
       if (!notification.isCandidate || !isAtLeastAsRecent(notification, history)) continue;
       const candidacy = { id: from, ...notification };
       if (!best || beats(candidacy, best)) best = candidacy;
@@ -110,7 +111,7 @@ export class Election {
     this.#sinceBroadcastMs = 0;
     this.#vote = this.#choose();
     if (isElectable || voters.learners.includes(id)) {
-      this.#notify(new Set([...voters.ids, ...this.#heard.keys()]));
+      this.#notify(new Set([...voters.ids, ...this.#received.keys()]));
     } else if (this.#vote !== undefined) {
       this.#notify([this.#vote]);
     }
@@ -122,7 +123,7 @@ export class Election {
     const own = { isCandidate: this.#isCandidate, isInitiator: this.#isInitiator };
     for (const to of receivers) {
       if (to === id) continue;
-      const regard = { hearsYou: this.#heard.has(to), votesForYou: this.#vote === to };
+      const regard = { receivesYou: this.#received.has(to), votesForYou: this.#vote === to };
       outbox.send(to, { type: "notification", epoch, currentEpoch, last, ...own, ...regard });
     }
   }

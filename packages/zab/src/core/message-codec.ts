@@ -17,7 +17,7 @@ const LAYOUTS: Layouts = {
     last: "zxid",
     isCandidate: "flag",
     isInitiator: "flag",
-    hearsYou: "flag",
+    receivesYou: "flag",
     votesForYou: "flag",
   },
   "new-epoch": { byTransfer: "flag" },

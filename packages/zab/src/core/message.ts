@@ -29,7 +29,7 @@ export interface Notification extends Recency {
   /** Whether the sender's own timer started its election, and not another notification. */
   readonly isInitiator: boolean;
   /** Whether the sender has a recent notification from the receiver. */
-  readonly hearsYou: boolean;
+  readonly receivesYou: boolean;
   readonly votesForYou: boolean;
 }
 

@@ -1,4 +1,4 @@
-import { BIRTHS_RULE, parseStoredRecord } from "@quorate/replication/internal";
+import { STORAGE_IDS_RULE, parseStoredRecord } from "@quorate/replication/internal";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Zxid } from "../core/message.ts";
 
@@ -26,7 +26,7 @@ const RULES: OptionRules<Marker> = {
   voters: required(is.arrayOf(is.string)),
   acceptedEpoch: COUNT,
   currentEpoch: COUNT,
-  ids: required(BIRTHS_RULE),
+  ids: required(STORAGE_IDS_RULE),
   previousIndex: COUNT,
   after: required(is.options<Zxid>({ index: COUNT, term: COUNT })),
 };

@@ -1,6 +1,6 @@
 import { ReplicationError } from "@quorate/replication";
 import {
-  type Births,
+  type StorageIds,
   bytesOnDisk,
   CLUSTER_ID_KEY,
   ConfiguredLog,
@@ -42,9 +42,9 @@ export interface ZabStorageOptions {
 export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
   readonly snapshots: SnapshotStore;
   readonly dataLocation: string;
-  /** The storage IDs and the cluster ID. The driver reads and records them through `births`. */
+  /** The storage IDs and the cluster ID. The driver reads and records them through `storageIds`. */
   readonly #ids = new Map<string, number>();
-  readonly births: Births = {
+  readonly storageIds: StorageIds = {
     known: this.#ids,
     note: (name, id) => {
       this.#ids.set(name, id);

@@ -167,17 +167,20 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
   #reign(candidate: string): string {
     const { voters, network } = this.#cluster;
     const others = voters.filter((id) => id !== candidate && this.#random.next() < 0.7);
-    const heard = new Set([candidate, ...others]);
+    const connected = new Set([candidate, ...others]);
     this.#trace.record(candidate, "reign", others.join());
     this.#trace.count("reign cut short");
     this.#blocked = new Set(
       voters.flatMap((from) =>
-        voters.filter((to) => !heard.has(from) || !heard.has(to)).map((to) => `${from}→${to}`),
+        voters
+          .filter((to) => !connected.has(from) || !connected.has(to))
+          .map((to) => `${from}→${to}`),
       ),
     );
     network.length = 0;
     const rival = this.#random.next() < 0.3 ? others[0] : undefined;
-    for (const id of heard) this.#cluster.tick(id, id === candidate || id === rival ? 200 : 100);
+    for (const id of connected)
+      this.#cluster.tick(id, id === candidate || id === rival ? 200 : 100);
     this.#deliverSome(30);
     if (this.#cluster.core(candidate).role === "leader") {
       for (let left = integerBetween(this.#random, 0, 6); left > 0; left--)

@@ -123,7 +123,7 @@ export function withBoundedLog<Recovered, Write, Proof>(
   };
   return {
     snapshots: storage.snapshots,
-    ...(storage.births && { births: storage.births }),
+    ...(storage.storageIds && { storageIds: storage.storageIds }),
     load: () => storage.load(),
     persist: async (write) => {
       const bytes = storage.bytesOf!(write);

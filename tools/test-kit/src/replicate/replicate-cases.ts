@@ -412,7 +412,7 @@ function lifecycleCases(consensus: Consensus): void {
     [{ state: { created: new URL("a:b") } }, "state.created is an instance of URL"],
     [{ actions: { buy: 5 } }, "actions.buy must be a function"],
     [{ actions: { async buy() {} } }, "actions.buy must be synchronous"],
-    [{ directory: undefined, dir: "/data" }, 'did you mean "directory"'],
+    [{ directory: undefined, dir: "/data" }, 'unknown option "dir"'],
     [{ version: "2" }, "version must be an integer"],
   ])("the options %o are rejected", async (options, message) => {
     await expect(createLab(consensus).start(A, options)).rejects.toThrow(message);

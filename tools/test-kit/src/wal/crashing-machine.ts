@@ -13,7 +13,7 @@ export type OpenLog = (
 type Ending = "close" | { readonly how: "kill" | "power loss"; readonly atOperation: number };
 
 /** One run of a process: the calls it makes on the log, and how it stops. */
-export interface Life {
+export interface Run {
   readonly calls: readonly Intent[];
   readonly ending: Ending;
 }
@@ -44,8 +44,8 @@ const ending = fc.oneof(
     atOperation: fc.integer({ min: 1, max: 60 }),
   }),
 );
-export const lives: fc.Arbitrary<Life[]> = fc.array(
-  fc.record<Life>({ calls: fc.array(intent, { maxLength: 20 }), ending }),
+export const lives: fc.Arbitrary<Run[]> = fc.array(
+  fc.record<Run>({ calls: fc.array(intent, { maxLength: 20 }), ending }),
   {
     minLength: 1,
     maxLength: 6,
@@ -77,7 +77,7 @@ export class Machine {
    * Runs one process. If it never reaches the file operation at which it should crash, it crashes
    * after its last call. Resolves to whether that operation was reached.
    */
-  async live({ calls, ending: how }: Life): Promise<boolean> {
+  async live({ calls, ending: how }: Run): Promise<boolean> {
     this.#ending = how;
     this.#operations = 0;
     const wal = await this.#open();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { born, SynodCore } from "@quorate/paxos/internal";
+import { newIdentity, SynodCore } from "@quorate/paxos/internal";
 import { formatBallot, majorityQuorums, type Message } from "@quorate/paxos";
 import { seededRandom } from "@quorate/runtime";
 import { type Envelope, exchange } from "../core-network.ts";
@@ -46,7 +46,7 @@ function startCores(): Record<(typeof NODES)[number], SynodCore<string>> {
   const options = { quorums, retransmitMs: 100, minBackoffMs: 10, maxBackoffMs: 100 };
   const start = (id: string): SynodCore<string> => {
     const random = seededRandom(id);
-    return new SynodCore<string>(options, born(id, true, random), undefined, random);
+    return new SynodCore<string>(options, newIdentity(id, true, random), undefined, random);
   };
   return { A: start("A"), B: start("B"), C: start("C") };
 }

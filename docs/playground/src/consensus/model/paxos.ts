@@ -36,7 +36,7 @@ export const PAXOS: Protocol<LogMessage> = {
     const disk = new Disk();
     let incarnation = STORAGE_ID;
     return (random) => {
-      const identity = { node: id, birth: STORAGE_ID, incarnation: ++incarnation, votes: true };
+      const identity = { node: id, storageId: STORAGE_ID, incarnation: ++incarnation, votes: true };
       const options = { ...CORE_OPTIONS, id, window: WINDOW };
       const core = new LogCore(options, identity, disk.recovered(), random);
       return {
@@ -77,7 +77,9 @@ class Disk {
       promised: this.#promised,
       contestedRound: this.#contestedRound,
       decided: this.#decided,
-      configurations: [{ index: 1, voters: NODES.map((node) => ({ node, birth: STORAGE_ID })) }],
+      configurations: [
+        { index: 1, voters: NODES.map((node) => ({ node, storageId: STORAGE_ID })) },
+      ],
       snapshot,
       log: new SlotLog(snapshot, [...this.#accepted.values()]),
     };

@@ -219,7 +219,7 @@ export class LogAcceptor {
     for (const { slot, ballot, entry } of decided) {
       if (slot <= this.#decided) continue;
       if (slot !== this.#decided + 1) break;
-      // New voters may never have heard of the rounds that the earlier ones have used. Promising
+      // New voters may not know the rounds that the earlier ones have used. Promising
       // the ballot keeps this node from reusing one of them.
       if (entry.kind === "configuration") this.#raise(ballot);
       // The reported ballot may be lower than the deciding one, so even an entry accepted in it may

@@ -42,7 +42,7 @@ export class ConfigurationChange {
       const identity = identityOf(node);
       const existing = this.#before.voters.find((voter) => voter.node === node);
       if (existing && !newVoters.includes(node)) voters.push(pinned(existing, identity));
-      else if (identity) voters.push({ node, birth: identity.birth });
+      else if (identity) voters.push({ node, storageId: identity.storageId });
       else return undefined;
     }
     return { voters, learners: this.#learners };
@@ -58,11 +58,11 @@ export function pinnedMembership(
   identityOf: IdentityOf,
 ): Membership | undefined {
   const voters = latest.voters.map((voter) => pinned(voter, identityOf(voter.node)));
-  const hasChanged = voters.some(({ birth }, at) => birth !== latest.voters[at]!.birth);
+  const hasChanged = voters.some(({ storageId }, at) => storageId !== latest.voters[at]!.storageId);
   return hasChanged ? { voters, learners: latest.learners } : undefined;
 }
 
 function pinned(voter: Voter, identity: StorageIdentity | undefined): Voter {
-  if (voter.birth !== undefined || !identity?.votes) return voter;
-  return { node: voter.node, birth: identity.birth };
+  if (voter.storageId !== undefined || !identity?.votes) return voter;
+  return { node: voter.node, storageId: identity.storageId };
 }

@@ -4,10 +4,10 @@ import { type QuorumSystem, requireNodes } from "../../core/quorum/quorum-system
 import { malformed } from "../../paxos-error.ts";
 
 /**
- * Identifies the data of the node that sent a response. `birth` is its random storage ID, and
- * `votes` is whether it may vote in a configuration that does not pin a storage ID for it.
+ * Identifies the data of the node that sent a response. `votes` is whether it may vote
+ * in a configuration that does not pin a storage ID for it.
  */
-export type StorageIdentity = Pick<Identity, "birth" | "votes">;
+export type StorageIdentity = Pick<Identity, "storageId" | "votes">;
 
 /** A voter in a configuration. */
 export interface Voter {
@@ -16,7 +16,22 @@ export interface Voter {
    * The pinned storage ID: only votes from this data count. If undefined, the data that the node
    * was bootstrapped with counts, but not data that it created after losing that.
    */
-  readonly birth: number | undefined;
+  readonly storageId: number | undefined;
+}
+
+/** The JSON form of a `Voter`, in configuration entries and state records. */
+export interface StoredVoter {
+  readonly node: string;
+  /** The storage ID. */
+  readonly birth?: number | undefined;
+}
+
+export function toStoredVoter({ node, storageId }: Voter): StoredVoter {
+  return { node, birth: storageId };
+}
+
+export function fromStoredVoter({ node, birth }: StoredVoter): Voter {
+  return { node, storageId: birth };
 }
 
 /** The members that a configuration entry lists. */
@@ -58,7 +73,7 @@ export class Configuration {
   admits(node: string, identity: StorageIdentity): boolean {
     const voter = this.voters.find((known) => known.node === node);
     if (!voter) return false;
-    return voter.birth === undefined ? identity.votes : voter.birth === identity.birth;
+    return voter.storageId === undefined ? identity.votes : voter.storageId === identity.storageId;
   }
 }
 
@@ -73,8 +88,8 @@ export function membershipOf({ voters, learners = [] }: Membership): Membership 
  * votes.
  */
 export function encodeMembership({ voters, learners = [] }: Membership): Uint8Array {
-  const [first, ...others] = voters;
-  const listed = learners.length > 0 ? [{ ...first, learners }, ...others] : voters;
+  const listed: object[] = voters.map(toStoredVoter);
+  if (learners.length > 0) listed[0] = { ...listed[0], learners };
   return new TextEncoder().encode(JSON.stringify(listed));
 }
 
@@ -84,7 +99,7 @@ export function decodeMembership(bytes: Uint8Array): Membership {
   if (!Array.isArray(listed) || !listed.every(isListedVoter)) {
     throw malformed("a configuration is not a list of voters");
   }
-  const voters = listed.map(({ node, birth }) => ({ node, birth }));
+  const voters = listed.map(fromStoredVoter);
   requireNodes(voters.map(({ node }) => node));
   return membershipOf({ voters, learners: listed[0]?.learners ?? [] });
 }
@@ -97,7 +112,7 @@ function parseJson(bytes: Uint8Array): unknown {
   }
 }
 
-function isListedVoter(value: unknown): value is Voter & Pick<Membership, "learners"> {
+function isListedVoter(value: unknown): value is StoredVoter & Pick<Membership, "learners"> {
   if (typeof value !== "object" || value === null) return false;
   const { node, birth = 0, learners = [] } = value as Record<string, unknown>;
   return (

@@ -20,8 +20,8 @@ export function firstVoters(
   survivor?: Voter,
 ): readonly Voter[] {
   if (survivor) return [survivor];
-  const birth = eraOf(round) > 0 ? UNUSED_STORAGE_ID : undefined;
-  return initialVoters.map((node) => ({ node, birth }));
+  const storageId = eraOf(round) > 0 ? UNUSED_STORAGE_ID : undefined;
+  return initialVoters.map((node) => ({ node, storageId }));
 }
 
 interface Scheduled {

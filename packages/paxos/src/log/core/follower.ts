@@ -41,10 +41,10 @@ export class Follower implements Role {
   receive(from: string, message: Message): void {
     switch (message.type) {
       case "accept":
-        this.#timer.heard();
+        this.#timer.recordContact();
         return this.#accept(from, message);
       case "heartbeat":
-        this.#timer.heard();
+        this.#timer.recordContact();
         return this.#heartbeat(from, message);
       default: // A late response to a role that this node no longer has.
     }
@@ -66,7 +66,7 @@ export class Follower implements Role {
   }
 
   #accept(from: string, { ballot, first, entries, decided }: Accept): void {
-    const { acceptor, outbox, life } = this.#member;
+    const { acceptor, outbox, storageIdentity } = this.#member;
     invariant(
       acceptor.accept(ballot, first, entries),
       "the acceptor rejected the ballot of the leader that it follows",
@@ -75,7 +75,7 @@ export class Follower implements Role {
     acceptor.decide(decided);
     const { match } = acceptor;
     if (match >= first + entries.length - 1) return this.#member.sendAccepted(from);
-    outbox.send(from, { type: "missing", ballot, life, first, match });
+    outbox.send(from, { type: "missing", ballot, storageIdentity, first, match });
   }
 
   #heartbeat(from: string, { decided, readRound }: Heartbeat): void {

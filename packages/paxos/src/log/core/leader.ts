@@ -62,8 +62,8 @@ export class Leader implements Role {
     this.#peers = new Peers(member);
     this.#delivery = delivery;
     this.followerSet = this.#peers.followerSet;
-    this.#transfer = new Transfer(this.peers, (node, { life, decided }) => {
-      const isVoter = life && member.configuration.admits(node, life);
+    this.#transfer = new Transfer(this.peers, (node, { storageIdentity, decided }) => {
+      const isVoter = storageIdentity && member.configuration.admits(node, storageIdentity);
       return isVoter && member.acceptor.configurations.latest.has(node) ? decided : undefined;
     });
     this.changes = new Reconfiguration(member, this.#peers, {
@@ -189,8 +189,8 @@ export class Leader implements Role {
       return this.#decide();
     }
     const peer = this.#peers.get(from);
-    if (!peer || !("life" in message)) return;
-    peer.responded(message.life);
+    if (!peer || !("storageIdentity" in message)) return;
+    peer.responded(message.storageIdentity);
     switch (message.type) {
       case "accepted":
         if (peer.progress.accepted(message.match)) this.#decide();
@@ -307,10 +307,10 @@ export class Leader implements Role {
   }
 
   #mayPropose(slot: number): boolean {
-    const { acceptor, id, life } = this.#member;
+    const { acceptor, id, storageIdentity } = this.#member;
     const configuration = acceptor.configurations.at(slot);
     if (configuration === this.#promisedBy) return true;
-    if (!configuration.admits(id, life)) return false;
+    if (!configuration.admits(id, storageIdentity)) return false;
     if (!this.#phase1.hasQuorum(configuration)) return false;
     this.#promisedBy = configuration;
     return true;

@@ -88,7 +88,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   /** This node's state. Do not modify it. */
   get server(): Readonly<
-    Pick<Member, "id" | "leader" | "term" | "snapshot" | "acceptor" | "life" | "isVoter">
+    Pick<Member, "id" | "leader" | "term" | "snapshot" | "acceptor" | "storageIdentity" | "isVoter">
   > {
     return this.#member;
   }
@@ -250,7 +250,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
    * log, and votes again once it is added again.
    */
   votesNoMore(): void {
-    this.#member.life = { ...this.#member.life, votes: false };
+    this.#member.storageIdentity = { ...this.#member.storageIdentity, votes: false };
   }
 
   takeChangesEnded(): readonly ChangeEnd[] {
@@ -367,7 +367,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   #handlePreVote(from: string, { round, decided }: Canvass): void {
-    const { acceptor, outbox, life, options } = this.#member;
+    const { acceptor, outbox, storageIdentity, options } = this.#member;
     const { promised, log, configurations } = acceptor;
     // A node that is far behind would need more entries than a promise should carry.
     const isBehind = decided + 1 < log.firstInMemory || decided + options.window < acceptor.decided;
@@ -375,7 +375,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     const isRemoved =
       decided <= acceptor.decided && !configurations.hasMemberSince(acceptor.decided + 1, from);
     const granted = round > promised.round && !this.#hasLiveLeader && !isBehind && !isRemoved;
-    outbox.send(from, { type: "canvass-reply", round, granted, promised, life });
+    outbox.send(from, { type: "canvass-reply", round, granted, promised, storageIdentity });
     // This node's own campaign would compete with the one that it has granted. Of two
     // pre-candidates, the one with the higher ID yields. A follower of a silent leader yields too,
     // because it is about to campaign.
@@ -485,7 +485,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   #preVote(): void {
     if (!this.#member.isVoter) return this.#follow(undefined);
-    // Followers that heard the leader a little later deny the first attempt, so schedule retries.
+    // Followers with a slightly later contact with the leader deny the first attempt, so retry.
     if (this.#member.leader !== undefined) this.#earlyElection.start();
     this.#member.leader = undefined;
     const role = new PreCandidate(this.#member);

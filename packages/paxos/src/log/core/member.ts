@@ -43,7 +43,7 @@ export class Member {
   readonly diskReads: DiskReads = new DiskReads();
   readonly succession: Succession = new Succession(this, () => this.configuration.nodes);
   /** Identifies this node's data. Responses carry it, so that a wiped node's votes do not count. */
-  life: StorageIdentity;
+  storageIdentity: StorageIdentity;
   leader: string | undefined;
   /** True while the state machine restores a snapshot. */
   isRestoring = false;
@@ -60,8 +60,8 @@ export class Member {
     this.options = options;
     this.random = random;
     this.become = become;
-    const { birth, votes } = identity;
-    this.life = { birth, votes };
+    const { storageId, votes } = identity;
+    this.storageIdentity = { storageId, votes };
     this.acceptor = new LogAcceptor(options, recovered, this.persistence);
     this.ballots = new BallotSource(identity);
     this.largeReplies = new LargeReplies(options.electionTimeoutMs);
@@ -101,12 +101,12 @@ export class Member {
 
   /** Whether this node's votes count in that slot. */
   get isVoter(): boolean {
-    return this.configuration.admits(this.id, this.life);
+    return this.configuration.admits(this.id, this.storageIdentity);
   }
 
   /** Whether this node is not an initial voter, and has promised nothing. */
   get isUnused(): boolean {
-    return !this.life.votes && this.term === 0;
+    return !this.storageIdentity.votes && this.term === 0;
   }
 
   /** Whether this node may campaign: it votes, and it could serve requests if it won. */
@@ -150,8 +150,14 @@ export class Member {
     const { promised } = this.acceptor;
     if (message.type === "canvass") {
       const { round } = message;
-      const { life } = this;
-      this.outbox.send(to, { type: "canvass-reply", round, granted: false, promised, life });
+      const { storageIdentity } = this;
+      this.outbox.send(to, {
+        type: "canvass-reply",
+        round,
+        granted: false,
+        promised,
+        storageIdentity,
+      });
     } else if ("ballot" in message) {
       this.outbox.send(to, { type: "nack", ballot: message.ballot, promised });
     }
@@ -163,7 +169,7 @@ export class Member {
     const end = log.reach(from, log.lastIndex, maxBytes);
     const next = end < log.lastIndex ? end + 1 : 0;
     const accepted = log.accepted(from, end);
-    return { type: "promise", ballot, life: this.life, from, next, accepted };
+    return { type: "promise", ballot, storageIdentity: this.storageIdentity, from, next, accepted };
   }
 
   /**
@@ -172,7 +178,12 @@ export class Member {
    */
   sendAccepted(to: string): void {
     const { promised: ballot, match } = this.acceptor;
-    this.persistence.promise(to, { type: "accepted", ballot, life: this.life, match });
+    this.persistence.promise(to, {
+      type: "accepted",
+      ballot,
+      storageIdentity: this.storageIdentity,
+      match,
+    });
   }
 
   sendHeartbeatReply(to: string, round: number): void {
@@ -181,7 +192,13 @@ export class Member {
     // request the log from.
     const readRound = this.acceptor.hasStoredRound(this.term) || this.isVoter ? round : 0;
     const { promised: ballot, reportedDecided: decided } = this.acceptor;
-    this.outbox.send(to, { type: "heartbeat-reply", ballot, life: this.life, decided, readRound });
+    this.outbox.send(to, {
+      type: "heartbeat-reply",
+      ballot,
+      storageIdentity: this.storageIdentity,
+      decided,
+      readRound,
+    });
   }
 
   /** Sends this node its own promise, which like any other counts only once it is on disk. */

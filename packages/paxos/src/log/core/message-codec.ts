@@ -43,7 +43,8 @@ const LENGTH_PREFIX_BYTES = 4;
 export function encodeMessage(message: Message): Uint8Array {
   const writer = ByteWriter.pooled(initialCapacity(message)).byte(TYPES.indexOf(message.type));
   if ("ballot" in message) writeBallot(writer, message.ballot);
-  if ("life" in message) writer.number(message.life.birth).byte(message.life.votes ? 1 : 0);
+  if ("storageIdentity" in message)
+    writer.number(message.storageIdentity.storageId).byte(message.storageIdentity.votes ? 1 : 0);
   switch (message.type) {
     case "canvass":
       writer.number(message.round).number(message.decided);
@@ -118,9 +119,15 @@ function decodeBody(type: (typeof TYPES)[number], reader: ByteReader): Message {
     case "canvass":
       return { type, round: reader.number(), decided: reader.number() };
     case "canvass-reply": {
-      const life = readIdentity(reader);
+      const storageIdentity = readIdentity(reader);
       const round = reader.number();
-      return { type, life, round, granted: reader.byte() === 1, promised: readBallot(reader) };
+      return {
+        type,
+        storageIdentity,
+        round,
+        granted: reader.byte() === 1,
+        promised: readBallot(reader),
+      };
     }
     case "prepare":
       return { type, ballot: readBallot(reader), from: reader.number() };
@@ -138,13 +145,13 @@ function decodeBody(type: (typeof TYPES)[number], reader: ByteReader): Message {
       return {
         type,
         ballot: readBallot(reader),
-        life: readIdentity(reader),
+        storageIdentity: readIdentity(reader),
         match: reader.number(),
       };
     case "missing": {
       const ballot = readBallot(reader);
-      const life = readIdentity(reader);
-      return { type, ballot, life, first: reader.number(), match: reader.number() };
+      const storageIdentity = readIdentity(reader);
+      return { type, ballot, storageIdentity, first: reader.number(), match: reader.number() };
     }
     case "heartbeat": {
       const ballot = readBallot(reader);
@@ -152,8 +159,14 @@ function decodeBody(type: (typeof TYPES)[number], reader: ByteReader): Message {
     }
     case "heartbeat-reply": {
       const ballot = readBallot(reader);
-      const life = readIdentity(reader);
-      return { type, ballot, life, decided: reader.number(), readRound: reader.number() };
+      const storageIdentity = readIdentity(reader);
+      return {
+        type,
+        ballot,
+        storageIdentity,
+        decided: reader.number(),
+        readRound: reader.number(),
+      };
     }
     case "configurations":
       return { type, upTo: reader.number(), configurations: readConfigurations(reader) };
@@ -163,7 +176,7 @@ function decodeBody(type: (typeof TYPES)[number], reader: ByteReader): Message {
 }
 
 function readIdentity(reader: ByteReader): StorageIdentity {
-  return { birth: reader.number(), votes: reader.byte() === 1 };
+  return { storageId: reader.number(), votes: reader.byte() === 1 };
 }
 
 /** Accepts are large and frequent, so their buffer is allocated once instead of growing. */
@@ -191,10 +204,10 @@ function decodeAccept(reader: ByteReader): Accept {
 
 function decodePromise(reader: ByteReader): Promised {
   const ballot = readBallot(reader);
-  const life = readIdentity(reader);
+  const storageIdentity = readIdentity(reader);
   const from = reader.number();
   const next = reader.number();
-  return { type: "promise", ballot, life, from, next, accepted: readSlots(reader) };
+  return { type: "promise", ballot, storageIdentity, from, next, accepted: readSlots(reader) };
 }
 
 function readConfigurations(reader: ByteReader): readonly DecidedConfiguration[] {

@@ -6,7 +6,7 @@ import type { AcceptedSlot } from "./slot-log.ts";
 
 /*
  * The messages of "Paxos Made Simple" (Lamport, 2001), §2.2 and §3, each covering many slots, plus
- * messages for pre-votes, heartbeats, reads and catching up. The `life` field of a response identifies
+ * messages for pre-votes, heartbeats, reads and catching up. The `storageIdentity` field of a response identifies
  * the sender's data.
  */
 
@@ -27,7 +27,7 @@ export interface CanvassReply {
   readonly round: number;
   readonly granted: boolean;
   readonly promised: Ballot;
-  readonly life: StorageIdentity;
+  readonly storageIdentity: StorageIdentity;
 }
 
 /**
@@ -44,7 +44,7 @@ export interface Prepare {
 export interface Promised {
   readonly type: "promise";
   readonly ballot: Ballot;
-  readonly life: StorageIdentity;
+  readonly storageIdentity: StorageIdentity;
   readonly from: number;
   /** The first slot of the next chunk, or 0 if this is the last chunk. */
   readonly next: number;
@@ -80,7 +80,7 @@ export interface Accept {
 export interface Accepted {
   readonly type: "accepted";
   readonly ballot: Ballot;
-  readonly life: StorageIdentity;
+  readonly storageIdentity: StorageIdentity;
   readonly match: number;
 }
 
@@ -88,7 +88,7 @@ export interface Accepted {
 export interface Missing {
   readonly type: "missing";
   readonly ballot: Ballot;
-  readonly life: StorageIdentity;
+  readonly storageIdentity: StorageIdentity;
   readonly first: number;
   readonly match: number;
 }
@@ -106,7 +106,7 @@ export interface Heartbeat {
 export interface HeartbeatReply {
   readonly type: "heartbeat-reply";
   readonly ballot: Ballot;
-  readonly life: StorageIdentity;
+  readonly storageIdentity: StorageIdentity;
   readonly decided: number;
   readonly readRound: number;
 }

@@ -5,7 +5,7 @@ import type { StorageIdentity } from "./configuration.ts";
 export class Peer {
   progress: Progress;
   /** The identity of the node's data. Undefined until the node responds in this ballot. */
-  life: StorageIdentity | undefined;
+  storageIdentity: StorageIdentity | undefined;
   /** The highest decided slot that the node has reported, unless it has reported a gap since. */
   decided = 0;
   readonly #limits: FlowLimits;
@@ -19,11 +19,11 @@ export class Peer {
    * Records a response. A new storage ID means that the node was wiped, so its progress is reset.
    */
   responded(identity: StorageIdentity): void {
-    if (this.life && this.life.birth !== identity.birth) {
+    if (this.storageIdentity && this.storageIdentity.storageId !== identity.storageId) {
       this.progress = new Progress(1, this.#limits);
       this.decided = 0;
     }
-    this.life = identity;
+    this.storageIdentity = identity;
     this.progress.responded();
   }
 

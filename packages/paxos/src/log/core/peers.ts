@@ -73,15 +73,17 @@ export class Peers {
 
   /** Returns undefined for a node that has not responded. */
   identityOf(node: string): StorageIdentity | undefined {
-    return node === this.#member.id ? this.#member.life : this.#peers.get(node)?.life;
+    return node === this.#member.id
+      ? this.#member.storageIdentity
+      : this.#peers.get(node)?.storageIdentity;
   }
 
   /** Returns a progress value for each node, with `own` for this node. */
   reached(own: number, valueOf: (peer: Peer) => number): Reached[] {
-    const { id, life } = this.#member;
-    const reached: Reached[] = [{ node: id, life, value: own }];
+    const { id, storageIdentity } = this.#member;
+    const reached: Reached[] = [{ node: id, storageIdentity, value: own }];
     for (const [node, peer] of this.#peers) {
-      reached.push({ node, life: peer.life, value: valueOf(peer) });
+      reached.push({ node, storageIdentity: peer.storageIdentity, value: valueOf(peer) });
     }
     return reached;
   }

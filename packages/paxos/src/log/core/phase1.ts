@@ -6,7 +6,7 @@ import type { Configuration, StorageIdentity } from "./configuration.ts";
 import type { Promised } from "./message.ts";
 
 interface PromiseProgress {
-  readonly life: StorageIdentity;
+  readonly storageIdentity: StorageIdentity;
   /** The first slot of the node's next chunk, or 0 once the promise is complete. */
   readonly next: number;
 }
@@ -49,7 +49,7 @@ export class Phase1 {
    */
   cursorOf(node: string, configuration?: Configuration): number | undefined {
     const known = this.#promises.get(node);
-    if (!known || configuration?.admits(node, known.life) === false) return this.#from;
+    if (!known || configuration?.admits(node, known.storageIdentity) === false) return this.#from;
     const { next } = known;
     return next === 0 ? undefined : Math.max(next, this.#from);
   }
@@ -58,15 +58,16 @@ export class Phase1 {
    * Adds a chunk of a promise. Returns false for a duplicate, an out-of-order chunk or another
    * ballot.
    */
-  add(node: string, { ballot, life, from, next, accepted }: Promised): boolean {
+  add(node: string, { ballot, storageIdentity, from, next, accepted }: Promised): boolean {
     if (!isSameBallot(ballot, this.ballot)) return false;
     const known = this.#promises.get(node);
     // Chunks from before and after a wipe do not add up to one promise.
-    const isFirst = known === undefined || known.life.birth !== life.birth;
+    const isFirst =
+      known === undefined || known.storageIdentity.storageId !== storageIdentity.storageId;
     const { next: expected } = isFirst ? { next: 1 } : known;
     // A chunk must start where the previous one ended, or skip only decided slots.
     if (expected === 0 || from < expected || from > Math.max(expected, this.#from)) return false;
-    this.#promises.set(node, { life, next });
+    this.#promises.set(node, { storageIdentity, next });
     for (const { slot, ballot: of, entry } of accepted)
       this.#consider(slot, { ballot: of, value: entry });
     return true;
@@ -74,14 +75,15 @@ export class Phase1 {
 
   /** The identity of the data with which a node has promised, if it has. */
   identityOf(node: string): StorageIdentity | undefined {
-    return this.#promises.get(node)?.life;
+    return this.#promises.get(node)?.storageIdentity;
   }
 
   /** Whether a quorum of these voters has promised. */
   hasQuorum(configuration: Configuration): boolean {
     const count = new PromiseCount<never>(configuration.quorums, this.ballot);
-    for (const [node, { life, next }] of this.#promises) {
-      if (next === 0 && configuration.admits(node, life)) count.add(node, this.ballot, undefined);
+    for (const [node, { storageIdentity, next }] of this.#promises) {
+      if (next === 0 && configuration.admits(node, storageIdentity))
+        count.add(node, this.ballot, undefined);
     }
     return count.isQuorum;
   }

@@ -28,12 +28,12 @@ export class PreCandidate implements Role {
 
   /** Sends the requests. A sole voter becomes a candidate immediately. */
   start(): void {
-    const { outbox, id, life, acceptor } = this.#member;
+    const { outbox, id, storageIdentity, acceptor } = this.#member;
     const { decided } = acceptor;
     for (const node of this.#configuration.nodes) {
       if (node !== id) outbox.send(node, { type: "canvass", round: this.#round, decided });
     }
-    this.#count(id, life, true);
+    this.#count(id, storageIdentity, true);
   }
 
   tick(elapsedMs: number): void {
@@ -45,8 +45,8 @@ export class PreCandidate implements Role {
     if (message.type === "canvass-reply") this.#handleReply(from, message);
   }
 
-  #handleReply(from: string, { round, granted, life }: CanvassReply): void {
-    if (round === this.#round) this.#count(from, life, granted);
+  #handleReply(from: string, { round, granted, storageIdentity }: CanvassReply): void {
+    if (round === this.#round) this.#count(from, storageIdentity, granted);
   }
 
   #count(from: string, identity: StorageIdentity, granted: boolean): void {

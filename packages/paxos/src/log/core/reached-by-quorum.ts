@@ -6,7 +6,7 @@ import type { Configuration, StorageIdentity } from "./configuration.ts";
 export interface Reached {
   readonly node: string;
   /** Undefined if the node has not responded, in which case it does not count. */
-  readonly life: StorageIdentity | undefined;
+  readonly storageIdentity: StorageIdentity | undefined;
   readonly value: number;
 }
 
@@ -20,8 +20,8 @@ export function reachedByQuorum(
   reached: readonly Reached[],
 ): number {
   const count = new AcceptCount(configuration.quorums, ballot);
-  for (const { node, life, value } of reached.toSorted((a, b) => b.value - a.value)) {
-    if (!life || !configuration.admits(node, life)) continue;
+  for (const { node, storageIdentity, value } of reached.toSorted((a, b) => b.value - a.value)) {
+    if (!storageIdentity || !configuration.admits(node, storageIdentity)) continue;
     count.add(node, ballot);
     if (count.isQuorum) return value;
   }

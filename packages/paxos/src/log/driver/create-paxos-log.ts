@@ -23,7 +23,9 @@ export function createPaxosLog<S extends StateMachine>(
   } = validatedDependencies(dependencies);
   const { nodeId } = transport;
   const all = validated(options, transport);
-  const storage = dependencies.storage ?? new LogWalStorage({ ...all, nodeId });
+  const { directory, voters, window, bootstrap } = all;
+  const storage =
+    dependencies.storage ?? new LogWalStorage({ directory, nodeId, voters, window, bootstrap });
   const maxLogBytesInMemory = bytesInMemory(storage, all);
   const parts = { transport, machine, storage, clock, random };
   return new ReconfigurableLog(

@@ -29,11 +29,11 @@ export function paxosLogAlgorithm(
       isBlank: ({ promised, log }) => promised.round === 0 && log.lastIndex === 0,
       termOf: ({ promised }) => promised.round,
       // Only a node that votes announces its storage ID. Any other gets its vote when it is added,
-      // and that configuration pins its storage ID (`birth`).
+      // and that configuration pins its storage ID.
       isTold: ({ identity }) => identity.votes,
     },
     pinnedStorageId: ({ server }, name) =>
-      server.acceptor.configurations.latest.voters.find(({ node }) => node === name)?.birth,
+      server.acceptor.configurations.latest.voters.find(({ node }) => node === name)?.storageId,
     withoutVote: (core) => core.votesNoMore(),
     logOf: ({ log }) => log,
     createCore: (recovered, random) =>
@@ -86,8 +86,9 @@ function statusOf(core: LogCore, appliedIndex: number): PaxosLogStatus {
       leadership &&
       followerStatuses(
         leadership.peers,
-        // `life` identifies the data that the peer reported. A wiped voter's is not admitted.
-        (node, { life }) => life !== undefined && configurations.latest.admits(node, life),
+        // `storageIdentity` identifies the data that the peer reported. A wiped voter's is not admitted.
+        (node, { storageIdentity }) =>
+          storageIdentity !== undefined && configurations.latest.admits(node, storageIdentity),
       ),
   };
 }
@@ -146,7 +147,7 @@ function followerTrouble(core: LogCore, status: PaxosLogStatus, stalls: Stalls):
   const wiped = Object.entries(followers)
     .filter(([id, { isVoter, active }]) => !isVoter && active && voters.includes(id))
     .filter(([id]) => {
-      const reported = core.leadership?.peers.get(id)?.life;
+      const reported = core.leadership?.peers.get(id)?.storageIdentity;
       return (
         reported && !core.server.acceptor.configurations.at(commitIndex + 1).admits(id, reported)
       );

@@ -1,6 +1,6 @@
 import { ReplicationError } from "@quorate/replication";
 import {
-  type Births,
+  type StorageIds,
   bytesOnDisk,
   CLUSTER_ID_KEY,
   type Entry,
@@ -14,9 +14,9 @@ import {
 import type { LogPosition } from "@quorate/replication/driver";
 import { algorithmMismatch } from "@quorate/replication/internal";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options/internal";
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { type openWal, type Wal, WalError } from "@quorate/wal";
-import { born, type Identity, reborn } from "../../core/identity.ts";
+import { newIdentity, type Identity, nextIncarnation } from "../../core/identity.ts";
 import type { Write } from "../../core/persistence.ts";
 import type { AcceptedRecord, LogRecord } from "../core/log-record.ts";
 import { openLog, placesOf, type Run } from "./log-replay.ts";
@@ -45,6 +45,16 @@ export interface LogWalStorageOptions {
   readonly openWal?: typeof openWal;
 }
 
+const RULES: OptionRules<LogWalStorageOptions> = {
+  directory: required(is.nonEmptyString),
+  nodeId: required(is.nonEmptyString),
+  voters: required(is.arrayOf(is.nonEmptyString)),
+  window: required(is.integer({ min: 1 })),
+  bootstrap: required(is.boolean),
+  segmentBytes: is.integer({ min: 512, max: 2 ** 30 }),
+  openWal: is.function,
+};
+
 /**
  * Stores a Paxos node's data in one directory: `snapshots/`, and the write-ahead log `log/`, which
  * holds promises and accepted entries in the order they were made.
@@ -52,10 +62,10 @@ export interface LogWalStorageOptions {
 export class LogWalStorage implements PaxosLogStorage {
   readonly snapshots: SnapshotStore;
   /** The storage ID of each known node, and the cluster ID under `CLUSTER_ID_KEY`. */
-  readonly #births = new Map<string, number>();
+  readonly #storageIds = new Map<string, number>();
   /** @internal */
-  readonly births: Births = {
-    known: this.#births,
+  readonly storageIds: StorageIds = {
+    known: this.#storageIds,
     note: (node, storageId) => this.#recordStorageId(node, storageId),
     disown: () => this.#disown(),
   };
@@ -79,12 +89,7 @@ export class LogWalStorage implements PaxosLogStorage {
     fileSystem: FileSystem = systemFileSystem,
     random: Random = systemRandom,
   ) {
-    validate.argument("directory", options?.directory, is.nonEmptyString);
-    validate.argument("nodeId", options.nodeId, is.nonEmptyString);
-    validate.argument("voters", options.voters, is.arrayOf(is.nonEmptyString));
-    validate.argument("window", options.window, is.integer({ min: 1 }));
-    validate.argument("bootstrap", options.bootstrap, is.boolean);
-    this.#options = options;
+    this.#options = validate.options("LogWalStorage", options, RULES);
     this.#fileSystem = fileSystem;
     this.#random = random;
     this.snapshots = new SnapshotStore(`${options.directory}/snapshots`, fileSystem);
@@ -122,8 +127,8 @@ export class LogWalStorage implements PaxosLogStorage {
     const identity = this.#identity(state);
     const { configurations = [], contestedRound, survivor } = state ?? {};
     const { voters, window } = this.#options;
-    const births = { ...state?.births, [identity.node]: identity.birth };
-    for (const [node, birth] of Object.entries(births)) this.#births.set(node, birth);
+    const births = { ...state?.births, [identity.node]: identity.storageId };
+    for (const [node, storageId] of Object.entries(births)) this.#storageIds.set(node, storageId);
     const stored = { promised, decided, configurations, contestedRound, survivor };
     this.#state = { identity, voters, window, ...stored, births, restoredUpTo };
     this.#runs = [...found.runs];
@@ -203,8 +208,8 @@ export class LogWalStorage implements PaxosLogStorage {
   }
 
   async #recordStorageId(node: string, storageId: number): Promise<void> {
-    this.#births.set(node, storageId);
-    this.#state = { ...this.#state, births: Object.fromEntries(this.#births) };
+    this.#storageIds.set(node, storageId);
+    this.#state = { ...this.#state, births: Object.fromEntries(this.#storageIds) };
     await this.#wal.append([encodeState(this.#state)]);
   }
 
@@ -214,9 +219,9 @@ export class LogWalStorage implements PaxosLogStorage {
   }
 
   #identity(state: StoredState | undefined): Identity {
-    if (state) return reborn(state.identity);
+    if (state) return nextIncarnation(state.identity);
     const { nodeId, voters, bootstrap } = this.#options;
-    return born(nodeId, bootstrap && voters.includes(nodeId), this.#random);
+    return newIdentity(nodeId, bootstrap && voters.includes(nodeId), this.#random);
   }
 
   #checkOwner({ identity, voters, window }: StoredState): void {

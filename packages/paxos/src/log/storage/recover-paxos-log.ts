@@ -44,13 +44,13 @@ export function recoverPaxosLog(
         const last = endOf(found);
         const { voters, isAlone } = votersOf(state, found);
         if (isAlone || dryRun) return { last, voters, isChanged: false };
-        const { birth, incarnation } = state.identity;
+        const { storageId, incarnation } = state.identity;
         const recovered: StoredState = {
           ...state,
           promised: { round: nextEra(found.promised.round, random), node: nodeId, incarnation },
           decided: last.index,
           configurations: [],
-          survivor: { node: nodeId, birth },
+          survivor: { node: nodeId, storageId },
         };
         await wal.append([encodeState(recovered)]);
         return { last, voters, isChanged: true };

@@ -1,7 +1,12 @@
-import { BIRTHS_RULE, parseStoredRecord } from "@quorate/replication/internal";
+import { STORAGE_IDS_RULE, parseStoredRecord } from "@quorate/replication/internal";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Identity } from "../../core/identity.ts";
-import type { Voter } from "../core/configuration.ts";
+import {
+  fromStoredVoter,
+  type StoredVoter,
+  toStoredVoter,
+  type Voter,
+} from "../core/configuration.ts";
 import type { StateRecord } from "../core/log-record.ts";
 
 /** A state record: the data's owner, its incarnation and its promise. Only the last one counts. */
@@ -13,8 +18,17 @@ export interface StoredState extends Omit<StateRecord, "kind"> {
   readonly window: number;
   /** Set if this node was recovered as the only voter; see `RecoveredLog.survivor`. */
   readonly survivor?: Voter | undefined;
-  /** The storage IDs and the cluster ID. See `Births`. */
+  /** The storage IDs and the cluster ID. See `StorageIds`. */
   readonly births?: Readonly<Record<string, number>>;
+}
+
+/** The JSON form of a `StoredState`, in which a storage ID is called `birth`. */
+interface StateJson extends Omit<StoredState, "identity" | "configurations" | "survivor"> {
+  readonly identity: Omit<Identity, "storageId"> & { readonly birth: number };
+  readonly configurations: readonly (Omit<StoredState["configurations"][number], "voters"> & {
+    readonly voters: readonly StoredVoter[];
+  })[];
+  readonly survivor?: StoredVoter | undefined;
 }
 
 /** First byte of a state record. No entry starts with it. */
@@ -22,13 +36,13 @@ export const STATE_BYTE = 16;
 
 const COUNT = required(is.integer({ min: 0 }));
 const NAME = required(is.string);
-const VOTER = is.options<Voter>({ node: NAME, birth: is.integer({ min: 0 }) });
+const VOTER = is.options<StoredVoter>({ node: NAME, birth: is.integer({ min: 0 }) });
 const CONFIGURATION = is.options({
   index: COUNT,
   voters: required(is.arrayOf(VOTER)),
   learners: is.arrayOf(is.string),
 });
-const STATE_RULES: OptionRules<StoredState> = {
+const STATE_RULES: OptionRules<StateJson> = {
   identity: required(
     is.options({ node: NAME, birth: COUNT, incarnation: COUNT, votes: required(is.boolean) }),
   ),
@@ -40,12 +54,22 @@ const STATE_RULES: OptionRules<StoredState> = {
   contestedRound: is.integer({ min: 0 }),
   restoredUpTo: is.integer({ min: 0 }),
   survivor: VOTER,
-  births: BIRTHS_RULE,
+  births: STORAGE_IDS_RULE,
 };
 
 /** Encodes the state as JSON. It is written rarely, and operators can read it. */
 export function encodeState(state: StoredState): Uint8Array {
-  const json = new TextEncoder().encode(JSON.stringify({ version: 1, ...state }));
+  const { node, storageId, incarnation, votes } = state.identity;
+  const stored: StateJson = {
+    ...state,
+    identity: { node, birth: storageId, incarnation, votes },
+    configurations: state.configurations.map((each) => ({
+      ...each,
+      voters: each.voters.map(toStoredVoter),
+    })),
+    survivor: state.survivor && toStoredVoter(state.survivor),
+  };
+  const json = new TextEncoder().encode(JSON.stringify({ version: 1, ...stored }));
   const bytes = new Uint8Array(1 + json.length);
   bytes[0] = STATE_BYTE;
   bytes.set(json, 1);
@@ -54,11 +78,15 @@ export function encodeState(state: StoredState): Uint8Array {
 
 /** @throws {ReplicationError} `damaged`. */
 export function decodeState(bytes: Uint8Array): StoredState {
-  const state = parseStoredRecord<StoredState>("a state record", bytes.subarray(1), STATE_RULES);
-  // JSON omits a `birth` that is undefined.
-  const configurations = state.configurations.map(({ voters, ...rest }) => ({
-    ...rest,
-    voters: voters.map(({ node, birth }) => ({ node, birth })),
-  }));
-  return { ...state, configurations };
+  const stored = parseStoredRecord<StateJson>("a state record", bytes.subarray(1), STATE_RULES);
+  const { node, birth, incarnation, votes } = stored.identity;
+  return {
+    ...stored,
+    identity: { node, storageId: birth, incarnation, votes },
+    configurations: stored.configurations.map((each) => ({
+      ...each,
+      voters: each.voters.map(fromStoredVoter),
+    })),
+    survivor: stored.survivor && fromStoredVoter(stored.survivor),
+  };
 }

@@ -6,7 +6,7 @@ import type { Identity } from "../../core/identity.ts";
 export interface Member {
   readonly node: string;
   /** The storage ID (see `Identity`), or 0 for an initial member. */
-  readonly birth: number;
+  readonly storageId: number;
   /** The epoch in which it became an acceptor, or 0 for an initial member. */
   readonly joined: number;
 }
@@ -40,6 +40,7 @@ export function voterOf(
   identity: Identity,
 ): Member | undefined {
   const member = [...members, ...next].find(({ node }) => node === identity.node);
-  const hasSameData = member?.birth === 0 ? mayVote(identity) : member?.birth === identity.birth;
+  const hasSameData =
+    member?.storageId === 0 ? mayVote(identity) : member?.storageId === identity.storageId;
   return hasSameData ? member : undefined;
 }

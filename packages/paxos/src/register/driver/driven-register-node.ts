@@ -104,7 +104,7 @@ export class DrivenRegisterNode implements RegisterNode {
         quorums: () => engine.core.quorums,
         // Only initial members have 0 instead of a storage ID.
         isInitial: (node) =>
-          engine.core.config.members.some((each) => each.node === node && each.birth === 0),
+          engine.core.config.members.some((each) => each.node === node && each.storageId === 0),
         changed: (next) => engine.input((core) => core.setIdentity(next)),
         failed: (cause) => this.#fail("storage-failed", cause),
       },

@@ -129,7 +129,7 @@ export class MemberChange {
     const wanted = await this.#wanted(config);
     if (!wanted) return undefined;
     const isChanged = (member: Member): boolean =>
-      wanted.some(({ node, birth }) => node === member.node && birth !== member.birth);
+      wanted.some(({ node, storageId }) => node === member.node && storageId !== member.storageId);
     // A node that lost its data is first removed, and then added as a new member.
     const kept = members.filter((member) => !isChanged(member));
     const step = kept.length < members.length ? kept : wanted;
@@ -180,7 +180,7 @@ export class MemberChange {
       if (known && (!hello || hasSameData(known, hello))) {
         wanted.push(known);
       } else if (hello && (await this.#mayJoin(node, config))) {
-        wanted.push({ node, birth: hello.birth, joined: config.epoch + 1 });
+        wanted.push({ node, storageId: hello.storageId, joined: config.epoch + 1 });
       } else {
         return undefined;
       }
@@ -273,8 +273,8 @@ export class MemberChange {
  * Whether a node still has the data that it became a member with. An initial member has 0 instead
  * of a storage ID, so the node's own report decides.
  */
-function hasSameData({ birth }: Member, hello: Hello): boolean {
-  return birth === 0 ? hello.isFirst : birth === hello.birth;
+function hasSameData({ storageId }: Member, hello: Hello): boolean {
+  return storageId === 0 ? hello.isFirst : storageId === hello.storageId;
 }
 
 /** Whether the configuration that `node` reports does not fit the history of this cluster. */
@@ -288,6 +288,6 @@ function isForeign(node: string, { config, holdsKeys }: Description, own: Regist
 
 function isSame(a: readonly Member[], b: readonly Member[]): boolean {
   const names = (members: readonly Member[]): string =>
-    JSON.stringify(members.map(({ node, birth }) => `${node}/${birth}`).toSorted());
+    JSON.stringify(members.map(({ node, storageId }) => `${node}/${storageId}`).toSorted());
   return names(a) === names(b);
 }

@@ -22,7 +22,7 @@ export type MemberRequest =
 
 export interface Hello {
   /** The node's storage ID. */
-  readonly birth: number;
+  readonly storageId: number;
   /**
    * Whether this is the node's first data: it was admitted as an initial acceptor, or claims so
    * with `bootstrap: true`.
@@ -59,10 +59,10 @@ export function decodeMemberRequest(bytes: Uint8Array): MemberRequest {
   return request;
 }
 
-export function encodeHello({ birth, isFirst }: Hello): Uint8Array {
+export function encodeHello({ storageId, isFirst }: Hello): Uint8Array {
   return new ByteWriter()
     .byte(VERSION)
-    .number(birth)
+    .number(storageId)
     .byte(isFirst ? 1 : 0)
     .finish();
 }
@@ -70,7 +70,7 @@ export function encodeHello({ birth, isFirst }: Hello): Uint8Array {
 /** @throws {PaxosError} `malformed`. */
 export function decodeHello(bytes: Uint8Array): Hello {
   const reader = readHeader(bytes);
-  const hello = { birth: reader.number(), isFirst: reader.byte() === 1 };
+  const hello = { storageId: reader.number(), isFirst: reader.byte() === 1 };
   reader.end();
   return hello;
 }

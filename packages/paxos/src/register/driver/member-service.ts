@@ -33,7 +33,7 @@ export function serveMembers(
     if (request.kind !== "keys") {
       const holdsKeys = core.votes && storage.metrics().keys > 0;
       return request.kind === "hello"
-        ? encodeHello({ birth: core.identity.birth, isFirst: core.identity.votes })
+        ? encodeHello({ storageId: core.identity.storageId, isFirst: core.identity.votes })
         : encodeDescription({ config: core.config, holdsKeys });
     }
     requireEpoch(request.epoch);

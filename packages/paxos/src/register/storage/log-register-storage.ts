@@ -221,8 +221,8 @@ export class LogRegisterStorage implements RegisterStorage {
       const message = `${directory} contains the data of node ${last.identity.node}, not of ${nodeId}`;
       throw new PaxosError("wrong-directory", message);
     }
-    // A `birth` of 0 marks an initial member, whose storage ID is not known in advance.
-    const first = members.map((node) => ({ node, birth: 0, joined: 0 }));
+    // A `storageId` of 0 marks an initial member, whose storage ID is not known in advance.
+    const first = members.map((node) => ({ node, storageId: 0, joined: 0 }));
     const identity = identityAtStart(last?.identity, this.#options, this.#random);
     this.#meta = last
       ? { ...last, identity }

@@ -304,8 +304,8 @@ export class SnapshotKeeper {
     this.#report("received", last.index);
     // The sender may have been re-elected during the transfer. Its snapshot is still valid.
     const { server } = this.#engine.core;
-    const heardIn = server.leader === leader ? server.term : term;
-    this.#engine.input((core) => core.snapshotReceived(leader, heardIn, last, members));
+    const leaderTerm = server.leader === leader ? server.term : term;
+    this.#engine.input((core) => core.snapshotReceived(leader, leaderTerm, last, members));
   }
 
   async #restore(position: LogPosition): Promise<void> {

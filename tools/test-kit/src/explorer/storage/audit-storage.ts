@@ -122,7 +122,7 @@ class StorageAudit {
     this.#requireSpecified(await this.#storage.load());
     const storageId = this.#storageIds.size + 1;
     this.#storageIds.set(`peer${storageId}`, storageId);
-    await this.#storage.births!.note(`peer${storageId}`, storageId);
+    await this.#storage.storageIds!.note(`peer${storageId}`, storageId);
     this.#requireStorageIds(this.#storage);
     for (const log of this.#directory.logs.values()) log.isHeld = true;
   }
@@ -175,9 +175,9 @@ class StorageAudit {
     this.#requireSpecified(this.#recovered);
   }
 
-  #requireStorageIds({ births }: RealStorage): void {
+  #requireStorageIds({ storageIds }: RealStorage): void {
     for (const [node, storageId] of this.#storageIds) {
-      if (births!.known.get(node) !== storageId)
+      if (storageIds!.known.get(node) !== storageId)
         throw new Error("the storage forgets a storage ID");
     }
   }

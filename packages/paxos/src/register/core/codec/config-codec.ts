@@ -42,7 +42,8 @@ export function decodeConfig(bytes: Uint8Array): RegisterConfig {
 
 function writeMembers(writer: ByteWriter, members: readonly Member[]): void {
   writer.byte(members.length);
-  for (const { node, birth, joined } of members) writer.name(node).number(birth).number(joined);
+  for (const { node, storageId, joined } of members)
+    writer.name(node).number(storageId).number(joined);
 }
 
 function readMembers(reader: ByteReader): Member[] {
@@ -51,7 +52,7 @@ function readMembers(reader: ByteReader): Member[] {
     throw malformed(`a configuration has ${count} members; the limit is ${MAX_NODES}`);
   const members: Member[] = [];
   for (let left = count; left > 0; left--) {
-    members.push({ node: reader.name(), birth: reader.number(), joined: reader.number() });
+    members.push({ node: reader.name(), storageId: reader.number(), joined: reader.number() });
   }
   return members;
 }
