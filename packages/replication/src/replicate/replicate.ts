@@ -67,7 +67,7 @@ const RULES: OptionRules<ReplicateOptions<object, Actions<object>> & EventsOptio
   ...MEMBER_OPTION_RULES,
   ...DEFINITION_RULES,
   timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
-  serveClients: is.either(is.boolean, CLIENT_LIMITS_RULE),
+  serveClients: { ...CLIENT_LIMITS_RULE, ...is.either(is.boolean, CLIENT_LIMITS_RULE) },
   readLocalBeforeReady: is.boolean,
   confirmResults: is.oneOf("after-restarts", "always"),
   snapshotAfterIdleMs: is.either(is.number({ min: 0 }), is.oneOf(Infinity)),
