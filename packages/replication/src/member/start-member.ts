@@ -10,7 +10,7 @@ import { lockDirectory } from "@quorate/runtime/directory-lock";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
-import { type parseAddress } from "@quorate/transport/tcp";
+import { parseAddress } from "@quorate/transport/tcp";
 import { withDirectoryAdvice } from "../driver/directory-advice.ts";
 import { requireThat } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
