@@ -112,8 +112,8 @@ const mutants: MutantsOfTarget = {
       bug: "a node that lost its disk votes again",
       file: `${REGISTER}/core/register-config.ts`,
       original:
-        "member?.storageId === 0 ? mayVote(identity) : member?.storageId === identity.birth",
-      planted: "member?.storageId === 0 || member?.storageId === identity.birth",
+        "member?.storageId === 0 ? mayVote(identity) : member?.storageId === identity.storageId",
+      planted: "member?.storageId === 0 || member?.storageId === identity.storageId",
     },
     {
       bug: "new members count before the keys are copied",

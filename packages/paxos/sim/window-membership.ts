@@ -73,10 +73,12 @@ export class WindowMembership implements Membership {
         acceptor.log.entryAt(index) ?? ready.committed[index - ready.firstCommittedIndex];
       if (!entry) throw new Error(`${id} decides the empty slot ${index}`);
       if (entry.kind !== "configuration") continue;
-      const listed = JSON.parse(Buffer.from(payloadOf(entry)).toString()) as (Voter & {
+      const listed = JSON.parse(Buffer.from(payloadOf(entry)).toString()) as {
+        node: string;
+        birth?: number;
         learners?: string[];
-      })[];
-      const voters = listed.map(({ node, storageId }) => ({ node, storageId }));
+      }[];
+      const voters = listed.map(({ node, birth }) => ({ node, storageId: birth }));
       this.#decided.push({
         index,
         round: entry.term,

@@ -59,7 +59,6 @@ export function writeLogCommand(writer: ByteWriter, command: LogCommand): void {
       const { timeMs, seed, nonce } = command;
       if (seed === undefined) writer.byte(KIND["open-session"]).number(timeMs);
       else writer.byte(KIND["open-seeded"]).number(timeMs).number(seed);
-      // Earlier releases ignore the trailing nonce, so it can be forwarded to them.
       if (nonce !== undefined) writer.number(nonce);
       return;
     }

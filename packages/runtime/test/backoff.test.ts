@@ -30,7 +30,10 @@ describe("Backoff", () => {
   });
 
   it.each([
-    [100, "Backoff takes an options object such as { minBackoffMs: ... }, not 100"],
+    [
+      100,
+      "Backoff takes an options object, not 100; valid options: jitter, maxBackoffMs, minBackoffMs",
+    ],
     [{ minBackoffMs: 1 }, "maxBackoffMs must be a number of at least 0, not undefined"],
     [{ ...SPAN, minBackoffMs: NaN }, "minBackoffMs must be a number of at least 0, not NaN"],
     [{ ...SPAN, jitter: 50 }, "jitter must be a number from 0 to 1, not 50"],

@@ -24,7 +24,10 @@ function definePackage(base) {
 
 const ours = definePackage({ QuorateError, brandError });
 // The query string makes the loader evaluate the module a second time.
-const theirs = definePackage(await import("../src/errors.ts?copy"));
+const theirs = definePackage({
+  ...(await import("../src/errors.ts?copy")),
+  ...(await import("../src/error-brand.ts?copy")),
+});
 
 class StoreError extends QuorateError<"full" | "closed"> {
   static {

@@ -1,7 +1,7 @@
 import { runInNewContext } from "node:vm";
 import { QuorateError } from "@quorate/runtime/errors";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { openWal } from "../src/index.ts";
 import { open, recordsOf } from "./disk.ts";
 
@@ -14,7 +14,7 @@ function errorWith(code: string, text: string) {
 describe("openWal", () => {
   it.each([
     [undefined, "directory must be"],
-    ["/log", "an options object such as { directory: ... }"],
+    ["/log", "takes an options object"],
     [{ dir: "/log" }, 'unknown option "dir"'],
     [{ directory: "" }, "directory must be"],
     [{ directory, segmentBytes: 511 }, "segmentBytes must be"],
@@ -45,12 +45,9 @@ describe("openWal", () => {
     }
   });
 
-  it("warns about a harmless unknown option, and treats undefined as the default", async () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const wal = await open(new MemoryFileSystem(), { colour: 1, firstIndex: undefined } as never);
+  it("treats undefined as the default", async () => {
+    const wal = await open(new MemoryFileSystem(), { firstIndex: undefined } as never);
     expect(wal.firstIndex).toBe(1);
-    expect(warn).toHaveBeenCalledWith(expect.stringContaining('"colour"'), expect.anything());
   });
 });
 

@@ -16,7 +16,7 @@ export interface VersionRecord {
   agreed(): number;
   /** Whether the state is unused, or was first used by a node that knows this node's version. */
   isNew(): boolean;
-  /** Proposes a command that records `version`. It must be harmless to every earlier release. */
+  /** Proposes a command that records `version`. It must have no other effect. */
   propose(version: number): Promise<unknown>;
 }
 

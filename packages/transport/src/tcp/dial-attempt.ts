@@ -161,7 +161,7 @@ export class DialAttempt {
   #fail(problem: string, cause?: Error): void {
     if (this.#finished) return;
     let message = `${this.#peer ?? "the node"} at ${describeAddress(this.#address)} ${problem}`;
-    // Older nodes close the connection without a reason if this node's certificate has expired.
+    // A peer that rejects this node's expired certificate may close before its reason arrives.
     const own = this.#identity.credentials?.validityProblem();
     if (own !== undefined && !problem.includes(own)) message += `; on this node, ${own}`;
     this.#report(new TransportError("unreachable", message, { cause }));
