@@ -29,12 +29,12 @@ describe("a declaration", () => {
     [{ stores: ["../rooms"] }, "stores[0] must be a name"],
     [{ stores: ["a", "a"] }, 'the store "a" is declared twice'],
     [{ stores: ["coordination"] }, "reserved"],
-    [{ services: undefined, service: {} }, 'did you mean "services"'],
+    [{ services: undefined, service: {} }, 'unknown option "service"'],
     [{ services: { status: { routes } } }, "reserved"],
     [{ services: { a: {} } }, "services.a needs fetch, routes"],
     [{ services: { a: { routes, instances: "2" } } }, "services.a.instances must be an integer"],
     [{ services: { a: { routes: { "/rooms": handle } } } }, "a method and a path"],
-    [{ services: { a: { routes: { "GET /": { handle, schema: {} } } } } }, "did you mean"],
+    [{ services: { a: { routes: { "GET /": { handle, schema: {} } } } } }, "unknown option"],
     [{ services: { a: { routes }, b: { routes } } }, 'the route "GET /rooms" is declared twice'],
     [{ services: { a: { fetch, routes: {} } } }, "services.a has both fetch and routes"],
     [{ services: { a: { fetch }, b: { fetch } } }, 'service path "/" is declared twice'],
@@ -127,7 +127,7 @@ it.each([
   [{ nodes: 2 }, "nodes must be"],
   [{ instances: { booking: 1 } }, "declared: bookings, cleaner"],
   [{ at: 0 }, "needs --restore"],
-  [{ key: "keys" }, 'did you mean "keys"'],
+  [{ key: "keys" }, 'unknown option "key"'],
 ])("start rejects %j before it creates anything", async (options, message) => {
   const parent = await mkdtemp(join(tmpdir(), "hotel-"));
   onTestFinished(() => rm(parent, { recursive: true }));

@@ -5,12 +5,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import {
-  addClusterCommands,
-  restoreBackups,
-  runProgram,
-  timeOf,
-} from "../src/gateway/commands/index.ts";
+import { addClusterCommands, runProgram, timeOf } from "../src/gateway/commands/index.ts";
+import { Restore } from "../src/nodes/backup/restore.ts";
 import type { JoinedCluster } from "../src/nodes/joined-cluster.ts";
 import { pauseDuringRestore } from "../src/nodes/backup/pausable-part.ts";
 import { BackedUpCluster } from "./backed-up-cluster.ts";
@@ -290,15 +286,15 @@ describe("backups of single shards", () => {
     expect(await copy.stock.getString("fence")).toBe("4000");
   });
 
-  it("`restoreBackups` restores the shards of a restore point, and names the rest", async () => {
+  it("`intoShards` restores the shards of a restore point, and names the rest", async () => {
     await using cluster = await BackedUpCluster.start();
     await change(cluster, "one");
     await create(cluster);
     await using copy = await BackedUpCluster.start();
-    await restoreBackups(copy.stores, directory);
+    await (await Restore.open(directory)).intoShards(copy.stores);
     expect(printed).toMatch(/Not restored:\n {2}- coordination, settings, list, /);
     expect(await copy.all()).toEqual(["{}", "stock: tea = one"]);
-    await expect(restoreBackups(copy.stores, directory, NaN)).rejects.toThrow(/atMs.*NaN/);
+    await expect(Restore.open(directory, { atMs: NaN })).rejects.toThrow(/atMs.*NaN/);
   });
 });
 

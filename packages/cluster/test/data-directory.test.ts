@@ -78,7 +78,7 @@ describe("a node", () => {
 
   it.each([
     [{ replication: "Paxos" }, "replication must be"],
-    [{ key: "/run/keys" }, 'did you mean "keys"'],
+    [{ key: "/run/keys" }, 'unknown option "key"'],
   ])("rejects the option %j", async (wrong, message) => {
     const options = { ...(await nodeOptions("n1")), ...wrong } as NodeOptions;
     await expect(startNode(options)).rejects.toThrow(message);

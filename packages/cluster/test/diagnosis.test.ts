@@ -33,7 +33,15 @@ function up(
   });
   const shards = [{ name: "a", log: logOf(voters) }];
   const otherParts = [{ name: "coordination", log: logOf(coordination) }];
-  return { id, state: "up", restarts: 0, report: { shards, otherParts, explain } };
+  const partsWithoutVote = [...shards, ...otherParts]
+    .filter(({ log }) => !log.isVoter)
+    .map(({ name }) => name);
+  return {
+    id,
+    state: "up",
+    restarts: 0,
+    report: { shards, otherParts, partsWithoutVote, explain },
+  };
 }
 const down = (id, more = {}) => ({ id, state: "down", restarts: 0, ...more });
 const awaited = down("n4", { isAwaited: true });

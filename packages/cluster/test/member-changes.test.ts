@@ -53,12 +53,12 @@ class TestNodes {
     const transport = this.network.transport(id);
     const status = (): object => {
       const [leader] = this.voters;
-      return { leader, term: 1, isVoter: this.voters.includes(id) };
+      return { leader, term: 1, voters: this.voters, isVoter: this.voters.includes(id) };
     };
     const log = { status, reconfigure: this.#reconfigure(id) };
     const admitted = async () => ({ votes: true }) as const;
-    const config = { votes: true, admitAll: admitted, changeMembers: admitted };
-    serveVotes(new Map([[SHARD, log as never]]), config, transport);
+    const config = { votes: true, changeMembers: admitted };
+    serveVotes(new Map([[SHARD, log as never]]), config, transport, { shards: [SHARD] });
     await transport.start();
   }
 

@@ -6,7 +6,7 @@ import { fetchNodeStatuses, type NodeStatus, shardsOf } from "../src/nodes/node-
 
 function reportWith(log: object): object {
   const shard = { name: "s", log: { commitIndex: 7, ...log }, state: { appliedIndex: 7 } };
-  return { pid: 1, shards: [shard], explain: [], metrics: {} };
+  return { pid: 1, shards: [shard], otherParts: [], explain: [], metrics: {} };
 }
 
 /** A leader that takes `node.delayMs` to send its report. */

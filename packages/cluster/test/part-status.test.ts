@@ -9,7 +9,7 @@ import { backlogOf } from "../src/nodes/queue-backlog.ts";
 
 const metrics = { transport: {}, process: { residentBytes: 1, cpuSeconds: 1 } };
 
-function node(id, otherParts?) {
+function node(id, otherParts) {
   return { id, state: "up", restarts: 0, report: { shards: [], explain: [], metrics, otherParts } };
 }
 
@@ -23,9 +23,6 @@ it.each([
   ["an election", [replica("n1"), replica("n2")], undefined, "no node leads queue."],
   ["a deposed leader", [replica("n1", "n1", 1), replica("n2")], undefined, "no node leads queue."],
   ["a dead leader", [replica("n1", "n3"), replica("n2", "n3")], undefined, "no node leads queue."],
-  ["an older leader", [node("n1"), replica("n2", "n1")], "n1", "Healthy"],
-  ["older nodes that may lead", [node("n1"), node("n2"), replica("n3")], undefined, "Healthy"],
-  ["only older nodes", [node("n1")], undefined, "Healthy"],
 ])("reports the leader and the health of a queue with %s", (_, nodes, leader, health) => {
   expect(partsOf(nodes)[0]?.leader).toBe(leader);
   expect(healthLine({ nodes, shards: [] }, [])).toContain(health);

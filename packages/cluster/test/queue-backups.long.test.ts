@@ -103,8 +103,7 @@ async function startCluster(jobs: number) {
   vi.spyOn(transport, "request").mockImplementation(async (to, protocol, bytes, options) => {
     const sent = Buffer.from(bytes);
     const name = /\["(\w+)"/.exec(sent.toString())?.[1] ?? "";
-    const renamed = await cluster.beforeCall(name);
-    if (typeof renamed === "string") sent.write(renamed, sent.indexOf(name));
+    await cluster.beforeCall(name);
     const response = await request(to, protocol, sent, options);
     received += response.length;
     return response;
@@ -242,19 +241,4 @@ describe("a cut", () => {
     losses = Infinity;
     await expect(cluster.add()).rejects.toThrow(/queue: .*leader changed.*try again/);
   });
-
-  it.each([["retainBackup"], ["fetchBackup"]])(
-    "succeeds if a leader of an earlier version receives %s",
-    async (first) => {
-      const cluster = await startCluster(10);
-      let isEarlier = false;
-      cluster.beforeCall = (name) => {
-        isEarlier ||= name === first;
-        return isEarlier && ["retainBackup", "fetchBackup"].includes(name) && name.toUpperCase();
-      };
-      const { point } = await cluster.add();
-      expect(isEarlier).toBe(true);
-      expect(await cluster.restored(point)).toEqual(await stateOf(cluster.queue));
-    },
-  );
 });

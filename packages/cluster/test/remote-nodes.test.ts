@@ -100,7 +100,7 @@ it("a new node's address is stored with its change, and never by a rejected requ
   await using transport = network.transport("g1");
   await Promise.all([n1.start(), transport.start()]);
   serveProcess({ report: () => ({ isUp: true }) }, tmpdir(), n1);
-  serveVotes(new Map(), { votes: true }, n1);
+  serveVotes(new Map(), { votes: true }, n1, { shards: [] });
   const nodes = new RemoteNodes({ members, founders: ["n1"] }, "cluster", transport);
   await nodes.processes[0].look();
   const changes = new MemberChanges({ nodes, transport, stores: new Map() });

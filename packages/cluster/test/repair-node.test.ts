@@ -38,21 +38,18 @@ class TestNodes {
   async serve(): Promise<void> {
     for (const id of NODES) {
       const transport = this.#network.transport(id);
-      const status = () => ({ leader: "n2", term: 1, isVoter: this.voters.includes(id) });
+      const status = () => ({
+        leader: "n2",
+        term: 1,
+        voters: this.voters,
+        isVoter: this.voters.includes(id),
+      });
       const log = { status, reconfigure: this.#reconfigure(id) } as VotingLog;
       const admitted = async () => ({ votes: true }) as const;
-      const config = { votes: true, admitAll: admitted, changeMembers: admitted };
-      serveVotes(new Map([[SHARD, log]]), config, transport);
+      const config = { votes: true, changeMembers: admitted };
+      serveVotes(new Map([[SHARD, log]]), config, transport, { shards: [SHARD] });
       await transport.start();
     }
-  }
-
-  /** Sends the request with which an older gateway lets n1 vote without its data. */
-  async forget(): Promise<unknown> {
-    const transport = this.#network.transport("old");
-    await transport.start();
-    const request = JSON.stringify({ kind: "forget", part: SHARD, nodeId: "n1" });
-    return transport.request("n2", "quorate/cluster/votes", Buffer.from(request));
   }
 
   async gateway(name: string): Promise<MemberChanges> {
@@ -166,10 +163,6 @@ describe("repairing a corrupt voter", () => {
     expect(await interrupted).toContain("resumes at the next start");
     expect(await other.repair("n1")).toEqual({ nodeId: "n1", setAside: [], admitted: [SHARD] });
     expect(nodes.directory.change).toBeUndefined();
-  });
-
-  it("is refused to an older gateway, which would not remove the node", async () => {
-    await expect(nodes.forget()).rejects.toThrow("upgrade the gateway");
   });
 
   it("gives way to a removal that is requested before it has been recorded", async () => {

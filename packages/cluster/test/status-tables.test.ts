@@ -64,10 +64,7 @@ describe("the first line of the status", () => {
     [/^Degraded: n2 is down.*"nodes replace n2"/, { nodes: [n1, DOWN, n3] }],
     [/^Degraded: n3 is slow/, { nodes: [n1, n2, { ...n3, isSlow: true }] }],
     [/^Degraded: .* config.*"nodes repair n3"/, reporting({ partsWithoutVote: ["config"] })],
-    [
-      /^Degraded: n3 has no vote in b/,
-      reporting({ shards: [{ name: "b", log: { isVoter: false } }] }),
-    ],
+    [/^Degraded: n3 has no vote in b/, reporting({ partsWithoutVote: ["b"] })],
     [/^Degraded: .*s2 /, { services: [service("s1", "healthy"), service("s2", "unhealthy")] }],
     [/^Degraded: mailer is out/, { backgroundProcesses: [{ id: "mailer", state: "down" }] }],
     [

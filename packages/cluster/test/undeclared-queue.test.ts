@@ -50,7 +50,7 @@ async function connect({
       ["coordination", logOf(MEMBERS)],
       ["queue", logOf(views[at]!)],
     ]);
-    const config = { votes: true, admitAll: admitted, changeMembers: admitted };
+    const config = { votes: true, changeMembers: admitted };
     const transport = network.transport(id);
     const onRequest = (protocol, respond) =>
       transport.onRequest(protocol, async (...request) => {

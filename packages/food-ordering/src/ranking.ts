@@ -51,7 +51,7 @@ const PRIOR_STARS = 3;
 const TOP_WORDS = 5;
 
 /** Returns the totals of a single review. */
-export function totalsOf({ stars, text }: Review): ReviewTotals {
+function totalsOf({ stars, text }: Review): ReviewTotals {
   const words = new Map<string, number>();
   for (const [word] of text.toLowerCase().matchAll(/\p{L}+/gu)) {
     words.set(word, (words.get(word) ?? 0) + 1);
@@ -60,7 +60,7 @@ export function totalsOf({ stars, text }: Review): ReviewTotals {
 }
 
 /** Adds two totals. */
-export function added(left: ReviewTotals, right: ReviewTotals): ReviewTotals {
+function added(left: ReviewTotals, right: ReviewTotals): ReviewTotals {
   const words = new Map(Object.entries(left.words));
   for (const [word, count] of Object.entries(right.words)) {
     words.set(word, (words.get(word) ?? 0) + count);
@@ -73,7 +73,7 @@ export function added(left: ReviewTotals, right: ReviewTotals): ReviewTotals {
 }
 
 /** Computes a merchant's rank from the totals of all its reviews. */
-export function rankOf(merchantId: string, { reviews, stars, words }: ReviewTotals): MerchantRank {
+function rankOf(merchantId: string, { reviews, stars, words }: ReviewTotals): MerchantRank {
   const byCount = Object.entries(words).toSorted(
     ([left, leftCount], [right, rightCount]) => rightCount - leftCount || (left < right ? -1 : 1),
   );

@@ -13,6 +13,10 @@ export type Trouble = "no-leader" | "timeout";
 
 const BY_KEY: Sort = { target: "key", order: "ascending" };
 
+function noLeases(): never {
+  throw new KvError("unavailable", "a store in memory has no leases");
+}
+
 /** A single in-memory replica. With `trouble` set, it responds like a cluster without a quorum. */
 export class MemoryKv implements OrderKv, DeliveryKv {
   readonly #machine = new KvStateMachine();
@@ -43,6 +47,11 @@ export class MemoryKv implements OrderKv, DeliveryKv {
   readonly watch: DeliveryKv["watch"] = () => {
     throw new KvError("unavailable", "a store in memory tells no watches");
   };
+
+  /** The gateway's lock store checks that these exist, but only lists locks. */
+  readonly grantLease = noLeases;
+  readonly revokeLease = noLeases;
+  readonly timeToLive = noLeases;
 
   #apply(operation: Operation): ReturnType<typeof decodeResult> {
     const command = encodeCommand(operation);

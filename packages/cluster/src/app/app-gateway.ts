@@ -1,6 +1,6 @@
 /** The standard gateway of a declared cluster, and the context from which a custom one is built. */
 import { createRegistry } from "@quorate/registry";
-import { messageOf } from "@quorate/runtime/options/internal";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import type { FastifyInstance } from "fastify";
 import { ChangeRejected } from "../cluster-error.ts";
 import {
@@ -14,7 +14,7 @@ import type { ServiceBalancer, ServiceProcess } from "../gateway/service-balance
 import { BalancedServices } from "../gateway/balanced-services.ts";
 import { forwardRoutes } from "../gateway/forward-routes.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { type ClusterPlan, invalid, MAX_REQUEST_TIMEOUT_MS } from "./cluster-plan.ts";
+import { type ClusterPlan, invalid, MAX_REQUEST_TIMEOUT_MS, validate } from "./cluster-plan.ts";
 import type { Route, RouteHandler, ServiceDeclaration } from "./declaration.ts";
 import type {
   AppGateway,
@@ -51,6 +51,15 @@ type Forward = (
   service: ServiceDeclaration,
   createBalancer: CreateBalancer | undefined,
 ) => ServiceBalancer;
+
+const EXTENSIONS: OptionRules<GatewayExtensions> = {
+  status: is.function,
+  metrics: is.function,
+  writes: is.object(),
+  notice: is.function,
+  page: is.object(),
+  createBalancer: is.function,
+};
 
 /** Creates the declared gateway, or the standard one. */
 export async function createAppGateway(
@@ -101,8 +110,15 @@ export async function createAppGateway(
     },
     settings: withoutParts(environment.settings),
     balance,
-    createGateway: (extensions = {}) =>
-      standardGateway(plan, context, { forward, createSpare, watched, inspected }, extensions),
+    createGateway: (given) => {
+      const extensions = validate.options("createGateway", given, EXTENSIONS);
+      return standardGateway(
+        plan,
+        context,
+        { forward, createSpare, watched, inspected },
+        extensions,
+      );
+    },
   };
   const created = await (gateway ? gateway(context) : context.createGateway());
   RECEIVERS.set(created.server, { role: "gateway" });

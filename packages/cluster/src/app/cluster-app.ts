@@ -2,6 +2,7 @@
  * The handle of a declared cluster. Each method imports what it needs when it is called, so a node
  * never loads the HTTP server and a service never loads consensus.
  */
+import { is, required } from "@quorate/runtime/options/internal";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { FileFormat } from "../nodes/machines/cluster-file.ts";
 import type { MachineOptions } from "../nodes/machines/own-process.ts";
@@ -9,7 +10,7 @@ import type { NodeStart } from "../nodes/node-processes.ts";
 import type { Part } from "../nodes/joined-cluster.ts";
 import { decodePartStart, type PartStart } from "../nodes/part-start.ts";
 import type { AppGateway } from "./gateway-context.ts";
-import { ClusterPlan, invalid } from "./cluster-plan.ts";
+import { ClusterPlan, invalid, validate } from "./cluster-plan.ts";
 import type { AnyDeclaration, StartOptions, WithQueue } from "./declaration.ts";
 import type { Development } from "./development-child.ts";
 import type { LocalCluster } from "./local-cluster.ts";
@@ -106,6 +107,7 @@ export class ClusterApp<
    * @throws {ClusterError} `invalid-option` for an invalid file, name or certificate.
    */
   async runOnMachine(name: string, options: MachineOptions): Promise<void> {
+    validate.options("runOnMachine", options, { config: required(is.string), id: is.string });
     setBeforeExit(this.#plan.declaration.beforeExit);
     const { runOnMachine } = await import("./on-machine.ts");
     await runOnMachine(this.#plan, name, options);

@@ -56,6 +56,8 @@ interface StoredQuota {
   readonly $quotaBytes?: number | undefined;
 }
 
+type DeclaredStores = Omit<StoreOptions, "laterShards">;
+
 export const validate: Validator = new Validator(invalid);
 
 /** Maximum instances of one kind on a single machine. */
@@ -119,6 +121,14 @@ const DECLARATION: OptionRules<AnyDeclaration> = {
   node: is.function,
   gateway: is.function,
 };
+const STORES: OptionRules<DeclaredStores> = {
+  shards: required(is.arrayOf(is.nonEmptyString)),
+  queue: is.boolean,
+  files: is.boolean,
+  leaderless: is.arrayOf(is.nonEmptyString),
+  timeoutMs: is.anything,
+  backup: is.object(),
+};
 const INSTANCES: OptionRules<InstanceOptions> = {
   instances: INSTANCE_COUNT,
   id: is.function,
@@ -158,7 +168,6 @@ const RUN_PROCESS: Rule = is.options<RunDeclaration>({
 });
 const ROUTE_OBJECT: Rule = {
   ...is.options<{ schemas?: object; handle: unknown; isRepeatable?: boolean }>({
-    // A misspelled key would turn validation off.
     schemas: is.object(),
     handle: required(is.function),
     isRepeatable: is.boolean,
@@ -303,7 +312,12 @@ export class ClusterPlan {
 
   #storesOption(settings: object): StoreOptions {
     const { stores } = this.declaration;
-    return typeof stores === "function" ? stores(withoutParts(settings)) : { shards: stores };
+    if (typeof stores !== "function") return { shards: stores };
+    return validate.options<DeclaredStores>(
+      "the result of stores",
+      stores(withoutParts(settings)),
+      STORES,
+    );
   }
 
   /**
@@ -359,7 +373,6 @@ export class ClusterPlan {
   }
 }
 
-/** `start` takes precedence, because an object with `start` may have a helper named `run`. */
 export function hasRun(process: ProcessDeclaration | RunDeclaration): process is RunDeclaration {
   const { start, run } = Object(process) as Partial<ProcessDeclaration & RunDeclaration>;
   return start === undefined && run !== undefined;

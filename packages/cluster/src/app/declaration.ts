@@ -310,7 +310,7 @@ export interface RunDeclaration<
   /**
    * Does the work until `context.signal` aborts, and then returns or throws an `AbortError`. If it
    * throws or returns earlier, the process exits and is restarted. It is called again after a
-   * restore. A declaration that also has `start` is a `ProcessDeclaration`.
+   * restore.
    */
   readonly run: (context: ProcessContext<Store, Settings> & Extra) => Promise<unknown>;
 }

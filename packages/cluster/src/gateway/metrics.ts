@@ -50,7 +50,7 @@ export class MetricsSnapshot {
     this.counters("quorate", labels, { restarts });
     if (!report) return;
     for (const shard of report.shards) this.#shard(id, shard);
-    for (const part of report.otherParts ?? []) this.#part(id, part);
+    for (const part of report.otherParts) this.#part(id, part);
     const { transport, process } = report.metrics;
     this.counters("quorate_transport", labels, { ...transport });
     const { residentBytes, cpuSeconds } = process;

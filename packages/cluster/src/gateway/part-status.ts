@@ -18,18 +18,16 @@ export function partsOf(nodes: readonly NodeStatus[]): PartStatus[] {
   const all = nodes.flatMap(({ id, report }) =>
     (report?.otherParts ?? []).map((part) => ({ id, ...part })),
   );
-  // Older nodes run parts without reporting them, and may lead them.
-  const older = nodes.filter(({ report }) => report && !report.otherParts).map(({ id }) => id);
   return [...new Set(all.map(({ name }) => name))].map((name) => {
     const replicas = all.filter((part) => part.name === name);
     const logs = replicas.flatMap(({ log }) => log ?? []);
-    const leader = leaderOf(logs) ?? older.find((id) => logs.some((log) => log.leader === id));
+    const leader = leaderOf(logs);
     const { backlog } = replicas.find(({ id }) => id === leader) ?? {};
     return {
       name,
       nodes: replicas.map(({ id }) => id),
       leader,
-      isLeaderMissing: logs.length > 0 && leader === undefined && older.length === 0,
+      isLeaderMissing: logs.length > 0 && leader === undefined,
       backlog: backlog?.toSorted((a, b) => b.deadLetters - a.deadLetters || b.waiting - a.waiting),
     };
   });

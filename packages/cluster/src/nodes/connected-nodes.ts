@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { createFileSystem, type DistributedFileSystem } from "@quorate/file-system";
 import { createKvClient, type ExtendedKvClient, type KvClient } from "@quorate/kv";
-import { ClusterError } from "../cluster-error.ts";
+import { ClusterError, validate } from "../cluster-error.ts";
 import type { BackupCluster } from "./backup/backup-cluster.ts";
 import { type BackupOptions, ConnectedCluster } from "./backup/connected-cluster.ts";
 import { type NamedSection, sectionsOf } from "./backup/sections.ts";
@@ -18,7 +18,7 @@ import { fetchStanding } from "./node-votes.ts";
 import { type NodeProcess, REPORT_TIMEOUT_MS } from "./node-status.ts";
 import type { OptionalParts } from "./optional-parts.ts";
 import { ADDED_QUEUE, addedParts, mergeParts, type PartList, QUEUE } from "./part-list.ts";
-import type { WantedChange } from "./plan-change.ts";
+import { CHANGE_RULES, type WantedChange } from "./plan-change.ts";
 import { CONFIG, ConfigClient } from "./shared-config.ts";
 
 /** The node processes, whether this process supervises them or they run on other machines. */
@@ -171,6 +171,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
 
   /** Same as `members.change`. `newNode` is required on several machines, and forbidden locally. */
   async change(wanted: WantedChange): Promise<ChangedMembers> {
+    validate.options("change", wanted, CHANGE_RULES);
     if (wanted.joins) await this.processes.expect(wanted.newNode);
     return this.members.change(wanted);
   }

@@ -2,13 +2,14 @@ import { DfsError, type DistributedFileSystem } from "@quorate/file-system";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
-import { ChangeRejected, ClusterError } from "../cluster-error.ts";
+import { ChangeRejected, ClusterError, validate } from "../cluster-error.ts";
 import { abortUnless } from "./abort-unless.ts";
 import type { ClusterDirectory, MemberChange } from "./cluster-directory.ts";
 import type { NodeProcesses } from "./node-processes.ts";
 import { requestMembers, fetchStanding, requestRemoval, type Standing } from "./node-votes.ts";
 import { QUEUE } from "./part-list.ts";
 import {
+  CHANGE_RULES,
   cancels,
   describeChange,
   isSame,
@@ -154,6 +155,7 @@ export class MemberChanges {
    *   the change is recorded and can be resumed.
    */
   async change(wanted: WantedChange): Promise<ChangedMembers> {
+    validate.options("change", wanted, CHANGE_RULES);
     if (this.#isStopped) throw new ChangeRejected(STOPPING);
     const before = this.#run;
     const { change: pending } = this.#nodes.directory;

@@ -3,7 +3,9 @@ import type { ReplicationStatus } from "@quorate/replication";
 import type { ConsensusNode, NodeMetrics } from "@quorate/replication/driver";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { TcpTransport, TcpTransportMetrics } from "@quorate/transport/tcp";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { is } from "@quorate/runtime/options/internal";
+import { ClusterError } from "../cluster-error.ts";
 import { COORDINATION } from "./coordination.ts";
 import { environmentOf } from "./environment.ts";
 import { NAMES, parseMessage, type Shape } from "./json-message.ts";
@@ -17,8 +19,8 @@ export interface NodeReport<N extends Numbers = Numbers> {
   readonly pid: number;
   /** The node's replica of each shard, in the order of `NodeOptions.shards`. */
   readonly shards: readonly ShardReport<N>[];
-  /** The coordination store, and any queue, files and leaderless stores. Older nodes omit it. */
-  readonly otherParts?: readonly PartReport[];
+  /** The coordination store, and any queue, files and leaderless stores. */
+  readonly otherParts: readonly PartReport[];
   /** The revision of the shared configuration that this node last read, if any. */
   readonly configRevision?: number;
   /** Human-readable reasons why the node is not making progress. */
@@ -77,7 +79,7 @@ export interface ReportSources {
   readonly coordination: ConsensusNode<KvStateMachine>;
   readonly optional: ReadonlyMap<string, ReportedPart>;
   readonly config: { readonly seen: unknown };
-  readonly partsWithoutVote?: () => readonly string[];
+  readonly partsWithoutVote: () => readonly string[];
   readonly transport: TcpTransport;
   /** Called synchronously with a consistent view of a shard's state. */
   readonly count: (store: KvStateMachine) => Numbers;
@@ -102,6 +104,7 @@ export function serveNodeReports(sources: ReportSources): Unsubscribe {
  * Requests a node's report.
  *
  * @throws {TransportError} if the node does not respond in time.
+ * @throws {ClusterError} if the report is invalid.
  */
 export async function fetchNodeReport<N extends Numbers = Numbers>(
   transport: Transport,
@@ -109,7 +112,9 @@ export async function fetchNodeReport<N extends Numbers = Numbers>(
   timeoutMs: number,
 ): Promise<NodeReport<N>> {
   const response = await transport.request(nodeId, PROTOCOL, NOTHING, { timeoutMs });
-  return parseMessage<NodeReport<N>>(`the report of ${nodeId}`, response, REPORT);
+  const report = parseMessage<NodeReport<N>>(`the report of ${nodeId}`, response, REPORT);
+  if (!report.otherParts) throw new ClusterError("not-ready", unsupportedRelease(nodeId));
+  return report;
 }
 
 async function reportOf(sources: ReportSources): Promise<NodeReport> {
@@ -127,7 +132,7 @@ async function reportOf(sources: ReportSources): Promise<NodeReport> {
     reasons.push(...explain.map((reason) => `${name}: ${reason}`));
   }
   const { revision } = (config.seen ?? {}) as { readonly revision?: number };
-  const partsWithoutVote = sources.partsWithoutVote?.() ?? [];
+  const partsWithoutVote = sources.partsWithoutVote();
   return {
     pid,
     shards: await Promise.all([...shards].map(([name, log]) => shardReportOf(name, log, count))),

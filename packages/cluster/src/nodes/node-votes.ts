@@ -3,6 +3,7 @@ import type { PaxosLogNode } from "@quorate/paxos/log";
 import type { RaftNode } from "@quorate/raft";
 import type { WaitOptions } from "@quorate/replication";
 import type { Transport, Unsubscribe } from "@quorate/transport";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { is } from "@quorate/runtime/options/internal";
 import { ClusterError } from "../cluster-error.ts";
 import type { Admission } from "./admission.ts";
@@ -24,9 +25,9 @@ export interface Standing {
   /** Absent during an election, and for the register, which has no leader. */
   readonly leader?: string;
   readonly term: number;
-  /** The log's voters, as far as the node knows. Older nodes omit it. */
+  /** The log's voters, as far as the node knows. Absent for the register, and for an unknown part. */
   readonly voters?: readonly string[];
-  /** Only for the register: the parts that the node started with. Older nodes omit it. */
+  /** Only for the register: the parts that the node started with. */
   readonly parts?: PartList | undefined;
 }
 
@@ -35,18 +36,15 @@ export interface Standing {
  *
  * - `look`: return the node's `Standing`.
  * - `remove`: take the vote of `nodeId` in a log away.
- * - `admit`: restore the vote of `nodeId`.
- * - `forget`: rejected. Older gateways send it to let a node vote without its data.
+ * - `admit`: restore the vote of `nodeId` in a log.
  * - `members`: make exactly `voters` the voters.
  */
 export type VoteRequest =
   | { readonly kind: "look"; readonly part: string }
-  | { readonly kind: "remove" | "admit" | "forget"; readonly part: string; readonly nodeId: string }
+  | { readonly kind: "remove" | "admit"; readonly part: string; readonly nodeId: string }
   | { readonly kind: "members"; readonly part: string; readonly voters: readonly string[] };
 
 const PROTOCOL = "quorate/cluster/votes";
-/** Includes the time to send a node the register's data, which precedes its readmission. */
-const ADMIT_TIMEOUT_MS = 60_000;
 /**
  * Effectively unlimited. The caller cancels with a signal, since a timeout would discard a
  * transfer.
@@ -60,11 +58,12 @@ const REMOVE_TIMEOUT_MS = 5_000;
 /** Handles `VoteRequest`s for the named logs and for the configuration register. */
 export function serveVotes(
   logs: ReadonlyMap<string, VotingLog>,
-  config: Pick<ConfigNode, "votes" | "admitAll" | "changeMembers">,
+  config: Pick<ConfigNode, "votes" | "changeMembers">,
   transport: Transport,
-  parts?: PartList,
+  parts: PartList,
 ): Unsubscribe {
   const respond = async (
+    from: string,
     request: VoteRequest,
     signal: AbortSignal,
   ): Promise<Standing | Admission> => {
@@ -79,8 +78,7 @@ export function serveVotes(
         return log ? reconfigure(log, { voters }, options) : config.changeMembers(voters, options);
       }
       case "admit":
-        // Only older gateways request this of the register.
-        if (!log) return config.admitAll(ADMIT_TIMEOUT_MS);
+        if (!log) throw new ClusterError("not-ready", unsupportedRelease(from));
         return reconfigure(log, { add: request.nodeId }, { timeoutMs: MEMBERS_TIMEOUT_MS, signal });
       case "remove":
         if (!log) return { votes: false, reason: "the register removes no single node" };
@@ -91,19 +89,16 @@ export function serveVotes(
         );
       case "look":
         return log ? standingOf(log) : { votes: config.votes, term: 0, parts };
-      case "forget":
-        // An older gateway ignores the response, and only a failure keeps it from continuing.
-        throw new ClusterError("not-ready", "upgrade the gateway to repair a node of this cluster");
       default:
         return { votes: false, reason: "unknown request kind" };
     }
   };
-  return transport.onRequest(PROTOCOL, async (_from, bytes, signal) =>
-    encode(await respond(parseRequest(bytes), signal)),
+  return transport.onRequest(PROTOCOL, async (from, bytes, signal) =>
+    encode(await respond(from, parseRequest(from, bytes), signal)),
   );
 }
 
-/** Requests a node's voting state in one part. @throws {TransportError} */
+/** Requests a node's voting state in one part. @throws {TransportError} {ClusterError} */
 export async function fetchStanding(
   transport: Transport,
   nodeId: string,
@@ -112,7 +107,12 @@ export async function fetchStanding(
 ): Promise<Standing> {
   const request = encode({ kind: "look", part } satisfies VoteRequest);
   const response = await transport.request(nodeId, PROTOCOL, request, { timeoutMs });
-  return parseMessage<Standing>(`the response of ${nodeId}`, response, VOTES);
+  const standing = parseMessage<Standing>(`the response of ${nodeId}`, response, VOTES);
+  // The response for an unknown part has no term.
+  if ("term" in standing && !standing.voters && !standing.parts) {
+    throw new ClusterError("not-ready", unsupportedRelease(nodeId));
+  }
+  return standing;
 }
 
 /** Requests that `voter`, which must be the leader of a log, remove `nodeId`. Never rejects. */
@@ -189,13 +189,15 @@ function encode(message: object): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(message));
 }
 
-function parseRequest(bytes: Uint8Array): VoteRequest {
+function parseRequest(from: string, bytes: Uint8Array): VoteRequest {
   const source = "the voting request";
-  const { kind } = parseMessage<VoteRequest>(source, bytes, { kind: is.string });
+  const { kind } = parseMessage<{ readonly kind: string }>(source, bytes, { kind: is.string });
+  // Its sender would let a node vote without its data, and only a failure stops it.
+  if (kind === "forget") throw new ClusterError("not-ready", unsupportedRelease(from));
   const shape = {
     part: is.string,
     ...(kind === "members" && { voters: NAMES }),
-    ...((kind === "admit" || kind === "remove" || kind === "forget") && { nodeId: is.string }),
+    ...((kind === "admit" || kind === "remove") && { nodeId: is.string }),
   };
   return parseMessage<VoteRequest>(source, bytes, shape);
 }

@@ -1,3 +1,4 @@
+import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { TcpAddress } from "@quorate/transport/tcp";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { ClusterDirectory, MemberChange } from "./cluster-directory.ts";
@@ -9,6 +10,15 @@ export interface WantedChange {
   /** The joining node of a multi-machine cluster. A local cluster generates the name instead. */
   readonly newNode?: { readonly id: string; readonly address: TcpAddress };
 }
+
+export const CHANGE_RULES: OptionRules<WantedChange> = {
+  joins: required(is.boolean),
+  leaves: is.string,
+  newNode: is.options<NonNullable<WantedChange["newNode"]>>({
+    id: required(is.string),
+    address: required(is.object()),
+  }),
+};
 
 /** A requested change or repair. */
 export type Operation = WantedChange & Pick<MemberChange, "repairs">;

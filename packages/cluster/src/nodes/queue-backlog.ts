@@ -9,7 +9,7 @@ export interface Backlog extends Readonly<Record<(typeof JOB_STATES)[number], nu
   readonly oldestWaitingSeconds: number;
   /** Unresolved dead letters of the whole topic, so all its groups have the same number. */
   readonly deadLetters: number;
-  /** The topics that hold these letters. Absent if there is none, and from older nodes. */
+  /** The topics that hold these letters. Absent if there is none. */
   readonly deadLetterTopics?: readonly string[] | undefined;
 }
 

@@ -86,11 +86,6 @@ export class ConfigNode<C = unknown> {
     return this.#register.status().votes;
   }
 
-  /** Restores the vote of every member, including one that lost its data. */
-  admitAll(timeoutMs: number): Promise<Admission> {
-    return this.changeMembers(this.#register.status().members, { timeoutMs });
-  }
-
   /** Makes exactly these nodes the acceptors, then records them in the configuration. */
   async changeMembers(members: readonly string[], options: WaitOptions): Promise<Admission> {
     const outcome = await this.#register.changeMembers(members, options);

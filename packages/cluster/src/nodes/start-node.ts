@@ -108,7 +108,7 @@ const OPTION_RULES: OptionRules<CheckedOptions> = {
 type StoredNode<C> = NodeOptions<C> & Pick<ShardOptions, "fileSystem" | "joinedParts">;
 
 /** Returns the subdirectory of a node's data directory that holds a part's data. */
-export function subdirectoryOf(part: string, replication: Replication): string {
+function subdirectoryOf(part: string, replication: Replication): string {
   return replication === "multi-raft" && part !== CONFIG && part !== QUEUE
     ? SHARED_LOG_DIRECTORY
     : part;

@@ -187,9 +187,10 @@ export class SupervisedProcess implements AsyncDisposable {
    *   unless `keepRestarting` is set.
    */
   async start(options?: { readonly keepRestarting?: boolean }): Promise<void> {
+    const { keepRestarting } = validate.options("start", options, { keepRestarting: is.boolean });
     this.#isHeldDown = false;
     if ((await this.#launch()) || this.#halted !== undefined) return;
-    if (!options?.keepRestarting && !this.#isHeldDown) await this.stop();
+    if (!keepRestarting && !this.#isHeldDown) await this.stop();
     throw this.#startFailure();
   }
 
@@ -275,11 +276,10 @@ export class SupervisedProcess implements AsyncDisposable {
    * @throws {ClusterError} `node-failed` if the process is down, exits first, does not respond
    * within `timeoutMs`, or its handler throws. After a timeout it may still handle the request.
    */
-  async request(
-    request: unknown,
-    { timeoutMs = REQUEST_TIMEOUT_MS }: { readonly timeoutMs?: number } = {},
-  ): Promise<unknown> {
-    validate.argument("timeoutMs", timeoutMs, is.integer({ min: 1, max: 2 ** 31 - 1 }));
+  async request(request: unknown, options?: { readonly timeoutMs?: number }): Promise<unknown> {
+    const { timeoutMs = REQUEST_TIMEOUT_MS } = validate.options("request", options, {
+      timeoutMs: is.integer({ min: 1, max: 2 ** 31 - 1 }),
+    });
     const { id } = this;
     const child = this.#child?.process;
     if (!child?.connected) throw new ClusterError("node-failed", `${id} is down`);
@@ -307,11 +307,6 @@ export class SupervisedProcess implements AsyncDisposable {
       child.on("message", onMessage);
       child.send({ ask: request, number } satisfies SupervisorMessage, () => {});
     });
-  }
-
-  /** @deprecated Use `send`. */
-  tell(message: unknown): void {
-    this.send(message);
   }
 
   /** Stops the process permanently. It is killed after 5 s, or after its declared `stopTimeoutMs`. */

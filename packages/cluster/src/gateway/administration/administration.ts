@@ -11,7 +11,7 @@ import {
 import { diagnose, subjectsOf } from "../core/diagnosis.ts";
 import { Drills } from "../drills.ts";
 import { EventLog } from "../event-log.ts";
-import type { ClusterHealth, HealthLimits } from "../health-rules.ts";
+import { type ClusterHealth, HEALTH_LIMIT_RULES, type HealthLimits } from "../health-rules.ts";
 import { HealthWatch } from "../health-watch.ts";
 import type { Log } from "../../supervisor/log.ts";
 import { MetricsSnapshot } from "../metrics.ts";
@@ -27,7 +27,7 @@ import { backupRoutes } from "./backup-routes.ts";
 import { guard, rejectCrossSite } from "./guard.ts";
 import { sampleOf } from "./health-sample.ts";
 import type { HealthSummary } from "./health-summary.ts";
-import { drillRoutes, type PageOptions, pageRoutes } from "./page-routes.ts";
+import { drillRoutes, PAGE_RULES, type PageOptions, pageRoutes } from "./page-routes.ts";
 import { PageStates } from "./page-state.ts";
 import type { AdministeredStatus } from "./status.ts";
 import { limitRate, RATE_LIMIT_RULES, type RateLimitOptions } from "./rate-limit.ts";
@@ -112,14 +112,14 @@ const RULES: OptionRules<AdministrationOptions<never>> = {
   others: is.arrayOf(is.object()),
   status: is.function,
   metrics: is.function,
-  writes: is.object(),
+  writes: is.options<Partial<AuditedWrites>>({ name: is.string, exists: is.function }),
   notice: is.function,
-  page: is.object(),
+  page: is.options(PAGE_RULES),
   isDemo: is.boolean,
   tokens: secret(is.arrayOf(is.object("a KnownToken"))),
   routeRoles: ROUTE_ROLES_RULE,
   rateLimit: is.options(RATE_LIMIT_RULES),
-  alerts: is.object(),
+  alerts: is.options({ ...HEALTH_LIMIT_RULES, webhook: secret(is.string) }),
   log: is.object("a Log"),
   isPrefixed: is.boolean,
   isRestarting: is.function,

@@ -1,3 +1,4 @@
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { FastifyInstance } from "fastify";
 import { dashboardFiles, type DashboardOptions } from "../../dashboard.ts";
 import { type Drill, DRILLS, type Drills } from "../drills.ts";
@@ -6,10 +7,19 @@ import type { PageStates } from "./page-state.ts";
 import { SINGLE_CHANGE } from "./routes.ts";
 
 /** Options for a dashboard with custom panels. */
-export interface PageOptions extends Partial<DashboardOptions> {
+export interface PageOptions extends Omit<DashboardOptions, "prefix"> {
   /** Returns data for the custom panels. Its fields are added to the dashboard's state. */
   readonly state?: () => Promise<object>;
 }
+
+export const PAGE_RULES: OptionRules<PageOptions> = {
+  title: is.string,
+  directory: is.either(is.object("a file URL", ["toJSON"]), is.string),
+  module: is.string,
+  path: is.string,
+  filesPath: is.string,
+  state: is.function,
+};
 
 /** Path of the dashboard's state, and prefix of its files. */
 const PAGE = "/dashboard";

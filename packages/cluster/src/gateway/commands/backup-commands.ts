@@ -1,11 +1,8 @@
 import { type Command, InvalidArgumentError } from "commander";
-import type { RestoredStore } from "../../nodes/backup/backup-cluster.ts";
 import type { PruneOptions } from "../../nodes/backup/prune-backups.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
 import { gatewayCommand, wholeNumber } from "./ask-gateway.ts";
 import type { CreateOptions, KeyOptions, RestoreOptions } from "./backups.ts";
-
-export type { RestoredStore };
 
 const PLACE = ["<place>", "a directory, or s3://BUCKET/PREFIX"] as const;
 const KEYS = ["--keys <directory>", "the keys that encrypt the backups"] as const;
@@ -94,25 +91,6 @@ type Actions = Awaited<ReturnType<typeof loadActions>>;
 async function run(action: (backups: Actions) => Promise<void>): Promise<void> {
   const backups = await loadActions();
   await backups.withClusterErrors(() => action(backups));
-}
-
-/**
- * Restores only the shards of a backup. `Restore` of `@quorate/cluster/backup` restores everything.
- *
- * @param stores An empty store for each shard in the backup, by name.
- * @param place A directory, or `s3://BUCKET/PREFIX`.
- * @param atMs Selects the last backup made by this time, in ms since 1970. Default: the newest.
- * @param keys The directory of the keys, if the backups are encrypted.
- * @throws {ClusterError} `bad-input` if the backup is missing or corrupt, or a store is not empty.
- */
-export async function restoreBackups(
-  stores: ReadonlyMap<string, RestoredStore>,
-  place: string,
-  atMs?: number,
-  keys?: string,
-): Promise<void> {
-  const { Restore } = await import("../../nodes/backup/restore.ts");
-  await (await Restore.open(place, { atMs, keys })).intoShards(stores);
 }
 
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:([T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(\S+)?)?$/;

@@ -126,9 +126,7 @@ function isAbsentAsPlanned(
 }
 
 function findMissingVotes({ id, report }: NodeStatus): Problem[] {
-  // Older nodes report only the votes of their shards.
-  const shards = report?.shards.filter(({ log }) => "isVoter" in log && !log.isVoter) ?? [];
-  const parts = report?.partsWithoutVote ?? shards.map(({ name }) => name);
+  const parts = report?.partsWithoutVote ?? [];
   return parts.length === 0 ? [] : [{ kind: "no-vote", subjects: [id], details: parts }];
 }
 

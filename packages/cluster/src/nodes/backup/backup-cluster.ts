@@ -20,8 +20,7 @@ export interface SectionLayout {
   readonly isAlwaysFull: boolean;
   /**
    * Set for the queue, whose position (see `Cut.sections`) is its whole state except the messages.
-   * The exported parts then hold the changes to that position, and manifests omit it. A gateway of
-   * an earlier version cannot restore such parts.
+   * The exported parts then hold the changes to that position, and manifests omit it.
    */
   readonly storesChanges?: true | undefined;
 }

@@ -191,9 +191,8 @@ export class MemberList implements AsyncDisposable {
   }
 
   /**
-   * Adds the queue, in the first poll in which every member reports its parts. A member that omits
-   * them runs an older release, which cannot add a queue. If a node's own options have already
-   * started the queue, its initial voters are the founders, and must be recorded as such.
+   * Adds the queue, in the first poll in which every member responds. If a node's own options have
+   * already started the queue, its initial voters are the founders, and must be recorded as such.
    */
   async #addQueue(): Promise<void> {
     const known = this.#known;
@@ -201,7 +200,7 @@ export class MemberList implements AsyncDisposable {
     if (change || addedStores?.[ADDED_QUEUE]) return;
     const requests = nodeIds.map((id) => fetchStanding(this.#transport!, id, CONFIG));
     const reports = await Promise.all(requests).catch(() => undefined);
-    if (!reports?.every(({ parts }) => parts) || this.#known !== known) return;
+    if (!reports || this.#known !== known) return;
     const voters = reports.some(({ parts }) => parts?.queue) ? this.#founders : nodeIds;
     await this.keep({ addedStores: { ...addedStores, [ADDED_QUEUE]: { voters } } });
   }

@@ -1,18 +1,15 @@
 import { statfs } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { Listeners, usesSystemPaths } from "@quorate/runtime/internal";
+import { Listeners, unsupportedRelease, usesSystemPaths } from "@quorate/runtime/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { is, messageOf } from "@quorate/runtime/options/internal";
 import { ClusterError } from "../../cluster-error.ts";
 import { REPORT_TIMEOUT_MS } from "../node-status.ts";
 import type { ClusterHealth } from "../cluster-health.ts";
-import type { Log } from "../../supervisor/log.ts";
 import type { ProcessEvent } from "../../supervisor/supervised-process.ts";
 import type { ClusterDirectory } from "../cluster-directory.ts";
 import { environmentOf } from "../environment.ts";
-import { keepRepairing } from "../keep-repairing.ts";
-import type { MemberChanges } from "../member-changes.ts";
 import type { MemberList } from "./member-list.ts";
 import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import { participantsOf, type WantedChange } from "../plan-change.ts";
@@ -45,11 +42,8 @@ export interface ServedProcess {
   leave(): void;
 }
 
-/**
- * Every request returns a report. `rejoin` restarts a node for its repair. `start-again` is
- * ignored, because the older gateways that send it have not removed the node first.
- */
-type ProcessRequest = "report" | "rejoin" | "start-again" | "leave";
+/** Every request returns a report. `rejoin` restarts a node for its repair. */
+type ProcessRequest = "report" | "rejoin" | "leave";
 
 const PROTOCOL = "quorate/cluster/process";
 const STOP_PROTOCOL = "quorate/cluster/stopping";
@@ -73,8 +67,9 @@ export function serveProcess(
   const own = { pid, startedAtMs: clock.wallTime() };
   const gateways = new Set<string>();
   const unsubscribe = transport.onRequest(PROTOCOL, async (from, bytes) => {
+    const request = new TextDecoder().decode(bytes);
+    if (request === "start-again") throw new ClusterError("not-ready", unsupportedRelease(from));
     gateways.add(from);
-    const request = new TextDecoder().decode(bytes) as ProcessRequest;
     if (request === "rejoin") process.startAgain();
     if (request === "leave") process.leave();
     const disk = usesSystemPaths(fileSystem) ? await diskUsage(directory) : undefined;
@@ -398,17 +393,4 @@ export class RemoteNodes {
     this.#processes.set(id, process);
     return process;
   }
-}
-
-/**
- * Repairs nodes that return with an empty disk, as soon as that is safe. Returns a function that
- * stops it.
- */
-export function repairLost(
-  nodes: Pick<RemoteNodes, "processes">,
-  changes: Pick<MemberChanges, "repair">,
-  log: Pick<Log, "info" | "warn">,
-): () => Promise<void> {
-  const lost = (): string[] => nodes.processes.filter(({ isLost }) => isLost).map(({ id }) => id);
-  return keepRepairing({ lost, recorded: () => undefined }, changes, log, systemClock);
 }
