@@ -136,8 +136,8 @@ export function serveKv(
   validate.argument("log", log, LOG);
   validate.argument("log.machine", log.machine, MACHINE);
   validate.argument("transport", transport, TRANSPORT);
-  const [{ store, watchMessageBytes = 1_048_576 }, { clock = systemClock, leases, watches }] =
-    validate.withDependencies("serveKv", options, RULES, dependencies, DEPENDENCY_RULES);
+  const { store, watchMessageBytes = 1_048_576 } = validate.options("serveKv", options, RULES);
+  const { clock = systemClock, leases, watches } = validate.options("serveKv", dependencies, DEPENDENCY_RULES);
   const protocol = protocolOf(store);
   const versions = new VersionGate({
     log,

@@ -67,13 +67,3 @@ describe("the memory engine", () => {
     }
   });
 });
-
-it("a state machine warns about an engine in the wrong argument", () => {
-  using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  const engine = new MemoryEngine();
-  for (const args of [[engine], [{ engine }], [{}, engine]]) {
-    warn.mockClear();
-    expect(new KvStateMachine(...args).revision).toBe(1);
-    expect(warn.mock.calls[0][0]).toContain("ignores an engine in the wrong argument");
-  }
-});

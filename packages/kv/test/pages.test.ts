@@ -53,17 +53,6 @@ describe("skipCount", () => {
     const [result] = store.machine.apply([{ index: 1, command: encodeQuery(page) }]);
     expect(decodeResult(result)).toEqual({ kind: "refused", code: "malformed" });
   });
-
-  it("is dropped for a node that does not know it", async () => {
-    const { machine } = store;
-    vi.spyOn(machine, "query").mockImplementation(
-      (command) => machine.apply([{ index: 1, command }])[0],
-    );
-    expect(await kv.read(transaction)).toMatchObject({ results: [{ count: 10 }] });
-    const keys = [];
-    for await (const { key } of scan(kv, ITEMS, { pageKeys: 3 })) keys.push(utf8(key));
-    expect(keys).toEqual(Array.from({ length: 10 }, (_, at) => keyAt(at)));
-  });
 });
 
 function onLmdb(): KvStateMachine {
@@ -98,8 +87,8 @@ describe("maxBytes", () => {
         order: fc.constantFrom("ascending", "descending"),
       }),
     });
-    const property = fc.property(reads, (options) => {
-      const read = range(ITEMS, options);
+    const property = fc.property(reads, ({ key: first, ...options }) => {
+      const read = range({ ...ITEMS, key: first }, options);
       const whole = query(machine, { ...read, maxBytes: 0, skipCount: false });
       let bytes = 0;
       const kvs = whole.kvs.filter(

@@ -21,8 +21,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a key that is larger than a message is sent in one piece",
       file: `${SOURCE}/request-handler.ts`,
-      original: "if (accepts.maxBytes === undefined) return false;",
-      planted: "if (accepts) return false;",
+      original: "return encodedBytes(change) > this.#messageLimit(accepts) / 2;",
+      planted: "return false;",
     },
     {
       bug: "a node that lost its disk counts for majority reads",

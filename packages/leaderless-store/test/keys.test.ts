@@ -103,10 +103,8 @@ it("lists the same keys from nodes that ignore keysOnly", async () => {
   expect(await list(client)).toEqual(KEYS.toSpliced(3, 1));
 });
 
-it("allows 20 s for a large key from nodes that ignore keysOnly", async () => {
+it("refuses nodes that ignore keysOnly by name", async () => {
   await putAll(["large"], "x".repeat(2_000_000));
-  const sent = vi.spyOn(store.running.get("n2").transport, "request");
   const client = clientWith((request, send) => send({ ...request, keysOnly: undefined }));
-  expect(await list(client)).toEqual(["large"]);
-  expect(sent.mock.lastCall[3]).toMatchObject({ maxTimeoutMs: 20_000 });
+  await expect(list(client)).rejects.toThrow("runs Quorate 0.1.0 or earlier");
 });

@@ -381,9 +381,9 @@ describe("validation", () => {
       ["value must be", () => client.put("a", new ArrayBuffer(2))],
       ["context must be", () => client.put("a", "soup", { context: "[1]" })],
       ["copies must be", () => client.get("a", { copies: NaN })],
-      ['mean "context"', () => client.put("a", "soup", { contxt: "{}" })],
+      ['unknown option "contxt"', () => client.put("a", "soup", { contxt: "{}" })],
       ["nodes must be", async () => createLeaderlessClient({ nodes: "n1" }, { transport })],
-      ['mean "directory"', () => startLeaderlessNode({ dir: "/a", nodes: NODES }, { transport })],
+      ['unknown option "dir"', () => startLeaderlessNode({ dir: "/a", nodes: NODES }, { transport })],
     ];
     for (const [message, call] of calls) await expect(call()).rejects.toThrow(message);
   });
@@ -405,7 +405,7 @@ describe("validation", () => {
     ["value must be", { kind: "write", key: "a", value: "soup" }],
     ["context must be", { kind: "write", key: "a", context: { constructor: 1 } }],
     ["versions must be", { kind: "take", changes: [{ key: "a", dots: [] }] }],
-    ["seen must be", { kind: "missing" }],
+    ["seen must be", { kind: "missing", maxBytes: 1_000_000 }],
   ])("responds to a malformed request with an error: %s", async (reason, message) => {
     await expect(request(message)).rejects.toThrow(reason);
     expect(nodeOf("n1").size).toBe(0);
@@ -413,8 +413,8 @@ describe("validation", () => {
 
   it("deflates a response only on request", async () => {
     for (const key of ["a", "b"]) await put("n1", key, "soup");
-    const plain = await request({ kind: "copy", after: "" });
-    const deflated = await request({ kind: "copy", after: "", deflate: true });
+    const plain = await request({ kind: "copy", after: "", maxBytes: 1_000_000 });
+    const deflated = await request({ kind: "copy", after: "", maxBytes: 1_000_000, deflate: true });
     expect(decode(deflated)).toEqual(decode(plain));
     expect(deflated.length).toBeLessThan(plain.length);
   });

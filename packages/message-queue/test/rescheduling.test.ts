@@ -240,7 +240,7 @@ it.each([
   },
 );
 
-it("nodes that cannot restore job IDs still restore the jobs", async () => {
+it("nodes that have not agreed on a version with job IDs still restore the jobs", async () => {
   const fileSystem = new MemoryFileSystem();
   const source = await started({ directory: "/source" }, { fileSystem });
   await source.createTopic("t", { groups: ["g"] });
@@ -249,9 +249,9 @@ it("nodes that cannot restore job IDs still restore the jobs", async () => {
   const target = await started({ directory: "/target" }, { fileSystem });
   const link = QueueClient.linkOf(target);
   const call = link.call.bind(link);
-  const unknown = new QueueError("invalid-option", "unknown call");
+  const gated = new QueueError("unavailable", "cannot use restoreJobIds until every node knows it");
   vi.spyOn(link, "call").mockImplementation((name, ...rest) =>
-    name === "restoreJobIds" ? Promise.reject(unknown) : call(name, ...rest),
+    name === "restoreJobIds" ? Promise.reject(gated) : call(name, ...rest),
   );
   await target.restore("/backup");
   const jobs = target.topic("t").jobs({ group: "g" });

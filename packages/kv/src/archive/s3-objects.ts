@@ -109,13 +109,8 @@ export interface S3Dependencies {
  * @throws {KvError} `invalid-option`.
  */
 export function s3Objects(options: S3Options, dependencies: S3Dependencies = {}): ObjectStore {
-  const [checked, injected] = validate.withDependencies(
-    "s3Objects",
-    options,
-    RULES,
-    dependencies,
-    ENVIRONMENT_RULES,
-  );
+  const checked = validate.options("s3Objects", options, RULES);
+  const injected = validate.options<S3Dependencies>("s3Objects", dependencies, ENVIRONMENT_RULES);
   const { bucket, region, timeoutMs, credentials = awsCredentials(region, loadProvider) } = checked;
   const configure = (): BucketOptions => {
     const url = bucketUrl(checked);

@@ -48,7 +48,6 @@ import { CallLimits } from "./call-limits.ts";
 import type { KvClientMetrics } from "./call-metrics.ts";
 import {
   type CallOptions,
-  CLIENT_OPTION_RULES,
   type KvClientOptions,
   type ValidatedClientOptions,
   validateClientOptions,
@@ -110,15 +109,9 @@ export function createKvClient(
   options: KvClientOptions,
   dependencies: KvClientDependencies,
 ): ExtendedKvClient {
-  const [checked, { transport, clock = systemClock, random = systemRandom }] =
-    validate.withDependencies(
-      "createKvClient",
-      options,
-      CLIENT_OPTION_RULES,
-      dependencies,
-      DEPENDENCY_RULES,
-    );
-  return new RetryingKvClient(validateClientOptions(checked), { transport, clock, random });
+  const checked = validateClientOptions(options);
+  const { transport, clock = systemClock, random = systemRandom } = validate.options("createKvClient", dependencies, DEPENDENCY_RULES);
+  return new RetryingKvClient(checked, { transport, clock, random });
 }
 
 class RetryingKvClient implements ExtendedKvClient {

@@ -39,13 +39,8 @@ export async function startLocalKv(
   options?: KvMachineOptions,
   dependencies?: LocalKvDependencies,
 ): Promise<LocalKv> {
-  const [checked, { clock = systemClock, random = systemRandom }] = validate.withDependencies(
-    "startLocalKv",
-    options,
-    MACHINE_OPTION_RULES,
-    dependencies,
-    ENVIRONMENT_RULES,
-  );
+  const checked = validate.options("startLocalKv", options, MACHINE_OPTION_RULES);
+  const { clock = systemClock, random = systemRandom } = validate.options("startLocalKv", dependencies, ENVIRONMENT_RULES);
   const network = createMemoryNetwork({}, { clock, random });
   const started: Transport[] = [];
   const startTransport = async (name: string): Promise<Transport> => {
