@@ -137,7 +137,11 @@ export function serveKv(
   validate.argument("log.machine", log.machine, MACHINE);
   validate.argument("transport", transport, TRANSPORT);
   const { store, watchMessageBytes = 1_048_576 } = validate.options("serveKv", options, RULES);
-  const { clock = systemClock, leases, watches } = validate.options("serveKv", dependencies, DEPENDENCY_RULES);
+  const {
+    clock = systemClock,
+    leases,
+    watches,
+  } = validate.options("serveKv", dependencies, DEPENDENCY_RULES);
   const protocol = protocolOf(store);
   const versions = new VersionGate({
     log,

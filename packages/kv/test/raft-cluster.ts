@@ -1,12 +1,15 @@
 import * as raft from "@quorate/raft";
 import { KvCluster } from "@quorate/test-kit/kv-cluster";
 import * as kv from "../src/index.ts";
+import { LeaseKeeper } from "../src/lease/lease-keeper.ts";
+import { WatchHub } from "../src/watch/watch-hub.ts";
+import type { WatchStream, WatchStreamOptions } from "../src/watch/watch-stream.ts";
 
 /** Counts the open watch streams. */
-class CountedHub extends kv.WatchHub {
+class CountedHub extends WatchHub {
   streams = 0;
 
-  override openStream(options: kv.WatchStreamOptions = {}): kv.WatchStream {
+  override openStream(options: WatchStreamOptions = {}): WatchStream {
     const stream = super.openStream(options);
     const close = stream.close.bind(stream);
     this.streams++;
@@ -29,8 +32,8 @@ export class RaftCluster extends KvCluster<
 
   constructor() {
     const counts = { keepAlives: 0 };
-    class CountedKeeper extends kv.LeaseKeeper {
-      override keepAliveMany(...parameters: Parameters<kv.LeaseKeeper["keepAliveMany"]>) {
+    class CountedKeeper extends LeaseKeeper {
+      override keepAliveMany(...parameters: Parameters<LeaseKeeper["keepAliveMany"]>) {
         counts.keepAlives++;
         return super.keepAliveMany(...parameters);
       }

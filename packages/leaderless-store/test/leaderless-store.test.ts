@@ -383,7 +383,10 @@ describe("validation", () => {
       ["copies must be", () => client.get("a", { copies: NaN })],
       ['unknown option "contxt"', () => client.put("a", "soup", { contxt: "{}" })],
       ["nodes must be", async () => createLeaderlessClient({ nodes: "n1" }, { transport })],
-      ['unknown option "dir"', () => startLeaderlessNode({ dir: "/a", nodes: NODES }, { transport })],
+      [
+        'unknown option "dir"',
+        () => startLeaderlessNode({ dir: "/a", nodes: NODES }, { transport }),
+      ],
     ];
     for (const [message, call] of calls) await expect(call()).rejects.toThrow(message);
   });

@@ -93,12 +93,12 @@ it("the other calls name the argument that is wrong", async () => {
 });
 
 it("a topic's internal fields can be neither set nor read", async () => {
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
   const queue = await started();
-  await queue.createTopic("t", { kafkaConfigs: new Map([["a", "b"]]), isTrial: true });
+  await expect(queue.createTopic("t", { kafkaConfigs: new Map() })).rejects.toThrow(
+    "unknown option",
+  );
+  await queue.createTopic("t");
   const { topics } = QueueClient.linkOf(queue).options.broker.state;
-  expect(topics.get("t").kafkaConfigs?.size).toBeFalsy();
   topics.set("t", { ...topics.get("t"), kafkaConfigs: new Map([["a", "b"]]) });
   for (const info of [await queue.describeTopic("t"), ...(await queue.topics())])
     expect(info).not.toHaveProperty("kafkaConfigs");

@@ -94,7 +94,11 @@ export class Archive {
   /** @throws {KvError} `invalid-option`. */
   constructor(options: ArchiveOptions, dependencies?: ArchiveDependencies) {
     const { objects, store } = validate.options("Archive", options, ARCHIVE_RULES);
-    const { clock = systemClock, random = systemRandom } = validate.options("Archive", dependencies, ARCHIVE_DEPENDENCY_RULES);
+    const { clock = systemClock, random = systemRandom } = validate.options(
+      "Archive",
+      dependencies,
+      ARCHIVE_DEPENDENCY_RULES,
+    );
     this.#storage = new PartStorage(objects, store === "" ? undefined : store);
     this.#clock = clock;
     this.#random = random;

@@ -110,7 +110,11 @@ export function createKvClient(
   dependencies: KvClientDependencies,
 ): ExtendedKvClient {
   const checked = validateClientOptions(options);
-  const { transport, clock = systemClock, random = systemRandom } = validate.options("createKvClient", dependencies, DEPENDENCY_RULES);
+  const {
+    transport,
+    clock = systemClock,
+    random = systemRandom,
+  } = validate.options("createKvClient", dependencies, DEPENDENCY_RULES);
   return new RetryingKvClient(checked, { transport, clock, random });
 }
 

@@ -40,7 +40,11 @@ export async function startLocalKv(
   dependencies?: LocalKvDependencies,
 ): Promise<LocalKv> {
   const checked = validate.options("startLocalKv", options, MACHINE_OPTION_RULES);
-  const { clock = systemClock, random = systemRandom } = validate.options("startLocalKv", dependencies, ENVIRONMENT_RULES);
+  const { clock = systemClock, random = systemRandom } = validate.options(
+    "startLocalKv",
+    dependencies,
+    ENVIRONMENT_RULES,
+  );
   const network = createMemoryNetwork({}, { clock, random });
   const started: Transport[] = [];
   const startTransport = async (name: string): Promise<Transport> => {

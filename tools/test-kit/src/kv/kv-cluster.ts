@@ -20,12 +20,13 @@ interface NodeDependencies {
 export interface KvClusterPackages<Machine extends StateMachine, Client, Hub, Storage> {
   readonly kv: {
     readonly KvStateMachine: new () => Machine;
-    readonly LeaseKeeper: new (
+    /** Pass these two internal classes to observe them. By default, `serveKv` creates its own. */
+    readonly LeaseKeeper?: new (
       log: ConsensusNode<Machine>,
       machine: Machine,
       dependencies: { readonly clock: Clock },
     ) => Stoppable;
-    readonly WatchHub: new (machine: Machine) => Hub;
+    readonly WatchHub?: new (machine: Machine) => Hub;
     serveKv(
       log: ConsensusNode<Machine>,
       transport: Transport,
@@ -51,7 +52,7 @@ interface Member<Machine extends StateMachine, Hub> {
   readonly node: ConsensusNode<Machine>;
   readonly machine: Machine;
   readonly disk: MemoryFileSystem;
-  readonly watches: Hub;
+  readonly watches: Hub | undefined;
   readonly unserve: () => void;
 }
 
@@ -140,12 +141,12 @@ export class KvCluster<
       { ...options, snapshotAfterBytes: 20_000, catchUpEntries: 10 },
       { transport, machine, storage, clock: this.clock, random },
     );
-    const leases = new kv.LeaseKeeper(node, machine, { clock: this.clock });
-    const watches = new kv.WatchHub(machine);
+    const leases = kv.LeaseKeeper && new kv.LeaseKeeper(node, machine, { clock: this.clock });
+    const watches = kv.WatchHub && new kv.WatchHub(machine);
     const end = kv.serveKv(node, transport, {}, { clock: this.clock, leases, watches });
     const unserve = (): void => {
-      leases.stop();
-      watches.stop();
+      leases?.stop();
+      watches?.stop();
       end();
     };
     await node.start();
