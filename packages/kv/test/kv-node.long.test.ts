@@ -67,13 +67,13 @@ describe.each([raftConsensus, paxosConsensus])("a kv store on $name", (consensus
 describe("arguments", () => {
   it.each<[() => unknown, RegExp]>([
     [() => startKvNode({ directory: "unused" } as never), /listen must be/],
-    [() => startKvNode({ dir: "unused", listen: "127.0.0.1:0" } as never), /"directory"/],
+    [() => startKvNode({ dir: "unused", listen: "127.0.0.1:0" } as never), /"dir"; .* directory/],
     [() => startKvNode({ directory: "unused", engine: {} } as never), /engine is not an option/],
     [() => startKvNode({ directory: "unused" } as never, { tls: {} } as never), /tls is an option/],
     [() => connectKv("127.0.0.1:1", { tls: {} } as never), /tls is an option/],
     [() => connectKv([]), /nodes must be/],
     [() => connectKv("127.0.0.1"), /nodes must be an address/],
-    [() => new KvStateMachine({ quota: 5 } as never), /"quotaBytes"/],
+    [() => new KvStateMachine({ quota: 5 } as never), /"quota"; .* quotaBytes/],
     [() => withPrefix([] as never), /prefix must be/],
     [() => encodeCommand({ kind: "put", key: "k", value: 1 as never }), /value must be/],
     [() => encodeCommand({ kind: "get" } as never), /command.kind must be/],
