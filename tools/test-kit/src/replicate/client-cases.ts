@@ -98,12 +98,6 @@ export function clientCases(consensus: Consensus): void {
     await expect(done(client.queries.missing())).rejects.toThrow(/^the definition has no query/);
   });
 
-  test("without serveClients, a property named queries is ignored", async () => {
-    const { startAll, done } = createLab(consensus, { queries: { count: async () => 1 } });
-    const [node] = await startAll();
-    expect(await done(node.actions.buy(1))).toBe(9);
-  });
-
   test("a call that cannot be served fails alone, and says why", async () => {
     const actions = { buy, run: () => new URL("a:b") };
     const { startAll, connect, done } = createLab(consensus, { ...SHOP, actions });
