@@ -22,8 +22,9 @@ afterAll(async () => {
 });
 
 it("acquire rejects timeoutMs instead of waiting without a limit", async () => {
-  await using _held = await mutex.acquire();
+  const held = await mutex.acquire();
   await expect(mutex.acquire({ timeoutMs: 20 })).rejects.toThrow(/"timeoutMs".* waitMs/);
+  await held.release();
 });
 
 it("createQuorateStore throws for a client that lacks a method", () => {

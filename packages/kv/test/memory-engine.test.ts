@@ -2,7 +2,6 @@ import { describe, expect, it, vi } from "vitest";
 import { MemoryEngine } from "../src/engine/memory-engine.ts";
 import { KeyHistory } from "../src/history/key-history.ts";
 import { KeyTree } from "../src/history/key-tree.ts";
-import { KvStateMachine } from "../src/kv-state-machine.ts";
 
 describe("the memory engine", () => {
   it("copies the history of a frequently written key once per sweep", () => {

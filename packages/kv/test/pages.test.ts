@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { decodeQuery } from "../src/codec/decode-operation.ts";
 import { encodeCommand, encodeQuery } from "../src/codec/encode-operation.ts";
 import {
   decodeResult,

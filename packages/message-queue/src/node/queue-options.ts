@@ -13,7 +13,7 @@ import { QueueError, validate } from "../queue-error.ts";
 export interface MessageQueueOptions
   extends
     ClientOptions,
-    Omit<MemberOptions<NetworkAddress>, "directory">,
+    Omit<MemberOptions, "directory">,
     Pick<RaftOptions, "electionTimeoutMs" | "heartbeatMs" | "bootstrap"> {
   /**
    * Data directory. Each node needs its own; it is created if missing and locked while the node runs.
@@ -62,7 +62,7 @@ export interface QueueSettings extends Required<ClientOptions> {
   readonly segmentBytes: number;
   readonly voters: readonly string[] | undefined;
   /** Set if the options ask for a node with an address. */
-  readonly member: Omit<MemberOptions<NetworkAddress>, "directory" | "log"> | undefined;
+  readonly member: Omit<MemberOptions, "directory" | "log"> | undefined;
   readonly raft: Omit<RaftOptions, "directory" | "voters">;
 }
 
