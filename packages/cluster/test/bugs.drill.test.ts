@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { ShownStatus } from "../src/gateway/commands/index.ts";
+import type { ShownStatus } from "../src/gateway/commands/status-tables.ts";
 import { generateToken } from "../src/nodes/machines/access.ts";
 import { freePorts } from "../src/supervisor/free-ports.ts";
 

@@ -122,7 +122,7 @@ export class ClusterApp<
     setBeforeExit(this.#plan.declaration.beforeExit);
     if (name !== "node") {
       const { runPart } = await import("../nodes/parts.ts");
-      const start = decodePartStart<PartStart<Settings> & { development?: Development }>(json);
+      const start = decodePartStart(json) as PartStart<Settings> & { development?: Development };
       if (start.development) {
         const { prepareForDevelopment } = await import("./development-child.ts");
         await prepareForDevelopment(this.#plan, start.development);

@@ -22,7 +22,10 @@ export function encodePartStart({ directory, ...start }: PartStart): string {
   return JSON.stringify({ ...start, folder: directory });
 }
 
-export function decodePartStart<Start extends PartStart>(json: string): Start {
-  const { folder, ...start } = JSON.parse(json) as { readonly folder: string };
-  return { ...start, directory: folder } as Start;
+/** Further fields of the argument are returned too. */
+export function decodePartStart(json: string): PartStart {
+  const { folder, ...start } = JSON.parse(json) as Omit<PartStart, "directory"> & {
+    readonly folder: string;
+  };
+  return { ...start, directory: folder };
 }
