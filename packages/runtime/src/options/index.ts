@@ -32,7 +32,6 @@ export {
   CLOCK_AND_RANDOM,
   is,
   type OptionRules,
-  renamedTo,
   required,
   type Rule,
   secret,

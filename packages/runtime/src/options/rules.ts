@@ -16,8 +16,6 @@ export interface Rule {
   readonly required?: boolean;
   /** Set by `secret`. */
   readonly secret?: boolean;
-  /** Set by `renamedTo`. */
-  readonly renamedTo?: string;
 }
 
 /**
@@ -130,14 +128,6 @@ export const CLOCK_AND_RANDOM: { readonly clock: Rule; readonly random: Rule } =
   clock: is.clock(),
   random: is.random(),
 };
-
-/**
- * The rule for the deprecated name of the top-level option `name`. Its value is validated by the
- * rule for `name`, and returned under that name. Both names must be optional in the options' type.
- */
-export function renamedTo(name: string): Rule {
-  return { ...is.anything, renamedTo: name };
-}
 
 /** Marks an option that has no default. */
 export function required(rule: Rule): Rule & { readonly required: true } {

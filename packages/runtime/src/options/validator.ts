@@ -69,24 +69,15 @@ export class Validator {
     options: Record<string, unknown>,
     rules: Rules,
   ): Record<string, unknown> {
-    const names = Object.keys(rules);
-    const checked: Record<string, unknown> = {};
-    for (const old of names) {
-      const name = rules[old]!.renamedTo;
-      if (name === undefined || options[old] === undefined) continue;
-      this.#check(owner, prefix + old, options[old], rules[name]!);
-      // The deprecated name wins, so that a program that passes both keeps using the same value.
-      checked[name] = options[old];
-    }
     // Unknown keys come first, because a misspelled key also explains a missing option.
     for (const key of Object.keys(options)) {
       if (Object.hasOwn(rules, key) || options[key] === undefined) continue;
       const unknown = describeValue(prefix + key);
       throw this.#createError(`${owner} received the unknown option ${unknown}; ${listOf(rules)}`);
     }
-    for (const name of names) {
+    const checked: Record<string, unknown> = {};
+    for (const name of Object.keys(rules)) {
       const rule = rules[name]!;
-      if (rule.renamedTo || Object.hasOwn(checked, name)) continue;
       const value = options[name];
       if (value === undefined) {
         if (rule.required) throw this.#mismatch(prefix + name, value, rule);
