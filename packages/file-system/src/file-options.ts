@@ -86,9 +86,12 @@ export const RENAME_RULES: OptionRules<RenameOptions> = {
   recursive: is.boolean,
 };
 
-const RANGE_RULES: OptionRules<ByteRange> = {
+const RANGE_RULES: OptionRules<ByteRange & { nodes?: unknown; hosts?: unknown }> = {
   from: is.integer({ min: 0 }),
   length: is.integer({ min: 0 }),
+  // A result of `blocks` is a range too.
+  nodes: is.anything,
+  hosts: is.anything,
 };
 
 export function validateRange(range: ByteRange | undefined): ByteRange {

@@ -12,6 +12,14 @@ it("an encoding in place of options is rejected", async () => {
   await expect(fs.writeFile("/f", "x", "utf8")).rejects.toThrow("takes an options object");
 });
 
+it("a block's location is accepted as a range", async () => {
+  const { fs } = await inMemory();
+  await fs.writeFile("/f", "abc");
+  const [block] = await fs.blocks("/f");
+  expect(block).toHaveProperty("hosts");
+  expect(String(await fs.readFile("/f", block))).toBe("abc");
+});
+
 it.each([
   ["createFileSystem", ({ world }) => createFileSystem(TYPO, world)],
   ["createFileSystem's dependencies", ({ world }) => createFileSystem({}, { ...world, ...TYPO })],

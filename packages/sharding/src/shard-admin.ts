@@ -1,4 +1,5 @@
 import { type BytesLike, scan } from "@quorate/kv";
+import { ENVIRONMENT_RULES } from "@quorate/kv/internal";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { adopt } from "./core/adopt.ts";
@@ -92,7 +93,7 @@ export class ShardAdmin {
       options,
       rules,
       dependencies,
-      { clock: is.clock() },
+      ENVIRONMENT_RULES,
     );
     validateGroups(groups);
     this.#groups = groups;

@@ -12,6 +12,7 @@ import {
   type TransactionResult,
   type WriteOutcome,
 } from "@quorate/kv";
+import { ENVIRONMENT_RULES } from "@quorate/kv/internal";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { contains, describeKey, type Extent, type Key, successor } from "./core/ownership.ts";
@@ -94,7 +95,7 @@ export class ShardedKv {
       options,
       RULES,
       dependencies,
-      { clock: is.clock() },
+      ENVIRONMENT_RULES,
     );
     validateGroups(groups);
     this.#groups = groups;

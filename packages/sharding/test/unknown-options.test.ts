@@ -1,5 +1,6 @@
 import { ALL_KEYS } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
+import { systemClock, systemRandom } from "@quorate/runtime";
 import { afterAll, expect, it } from "vitest";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
 
@@ -9,6 +10,18 @@ const groups = { g1: await local.client() };
 const admin = createShardAdmin({ groups });
 const db = createShardedKv({ groups });
 afterAll(() => local.stop());
+
+it("takes a simulated node's environment as dependencies, like its stores' clients", () => {
+  const environment = {
+    name: "n1",
+    clock: systemClock,
+    random: systemRandom,
+    transport: {},
+    fileSystem: {},
+  };
+  expect(() => createShardAdmin({ groups }, environment)).not.toThrow();
+  expect(() => createShardedKv({ groups }, environment)).not.toThrow();
+});
 
 it.each([
   ["createShardAdmin", () => createShardAdmin(TYPO)],

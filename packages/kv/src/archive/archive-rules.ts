@@ -80,3 +80,9 @@ export const MOMENT: Rule = {
   expected: "{ revision }, { timeMs }, or {} for the newest state",
   accepts: is.options({}).accepts,
 };
+
+/** Lets a result of `locate` serve as a moment. `madeAtMs` alone stays an unknown option. */
+export function withoutLocation<Moment extends PointInTime>(moment: Moment): Moment {
+  if (!("parts" in Object(moment))) return moment;
+  return { ...moment, parts: undefined, madeAtMs: undefined };
+}

@@ -12,6 +12,7 @@ import {
   MOMENT_RULES,
   PRUNE_RULES,
   VERIFY_RULES,
+  withoutLocation,
   WRITER_RULES,
 } from "./archive-rules.ts";
 import {
@@ -176,7 +177,7 @@ export class Archive {
    *   required part is missing, or `invalid-option` if the moment is in several histories.
    */
   async locate(moment: PointInTime = {}): Promise<LocatedBackup> {
-    const checked = validate.options("locate", moment, MOMENT_RULES);
+    const checked = validate.options("locate", withoutLocation(moment), MOMENT_RULES);
     return locateBackup(this.#storage.objects, await this.parts(), checked);
   }
 
@@ -202,7 +203,7 @@ export class Archive {
   ): Promise<RestoreReport<R>> {
     validate.argument("target", target, BACKUP_TARGET);
     validate.argument("moment", moment, MOMENT);
-    const { history, revision, timeMs, ...options } = moment;
+    const { history, revision, timeMs, ...options } = withoutLocation(moment);
     validate.options<PointInTime>("restore", { history, revision, timeMs }, MOMENT_RULES);
     const { objects } = this.#storage;
     const parts = await this.parts();

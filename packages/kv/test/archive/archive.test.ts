@@ -73,6 +73,16 @@ describe("an archive", () => {
     await expect(tooEarly).rejects.toMatchObject({ code: "not-found" });
   });
 
+  it("takes a result of locate as the moment", async () => {
+    const { parts, states } = await filled();
+    const located = await archive.locate({ timeMs: parts[1]!.madeAtMs });
+    expect(await archive.locate(located)).toMatchObject({ revision: located.revision });
+    expect(await restored(located)).toEqual(states[1]);
+    await expect(restored({ madeAtMs: located.madeAtMs } as object)).rejects.toThrow(
+      'unknown option "madeAtMs"',
+    );
+  });
+
   it("restores every revision, also those within a part", async () => {
     await filled();
     for (let revision = 1; revision <= store.revision; revision++) {
