@@ -149,7 +149,10 @@ describe("incorrect use of state", () => {
 
   it("rejects a migration of an unknown state", () => {
     expect(() => start(counting, [], "cuont")).toThrow(
-      "unknown state cuont; its states are: count",
+      expect.objectContaining({
+        code: "invalid-option",
+        message: expect.stringContaining("unknown state cuont; its states are: count"),
+      }),
     );
   });
 });

@@ -4,7 +4,13 @@ import { warnDiscardedState, warnIfNotMilliseconds } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
-import { keyedLayer, type OwnState, restoredOwn, restoreKeyed } from "./state/keyed-layers.ts";
+import {
+  keyedLayer,
+  type OwnState,
+  rejectUnusedMigrations,
+  restoredOwn,
+  restoreKeyed,
+} from "./state/keyed-layers.ts";
 import { KeyedRows } from "./state/keyed-rows.ts";
 import { misfit, type StateDefinition, versionsOf } from "./state/migrations.ts";
 import type { Filling } from "./state/row-store.ts";
@@ -87,6 +93,7 @@ export abstract class KeyedCore<K extends Key, Out> {
     this.rows.migrations = migrations;
     this.rows.definition = definition;
     this.rows.isRestored = restored.length > 0;
+    rejectUnusedMigrations(this.rows);
     try {
       const own = restoredOwn(restored, codec);
       let isFilling = false;

@@ -96,7 +96,6 @@ export function restoreKeyed<K extends Key>(
   codec: StateCodec,
   restoring: (filling: Filling) => void = () => {},
 ): number {
-  rejectUnusedMigrations(rows);
   if (rows.paged) {
     const filling = rows.paged.restore(layers, timers);
     if (filling) restoring(filling);
@@ -127,12 +126,12 @@ export function restoreKeyed<K extends Key>(
 }
 
 /** A misspelled name would leave the old values unconverted. */
-function rejectUnusedMigrations<K>({ id, names, migrations }: KeyedRows<K>): void {
+export function rejectUnusedMigrations<K>({ id, names, migrations }: KeyedRows<K>): void {
   for (const name of Object.keys(migrations)) {
     if (names.includes(name)) continue;
     throw new StreamError(
       "invalid-option",
-      `migrateState of operator ${id} names the unknown state ${name}; its states are: ${names.join(", ")}. Correct the name, or remove the call`,
+      `migrateState of operator ${id} names the unknown state ${name}; its states are: ${names.join(", ") || "none"}. Correct the name, or remove the call`,
     );
   }
 }
