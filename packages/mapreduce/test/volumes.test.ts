@@ -56,7 +56,7 @@ function writePartitions(disk: MemoryDisk, tasks: readonly (readonly string[])[]
   committer.begin();
   for (const [task, cities] of tasks.entries()) {
     const id = { task, attempt: 0 };
-    const writer = output.open({ disk, directory: committer.makeAttemptDirectory(id), part: task });
+    const writer = output.open({ disk, folder: committer.makeAttemptDirectory(id), part: task });
     for (const city of cities) writer.write(city);
     writer.close();
     committer.commitTask(id);

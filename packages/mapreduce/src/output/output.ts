@@ -15,7 +15,7 @@ export interface Output<R> {
 export interface PartTarget {
   readonly disk: Disk;
   /** The attempt's private directory, which already exists. */
-  readonly directory: string;
+  readonly folder: string;
   /** The 0-based number of the reduce task, or of the map task in a map-only job. */
   readonly part: number;
   /**

@@ -36,11 +36,11 @@ export class PartFile {
   #written = 0;
 
   constructor(
-    { disk, directory, part, piece }: PartTarget,
+    { disk, folder, part, piece }: PartTarget,
     extension: string,
     { gzip = false }: PartFileOptions,
   ) {
-    this.#path = join(directory, `${partName(part, piece)}${extension}${gzip ? ".gz" : ""}`);
+    this.#path = join(folder, `${partName(part, piece)}${extension}${gzip ? ".gz" : ""}`);
     this.#gzip = gzip;
     this.#file = this.#try(() => disk.create(this.#path));
     this.#buffer = Buffer.allocUnsafe(gzip ? MEMBER_BYTES : BUFFER_BYTES);

@@ -71,7 +71,7 @@ class PartitionsWriter<R> implements RecordWriter<R> {
     this.#by = by;
     this.#output = output;
     this.#target = target;
-    this.#directories = new Set([join(target.directory, ".")]);
+    this.#directories = new Set([join(target.folder, ".")]);
     this.#maxOpenFiles = maxOpenFiles;
   }
 
@@ -114,7 +114,7 @@ class PartitionsWriter<R> implements RecordWriter<R> {
 
   #openFile(name: string): RecordWriter<R> {
     const { disk } = this.#target;
-    const directory = join(this.#target.directory, name);
+    const directory = join(this.#target.folder, name);
     const piece = this.#pieces.get(name) ?? 0;
     if (piece === 0) {
       writing(`cannot create ${directory}`, () => {
@@ -123,7 +123,7 @@ class PartitionsWriter<R> implements RecordWriter<R> {
       });
     }
     this.#pieces.set(name, piece + 1);
-    return this.#output.open({ ...this.#target, directory, piece });
+    return this.#output.open({ ...this.#target, folder: directory, piece });
   }
 
   /** Removes the writer only after it has closed, so that `abandon` still finds one that failed. */

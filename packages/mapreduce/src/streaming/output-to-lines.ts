@@ -19,7 +19,7 @@ export function outputToLines<R>(
   lines: ByteSink,
 ): RecordWriter<R> {
   const disk = new LinesDisk(lines, isStreamingChild);
-  return output.open({ disk, directory: "", part: partition });
+  return output.open({ disk, folder: "", part: partition });
 }
 
 /** A disk with a single, write-only file, whose bytes go to a sink. */

@@ -181,7 +181,7 @@ function recordMap(
   directory: string,
 ): RecordMap {
   const { map } = job.sources[work.source]!;
-  const out = job.output.open({ disk, directory, part: work.task });
+  const out = job.output.open({ disk, folder: directory, part: work.task });
   const staged: unknown[] = [];
   let recordsOut = 0;
   let failure: RecordMap["failure"];

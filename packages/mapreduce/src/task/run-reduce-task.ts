@@ -42,7 +42,7 @@ export async function runReduceTask(
   let out: RecordWriter<unknown> | undefined;
   try {
     merge = mergeRuns(work.segments, mergeOptions(job, environment));
-    out = job.output.open({ disk, directory: outputDirectory, part: work.task });
+    out = job.output.open({ disk, folder: outputDirectory, part: work.task });
     const context = { side, count: counters.count, scratch: { disk, directory } };
     const reducer = new Reducer(job, merge, out, context, environment);
     await reduceAll(reducer, environment);

@@ -18,7 +18,7 @@ function bytesOf(disk: MemoryDisk, path: string): Buffer {
 /** Writes `records` as part 7, crashes the disk, and returns the durable contents of the file. */
 function written<R>(output: Output<R>, records: readonly R[], name: string): Buffer {
   const disk = new MemoryDisk();
-  const writer = output.open({ disk, directory: "/", part: 7 });
+  const writer = output.open({ disk, folder: "/", part: 7 });
   for (const record of records) writer.write(record);
   writer.close();
   disk.syncDirectory("/");
@@ -67,7 +67,7 @@ describe("textFiles", () => {
 
   it("counts uncompressed bytes, and buffers its writes", () => {
     const disk = new MemoryDisk();
-    const writer = textFiles({ gzip: true }).open({ disk, directory: "/", part: 0 });
+    const writer = textFiles({ gzip: true }).open({ disk, folder: "/", part: 0 });
     for (let index = 0; index < 100_000; index += 1) writer.write("0123456789");
     expect(writer.bytes).toBe(1_100_000);
     writer.close();
@@ -77,11 +77,11 @@ describe("textFiles", () => {
 
   it("a full disk is no-space, other errors are output-failed, and abandon still works", () => {
     const disk = new MemoryDisk({ capacityBytes: 100 });
-    const writer = textFiles().open({ disk, directory: "/", part: 0 });
+    const writer = textFiles().open({ disk, folder: "/", part: 0 });
     writer.write("x".repeat(100));
     expect(() => writer.close()).toThrow(expect.objectContaining({ code: "no-space" }));
     writer.abandon();
-    const other = textFiles().open({ disk: new MemoryDisk(), directory: "/", part: 0 });
+    const other = textFiles().open({ disk: new MemoryDisk(), folder: "/", part: 0 });
     other.close();
     expect(() => other.close()).toThrow(expect.objectContaining({ code: "output-failed" }));
   });
@@ -187,7 +187,7 @@ describe("csvOutput", () => {
   });
 
   it("rejects an array of the wrong length, and invalid delimiters", () => {
-    const writer = output.open({ disk: new MemoryDisk(), directory: "/", part: 0 });
+    const writer = output.open({ disk: new MemoryDisk(), folder: "/", part: 0 });
     expect(() => writer.write([1])).toThrow("1 fields, but csvOutput has 2 columns");
     for (const delimiter of ['"', "\n", "", ";;"]) {
       expect(() => csvOutput({ columns: ["a"], delimiter })).toThrow("delimiter must be");
@@ -206,7 +206,7 @@ describe("partitionedDirectories", () => {
 
   it("treats a missing field as null, and rejects an object as a directory name", () => {
     const disk = new MemoryDisk();
-    const writer = byPlace.open({ disk, directory: "/", part: 0 });
+    const writer = byPlace.open({ disk, folder: "/", part: 0 });
     writer.write({ year: 1 } as Sale);
     expect(disk.list("/")).toEqual(["place=__HIVE_DEFAULT_PARTITION__"]);
     expect(() => writer.write({ place: {} } as never)).toThrow('partition field "place" must be');
@@ -218,7 +218,7 @@ describe("partitionedDirectories", () => {
       ({ place, year }) => ({ place, year }),
       placesAsText(),
     );
-    const writer = output.open({ disk, directory: "/", part: 3 });
+    const writer = output.open({ disk, folder: "/", part: 3 });
     for (const place of ["Ulm", "a/b=c", "..", null, "", "100%", "Köln am Rhein", "x\t\x7f\x85"]) {
       writer.write({ place, year: 2026 });
     }
@@ -244,7 +244,7 @@ describe("partitionedDirectories", () => {
     const counted: Output<Sale> = {
       open: (target) => {
         const writer = jsonLinesFiles<Sale>().open(target);
-        open.add(target.directory);
+        open.add(target.folder);
         most = Math.max(most, open.size);
         return {
           write: (record) => writer.write(record),
@@ -252,7 +252,7 @@ describe("partitionedDirectories", () => {
             return writer.bytes;
           },
           close: () => {
-            open.delete(target.directory);
+            open.delete(target.folder);
             writer.close();
           },
           abandon: () => writer.abandon(),
@@ -262,7 +262,7 @@ describe("partitionedDirectories", () => {
     const output = partitionedDirectories<Sale>(({ place }) => ({ place }), counted, {
       maxOpenFiles: 2,
     });
-    const writer = output.open({ disk, directory: "/", part: 0 });
+    const writer = output.open({ disk, folder: "/", part: 0 });
     let bytes = 0;
     for (const place of ["a", "b", "a", "c", "a", "b"]) {
       const record = { place, year: 1 };
@@ -282,7 +282,7 @@ describe("partitionedDirectories", () => {
     fc.assert(
       fc.property(places, (order) => {
         const disk = new MemoryDisk();
-        const writer = byPlace.open({ disk, directory: "/", part: 0 });
+        const writer = byPlace.open({ disk, folder: "/", part: 0 });
         for (const [year, place] of order.entries()) writer.write({ place, year });
         writer.close();
         const found = disk.list("/").flatMap((directory) =>

@@ -106,7 +106,7 @@ describe("a row that a job reads can be written, and reads back equal", () => {
         const disk = diskWith([schema].flat(), data);
         const rows = await rowsOf(parquetFiles("/in", { largeIntegers }, { disk }));
         const output = parquetOutput({ columns: { v: `${type}?` } });
-        const writer = output.open({ disk, directory: "/out", part: 0 });
+        const writer = output.open({ disk, folder: "/out", part: 0 });
         for (const row of rows) writer.write(row as object);
         writer.close();
         expect(rows).toHaveLength(data.length);

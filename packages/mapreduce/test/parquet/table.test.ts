@@ -75,7 +75,7 @@ describe("partition columns", () => {
         const fields = { [`k${suffix}`]: value };
         const files = parquetOutput({ columns: { n: "integer" } });
         const output = partitionedDirectories(() => fields, files);
-        const writer = output.open({ disk, directory: "/t", part: 0 });
+        const writer = output.open({ disk, folder: "/t", part: 0 });
         writer.write({ n: 1 });
         writer.close();
         expect(await rowsOf(parquetFiles("/t", {}, { disk }))).toEqual([{ n: 1, ...fields }]);
