@@ -34,7 +34,7 @@ const PEERS = {
   "@quorate/stream/websocket": "ws",
 };
 
-/** Results whose types are not exported, because every export is permanent. */
+/** Results whose types are not exported. */
 const OMITTED = new Set([
   // These expose another package. An app that uses them depends on that package too.
   "createMessageQueue.raft",
@@ -42,15 +42,25 @@ const OMITTED = new Set([
   "startKvNode.transport",
   // Only the library uses these members of the objects that an app passes to it.
   "KvStateMachine.durable",
+  ...["changes", "get", "range", "rangeAt", "rangeDown", "records", "sweep", "view"].map(
+    (name) => `LmdbEngine.${name}`,
+  ),
+  "LogRegisterStorage.keys",
   "LogRegisterStorage.load",
   "LogRegisterStorage.persist",
+  "LogRegisterStorage.read",
   "LogWalStorage.load",
   "LogWalStorage.persist",
   "LogWalStorage.read",
   "LogWalStorage.snapshots",
   "MemoryDisk.create",
   "MemoryDisk.open",
+  "WalStorage.load",
+  "WalStorage.persist",
+  "WalStorage.read",
   "WalStorage.snapshots",
+  "WalSynodStorage.load",
+  "WalSynodStorage.persist",
   "averageByKey.sources",
   "createPipeline.graph",
   "csvFiles.csv",

@@ -1,7 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileJournal, startMaster, startWorker } from "@quorate/mapreduce/cluster";
-import { committedOutputs, type JobOutput } from "@quorate/mapreduce/cluster/internal";
+import type { JobOutput } from "@quorate/mapreduce/cluster";
+import { committedOutputs } from "@quorate/mapreduce/cluster/internal";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, vi } from "vitest";
 import { releases, storedData } from "./releases.ts";

@@ -7,10 +7,11 @@
 export { type Master, type MasterDependencies, startMaster } from "./master.ts";
 export type { MasterOptions } from "./master-options.ts";
 export type { JobReport } from "./job-report.ts";
-export type { JobPlan } from "./job-plan.ts";
+export type { JobOutput, JobPlan, StepOutputs } from "./job-plan.ts";
 export { clusterJob, type ClusterJob, type ClusterJobOptions } from "./cluster-job.ts";
 export { type ThreadTasks, threadTasks } from "./thread-tasks.ts";
-export type { JobJournal } from "./job-journal.ts";
+export type { JobJournal, OpenedJournal } from "./job-journal.ts";
+export type { RunTask, TaskResult } from "./run-task.ts";
 export { fileJournal, type FileJournalDependencies } from "./file-journal.ts";
 export { ReplicatedJournal } from "./replicated-journal.ts";
 export { JournalMachine } from "./journal-machine.ts";

@@ -1,3 +1,2 @@
 /** Shared with sibling packages only. Any release can change it. */
 export { committedOutputs } from "./committed-output.ts";
-export type { JobOutput, StepOutputs } from "./job-plan.ts";

@@ -14,7 +14,7 @@ import {
   startWorker,
   threadTasks,
 } from "@quorate/mapreduce/cluster";
-import type { StepOutputs } from "@quorate/mapreduce/cluster/internal";
+import type { StepOutputs } from "@quorate/mapreduce/cluster";
 import { runJob } from "@quorate/mapreduce";
 
 const CHAIN = pathToFileURL(join(import.meta.dirname, "../executors/jobs/three-steps.ts"));

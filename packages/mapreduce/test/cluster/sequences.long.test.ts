@@ -18,7 +18,7 @@ import {
   startWorker,
   threadTasks,
 } from "@quorate/mapreduce/cluster";
-import type { StepOutputs } from "@quorate/mapreduce/cluster/internal";
+import type { StepOutputs } from "@quorate/mapreduce/cluster";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, onTestFinished, vi } from "vitest";
 

@@ -49,4 +49,4 @@ export {
   LogRegisterStorage,
   type LogRegisterStorageOptions,
 } from "./storage/log-register-storage.ts";
-export type { RegisterStorage } from "./storage/register-storage.ts";
+export type { RegisterStorage, RegisterStorageMetrics } from "./storage/register-storage.ts";

@@ -28,12 +28,5 @@
  */
 export { describeKind, describeValue, messageOf } from "./describe-value.ts";
 export { isProgrammingError } from "./programming-error.ts";
-export {
-  CLOCK_AND_RANDOM,
-  is,
-  type OptionRules,
-  required,
-  type Rule,
-  secret,
-} from "./rules.ts";
+export { CLOCK_AND_RANDOM, is, type OptionRules, required, type Rule, secret } from "./rules.ts";
 export { Validator } from "./validator.ts";

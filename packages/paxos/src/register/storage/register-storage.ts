@@ -46,6 +46,7 @@ export interface RegisterStorage extends IdentityStorage {
   close(): Promise<void>;
 }
 
+/** The result of a register storage's `metrics()`. */
 export interface RegisterStorageMetrics {
   /** The number of keys that have a stored state. */
   readonly keys: number;
