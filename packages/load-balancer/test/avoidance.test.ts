@@ -1,6 +1,6 @@
 import { seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { createLoadBalancer, type Outcome, SUCCESS } from "../src/index.ts";
 
 const ERROR: Outcome = { kind: "failure", reason: "status", status: 500 };
@@ -45,6 +45,18 @@ it("onChange reports avoidance only to listeners that ask for it, until they uns
     { type: "restored", endpoint: { id: "a" } },
   ]);
   expect(plain).toEqual([]);
+});
+
+it("a listener that rejects on an avoidance event causes a warning, and does not end the process", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const { balancer, clock, send } = setUp();
+  balancer.onChange(({ type }): unknown => Promise.reject(new Error(type)), { avoidance: true });
+  await send("a", ERROR);
+  await clock.advance(0);
+  expect(warn.mock.calls.map(([message]) => message)).toEqual([
+    "an onChange listener of a load balancer threw: avoided",
+  ]);
 });
 
 it("a burst of errors on several endpoints ejects none, but errors that go on do", async () => {

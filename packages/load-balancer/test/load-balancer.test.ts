@@ -585,7 +585,7 @@ describe("lifecycle", () => {
       onTestFinished(() => warn.mockRestore());
     });
     const { balancer } = setUp([endpoint("a")]);
-    balancer.onChange(() => Promise.reject(new Error("bug")));
+    balancer.onChange((): unknown => Promise.reject(new Error("bug")));
     fail(balancer, "a", 5);
     expect(await warned).toBe("an onChange listener of a load balancer threw: bug");
   });
