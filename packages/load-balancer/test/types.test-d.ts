@@ -4,7 +4,6 @@ import {
   type BalancerMetrics,
   createLoadBalancer,
   type Endpoint,
-  type EndpointInput,
   type LoadBalancerOptions,
 } from "../src/index.ts";
 import { createBalancedDispatcher } from "../src/undici/index.ts";
@@ -35,7 +34,6 @@ const urls = ["http://10.0.0.1", { id: "b", url: "http://10.0.0.2", weight: 2 }]
 declare const snapshots: AsyncIterable<string[]>;
 expectTypeOf(createLoadBalancer({ endpoints: urls }).pick().endpoint).toEqualTypeOf<Endpoint>();
 createLoadBalancer({ endpoints: snapshots });
-createLoadBalancer({ endpoints: urls } satisfies LoadBalancerOptions<EndpointInput>);
 createLoadBalancer({ endpoints: urls } satisfies LoadBalancerOptions);
 // @ts-expect-error: `Endpoint` requires a host and a port.
 createLoadBalancer({ endpoints: urls } satisfies LoadBalancerOptions<Endpoint>);

@@ -31,7 +31,7 @@ import {
 /** Options for `startFileSystemNode`. The layout is the default for files that `files` writes. */
 export interface FileSystemNodeOptions
   extends
-    MemberOptions<NetworkAddress>,
+    MemberOptions,
     Omit<StorageNodeOptions, "directory">,
     Layout,
     Pick<KvNodeOptions, "keepRevisions" | "quotaBytes"> {

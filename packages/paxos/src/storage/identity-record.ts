@@ -30,7 +30,7 @@ export function writeIdentity(writer: ByteWriter, identity: Identity): void {
     .byte(Number(votes) | (STAGES.indexOf(admission?.stage) << 1));
   if (!admission) return;
   writer.byte(admission.peers.size);
-  for (const [peer, storageId] of admission.peers) writer.name(peer).number(storageId);
+  for (const [peer, peerId] of admission.peers) writer.name(peer).number(peerId);
 }
 
 /** @throws {PaxosError} `malformed`. */

@@ -89,7 +89,7 @@ async function snapshotOf(
   timeoutMs: number,
 ): Promise<object | typeof FAILED> {
   try {
-    const read = async (): Promise<object> => source.metrics!();
+    const read = async (): Promise<object> => source.metrics();
     const snapshot = await withTimeout(clock, timeoutMs, new AbortController(), read);
     failing.delete(source);
     return snapshot;

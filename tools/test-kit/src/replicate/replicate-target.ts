@@ -452,7 +452,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     const { ids, versions, migrations, origin } = first!.instance!.node.readLocal((state) => state);
     if (new Set(ids).size !== ids.length) throw new Error("a call was applied twice");
     const { timers, failedTimers } = first!.instance!.node.metrics();
-    if (timers! + failedTimers! !== ids.filter(hasTimer).length)
+    if (timers + failedTimers !== ids.filter(hasTimer).length)
       throw new Error("a timer has vanished or was duplicated");
     this.#context.cover("failed timers", failedTimers);
     if (this.#hasAcceptedEdit) return;

@@ -1,10 +1,10 @@
 import type { Consensus } from "@quorate/replication/member";
-import type { Actions, TimerContext } from "@quorate/replication/replicate";
+import type { Actions } from "@quorate/replication/replicate";
 import { expect, test } from "vitest";
 import { booking, expiredSeats, HOLD_MS } from "./booking.ts";
 import { A, B, C, createLab, D, type Options } from "./lab.ts";
 
-const bookingActions: Actions<any, TimerContext> = booking.actions;
+const bookingActions: Actions<any> = booking.actions;
 const renamed: Options = {
   version: 2,
   actions: { hold: bookingActions["hold"], release: bookingActions["expire"] },
@@ -44,7 +44,7 @@ export function timerCases(consensus: Consensus): void {
   });
 
   test("after an outage, a repeating timer catches up before a later timer runs", async () => {
-    const actions: Actions<any, TimerContext> = {
+    const actions: Actions<any> = {
       open() {
         this.schedule("drop", this.now + 10, "drop", this.now + 10);
         this.schedule("close", this.now + 5_005, "close");
