@@ -5,8 +5,6 @@ import type { EventLog } from "./event-log.ts";
 import type { LeadsReport } from "../nodes/cluster-health.ts";
 import type { ProcessEvent, SupervisedProcess } from "../supervisor/supervised-process.ts";
 
-export type { LeadsReport };
-
 type Watched = Pick<SupervisedProcess, "id"> &
   Partial<Pick<SupervisedProcess, "onEvent" | "isRestarting" | "isStopped">>;
 

@@ -53,7 +53,7 @@ async function reserve(port: number): Promise<boolean> {
 }
 
 /** Returns true if a server can listen on this port of 127.0.0.1. */
-export async function isFree(port: number): Promise<boolean> {
+async function isFree(port: number): Promise<boolean> {
   const server = createServer();
   try {
     await once(server.listen(port, HOST), "listening");
