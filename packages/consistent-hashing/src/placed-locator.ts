@@ -157,7 +157,8 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
     return this.#hashIsWide ? (BigInt(high64 >>> 0) << 32n) | BigInt(low) : low;
   }
 
-  add(node: string | NodeSpec): void {
+  add(node: string | NodeSpec, extra?: unknown): void {
+    validate.noOptions("add", extra, "pass one object, as in add({ name, weight })");
     const info = this.#members.checked(node);
     this.placement.checkWeights([info.weight], 0);
     const slot = this.#members.add(info);

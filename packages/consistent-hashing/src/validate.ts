@@ -11,6 +11,7 @@ export interface ValueRule {
 }
 
 interface ArgumentValidator {
+  noOptions(owner: string, extra: unknown, advice: string): void;
   argument(name: string, value: unknown, rule: ValueRule): void;
   options<Options extends object>(
     owner: string,

@@ -207,3 +207,9 @@ describe("documented limits", () => {
     expect(() => locator.add("extra")).toThrow(error("full", "points"));
   });
 });
+
+it("add rejects a weight in a second argument, and adds no node", () => {
+  const ring = hashing.createRing({ nodes: ["a"] });
+  expect(() => ring.add("b", { weight: 9 })).toThrow("as in add({ name, weight })");
+  expect(ring.has("b")).toBe(false);
+});

@@ -46,6 +46,7 @@ const DEPENDENCY_RULES: OptionRules<LocksDependencies> = {
  * The rule for a semaphore's total permits. A store reports at most 1,000 contenders ahead of a
  * waiter, which sets the maximum.
  */
+const WHERE_OPTIONS_GO = "pass waitMs to the call that waits, and ttlMs to createLocks";
 const TOTAL_PERMITS = is.integer({ min: 1, max: 1_000 });
 
 /**
@@ -94,29 +95,35 @@ class StoreLocks implements Locks {
     return this.#acquirer.env.store.guarantees;
   }
 
-  mutex(name: string): Lock {
+  mutex(name: string, extra?: unknown): Lock {
+    validate.noOptions("mutex", extra, WHERE_OPTIONS_GO);
     return this.#lock(name, "mutex");
   }
 
-  mutexes(names: readonly string[]): Mutexes {
+  mutexes(names: readonly string[], extra?: unknown): Mutexes {
+    validate.noOptions("mutexes", extra, WHERE_OPTIONS_GO);
     return new QueueMutexes(this.#acquirer, names);
   }
 
-  readWriteLock(name: string): ReadWriteLock {
+  readWriteLock(name: string, extra?: unknown): ReadWriteLock {
+    validate.noOptions("readWriteLock", extra, WHERE_OPTIONS_GO);
     return { name, read: this.#lock(name, "read"), write: this.#lock(name, "write") };
   }
 
-  semaphore(name: string, total: number): Semaphore {
+  semaphore(name: string, total: number, extra?: unknown): Semaphore {
+    validate.noOptions("semaphore", extra, WHERE_OPTIONS_GO);
     validate.argument("permits", total, TOTAL_PERMITS);
     return new QueueSemaphore(this.#acquirer, checkedName(name), total);
   }
 
-  election(name: string): Election {
+  election(name: string, extra?: unknown): Election {
+    validate.noOptions("election", extra, WHERE_OPTIONS_GO);
     const mutex = new QueueLock(this.#acquirer, checkedName(name), "election");
     return new QueueElection(this.#acquirer, mutex);
   }
 
-  barrier(name: string): Barrier {
+  barrier(name: string, extra?: unknown): Barrier {
+    validate.noOptions("barrier", extra, WHERE_OPTIONS_GO);
     return new QueueBarrier(this.#acquirer, this.#lock(name, "barrier"));
   }
 

@@ -69,3 +69,17 @@ it.each([
     ),
   });
 });
+
+it.each([
+  ["mutex", ["a"]],
+  ["mutexes", [["a"]]],
+  ["readWriteLock", ["a"]],
+  ["semaphore", ["a", 2]],
+  ["election", ["a"]],
+  ["barrier", ["a"]],
+])("%s rejects options, but not the index that map passes", (method, args) => {
+  expect(() => locks[method](...args, { waitMs: 100 })).toThrow(
+    `${method} takes no options; pass waitMs`,
+  );
+  expect(() => locks[method](...args, 0)).not.toThrow();
+});

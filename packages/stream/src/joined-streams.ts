@@ -36,7 +36,8 @@ export class JoinedStreams<K extends Key, Left, Right> {
   }
 
   /** Sets the windows of the join. Records of both sides extend a session window. */
-  window(assigner: WindowAssigner): JoinedWindows<K, Left, Right> {
+  window(assigner: WindowAssigner, ...extra: never[]): JoinedWindows<K, Left, Right> {
+    validate.noOptions("window", extra[0], "call a method of its result, such as allowedLateness");
     validate.argument("the argument of window", assigner, ASSIGNER);
     const { keyOf: leftKey } = this.#left;
     const { keyOf: rightKey } = this.#right;

@@ -108,7 +108,8 @@ export class KeyedStream<K extends Key, T> {
   }
 
   /** Groups the records of each key into windows, such as `tumbling(60_000)`. */
-  window(assigner: WindowAssigner): WindowedStream<K, T> {
+  window(assigner: WindowAssigner, ...extra: never[]): WindowedStream<K, T> {
+    validate.noOptions("window", extra[0], "call a method of its result, such as allowedLateness");
     validate.argument("the argument of window", assigner, ASSIGNER);
     return new WindowedStream({
       pipeline: this.#pipeline,

@@ -68,7 +68,8 @@ const FROM_RULES: OptionRules<FromOptions<unknown>> = {
  *
  * @see The guide `docs/reference/stream.md`, which ships with this package.
  */
-export function createPipeline(): Pipeline {
+export function createPipeline(...extra: never[]): Pipeline {
+  validate.noOptions("createPipeline", extra[0], "pass them to runPipeline");
   return new Pipeline();
 }
 

@@ -130,3 +130,10 @@ it.each<[string, () => unknown]>([
     message: expect.stringMatching(/unknown option ".*colour"; valid options: \w/),
   });
 });
+
+it.each<[string, () => unknown]>([
+  ["createPipeline", () => stream.createPipeline(TYPO)],
+  ["window", () => keyed().window(stream.tumbling(10), TYPO)],
+])("%s rejects options, and says where they belong", (name, call) => {
+  expect(call).toThrow(`${name} takes no options; `);
+});

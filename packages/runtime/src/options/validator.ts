@@ -63,6 +63,18 @@ export class Validator {
     ];
   }
 
+  /**
+   * Throws if `extra`, the argument after the last one of `owner`, is an options object. Other
+   * values pass, because `map` and `forEach` add an index.
+   *
+   * @param advice Where such options belong.
+   */
+  noOptions(owner: string, extra: unknown, advice: string): void {
+    if (!isOptionsObject(extra) || Object.values(extra).every((value) => value === undefined))
+      return;
+    throw this.#createError(`${owner} takes no options; ${advice}`);
+  }
+
   #checkFields(
     owner: string,
     prefix: string,
