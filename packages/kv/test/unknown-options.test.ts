@@ -13,6 +13,8 @@ import {
   scan,
   serveKv,
   startKvNode,
+  utf8,
+  withPrefix,
 } from "../src/index.ts";
 import { startLocalKv } from "../src/local/index.ts";
 import { kvInput, kvSplits } from "../src/mapreduce/index.ts";
@@ -58,7 +60,53 @@ it("an import with keepHistory: false drops the history", async () => {
   expect(copy.compactRevision).toBe(local.machine.revision);
 });
 
+it("a builder's result, an entry and a watch request work as a range", async () => {
+  const first = await kv.put("r/1", "v");
+  await kv.put("r/2", "v");
+  expect((await kv.range(range(withPrefix("r/"), { limit: 1 }))).kvs).toHaveLength(1);
+  expect((await kv.delete(await kv.get("r/1"))).result.deleted).toBe(1);
+  expect((await kv.delete(remove("r/2", { prevKv: true }))).result.prevKvs).toHaveLength(1);
+  const startRevision = first.result.revision;
+  await using watch = kv.watch({ ...withPrefix("r/"), startRevision, noPuts: true });
+  expect((await watch.next()).value.events[0].kv.modRevision).toBe(startRevision + 2);
+  expect((await kv.transaction({ kind: "transaction", ...EMPTY })).kind).toBe("committed");
+});
+
 it.each([
+  [{ limit: 1 }, "0"],
+  [{ limit: 3, pageKeys: 2 }, "012"],
+  [{ limit: 3, pageKeys: 0 }, "012"],
+  [{ limit: 9, pageKeys: 2 }, "01234"],
+  [{ limit: 0, pageKeys: 2 }, "01234"],
+  [{ limit: 2, sort: { order: "descending" } }, "43"],
+])("scan with %j yields the keys %s", async (options, expected) => {
+  for (const at of [0, 1, 2, 3, 4]) await kv.put(`s/${at}`, "");
+  let keys = "";
+  for await (const { key } of scan(kv, withPrefix("s/"), options)) keys += utf8(key).at(-1);
+  expect(keys).toBe(expected);
+});
+
+it("scan throws for options that cannot have their effect", async () => {
+  await expect(scan(kv, ALL_KEYS, { countOnly: true }).next()).rejects.toThrow('"countOnly"');
+  await expect(scan(kv, ALL_KEYS, { skipCount: false }).next()).rejects.toThrow('"skipCount"');
+  await expect(scan(kv, { ...ALL_KEYS, limit: 1 }).next()).rejects.toThrow('"limit"');
+});
+
+it("connectKv names the element that is not an address", async () => {
+  await expect(connectKv({ nodes: [23_301] })).rejects.toThrow(/nodes\[0] must be .*, not 23301/);
+});
+
+it.each([
+  ["kv.delete's range", () => kv.delete({ key: "k", ...TYPO })],
+  ["kv.range's range", () => kv.range({ ...ALL_KEYS, ...TYPO })],
+  ["kv.watch's range", () => kv.watch({ ...ALL_KEYS, ...TYPO })],
+  ["scan's range", () => scan(kv, { ...ALL_KEYS, ...TYPO }).next()],
+  ["a transaction", () => kv.transaction({ ...EMPTY, ...TYPO })],
+  ["a read-only transaction", () => kv.read({ ...EMPTY, ...TYPO })],
+  [
+    "a nested transaction",
+    () => kv.read({ ...EMPTY, success: [{ kind: "transaction", ...EMPTY, ...TYPO }] }),
+  ],
   ["startKvNode", () => startKvNode(TYPO)],
   ["connectKv", () => connectKv(TYPO)],
   ["createKvClient", () => createKvClient(TYPO, { transport })],

@@ -18,6 +18,17 @@ it("work throws for a misspelled ordered", () => {
   expect(() => topic.work({ group: "g", orderd: true }, () => {})).toThrow(/"orderd".* ordered/);
 });
 
+it("a misspelled listen lists the options of a node with an address", async () => {
+  await expect(createMessageQueue({ lisen: "127.0.0.1:0" })).rejects.toThrow(
+    /"lisen".* join, .* listen, .* tls/,
+  );
+  await expect(createMessageQueue({ tls: {} })).rejects.toThrow("unless the node has listen");
+});
+
+it("connectMessageQueue names the element that is not an address", () => {
+  expect(() => connectMessageQueue({ nodes: [23_301] })).toThrow(/nodes\[0] must be .*, not 23301/);
+});
+
 it("a stored state may have fields that this version does not read", async () => {
   const state = await capture(QueueClient.linkOf(queue));
   const topics = state.topics.map((each) => ({ ...each, ...TYPO }));

@@ -70,7 +70,7 @@ export function checkOptions<Options extends object>(
 }
 
 /** False if a key is unknown or invalid, or if only the full validation can tell. */
-function isPlainlyValid(options: object | null, rules: Readonly<Record<string, Rule>>): boolean {
+function isPlainlyValid(options: object | null, rules: Rules): boolean {
   if (options?.constructor !== Object) return false;
   for (const key in options) {
     const value = (options as Record<string, unknown>)[key];
@@ -82,22 +82,42 @@ function isPlainlyValid(options: object | null, rules: Readonly<Record<string, R
   return true;
 }
 
+type Rules = Readonly<Record<string, Rule>>;
+
+/** The fields of every range. `checkRange` validates the bounds, and a builder adds `kind`. */
+export const BOUNDS: Rules = { kind: is.anything, key: is.anything, rangeEnd: is.anything };
+export const DELETE_KEYS: Rules = { ...BOUNDS, ...DELETE_FIELDS, kind: is.oneOf("delete") };
+export const RANGE_KEYS: Rules = { ...BOUNDS, ...RANGE_FIELDS };
+
 /** Validates a key or a range, and returns it as a range. */
-export function checkKeys(keys: BytesLike | KeyRange): Pick<Range, "key" | "rangeEnd"> {
+export function checkKeys(
+  owner: string,
+  keys: BytesLike | KeyRange,
+  fields: Rules,
+): Pick<Range, "key" | "rangeEnd"> {
   if (BYTES_LIKE_RULE.accepts(keys)) return { key: keys as BytesLike };
   validate.argument("keys", keys, KEYS);
-  checkRange(keys as KeyRange);
+  checkRange(owner, keys as KeyRange, fields);
   return keys as KeyRange;
 }
 
-export function checkRange(keys: KeyRange): void {
+/** Validates a range, which may have only `fields`. An entry from a read stands for its key. */
+export function checkRange(owner: string, keys: KeyRange, fields: Rules): void {
   validate.argument("keys", keys, RANGE);
   validate.argument("keys.key", keys.key, BYTES_LIKE_RULE);
   validate.argument("keys.rangeEnd", keys.rangeEnd ?? "", BYTES_LIKE_RULE);
+  const isEntry = "value" in keys && !("kind" in keys);
+  if (!isEntry) checkOptions<object>(owner, keys, fields);
 }
 
 const TRANSACTION = is.object("an object with compares, success and failure");
 const LIST: Rule = { expected: "an array", accepts: Array.isArray };
+const TRANSACTION_FIELDS: Rules = {
+  kind: is.anything,
+  compares: LIST,
+  success: LIST,
+  failure: LIST,
+};
 const COMPARE = is.object("a compare such as version(key, relation, operand)");
 const TARGET = is.oneOf(...COMPARE_TARGETS);
 const RELATION = is.oneOf(...RELATIONS);
@@ -119,6 +139,7 @@ export function checkTransaction(transaction: Omit<Transaction, "kind">): Transa
   validate.argument("compares", compares, LIST);
   validate.argument("success", success, LIST);
   validate.argument("failure", failure, LIST);
+  checkOptions<object>("a transaction", transaction, TRANSACTION_FIELDS);
   for (const compare of compares) checkCompare(compare);
   for (const operation of success) checkOperation(operation);
   for (const operation of failure) checkOperation(operation);

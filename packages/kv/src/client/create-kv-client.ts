@@ -11,7 +11,7 @@ import { encodeHold, holdsOf } from "../cut/write-gate.ts";
 import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { commandErrorCode, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
-import type { Command, Load, Range, Transaction } from "../operation.ts";
+import type { Command, Delete, Load, Range, Transaction } from "../operation.ts";
 import type {
   AdvanceRevisionResult,
   CommandResult,
@@ -38,9 +38,11 @@ import {
   checkOptions,
   checkRange,
   checkTransaction,
+  DELETE_KEYS,
   DELETE_RULES,
   NATURAL,
   PUT_RULES,
+  RANGE_KEYS,
   RANGE_RULES,
   READ_RULES,
 } from "./call-arguments.ts";
@@ -184,9 +186,9 @@ class RetryingKvClient implements ExtendedKvClient {
 
   delete(keys: BytesLike | KeyRange, options?: DeleteOptions): Promise<WriteOutcome<DeleteResult>> {
     return rejectOnThrow(() => {
-      checkKeys(keys);
+      const range: Omit<Delete, "kind"> = checkKeys("delete's first argument", keys, DELETE_KEYS);
       const call = checkOptions("delete", options, DELETE_RULES);
-      return this.#write(remove(keys, { prevKv: call.prevKv ?? false }), call);
+      return this.#write(remove(keys, { prevKv: call.prevKv ?? range.prevKv ?? false }), call);
     });
   }
 
@@ -222,7 +224,7 @@ class RetryingKvClient implements ExtendedKvClient {
 
   range(keys: KeyRange, options?: RangeOptions): Promise<RangeResult> {
     return rejectOnThrow(() => {
-      checkRange(keys);
+      checkRange("range's first argument", keys, RANGE_KEYS);
       const call = checkOptions("range", options, RANGE_RULES);
       return this.#read({ ...keys, ...call, kind: "range" }, call, asRange);
     });

@@ -2,7 +2,7 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { KvError, validate } from "../kv-error.ts";
 import type { KeyValue, RangeResult } from "../operation-result.ts";
 import type { KeyRange } from "../prefix.ts";
-import { RANGE_RULES } from "./call-arguments.ts";
+import { checkRange, RANGE_KEYS, RANGE_RULES } from "./call-arguments.ts";
 import type { KvClient, RangeOptions, ReadCallOptions } from "./kv-client.ts";
 
 /** Options for `scan`. */
@@ -12,6 +12,8 @@ export interface ScanOptions extends ReadCallOptions {
    * compaction cannot interrupt a long scan.
    */
   readonly revision?: number;
+  /** Maximum keys in total. 0 means no limit. @default 0 */
+  readonly limit?: number;
   /** Maximum keys per page. @default 1_000 */
   readonly pageKeys?: number;
   /** Maximum size of a page, as for `range`. @default 1_048_576 */
@@ -20,9 +22,12 @@ export interface ScanOptions extends ReadCallOptions {
 
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1_048_576;
-/** Options of `range`, such as `keysOnly`, are passed on to it. */
-export const SCAN_RULES: OptionRules<RangeOptions & ScanOptions> = {
-  ...RANGE_RULES,
+/** Options of `range`, such as `keysOnly`, are passed on to it. A scan reports no count. */
+type AllOptions = Omit<RangeOptions, "countOnly" | "skipCount"> & ScanOptions;
+const { countOnly: _countOnly, skipCount: _skipCount, ...PAGE_RULES } = RANGE_RULES;
+const { countOnly: _count, limit: _limit, maxBytes: _maxBytes, ...SCAN_KEYS } = RANGE_KEYS;
+export const SCAN_RULES: OptionRules<AllOptions> = {
+  ...PAGE_RULES,
   pageKeys: is.integer({ min: 0, max: Infinity }),
 };
 
@@ -40,10 +45,13 @@ export async function* scan(
   keys: KeyRange,
   scanOptions?: ScanOptions,
 ): AsyncGenerator<KeyValue> {
-  const checked = validate.options<RangeOptions & ScanOptions>("scan", scanOptions, SCAN_RULES);
-  const { pageKeys = PAGE_KEYS, maxBytes = PAGE_BYTES, ...options } = checked;
+  checkRange("scan's range", keys, SCAN_KEYS);
+  const checked = validate.options<AllOptions>("scan", scanOptions, SCAN_RULES);
+  const { pageKeys = PAGE_KEYS, maxBytes = PAGE_BYTES, limit: total, ...options } = checked;
+  let remaining = total || Infinity;
   let limit = pageKeys;
   const page = async (range: KeyRange): Promise<RangeResult> => {
+    if (total) limit = Math.min(limit || Infinity, remaining);
     for (;;) {
       try {
         return await kv.range(range, { ...options, limit, maxBytes, skipCount: true });
@@ -60,7 +68,8 @@ export async function* scan(
   for (let rest = keys; ;) {
     const result = await page(rest);
     const { kvs, more } = result;
-    if (!more || kvs.length === 0) return yield* kvs;
+    remaining -= kvs.length;
+    if (!more || kvs.length === 0 || remaining <= 0) return yield* kvs;
     const ascending = isInKeyOrder ? kvs : kvs.toSorted((a, b) => Buffer.compare(a.key, b.key));
     // Appending a zero byte gives the smallest key after the page's largest.
     const next = Buffer.concat([ascending.at(-1)!.key, Buffer.of(0)]);

@@ -93,6 +93,9 @@ export async function connectKv(
   dependencies?: ConnectKvDependencies,
 ): Promise<ConnectedKvClient> {
   const given = (isOnlyNodes(target) ? { nodes: target } : target) as ConnectKvOptions;
+  // The rule for an array names the element that is wrong.
+  if (Array.isArray(given?.nodes))
+    validate.argument("nodes", given.nodes, MEMBER_OPTION_RULES.peers);
   const [options, checked] = validate.withDependencies(
     "connectKv",
     given,

@@ -79,6 +79,9 @@ export function connectMessageQueue(
 ): QueueClient {
   const given: Partial<ClientDependencies> & { fileSystem?: FileSystem } = Object(dependencies);
   const { transport, clock = systemClock, random = systemRandom, fileSystem } = given;
+  // The rule for an array names the element that is wrong.
+  if (!transport && Array.isArray(options?.nodes))
+    validate.argument("nodes", options.nodes, MEMBER_OPTION_RULES.peers);
   const [checked] = validate.withDependencies(
     "connectMessageQueue",
     options,

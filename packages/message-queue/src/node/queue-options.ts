@@ -4,7 +4,7 @@ import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replicati
 import type { MemberDependencies, MemberOptions } from "@quorate/replication/member";
 import { emitWarning } from "@quorate/runtime/internal";
 import type { FileSystem } from "@quorate/runtime";
-import { CLOCK_AND_RANDOM, is, type OptionRules } from "@quorate/runtime/options/internal";
+import { CLOCK_AND_RANDOM, is, type OptionRules, secret } from "@quorate/runtime/options/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import type { ClientDependencies, ClientOptions } from "../client/queue-client.ts";
 import { QueueError, validate } from "../queue-error.ts";
@@ -88,7 +88,13 @@ const MEMBER_RULES: Partial<OptionRules<AllOptions>> = {
   listen: { ...ADDRESS_RULES.listen, accepts: () => true }, // Validated only if it is used.
   log: LOG,
 };
+const NEEDS_ADDRESS = secret({
+  expected: "omitted unless the node has listen, and neither voters nor a transport",
+  accepts: () => false,
+});
 const NAMED_RULES: Partial<OptionRules<AllOptions>> = {
+  // These are listed as valid, because the unknown option may be a misspelled `listen`.
+  ...Object.fromEntries(Object.keys(ADDRESS_RULES).map((name) => [name, NEEDS_ADDRESS])),
   ...SHARED_RULES,
   voters: VOTERS,
   peers: is.anything, // Validated only if it is used.

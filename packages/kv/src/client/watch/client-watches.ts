@@ -1,21 +1,25 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { BytesLike } from "../../byte-string.ts";
 import type { KeyRange } from "../../prefix.ts";
-import { targetOf } from "../../watch/watch-request.ts";
-import { checkKeys, checkOptions, NATURAL } from "../call-arguments.ts";
+import { targetOf, type WatchRequest } from "../../watch/watch-request.ts";
+import { BOUNDS, checkKeys, checkOptions, NATURAL } from "../call-arguments.ts";
 import type { ValidatedClientOptions } from "../client-options.ts";
 import { ClientWatch } from "./client-watch.ts";
 import type { ExtendedKvWatch, WatchOptions } from "./kv-watch.ts";
 import type { WatchLink } from "./watch-link.ts";
 
-const RULES: OptionRules<WatchOptions> = {
-  signal: is.abortSignal,
-  timeoutMs: is.either(is.positiveNumber, is.oneOf(Infinity)),
+const REQUEST_FIELDS = {
   startRevision: NATURAL,
-  progress: is.boolean,
   prevKv: is.boolean,
   noPuts: is.boolean,
   noDeletes: is.boolean,
+};
+const WATCH_KEYS = { ...BOUNDS, ...REQUEST_FIELDS };
+const RULES: OptionRules<WatchOptions> = {
+  signal: is.abortSignal,
+  timeoutMs: is.either(is.positiveNumber, is.oneOf(Infinity)),
+  progress: is.boolean,
+  ...REQUEST_FIELDS,
 };
 
 /** Validates and starts watches. */
@@ -38,11 +42,12 @@ export class ClientWatches {
 
   /** @throws {KvError} `invalid-option`, `empty-key`. */
   watch(keys: BytesLike | KeyRange, watchOptions: WatchOptions | undefined): ExtendedKvWatch {
-    const range = checkKeys(keys);
+    const range: WatchRequest = checkKeys("watch's first argument", keys, WATCH_KEYS);
     const options = checkOptions("watch", watchOptions, RULES);
-    const { signal, progress = false, startRevision = 0 } = options;
+    const { signal, progress = false, startRevision = range.startRevision ?? 0 } = options;
     const { timeoutMs = this.#options.timeoutMs } = options;
-    const { prevKv = false, noPuts = false, noDeletes = false } = options;
+    const { prevKv = range.prevKv ?? false, noPuts = range.noPuts ?? false } = options;
+    const { noDeletes = range.noDeletes ?? false } = options;
     const key = Buffer.from(range.key);
     const rangeEnd = Buffer.from(range.rangeEnd ?? "");
     const request = { key, rangeEnd, startRevision, prevKv, noPuts, noDeletes };
