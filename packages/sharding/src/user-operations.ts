@@ -11,6 +11,12 @@ interface Keys {
 }
 
 const OPERATIONS: Rule = is.arrayOf(is.object("an operation such as put(key, value)"));
+const TRANSACTION_KEYS = {
+  kind: is.anything,
+  compares: is.anything,
+  success: is.anything,
+  failure: is.anything,
+};
 const COMPARES: Rule = is.arrayOf(is.object("a compare such as value(key, relation, operand)"));
 
 /**
@@ -50,6 +56,7 @@ export function confine(operation: Operation, extents: Extent[]): Operation {
   validate.argument("compares", compares, COMPARES);
   validate.argument("success", success, OPERATIONS);
   validate.argument("failure", failure, OPERATIONS);
+  validate.options<object>("a transaction", operation, TRANSACTION_KEYS);
   for (const compare of compares) requireStable(compare);
   return {
     kind: "transaction",

@@ -270,6 +270,10 @@ it("an invalid argument is rejected with its name", async () => {
     ["maxKeys must be", () => admin.balance({ maxKeys: 1 })],
     ["key must be", () => db.get(7)],
     ["success must be", () => db.transaction({ compares: [] })],
+    [
+      'unknown option "else"',
+      () => db.transaction({ compares: [], success: [], failure: [], else: [] }),
+    ],
     ["limit must be", () => db.scan(ALL_KEYS, { limit: Number.NaN }).next()],
     ["timeoutMs must be", () => createShardedKv({ groups: { g1 }, timeoutMs: "3000" as never })],
     ["groups must be", () => createShardAdmin({ groups: {} })],
