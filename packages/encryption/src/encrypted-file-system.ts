@@ -78,6 +78,7 @@ interface OpenFile {
  * service that fails, or does not have the key, causes `io-error`.
  */
 export class EncryptedFileSystem implements FileSystem {
+  readonly isEncrypted: boolean = true;
   readonly #keys: KeyService;
   readonly #allowPlain: boolean;
   readonly #disk: FileSystem;

@@ -153,7 +153,7 @@ export class Table<T> {
   /** Scans the records whose names start with `prefix`, from `from` onward, page by page. */
   async *all(prefix: string = "", from: string = prefix): AsyncGenerator<Row<T>> {
     try {
-      for await (const found of scan(this.#kv, this.#keys(prefix, from))) {
+      for await (const found of scan(this.#kv, this.#keys(prefix, from), { revision: "latest" })) {
         yield this.#rowOf(utf8(found.key).slice(this.#prefix.length), found) as Row<T>;
       }
     } catch (error) {

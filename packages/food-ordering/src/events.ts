@@ -83,6 +83,7 @@ export class OrderEvents {
     const source = kvSource({
       stores: Object.fromEntries(this.#stores),
       prefix: ORDERS,
+      allowOverwrites: true, // The acceptance test reports an order that was written twice.
       decode: (kv) => kv,
     });
     for await (const { split: shard = "", records } of await source.open({

@@ -245,7 +245,7 @@ export class OrderStore {
    */
   async *all(): AsyncGenerator<StoredOrder> {
     for (const [name, kv] of this.#stores) {
-      for await (const { value, version } of scan(kv, withPrefix(ORDERS))) {
+      for await (const { value, version } of scan(kv, withPrefix(ORDERS), { revision: "latest" })) {
         const order = parseJson(value) as Order;
         if (this.shardOf(order.id) === name) yield { order, writes: version };
       }
@@ -255,7 +255,7 @@ export class OrderStore {
   /** Iterates over the entries of all merchants' lists, as `MERCHANT/orders/ID`. */
   async *listed(): AsyncGenerator<string> {
     for (const kv of this.#stores.values()) {
-      for await (const { key } of scan(kv, withPrefix(MERCHANTS)))
+      for await (const { key } of scan(kv, withPrefix(MERCHANTS), { revision: "latest" }))
         yield utf8(key).slice(MERCHANTS.length);
     }
   }

@@ -83,7 +83,7 @@ export class Reviews {
   /** Iterates over all reviews, shard by shard. @throws {KvError} `unavailable`. */
   async *all(): AsyncGenerator<Review> {
     for (const kv of this.#stores.values()) {
-      for await (const { value } of scan(kv, withPrefix(REVIEWS)))
+      for await (const { value } of scan(kv, withPrefix(REVIEWS), { revision: "latest" }))
         yield JSON.parse(utf8(value)) as Review;
     }
   }

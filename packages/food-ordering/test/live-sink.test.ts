@@ -81,7 +81,7 @@ describe("the live counts in the store", () => {
     await writer.commit(await prepared(1, altona(2)));
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 1, orders: 2 });
     kv.trouble = "no-leader";
-    await expect(sink.recover({ id: "live" }, [])).rejects.toThrow("of a lost run: unavailable");
+    await expect(sink.recover({ id: "live" }, [])).rejects.toThrow("progress: unavailable");
   });
 
   it("can exceed the size of one transaction", async () => {

@@ -27,7 +27,11 @@ function instantLog(): ReplicatedLog<KvStateMachine> {
   return {
     machine: machine.machine,
     async propose(command, { session } = {}): Promise<Outcome> {
-      const entry = { kind: "session", timeMs: 0, session: session!, command } as const;
+      if (!session) {
+        const [result] = machine.machine.apply([{ index: ++index, command }]);
+        return { kind: "committed", index, result: result! };
+      }
+      const entry = { kind: "session", timeMs: 0, session, command } as const;
       const applied = append(encodeLogCommand(entry));
       if (applied.kind !== "result") return { kind: "rejected", reason: "session-expired" };
       return { kind: "committed", index, result: applied.result };

@@ -128,7 +128,7 @@ export class BackupUser {
     const consolidated = await this.#archive.consolidate();
     if (consolidated) await this.#objects.put(consolidated.name, garbage());
     // The newest chain is always retained, so let another store have it.
-    await this.#archive.create(new KvStateMachine());
+    await this.#archive.create(new KvStateMachine(), { newHistory: true });
     await this.#archive.prune({ days: 0, positions });
     for (const position of positions) await this.#checkRestore(position);
   }

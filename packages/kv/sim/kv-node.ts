@@ -68,7 +68,7 @@ export async function bootKvNode(
   const beforeQuery = (): void => {
     if (isRestoring && !isStarted) seen.fail(new Error(`${name} served a read before its restore`));
   };
-  const machine = new WatchedStore(name, oracle, seen, seen.cover, delays);
+  const machine = new WatchedStore(name, oracle, seen, seen.cover, delays, random.fork("options"));
   const log = createLog(environment, options, machine);
   const { watchMessageBytes } = options;
   const countedLog = counted(log, seen.proposed, seen.cover, beforeQuery);

@@ -1,4 +1,5 @@
 import type { Committed } from "@quorate/replication";
+import { integerBetween, type Random } from "@quorate/runtime";
 import { ALL_KEYS, KvStateMachine } from "../src/index.ts";
 import { WatchHub } from "../src/watch/watch-hub.ts";
 import type { WatchStream } from "../src/watch/watch-stream.ts";
@@ -65,8 +66,13 @@ export class WatchedStore extends KvStateMachine {
     { watches, leases }: { readonly watches: WatchOracle; readonly leases: LeaseOracle },
     cover: (name: StoreCoverage) => void,
     delays: StoreDelays,
+    random: Random,
   ) {
-    super({ keepRevisions: KEPT_REVISIONS });
+    // Every start of every node has other options. Only those in the log may have an effect.
+    super({
+      keepRevisions: integerBetween(random, KEPT_REVISIONS - 4, KEPT_REVISIONS + 4),
+      minLeaseTtlSeconds: integerBetween(random, 1, 3),
+    });
     this.listen({
       committed: (revision, entries) => watches.wrote(revision, entries),
       revoked: (id) => {

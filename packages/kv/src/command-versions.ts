@@ -1,18 +1,26 @@
 import { type CommandVersions, newerVersionError } from "@quorate/replication/internal";
+import { ByteReader } from "./codec/byte-reader.ts";
+import { ByteWriter } from "./codec/byte-writer.ts";
 import { decodeCommand } from "./codec/decode-operation.ts";
+import { readSettings, writeSettings } from "./codec/settings-codec.ts";
 import { CODEC_VERSION, KINDS } from "./codec/wire-numbers.ts";
+import { MAX_REQUEST_BYTES } from "./limits.ts";
+import type { StoreSettings } from "./machine-options.ts";
 import { EXEMPT_KEY, isQuotaExempt } from "./store/quota.ts";
+
+/** The version of the entry that records a store's settings. Every later entry may rely on it. */
+export const SETTINGS_VERSION = 3;
 
 /**
  * The newest command version that this code knows, and the version that introduced each command
- * after version 1. To add version 3, store the version that the replicas have agreed on (a
- * `VersionRecord`), and start the log entries of its commands with `NEWER_ENTRY`.
+ * after version 1. To add a version, record it with an entry that starts with `NEWER_ENTRY`.
  */
 export const COMMAND_VERSIONS: CommandVersions = {
-  known: 2,
+  known: SETTINGS_VERSION,
   introduced: new Map([
     ["advanceRevision", 2],
     ["a transaction that exceeds the quota", 2],
+    ["configure", SETTINGS_VERSION],
   ]),
 };
 
@@ -22,12 +30,28 @@ export const COMMAND_VERSIONS: CommandVersions = {
  * earlier leaders logged whatever a client sent.
  */
 const NEWER_ENTRY = Buffer.from("\xFFQKV", "latin1");
+const SETTINGS_ENTRY = Buffer.from("\xFFQKV\x03\x08settings", "latin1");
 const EXEMPT_KEY_BYTES = Buffer.from(EXEMPT_KEY, "latin1");
+
+/** Encodes the log entry that records a store's first settings. It stops a node of 0.2.0. */
+export function encodeSettingsEntry(settings: StoreSettings): Uint8Array {
+  const writer = new ByteWriter(MAX_REQUEST_BYTES, "request-too-large");
+  return Buffer.concat([SETTINGS_ENTRY, writer.message(() => writeSettings(writer, settings))]);
+}
+
+/** Returns undefined for any other entry. */
+export function decodeSettingsEntry(entry: Uint8Array): StoreSettings | undefined {
+  if (!startsWith(entry, SETTINGS_ENTRY)) return undefined;
+  return readSettings(new ByteReader(entry.subarray(SETTINGS_ENTRY.length)));
+}
+
+function startsWith(entry: Uint8Array, start: Buffer): boolean {
+  return entry[0] === start[0] && start.equals(entry.subarray(0, start.length));
+}
 
 /** @throws {ReplicationError} `version-mismatch` if a newer version wrote this log entry. */
 export function requireKnownEntry(entry: Uint8Array): void {
-  if (entry[0] === CODEC_VERSION || !NEWER_ENTRY.equals(entry.subarray(0, NEWER_ENTRY.length)))
-    return;
+  if (!startsWith(entry, NEWER_ENTRY) || startsWith(entry, SETTINGS_ENTRY)) return;
   const rest = entry.subarray(NEWER_ENTRY.length);
   const [version = 0, length = 0] = rest;
   const name = new TextDecoder().decode(rest.subarray(2, 2 + length));
@@ -43,6 +67,7 @@ export function isFromNewerClient(command: Uint8Array): boolean {
 export function versionedNameOf(command: Uint8Array): string | undefined {
   const kind = KINDS[command[1]!];
   if (kind === "advance-revision") return "advanceRevision";
+  if (kind === "configure") return kind;
   return kind === "transaction" && isExempt(command)
     ? "a transaction that exceeds the quota"
     : undefined;

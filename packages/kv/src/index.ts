@@ -75,6 +75,7 @@ export type {
   Compare,
   CompareNumber,
   CompareValue,
+  Configure,
   Delete,
   Disarm,
   GrantLease,

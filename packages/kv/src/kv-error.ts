@@ -64,8 +64,8 @@ export const COMMAND_ERROR_CODES = [
  * - `unknown`: a lease grant or a restore got no reply and may have been applied. Such a lease
  *   expires on its own.
  * - `lease-expired`: the client could not renew the lease within its TTL.
- * - `overloaded`: the client has `maxInflight` calls in flight, or its stream has the maximum
- *   number of watches. Nothing was done.
+ * - `overloaded`: the call did not fit into the client's queue or timed out in it, or the client's
+ *   stream has the maximum number of watches. Nothing was done.
  * - `refused`: an archive's server rejected the request permanently. The message says what to do.
  * - `stopped`: the client or cache was stopped, or the lease was revoked by its owner.
  * - `corrupt`: a snapshot, a backup or a node's reply contains corrupt data.

@@ -7,7 +7,7 @@ import { ByteWriter } from "./codec/byte-writer.ts";
 import { decodeCommand, decodeQuery } from "./codec/decode-operation.ts";
 import { checkLength } from "./codec/encode-operation.ts";
 import { writeResult } from "./codec/encode-result.ts";
-import { requireKnownEntry } from "./command-versions.ts";
+import { decodeSettingsEntry, requireKnownEntry } from "./command-versions.ts";
 import type { StoreEngine, StoreReads } from "./engine/store-engine.ts";
 import { MemoryEngine } from "./engine/memory-engine.ts";
 import type { Entry } from "./history/entry.ts";
@@ -17,14 +17,15 @@ import { MAX_RESULT_BYTES } from "./limits.ts";
 import {
   type KvMachineOptions,
   MACHINE_OPTION_RULES,
-  type MachineSettings,
   machineSettings,
+  type StoreSettings,
 } from "./machine-options.ts";
 import type { CommandResult } from "./operation-result.ts";
 import type { DecodedCommand, DecodedOperation } from "./operation.ts";
-import { checkOperation } from "./store/check-operation.ts";
+import { checkKey, checkOperation } from "./store/check-operation.ts";
 import { executeCommand } from "./store/execute-command.ts";
 import { executeOperation } from "./store/execute-operation.ts";
+import { requireKvEntry } from "./store/foreign-data.ts";
 import { checkSpace } from "./store/quota.ts";
 import { readSnapshot } from "./store/read-snapshot.ts";
 import { Store } from "./store/store.ts";
@@ -46,6 +47,8 @@ export interface StoreListener {
    * decrease after recovery from corruption.
    */
   restored?(): void;
+  /** Called when the log records the store's first settings. */
+  settingsRecorded?(): void;
 }
 
 /** Optional dependencies of `KvStateMachine`. */
@@ -76,7 +79,8 @@ export class KvStateMachine implements StateMachine {
   readonly concurrentSnapshots: boolean = true;
   /** `apply` never modifies a command, so the log need not copy it. @internal */
   readonly borrowsCommands?: boolean = true;
-  readonly #options: MachineSettings;
+  /** The settings until the log has recorded some. */
+  readonly #ownSettings: StoreSettings;
   readonly #writer = new ByteWriter(MAX_RESULT_BYTES, "result-too-large");
   readonly #listeners = new Set<StoreListener>();
   #store: Store;
@@ -94,8 +98,9 @@ export class KvStateMachine implements StateMachine {
       dependencies,
       MACHINE_DEPENDENCY_RULES,
     );
-    this.#options = machineSettings(checked);
     this.#store = Store.of(engine ?? new MemoryEngine());
+    const maxKeyBytes = Math.min(this.#store.engine.maxKeyBytes, Number.MAX_SAFE_INTEGER);
+    this.#ownSettings = { ...machineSettings(checked), maxKeyBytes };
   }
 
   /** The current revision. It starts at 1, and each command that writes increments it. */
@@ -165,17 +170,27 @@ export class KvStateMachine implements StateMachine {
     };
   }
 
-  /** The options, with their defaults. @internal */
-  get settings(): MachineSettings {
-    return this.#options;
+  /** The settings in effect. @internal */
+  get settings(): StoreSettings {
+    return this.#store.settings ?? this.#ownSettings;
+  }
+
+  /** @internal */
+  get hasRecordedSettings(): boolean {
+    return this.#store.settings !== undefined;
+  }
+
+  /** Whether the store has never had a key, and has no lease. @internal */
+  get isUnused(): boolean {
+    return this.#store.isUnused;
   }
 
   /** Reports a full store. @internal */
   explain(): string[] {
     if (!this.isFull) return [];
     return [
-      `the store is full, with ${this.bytes} of ${this.#options.quotaBytes} bytes used: ` +
-        "delete keys, then call compact() and disarm() on a client",
+      `the store is full, with ${this.bytes} of ${this.settings.quotaBytes} bytes used: ` +
+        "on a client, delete keys and call compact() and disarm(), or call configure({ quotaBytes })",
     ];
   }
 
@@ -195,6 +210,8 @@ export class KvStateMachine implements StateMachine {
   apply(entries: readonly Committed[]): Uint8Array[] {
     for (const { command } of entries) requireKnownEntry(command);
     const store = this.#store;
+    if (store.isUnused && !store.settings)
+      for (const { command } of entries) requireKvEntry(command);
     return store.engine.batch(() => {
       const results = entries.map(({ index, command }) =>
         this.#resultOrRefusal(() => this.#apply(index, command)),
@@ -210,7 +227,7 @@ export class KvStateMachine implements StateMachine {
    */
   query(command: Uint8Array): Uint8Array {
     return this.#resultOrRefusal(() =>
-      this.#encode(this.#query(this.#decodeAndCheck(command, true))),
+      this.#encode(this.#query(decodeAndCheck(command, this.#store.engine.maxKeyBytes, true))),
     );
   }
 
@@ -274,12 +291,17 @@ export class KvStateMachine implements StateMachine {
   }
 
   #apply(index: number, bytes: Uint8Array): Uint8Array {
-    const command = this.#decodeAndCheck(bytes, false);
+    const recorded = decodeSettingsEntry(bytes);
+    if (recorded) return this.#record(recorded);
+    const { settings } = this;
+    const command = decodeAndCheck(bytes, settings.maxKeyBytes, false);
+    if (this.#ownSettings.maxKeyBytes < settings.maxKeyBytes) {
+      requireStorable(command, this.#ownSettings.maxKeyBytes);
+    }
     const store = this.#store;
     try {
-      checkSpace(store, command, this.#options.quotaBytes);
-      const { minLeaseTtlSeconds } = this.#options;
-      const result = executeCommand(store, command, { index, minLeaseTtlSeconds });
+      checkSpace(store, command, settings.quotaBytes);
+      const result = executeCommand(store, command, { index, settings });
       // Encode before committing, so that a result that is too large rolls the command back.
       const encoded = this.#encode(result);
       this.#autoCompact();
@@ -294,6 +316,15 @@ export class KvStateMachine implements StateMachine {
       }
       throw error;
     }
+  }
+
+  /** Several nodes may propose their settings. The first in the log wins. */
+  #record(settings: StoreSettings): Uint8Array {
+    if (!this.hasRecordedSettings) {
+      this.#store.setSettings(settings);
+      for (const listener of this.#listeners) listener.settingsRecorded?.();
+    }
+    return new Uint8Array();
   }
 
   #commit(command: DecodedCommand, result: CommandResult<ByteString>): void {
@@ -312,7 +343,7 @@ export class KvStateMachine implements StateMachine {
 
   /** Compacts to `keepRevisions` once the history is twice as long, so that it runs rarely. */
   #autoCompact(): void {
-    const { keepRevisions } = this.#options;
+    const { keepRevisions } = this.settings;
     const { revision, compactRevision } = this.#store;
     if (keepRevisions === 0 || revision - compactRevision < 2 * keepRevisions) return;
     this.#store.compact(revision - keepRevisions);
@@ -321,13 +352,6 @@ export class KvStateMachine implements StateMachine {
   #query(command: DecodedCommand): CommandResult<ByteString> {
     if (isRead(command)) return executeOperation(this.#store, command);
     throw new KvError("not-a-read", "a query may contain only ranges; propose writes to the log");
-  }
-
-  #decodeAndCheck(command: Uint8Array, isQuery: boolean): DecodedCommand {
-    checkLength(command);
-    const decoded = isQuery ? decodeQuery(command) : decodeCommand(command);
-    if (isOperation(decoded)) checkOperation(decoded, this.#store.engine.maxKeyBytes, isQuery);
-    return decoded;
   }
 
   /** Turns the error of an invalid command into a `refused` result. Other errors propagate. */
@@ -343,6 +367,30 @@ export class KvStateMachine implements StateMachine {
 
   #encode(result: CommandResult<ByteString>): Uint8Array {
     return this.#writer.message((writer) => writeResult(writer, result));
+  }
+}
+
+function decodeAndCheck(
+  command: Uint8Array,
+  maxKeyBytes: number,
+  isQuery: boolean,
+): DecodedCommand {
+  checkLength(command);
+  const decoded = isQuery ? decodeQuery(command) : decodeCommand(command);
+  if (isOperation(decoded)) checkOperation(decoded, maxKeyBytes, isQuery);
+  return decoded;
+}
+
+/** Stops a node whose engine cannot apply a valid command. Rejecting it would make it diverge. */
+function requireStorable(command: DecodedCommand, maxKeyBytes: number): void {
+  try {
+    if (isOperation(command)) checkOperation(command, maxKeyBytes, false);
+    if (command.kind === "load") for (const { key } of command.kvs) checkKey(key, maxKeyBytes);
+  } catch (cause) {
+    const message =
+      `the log has a key above this engine's limit of ${maxKeyBytes} bytes; ` +
+      "give this node the kind of engine on which the store was created";
+    throw new KvError("invalid-option", message, { cause });
   }
 }
 

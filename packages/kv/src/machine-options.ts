@@ -1,6 +1,9 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 
-/** Options of a store. They must be the same on every replica, or the replicas diverge. */
+/**
+ * The settings of a new store. One node records its own in the log, and all replicas then use
+ * those. To change them, call `configure` on a client.
+ */
 export interface KvMachineOptions {
   /**
    * Maximum size of the keys and values of all retained versions, plus 64 bytes per version. A
@@ -27,6 +30,12 @@ export interface KvMachineOptions {
 }
 
 export type MachineSettings = Readonly<Record<keyof KvMachineOptions, number>>;
+
+/** Everything besides the state that decides what a command does. */
+export interface StoreSettings extends MachineSettings {
+  /** The key limit of the engine on which the store was created. */
+  readonly maxKeyBytes: number;
+}
 
 export const MACHINE_OPTION_RULES: OptionRules<KvMachineOptions> = {
   quotaBytes: is.integer({ min: 1 }),

@@ -14,6 +14,7 @@ export type CommandResult<B = Uint8Array> =
   | AdvanceRevisionResult
   | GrantLeaseResult
   | RevokeLeaseResult
+  | ConfigureResult
   | DisarmResult
   | LoadResult
   | RefusedResult;
@@ -96,6 +97,15 @@ export interface RevokeLeaseResult {
   readonly revision: number;
   /** The number of keys that were deleted with the lease. */
   readonly deleted: number;
+}
+
+/** The store's settings after the change. */
+export interface ConfigureResult {
+  readonly kind: "configure";
+  readonly revision: number;
+  readonly quotaBytes: number;
+  readonly keepRevisions: number;
+  readonly minLeaseTtlSeconds: number;
 }
 
 export interface DisarmResult {

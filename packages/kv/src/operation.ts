@@ -1,5 +1,6 @@
 import type { ByteString, BytesLike } from "./byte-string.ts";
 import type { Lease } from "./lease/lease-table.ts";
+import type { KvMachineOptions } from "./machine-options.ts";
 import type { KeyValue } from "./operation-result.ts";
 
 /** An entry of the log: an operation, or a command that cannot be part of a transaction. */
@@ -7,6 +8,7 @@ export type Command<B = BytesLike> =
   | Operation<B>
   | Compact
   | AdvanceRevision
+  | Configure
   | GrantLease
   | RevokeLease
   | Disarm
@@ -212,6 +214,11 @@ export interface AdvanceRevision {
   readonly revision: number;
 }
 
+/** Changes the settings that it specifies. A higher quota also clears the `no-space` alarm. */
+export interface Configure extends KvMachineOptions {
+  readonly kind: "configure";
+}
+
 /** Clears the `no-space` alarm, so that writes are accepted again. Compact first to free space. */
 export interface Disarm {
   readonly kind: "disarm";
@@ -240,6 +247,7 @@ export type DecodedCommand =
   | AdvanceRevision
   | GrantLease
   | RevokeLease
+  | Configure
   | Disarm
   | Load<ByteString>;
 

@@ -4,7 +4,6 @@ import {
   type ReplicatedLog,
   ReplicationError,
 } from "@quorate/replication";
-import { VersionGate } from "@quorate/replication/internal";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { unsupportedRelease } from "@quorate/runtime/internal";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
@@ -15,7 +14,7 @@ import type { Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
 import { trivialRead } from "./client/stream-silence.ts";
-import { COMMAND_VERSIONS, isFromNewerClient, versionedNameOf } from "./command-versions.ts";
+import { isFromNewerClient, versionedNameOf } from "./command-versions.ts";
 import { holdsOf, WriteGate } from "./cut/write-gate.ts";
 import { ENVIRONMENT_RULES } from "./environment-rules.ts";
 import { HistoryTrimmer } from "./history-trimmer.ts";
@@ -28,6 +27,7 @@ import { decodeRequests } from "./protocol/request-codec.ts";
 import { identityOf } from "./protocol/store-identity.ts";
 import { protocolOf, STORE_NAME } from "./protocol/store-protocol.ts";
 import { ReadBatcher } from "./read-batcher.ts";
+import { SettingsRecorder } from "./settings-recorder.ts";
 import { WatchHub } from "./watch/watch-hub.ts";
 import { WatchServer } from "./watch/watch-server.ts";
 
@@ -114,7 +114,7 @@ interface Served {
   readonly leases: LeaseKeeper;
   readonly reads: Readonly<Record<ReadConsistency, ReadBatcher>>;
   readonly gate: WriteGate;
-  readonly versions: VersionGate;
+  readonly settings: SettingsRecorder;
   /** The replies that are still being prepared. */
   readonly inFlight: Set<Promise<unknown>>;
 }
@@ -143,13 +143,7 @@ export function serveKv(
     watches,
   } = validate.options("serveKv", dependencies, DEPENDENCY_RULES);
   const protocol = protocolOf(store);
-  const versions = new VersionGate({
-    log,
-    transport,
-    clock,
-    versions: COMMAND_VERSIONS,
-    protocol: `${protocol}/version`,
-  });
+  const settings = new SettingsRecorder(log, { transport, clock, protocol: `${protocol}/version` });
   const keeper = leases ?? new LeaseKeeper(log, log.machine, { clock });
   const hub = watches ?? new WatchHub(log.machine);
   const reads = {
@@ -157,10 +151,10 @@ export function serveKv(
     stale: new ReadBatcher(log, "stale"),
   };
   const gate = new WriteGate(clock);
-  const served: Served = { log, clock, leases: keeper, reads, gate, versions, inFlight: new Set() };
+  const served: Served = { log, clock, leases: keeper, reads, gate, settings, inFlight: new Set() };
   const watchServer = new WatchServer(log, hub, { clock, maxMessageBytes: watchMessageBytes });
   const trimmer = new HistoryTrimmer(log, clock);
-  const cleanups: (() => void)[] = [() => gate.open(), () => versions.stop(), () => trimmer.stop()];
+  const cleanups: (() => void)[] = [() => gate.open(), () => settings.stop(), () => trimmer.stop()];
   if (!leases) cleanups.push(() => keeper.stop());
   if (!watches) cleanups.push(() => hub.stop());
   cleanups.push(() => watchServer.stop());
@@ -184,7 +178,7 @@ export function serveKv(
   };
   return Object.assign(close, {
     stop,
-    explain: () => [...log.machine.explain(), ...versions.explain()],
+    explain: () => [...log.machine.explain(), ...settings.versions.explain()],
     [Symbol.asyncDispose]: stop,
   });
 }
@@ -264,9 +258,10 @@ function dispatch(served: Served, request: Request, replies: ReplyBatch, at: num
 }
 
 function handleRequest(
-  { log, leases, gate, versions }: Served,
+  served: Served,
   request: Exclude<Request, { readonly kind: "read" }>,
 ): Promise<Reply> {
+  const { log, leases, gate } = served;
   const { timeoutMs } = request;
   switch (request.kind) {
     case "propose": {
@@ -276,9 +271,10 @@ function handleRequest(
       const write = (): Promise<Reply> =>
         (gate.opened?.then(propose) ?? propose()).then(proposalReply);
       if (isFromNewerClient(command)) return Promise.resolve(UNSUPPORTED);
+      if (log.machine.hasRecordedSettings) return write();
       const name = versionedNameOf(command);
-      if (name === undefined) return write();
-      return versions.refresh().then(() => (versions.obstacleTo(name) ? UNSUPPORTED : write()));
+      if (name === undefined && !log.machine.isUnused) return write();
+      return refusalWithoutSettings(served, name, timeoutMs).then((refusal) => refusal ?? write());
     }
     case "open-session": {
       const { nonce } = request;
@@ -291,6 +287,25 @@ function handleRequest(
     case "leases":
       return read(log, timeoutMs, () => ({ kind: "leases", leases: log.machine.leases() }));
   }
+}
+
+/**
+ * Prepares a write to a store that is new, or may have members of earlier versions. Returns a reply
+ * if the write must not be proposed.
+ *
+ * @param name The command's name, unless every version knows it.
+ */
+async function refusalWithoutSettings(
+  { log, settings }: Served,
+  name: string | undefined,
+  timeoutMs: number,
+): Promise<Reply | undefined> {
+  const recording = log.status().role === "leader" ? await settings.record(timeoutMs) : "failed";
+  if (recording === "failed") {
+    return { kind: "rejected", reason: "not-leader", leader: log.status().leader };
+  }
+  if (recording === "recorded" || name === undefined) return undefined;
+  return name === "configure" || settings.versions.obstacleTo(name) ? UNSUPPORTED : undefined;
 }
 
 async function read(

@@ -76,6 +76,7 @@ describe("the client", () => {
   });
 
   it("reports unknown, not rejected, if a retry is rejected after a possible commit", async () => {
+    await store.settled(kv.put("first", ""));
     vi.spyOn(store.log, "propose")
       .mockResolvedValueOnce({ kind: "unknown", reason: "timeout" })
       .mockResolvedValue({ kind: "rejected", reason: "too-large" });
@@ -93,6 +94,7 @@ describe("the client", () => {
 
 describe("stopping a server", () => {
   it("waits for the requests in flight", async () => {
+    await store.settled(kv.put("first", ""));
     let commit = (): void => {};
     const propose = store.log.propose.bind(store.log);
     vi.spyOn(store.log, "propose").mockImplementation(async (command, options) => {

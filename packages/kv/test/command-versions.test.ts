@@ -21,7 +21,7 @@ const VOTERS = ["a", "b", "c"];
 const UNSUPPORTED = { kind: "rejected", reason: "unsupported-version" };
 
 /** Three nodes, of which `a` leads. `serve` makes a node report a command version. */
-async function cluster() {
+async function cluster(versionOfC = 3) {
   const clock = new VirtualClock();
   const random = seededRandom("versions");
   const network = createMemoryNetwork({}, { clock, random });
@@ -51,7 +51,7 @@ async function cluster() {
     servers.get(name)?.();
     servers.set(name, serveKv(logs.get(name)!, limited, {}, { clock }));
   };
-  for (const name of VOTERS) serve(name, 2);
+  for (const name of VOTERS) serve(name, name === "c" ? versionOfC : 3);
   await settled(Promise.all([...logs.values()].map((log) => log.start())));
   const transport = transports.get("client")!;
   const kv = createKvClient({ nodes: VOTERS }, { transport, clock, random });
@@ -65,13 +65,12 @@ async function cluster() {
     await settled(Promise.all([...transports.values()].map((each) => each.stop())));
   });
   const explain = (): string[] => servers.get("a")!.explain();
-  return { kv, clock, network, transport, log: logs.get("a")!, serve, settled, explain };
+  return { kv, clock, network, transport, logs, log: logs.get("a")!, serve, settled, explain };
 }
 
 describe("a command that the first version does not know", () => {
   it("is rejected without effect, and explained, until that node is upgraded", async () => {
-    const { kv, clock, log, serve, settled, explain } = await cluster();
-    serve("c", 1);
+    const { kv, clock, log, serve, settled, explain } = await cluster(1);
     const { lastIndex } = log.status();
     expect(await settled(kv.advanceRevision(1_000))).toEqual(UNSUPPORTED);
     const exempt = { compares: [QUOTA_EXEMPT], success: [put("a")], failure: [] };
@@ -81,27 +80,40 @@ describe("a command that the first version does not know", () => {
     const mention = { compares: [], success: [put("a", QUOTA_EXEMPT.key)], failure: [] };
     expect(await settled(kv.transaction(mention))).toMatchObject({ kind: "committed" });
 
-    serve("c", 2);
+    serve("c", 3);
     await clock.advance(1_000);
     expect(explain()).toEqual([]);
     expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
   });
 
   it("works while a node is silent", async () => {
-    const { kv, network, settled } = await cluster();
+    const { kv, network, settled } = await cluster(2);
     network.partition("a", "c");
     expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
   });
 });
 
+it("records the settings of a store of 0.2.0 once every node is upgraded, and takes snapshots", async () => {
+  const { kv, clock, logs, serve, settled } = await cluster(2);
+  const recorded = () => [...logs.values()].map(({ machine }) => machine.hasRecordedSettings);
+  expect(await settled(kv.configure({ quotaBytes: 9_999 }))).toEqual(UNSUPPORTED);
+  expect(recorded()).toEqual([false, false, false]);
+
+  serve("c", 3);
+  await clock.advance(2_000);
+  expect(recorded()).toEqual([true, true, true]);
+  expect([...logs.values()].map((log) => log.metrics().snapshotsTaken)).toEqual([1, 1, 1]);
+  expect(await settled(kv.configure({ quotaBytes: 9_999 }))).toMatchObject({ kind: "committed" });
+});
+
 describe("a command of a newer version", () => {
-  const newerEntry = Buffer.from("\xFFQKV\x03\x06rename...", "latin1");
+  const newerEntry = Buffer.from("\xFFQKV\x04\x06rename...", "latin1");
 
   it("stops a node that finds it in the log, before any entry of its batch is applied", () => {
     const machine = new KvStateMachine();
     const entries = [encodeCommand(put("a")), newerEntry];
     expect(() => machine.apply(entries.map((command, at) => ({ index: at + 1, command })))).toThrow(
-      /the command "rename" needs command version 3.*upgrade this node/,
+      /the command "rename" needs command version 4.*upgrade this node/,
     );
     expect(machine.size).toBe(0);
   });

@@ -230,8 +230,8 @@ describe("KvClient", () => {
     expect(cluster.proposals.at(-1)).toMatchObject({ sequence: 23, answeredBelow: 23 });
   });
 
-  it("rejects calls above maxInflight immediately, and accepts calls again afterwards", async () => {
-    await begin({ maxInflight: 2 });
+  it("without a queue, rejects calls above maxInflight, and accepts calls again afterwards", async () => {
+    await begin({ maxInflight: 2, maxQueuedBytes: 0 });
     await cluster.settled(client.put("k", "0"));
     const two = Promise.all([client.put("a", "0"), client.get("k")]);
     expect(await client.put("b", "0")).toEqual({ kind: "rejected", reason: "overloaded" });

@@ -8,15 +8,17 @@ const quotaBytes = 100_000;
 export const LARGE = "x".repeat(2_000);
 const peers = ["a:1", "b:1", "c:1"];
 
-export async function startCluster(options) {
+export async function startCluster(options, optionsOf = () => ({})) {
   const clock = new VirtualClock();
   const random = seededRandom("history");
   const network = createMemoryNetwork({ latencyMs: { min: 1, max: 5 } }, { clock, random });
   const createTransport = (address = "client") => network.transport(address);
   const shared = { clock, random, fileSystem: new MemoryFileSystem(), createTransport };
-  const start = (listen, at) =>
-    startKvNode({ directory: `/${at}`, listen, peers, quotaBytes, ...options }, shared);
-  const nodes = await clock.until(Promise.all(peers.map(start)));
+  const start = (listen, at, own = {}) =>
+    startKvNode({ directory: `/${at}`, listen, peers, quotaBytes, ...options, ...own }, shared);
+  const nodes = await clock.until(
+    Promise.all(peers.map((listen, at) => start(listen, at, optionsOf(at)))),
+  );
   await clock.until(nodes[0].log.read(() => {}));
   const kv = await clock.until(connectKv(peers, { clock, random, createTransport }));
   onTestFinished(async () => {
@@ -24,6 +26,8 @@ export async function startCluster(options) {
   });
   return {
     nodes,
+    kv,
+    clock,
     /** Returns the distinct outcomes. */
     put: async (count, keyOf, value) => {
       const outcomes = new Set();
@@ -34,9 +38,13 @@ export async function startCluster(options) {
       await clock.advance(1_000);
       return [...outcomes];
     },
-    restartAll: async () => {
+    restartAll: async (changed) => {
       for (const node of nodes) await clock.until(node.stop());
-      nodes.splice(0, 3, ...(await clock.until(Promise.all(peers.map(start)))));
+      nodes.splice(
+        0,
+        3,
+        ...(await clock.until(Promise.all(peers.map((listen, at) => start(listen, at, changed))))),
+      );
     },
   };
 }

@@ -58,7 +58,7 @@ describe("a rejected command", () => {
     expect(run(machine, transaction([transaction(puts(MAX_OPERATIONS))]))).toEqual(tooMany);
     expect(run(machine, nested(MAX_OPERATIONS))).toMatchObject({ succeeded: true });
     expect(run(machine, nested(MAX_OPERATIONS + 1))).toEqual(tooMany);
-    expect(run(machine, nested(5_000))).toEqual(tooMany);
+    expect(() => run(machine, nested(5_000))).toThrow("nested more than 128 deep");
   });
 
   it.each<[string, Operation, boolean]>([

@@ -73,7 +73,7 @@ async function restored(
 ): Promise<void> {
   await using local = await startLocalKv();
   const kv = await local.client();
-  expect(await kv.importFrom(parts.map(chunks), { revision })).toBe(revision + 1);
+  expect(await kv.importFrom(parts.map(chunks), { revision, skipRevisions: 0 })).toBe(revision + 1);
   await use(local.machine, kv);
 }
 
@@ -227,7 +227,7 @@ describe("restoring a store", () => {
     const old = watcher.watch("k", { startRevision: 2 });
     const ended = expect(old.next()).rejects;
     const over = ended.toMatchObject({ code: "compacted", compactRevision: 7 });
-    await client.importFrom([machine.exportFrom(0)]);
+    await client.importFrom([machine.exportFrom(0)], { skipRevisions: 0 });
     await over;
     const next = watcher.watch("k", { startRevision: 7 });
     await client.put("k", "new");

@@ -16,6 +16,7 @@ import {
 import { seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
+import { encodeSettingsEntry } from "../src/command-versions.ts";
 import {
   createKvClient,
   type KvClient,
@@ -61,6 +62,8 @@ export class TestCluster {
 
   constructor(sessions: SessionOptions = {}) {
     this.machine = new SessionedStateMachine(new KvStateMachine(), sessions);
+    const store = this.machine.machine;
+    store.apply([{ index: 0, command: encodeSettingsEntry(store.settings) }]);
   }
 
   async start(options: Partial<KvClientOptions> = {}): Promise<KvClient> {

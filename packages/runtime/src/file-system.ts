@@ -24,6 +24,8 @@ export interface FileSystem {
    * their directories only if this leads to `systemFileSystem`.
    */
   readonly underlying?: FileSystem;
+  /** Whether this file system encrypts its files, so that nothing may be stored past it. */
+  readonly isEncrypted?: boolean;
 }
 
 /** Options for `FileSystem.open`. */

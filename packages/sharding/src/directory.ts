@@ -22,6 +22,8 @@ import type { ShardingMetrics } from "./sharding-metrics.ts";
 export interface ServedRange extends Ownership {
   /** True as long as the group's record is unchanged. */
   readonly guard: Compare;
+  /** The revision at which the group's record was written. */
+  readonly since: number;
 }
 
 /** A call that waits for the owner of a key. */
@@ -184,7 +186,11 @@ export class Directory {
 
   #remember(record: Ownership, revision: number): void {
     // Comparing the revision is equivalent to comparing the record, and makes requests smaller.
-    const range = { ...record, guard: modRevision(recordKey(record.start), "=", revision) };
+    const range = {
+      ...record,
+      since: revision,
+      guard: modRevision(recordKey(record.start), "=", revision),
+    };
     const others = this.#ranges.filter((other) => !overlaps(other, range));
     const at = others.findIndex(({ start }) => start > range.start);
     others.splice(at < 0 ? others.length : at, 0, range);

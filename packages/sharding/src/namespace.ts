@@ -10,18 +10,31 @@ import {
   withPrefix,
 } from "@quorate/kv";
 import { QUOTA_EXEMPT } from "@quorate/kv/internal";
+import type { Key } from "./core/ownership.ts";
 import { type GroupKv, type Groups, validateGroups } from "./groups.ts";
-import { BYTES_LIKE } from "./keys.ts";
+import { BYTES_LIKE, keyOf } from "./keys.ts";
 import { validate } from "./sharding-error.ts";
 
 type Keys = { readonly key: BytesLike; readonly rangeEnd?: BytesLike };
+
+/** The store behind a group, and the prefix of the group's keys in it. */
+interface Placement {
+  readonly store: GroupKv;
+  readonly prefix: Key;
+}
+
+const placements = new WeakMap<GroupKv, Placement>();
+
+export function placementOf(group: GroupKv): Placement {
+  return placements.get(group) ?? { store: group, prefix: "" };
+}
 
 /**
  * Confines a key space to the keys that start with `prefix`, so that its stores can hold other data
  * too. Moves never touch the keys outside the prefix.
  *
  * @param prefix No other key in any of the stores may start with it, and all processes must use the
- *   same one. End it with a separator: `order` would include the keys of the namespace `orders`.
+ *   same one. End it with a separator, because `initialize` rejects `order` next to `orders`.
  * @throws {ShardingError} `invalid-option`.
  */
 export function inNamespace(groups: Groups, prefix: string): Groups {
@@ -29,7 +42,12 @@ export function inNamespace(groups: Groups, prefix: string): Groups {
   validate.argument("prefix", prefix, BYTES_LIKE);
   const namespace = new Namespace(prefix);
   return Object.fromEntries(
-    Object.entries(groups).map(([name, group]) => [name, namespace.wrap(group)]),
+    Object.entries(groups).map(([name, group]) => {
+      const wrapped = namespace.wrap(group);
+      const outer = placementOf(group);
+      placements.set(wrapped, { store: outer.store, prefix: outer.prefix + keyOf(prefix) });
+      return [name, wrapped];
+    }),
   );
 }
 

@@ -14,6 +14,7 @@ import { Directory } from "./directory.ts";
 import { execute, type ExecutorOptions } from "./executor.ts";
 import { groupOf, GROUPS, type Groups, STEP_TIMEOUT_MS, validateGroups } from "./groups.ts";
 import { bytesOf, keyArgument, keyOf, requireUserKey, userKeys } from "./keys.ts";
+import { requireNoOverlap } from "./overlap.ts";
 import { ShardedKv } from "./sharded-kv.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
 
@@ -106,11 +107,11 @@ export class ShardAdmin {
    * nothing, even if the ranges have moved since.
    *
    * @throws {ShardingError} `invalid-option` if the key space was initialized with another group,
-   *   or if another store shows that this group has lost its data. Of several concurrent calls with
+   *   if it would overlap another key space, or if another store shows that this group has lost its data. Of several concurrent calls with
    *   different groups, only one succeeds.
    */
   async initialize(group: string): Promise<void> {
-    groupOf(this.#groups, group);
+    await requireNoOverlap(this.#groups, groupOf(this.#groups, group));
     await this.#execute(initialize(this.#names, group));
   }
 
@@ -245,7 +246,8 @@ export class ShardAdmin {
   async #splitInHalf({ start, end, group, keys }: ShardRange): Promise<boolean> {
     const range = userKeys({ start: keyOf(start), end: keyOf(end) });
     const middle = Math.min(MAX_LISTED_KEYS, Math.ceil(keys / 2));
-    const pages = { keysOnly: true, pageKeys: Math.min(middle + 1, LISTED_PAGE_KEYS) };
+    const pageKeys = Math.min(middle + 1, LISTED_PAGE_KEYS);
+    const pages = { keysOnly: true, pageKeys, revision: "latest" } as const;
     let listed = 0;
     for await (const { key } of scan(groupOf(this.#groups, group), range, pages)) {
       if (listed++ === middle) return this.split(key);

@@ -21,7 +21,7 @@ import { entriesOf, groupOf, GROUPS, type Groups, PAGE, validateGroups } from ".
 import { BYTES_LIKE, keyOf, userKeys } from "./keys.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
 import { describeSharding, type ShardingMetrics } from "./sharding-metrics.ts";
-import { confine, extentOf, rejectOptions } from "./user-operations.ts";
+import { confine, extentOf } from "./user-operations.ts";
 import { appliesToWholeBatch, type SentWrite, WriteBatcher } from "./write-batcher.ts";
 
 /** Options for `createShardedKv`. */
@@ -59,6 +59,7 @@ const RULES: OptionRules<ShardedKvOptions> = { groups: GROUPS, timeoutMs: is.pos
 const RANGE = is.object("a range such as withPrefix(prefix)");
 const KEY_OR_RANGE = is.either(BYTES_LIKE, RANGE);
 const TRANSACTION = is.object("an object with compares, success and failure");
+const WHERE_OPTIONS_GO = "pass timeoutMs to createShardedKv";
 const UNAVAILABLE = { kind: "rejected", reason: "unavailable" } as const;
 
 /**
@@ -111,8 +112,8 @@ export class ShardedKv {
    * @throws {ShardingError} `unavailable`.
    * @throws {KvError} Same as `KvClient.read`.
    */
-  async get(key: BytesLike, ...unsupported: []): Promise<Uint8Array | undefined> {
-    rejectOptions("get", unsupported);
+  async get(key: BytesLike, extra?: never): Promise<Uint8Array | undefined> {
+    validate.noOptions("a sharded get", extra, WHERE_OPTIONS_GO);
     const { start } = extentOf({ key });
     const read = range(typeof key === "string" ? key : Buffer.from(key)); // The caller may reuse it.
     const { result } = await this.#read(start, () => read);
@@ -120,8 +121,8 @@ export class ShardedKv {
   }
 
   /** Sets a key's value. A failure of the stores is reported in the outcome, as by `KvClient`. */
-  put(key: BytesLike, value: BytesLike, ...unsupported: []): Promise<WriteOutcome<PutResult>> {
-    return this.#write(put(key, value), unsupported);
+  put(key: BytesLike, value: BytesLike, extra?: never): Promise<WriteOutcome<PutResult>> {
+    return this.#write(put(key, value), extra);
   }
 
   /**
@@ -129,9 +130,9 @@ export class ShardedKv {
    *
    * @throws {ShardingError} `cross-shard`.
    */
-  async delete(key: BytesLike | KeyRange, ...unsupported: []): Promise<WriteOutcome<DeleteResult>> {
+  async delete(key: BytesLike | KeyRange, extra?: never): Promise<WriteOutcome<DeleteResult>> {
     validate.argument("key", key, KEY_OR_RANGE);
-    return this.#write(remove(key), unsupported);
+    return this.#write(remove(key), extra);
   }
 
   /**
@@ -141,26 +142,33 @@ export class ShardedKv {
    */
   async transaction(
     transaction: ShardedTransaction,
-    ...unsupported: []
+    extra?: never,
   ): Promise<WriteOutcome<TransactionResult>> {
     validate.argument("transaction", transaction, TRANSACTION);
-    return this.#write({ ...transaction, kind: "transaction" }, unsupported);
+    return this.#write({ ...transaction, kind: "transaction" }, extra);
   }
 
   /**
    * Iterates over a range of any size in key order, across all groups. No key is skipped or
-   * repeated while ranges split, merge or move. Each page is read at its own point in time.
+   * repeated while ranges split, merge or move. Each group is read at one revision, or at a later
+   * one for a range that has changed since then. Different groups have no common revision.
    *
    * @param options.limit Maximum number of keys.
-   * @throws Same as `get`.
+   * @param options.revision With `"latest"`, each page is read at its group's current revision.
+   * @throws Same as `get`, including `compacted` if a group compacts the scan's revision.
    */
-  async *scan(keys: KeyRange, options: { readonly limit?: number } = {}): AsyncGenerator<Entry> {
+  async *scan(
+    keys: KeyRange,
+    options: { readonly limit?: number; readonly revision?: "latest" } = {},
+  ): AsyncGenerator<Entry> {
     validate.argument("keys", keys, RANGE);
-    const rules = { limit: is.integer({ min: 0, max: Infinity }) };
-    const { limit = Infinity } = validate.options("scan", options, rules);
+    const rules = { limit: is.integer({ min: 0, max: Infinity }), revision: is.oneOf("latest") };
+    const { limit = Infinity, revision } = validate.options("scan", options, rules);
+    const pinned = new Map<string, number>();
     let rest = extentOf(keys);
     for (let remaining = limit; remaining > 0;) {
-      const { kvs, next } = await this.#readPage(rest, Math.min(remaining, PAGE_KEYS));
+      if (revision === "latest") pinned.clear();
+      const { kvs, next } = await this.#readPage(rest, Math.min(remaining, PAGE_KEYS), pinned);
       yield* kvs;
       remaining -= kvs.length;
       if (next === "" || !contains(rest, next)) return;
@@ -173,12 +181,28 @@ export class ShardedKv {
     return describeSharding({ ...this.#counts, ...this.#directory.metrics() });
   }
 
-  /** Reads the first keys of an extent from one range. `next` is empty at the end of all keys. */
-  async #readPage(extent: Extent, limit: number): Promise<{ kvs: readonly Entry[]; next: Key }> {
+  /**
+   * Reads the first keys of an extent from one range. `next` is empty at the end of all keys.
+   *
+   * @param pinned The revision of each group's previous page. It is updated.
+   */
+  async #readPage(
+    extent: Extent,
+    limit: number,
+    pinned: Map<string, number>,
+  ): Promise<{ kvs: readonly Entry[]; next: Key }> {
     const endIn = (served: Extent): Key => (reachesEndOf(served, extent) ? extent.end : served.end);
+    // Before the revision of its record, a range's keys may have been in another group.
+    const revisionOf = ({ group, since }: ServedRange): number =>
+      since <= (pinned.get(group) ?? 0) ? pinned.get(group)! : 0;
     const { result, served } = await this.#read(extent.start, (owner) =>
-      range(userKeys({ start: extent.start, end: endIn(owner) }), { ...PAGE, limit }),
+      range(userKeys({ start: extent.start, end: endIn(owner) }), {
+        ...PAGE,
+        limit,
+        revision: revisionOf(owner),
+      }),
     );
+    if (result) pinned.set(served.group, revisionOf(served) || result.revision);
     const kvs = entriesOf(result);
     const last = result?.kind === "range" && result.more ? kvs.at(-1) : undefined;
     return { kvs, next: last ? successor(keyOf(last.key)) : endIn(served) };
@@ -205,9 +229,9 @@ export class ShardedKv {
 
   async #write<Write extends Operation>(
     write: Write,
-    unsupported: [],
+    extra: unknown,
   ): Promise<WriteOutcome<ResultOf<Write>>> {
-    rejectOptions(write.kind, unsupported);
+    validate.noOptions(`a sharded ${write.kind}`, extra, WHERE_OPTIONS_GO);
     const extents: Extent[] = [];
     const operation = confine(write, extents);
     const [first] = extents;

@@ -1,5 +1,5 @@
 /** Validates the operations of users, and confines them to the user keys. */
-import type { BytesLike, Compare, Operation } from "@quorate/kv";
+import { type BytesLike, type Compare, MAX_OPERATIONS, type Operation } from "@quorate/kv";
 import { is, type Rule } from "@quorate/runtime/options/internal";
 import { type Extent, successor } from "./core/ownership.ts";
 import { clamp, FIRST_USER_KEY, keyArgument, requireUserKey, userKeys } from "./keys.ts";
@@ -18,17 +18,6 @@ const TRANSACTION_KEYS = {
   failure: is.anything,
 };
 const COMPARES: Rule = is.arrayOf(is.object("a compare such as value(key, relation, operand)"));
-
-/**
- * Rejects the options of a store's client among the surplus arguments of a method.
- *
- * @throws {ShardingError} `invalid-option`.
- */
-export function rejectOptions(method: string, surplus: readonly unknown[]): void {
-  const options = surplus[0];
-  if (typeof options === "object" && options !== null)
-    validate.options(`a sharded ${method}`, options, {});
-}
 
 /**
  * Returns the user keys that a key or a store's range selects.
@@ -50,8 +39,12 @@ export function extentOf({ key, rangeEnd = "" }: Keys): Extent {
  *
  * @throws {ShardingError} `invalid-option`.
  */
-export function confine(operation: Operation, extents: Extent[]): Operation {
+export function confine(operation: Operation, extents: Extent[], depth = 1): Operation {
   if (operation.kind !== "transaction") return confineKeys(withCopiedBytes(operation), extents);
+  if (depth > MAX_OPERATIONS) {
+    const message = `transactions are nested more than ${MAX_OPERATIONS} deep`;
+    throw new ShardingError("invalid-option", message);
+  }
   const { compares, success, failure } = operation;
   validate.argument("compares", compares, COMPARES);
   validate.argument("success", success, OPERATIONS);
@@ -61,8 +54,8 @@ export function confine(operation: Operation, extents: Extent[]): Operation {
   return {
     kind: "transaction",
     compares: compares.map((compare) => confineKeys(withCopiedBytes(compare), extents)),
-    success: success.map((each) => confine(each, extents)),
-    failure: failure.map((each) => confine(each, extents)),
+    success: success.map((each) => confine(each, extents, depth + 1)),
+    failure: failure.map((each) => confine(each, extents, depth + 1)),
   };
 }
 

@@ -78,11 +78,19 @@ describe("an initialized key space", () => {
   });
 
   it("rejects the options of a store's client", async () => {
-    await expect(db.put("a", "1", { lease: 7 })).rejects.toMatchObject(invalid("lease"));
-    await expect(db.get("a", { revision: 1 })).rejects.toMatchObject(invalid("revision"));
-    await expect(db.delete("a", { prevKv: true })).rejects.toMatchObject(invalid("prevKv"));
+    await expect(db.put("a", "1", { lease: 7 })).rejects.toMatchObject(invalid("no options"));
+    await expect(db.get("a", { revision: 1 })).rejects.toMatchObject(invalid("no options"));
+    await expect(db.delete("a", { prevKv: true })).rejects.toMatchObject(invalid("no options"));
     await expect(db.get("a", { timeoutMs: 5 })).rejects.toMatchObject(invalid("timeoutMs"));
     await expect(admin.move("a", { to: "g2", keysPerSecond: 0 })).rejects.toThrow("above 0");
+  });
+
+  it("rejects a transaction that is nested too deeply", async () => {
+    let nested = { kind: "put", key: "a", value: "1" };
+    for (let depth = 0; depth < 100_000; depth++) {
+      nested = { kind: "transaction", compares: [], success: [nested], failure: [] };
+    }
+    await expect(db.transaction(nested)).rejects.toMatchObject(invalid("128 deep"));
   });
 
   it("rejects a late import that overlaps a range admitted in the meantime", async () => {

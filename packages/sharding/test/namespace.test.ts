@@ -24,6 +24,37 @@ describe("a key space in a namespace", () => {
 
   afterEach(() => Promise.all(stores.map((store) => store[Symbol.asyncDispose]())));
 
+  it.each(["", "menus", "menus/old/"])(
+    "initialize rejects the overlapping prefix %j",
+    async (prefix) => {
+      const other = createShardAdmin({ groups: prefix ? inNamespace(groups, prefix) : groups });
+      await expect(other.initialize("g2")).rejects.toThrow('overlaps the namespace "menus/"');
+    },
+  );
+
+  it("initialize accepts a neighboring prefix, and its own again", async () => {
+    await createShardAdmin({ groups: inNamespace(groups, "menu/") }).initialize("g1");
+    await admin.initialize("g1");
+    expect(await admin.ranges()).toHaveLength(1);
+  });
+
+  it("a scan reads a group at one revision, and follows a range that moves meanwhile", async () => {
+    for (const key of ["a", "m", "x"]) await db.put(key, "old");
+    for (const at of ["m", "x"]) await admin.split(at);
+    await admin.move("x", { to: "g2" });
+    const found = [];
+    for await (const { value } of db.scan(ALL_KEYS)) {
+      if (found.push(utf8(value)) > 1) continue;
+      await db.transaction({
+        compares: [],
+        success: [put("a", "new"), put("m", "new")],
+        failure: [],
+      });
+      await admin.move("x", { to: "g1" });
+    }
+    expect(found).toEqual(["old", "old", "old"]);
+  });
+
   const keysIn = async (found) => {
     const keys = [];
     for await (const { key } of found) keys.push(utf8(key));

@@ -146,7 +146,7 @@ describe("interrupted and concurrent operations", () => {
   });
 
   it("only one of two concurrent initializations with different groups succeeds", async () => {
-    const other = createShardAdmin({ groups: inNamespace({ g1, g2 }, "other/") });
+    const other = createShardAdmin({ groups: { g1: await startStore(), g2: await startStore() } });
     const results = await Promise.allSettled([other.initialize("g1"), other.initialize("g2")]);
     expect(results.map(({ status }) => status).toSorted()).toEqual(["fulfilled", "rejected"]);
     expect(await other.ranges()).toHaveLength(1);

@@ -31,10 +31,6 @@ it.each([
   ["admin.move", () => admin.move("k", TYPO)],
   ["admin.balance", () => admin.balance(TYPO)],
   ["admin.tidy", () => admin.tidy(TYPO)],
-  ["db.get", () => db.get("k", TYPO)],
-  ["db.put", () => db.put("k", "v", TYPO)],
-  ["db.delete", () => db.delete("k", TYPO)],
-  ["db.transaction", () => db.transaction({ compares: [], success: [], failure: [] }, TYPO)],
   ["db.scan", () => db.scan(ALL_KEYS, TYPO).next()],
 ])("%s throws for an unknown option, and lists the valid ones", async (_, call) => {
   await expect((async () => call())()).rejects.toMatchObject({
@@ -43,4 +39,13 @@ it.each([
       /unknown option "[\w.]*typo"; (valid options: |it has no options)/,
     ),
   });
+});
+
+it.each([
+  ["db.get", () => db.get("k", TYPO)],
+  ["db.put", () => db.put("k", "v", TYPO)],
+  ["db.delete", () => db.delete("k", TYPO)],
+  ["db.transaction", () => db.transaction({ compares: [], success: [], failure: [] }, TYPO)],
+])("%s throws for any option", async (_, call) => {
+  await expect(call()).rejects.toThrow("takes no options; pass timeoutMs to createShardedKv");
 });

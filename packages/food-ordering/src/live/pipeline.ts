@@ -247,8 +247,13 @@ export function orderPipeline({ stores, counts, checkpoints, events }: LiveSourc
   return livePipeline({
     orders:
       events?.source(toPlacedOrder) ??
-      kvSource({ stores: shards, prefix: ORDERS, decode: placedOrder }),
-    couriers: kvSource({ stores: shards, prefix: DELIVERIES, decode: sentCourier }),
+      kvSource({ stores: shards, prefix: ORDERS, allowOverwrites: true, decode: placedOrder }),
+    couriers: kvSource({
+      stores: shards,
+      prefix: DELIVERIES,
+      allowOverwrites: true,
+      decode: sentCourier,
+    }),
     rows: TABLES.sink(counts, checkpoints),
   });
 }

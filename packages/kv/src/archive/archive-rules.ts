@@ -42,6 +42,7 @@ export const ARCHIVE_DEPENDENCY_RULES: OptionRules<ArchiveDependencies> = {
 
 export const CREATE_RULES: OptionRules<CreateOptions> = {
   kind: is.oneOf("full", "incremental", "differential"),
+  newHistory: is.boolean,
   onProgress: is.function,
 };
 

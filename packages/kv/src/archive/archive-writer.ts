@@ -26,6 +26,13 @@ export type BackupKind = "full" | "incremental" | "differential";
 export interface CreateOptions {
   /** @default "incremental" */
   readonly kind?: BackupKind;
+  /**
+   * Accepts a store that neither continues the archive nor was restored from it. Its backups then
+   * become the ones that `restore` selects, and that `prune` retains.
+   *
+   * @default false
+   */
+  readonly newHistory?: boolean;
   /** Called with the bytes written so far and the estimated total, which is 0 if unknown. */
   readonly onProgress?: (bytes: number, about: number) => void;
 }
@@ -38,7 +45,8 @@ export interface CreatedBackup {
    * The reason why a full backup was made although another kind was requested:
    *
    * - `first`: there was no backup to build on.
-   * - `forgotten`: the store has compacted the revisions after the last backup.
+   * - `forgotten`: the store has compacted the revisions after the last backup, or skipped them in
+   *   a restore.
    * - `another-store`: the last backup is of a different store, or of this one before a restore.
    */
   readonly fullSince: "first" | "forgotten" | "another-store" | undefined;
@@ -151,11 +159,15 @@ export class PartWriter implements ArchiveWriter {
     return this.stop();
   }
 
-  async #add({ kind = "incremental", onProgress }: CreateOptions): Promise<AddedBackup> {
-    const end = await this.#currentEnd(kind);
+  async #add({
+    kind = "incremental",
+    newHistory,
+    onProgress,
+  }: CreateOptions): Promise<AddedBackup> {
+    const end = await this.#currentEnd();
     // Keep the parts in order even if the clock was set back.
     const madeAtMs = Math.max(this.#clock.wallTime(), end.newestMs + 1);
-    const { exported, base, history, fullSince } = await this.#export(end, kind);
+    const { exported, base, history, fullSince } = await this.#export(end, kind, newHistory);
     const position = { history, revision: exported.part.revision };
     let part: ArchivedPart | undefined;
     if (base && hasNothingNew(exported.part, end.last)) await discard(exported.part);
@@ -178,9 +190,13 @@ export class PartWriter implements ArchiveWriter {
   async #export(
     { last, lastFull }: ArchiveEnd,
     kind: BackupKind,
+    newHistory = false,
   ): Promise<{ exported: Export; history: string; base?: ArchivedPart; fullSince?: FullReason }> {
     // Every kind is checked against the last part, so that a history never branches.
     const next = last ? await this.#exportAfter(last) : "first";
+    if (last && next === "another-store" && !newHistory && !(await this.#hasPassed(lastFull))) {
+      throw anotherStore(last);
+    }
     if (!last || typeof next === "string") {
       const fullSince = typeof next === "string" ? next : "first";
       return { exported: await this.#exportFrom(0), history: this.#newHistory(), fullSince };
@@ -192,6 +208,16 @@ export class PartWriter implements ArchiveWriter {
     const changes = await this.#exportAfter(lastFull);
     if (typeof changes !== "string") return { exported: changes, history, base: lastFull };
     return { exported: await this.#exportFrom(0), history, fullSince: changes };
+  }
+
+  /** Whether the store once had the state of `full`, as after a restore of a later revision. */
+  async #hasPassed(full: ArchivedPart | undefined): Promise<boolean> {
+    // Every store starts at revision 1.
+    if (!full || full.revision === 1) return false;
+    const exported = await this.#exportAfter(full);
+    if (typeof exported === "string") return false;
+    await discard(exported.part);
+    return true;
   }
 
   /** Exports the changes after `base`, or returns the reason why the store does not continue it. */
@@ -241,12 +267,12 @@ export class PartWriter implements ArchiveWriter {
     }
   }
 
-  async #currentEnd(kind: BackupKind): Promise<ArchiveEnd> {
+  async #currentEnd(): Promise<ArchiveEnd> {
     const listedAtMs = this.#clock.now();
     if (this.#end && listedAtMs - this.#end.listedAtMs < RELIST_AFTER_MS) return this.#end;
     const parts = await this.#storage.list();
     const newest = parts.at(-1);
-    if (newest && (await isEncrypted(this.#storage.objects, newest))) rejectPlaintext(newest, kind);
+    if (newest && (await isEncrypted(this.#storage.objects, newest))) throw missingKeys(newest);
     const chains = new Chains(parts);
     const last = newestRestorable(parts, chains, this.#history) ?? newestRestorable(parts, chains);
     const lastFull = parts.findLast((part) => isFull(part) && part.history === last?.history);
@@ -284,7 +310,9 @@ function mismatch(base: ArchivedPart, { part, hashes }: Export): FullReason | un
   if (part.after !== undefined && part.after !== base.mark) return "another-store";
   if (!hashes) return part.after === undefined ? "forgotten" : undefined;
   if (hashes.start === undefined) return "forgotten";
-  return hashes.start === base.stateHash ? undefined : "another-store";
+  if (hashes.start === base.stateHash) return undefined;
+  // Without `after`, the store's history starts at `base`, which was then made during its restore.
+  return part.after === undefined ? "forgotten" : "another-store";
 }
 
 /** Whether a part has no changes, or repeats the last differential backup. */
@@ -293,14 +321,19 @@ function hasNothingNew(part: BackupPart, last: ArchivedPart | undefined): boolea
   return part.fromRevision === last?.fromRevision && part.revision === last.revision;
 }
 
-function rejectPlaintext(encrypted: ArchivedPart, kind: BackupKind): void {
-  const problem = `the last backup, ${encrypted.name}, is encrypted, but no keys were given`;
-  if (kind === "full") {
-    emitWarning("QUORATE_BACKUP_PLAINTEXT", `The new backup is not encrypted: ${problem}.`);
-    return;
-  }
-  const advice = "pass the keys, or make a full backup to continue without encryption";
-  throw new KvError("invalid-option", `${problem}: ${advice}`);
+function anotherStore(last: ArchivedPart): KvError {
+  const message =
+    `the store does not continue the last backup, ${last.name}, and would displace it. Restore ` +
+    "the store first, or choose another location or `store` name. To start over in this " +
+    "archive, call create with newHistory: true once";
+  return new KvError("invalid-option", message);
+}
+
+function missingKeys(encrypted: ArchivedPart): KvError {
+  const message =
+    `the last backup, ${encrypted.name}, is encrypted, but no keys were given: ` +
+    "pass the keys, or use another location to continue without encryption";
+  return new KvError("invalid-option", message);
 }
 
 export function warnOfFailure(error: unknown): void {

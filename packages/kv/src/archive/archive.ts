@@ -1,5 +1,6 @@
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options/internal";
+import { SKIPPED_REVISIONS } from "../client/import-parts.ts";
 import { KvError, validate } from "../kv-error.ts";
 import {
   ARCHIVE_DEPENDENCY_RULES,
@@ -114,7 +115,7 @@ export class Archive {
    * Adds a part. The store can accept writes during the backup.
    *
    * @throws {KvError} `unavailable`, or any error of the object store. `invalid-option` if the last
-   *   backup is encrypted and `objects` is not, unless `kind` is `full`.
+   *   backup is encrypted and `objects` is not, or if `source` is another store.
    */
   async create(source: BackupSource, options?: CreateOptions): Promise<CreatedBackup> {
     const writer = this.writer(source, { consolidateEveryMs: Infinity });
@@ -208,8 +209,13 @@ export class Archive {
     const { objects } = this.#storage;
     const parts = await this.parts();
     const backup = await locateBackup(objects, parts, { history, revision, timeMs });
+    // A client skips revisions. After an earlier state, the original reached those of later parts.
+    const highest = parts.reduce((max, part) => Math.max(max, part.revision), 0);
+    const skip = "advanceRevision" in target && {
+      skipRevisions: highest - backup.revision + SKIPPED_REVISIONS,
+    };
     return readChain(objects, parts, backup, (chain) =>
-      target.importFrom(chain, { ...options, revision: backup.revision } as O),
+      target.importFrom(chain, { ...skip, ...options, revision: backup.revision } as O),
     );
   }
 

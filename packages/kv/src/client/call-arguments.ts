@@ -1,5 +1,6 @@
 import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { BYTES_LIKE_RULE, type BytesLike } from "../byte-string.ts";
+import { checkDepth } from "../codec/encode-operation.ts";
 import { COMPARE_TARGETS, RELATIONS, SORT_TARGETS } from "../codec/wire-numbers.ts";
 import { validate } from "../kv-error.ts";
 import type { Compare, Delete, Operation, Put, Range, Sort, Transaction } from "../operation.ts";
@@ -133,7 +134,8 @@ const DELETE: OptionRules<Delete> = {
 const READ: OptionRules<Range> = { ...KEY_FIELDS, rangeEnd: BYTES_LIKE_RULE, ...RANGE_FIELDS };
 
 /** Validates a transaction and everything in it, and returns it as a command. */
-export function checkTransaction(transaction: Omit<Transaction, "kind">): Transaction {
+export function checkTransaction(transaction: Omit<Transaction, "kind">, depth = 1): Transaction {
+  checkDepth(depth);
   validate.argument("transaction", transaction, TRANSACTION);
   const { compares, success, failure } = transaction;
   validate.argument("compares", compares, LIST);
@@ -141,8 +143,8 @@ export function checkTransaction(transaction: Omit<Transaction, "kind">): Transa
   validate.argument("failure", failure, LIST);
   checkOptions<object>("a transaction", transaction, TRANSACTION_FIELDS);
   for (const compare of compares) checkCompare(compare);
-  for (const operation of success) checkOperation(operation);
-  for (const operation of failure) checkOperation(operation);
+  for (const operation of success) checkOperation(operation, depth);
+  for (const operation of failure) checkOperation(operation, depth);
   return { kind: "transaction", compares, success, failure };
 }
 
@@ -156,10 +158,10 @@ function checkCompare(compare: Compare): void {
   validate.argument("a compare's operand", compare.operand, operand);
 }
 
-function checkOperation(operation: Operation): void {
+function checkOperation(operation: Operation, depth: number): void {
   validate.argument("an operation", operation, OPERATION);
   validate.argument("an operation's kind", operation.kind, KIND);
-  if (operation.kind === "transaction") return void checkTransaction(operation);
+  if (operation.kind === "transaction") return void checkTransaction(operation, depth + 1);
   validate.argument("an operation's key", operation.key, BYTES_LIKE_RULE);
   if (operation.kind === "put") {
     validate.argument("a put's value", operation.value, BYTES_LIKE_RULE);

@@ -7,9 +7,11 @@ import type { Durations } from "@quorate/runtime/metrics";
 
 /** A client's reads and writes since it was created. */
 export interface KvClientMetrics {
-  /** Calls that wait for a result. At `maxInflight`, further ones are rejected. */
+  /** Calls that wait for a result. At `maxInflight`, further ones are queued. */
   readonly inFlight: number;
-  /** Calls rejected because of `maxInflight`. */
+  /** Calls that have not been sent because of `maxInflight`. */
+  readonly queued: number;
+  /** Calls rejected because the queue was full, or because they timed out in it. */
   readonly overloaded: number;
   /** Reads that threw, unless their caller aborted them. */
   readonly failedReads: number;
@@ -25,7 +27,8 @@ export interface KvClientMetrics {
 
 const TABLE: MetricTable<KvClientMetrics> = {
   inFlight: ["gauge", "Calls that wait for a result."],
-  overloaded: ["counter", "Calls rejected because of maxInflight."],
+  queued: ["gauge", "Calls that have not been sent because of maxInflight."],
+  overloaded: ["counter", "Calls rejected by the queue of unsent calls."],
   failedReads: ["counter", "Reads that threw."],
   rejectedWrites: ["counter", "Writes that ended as rejected."],
   unknownWrites: ["counter", "Writes that ended as unknown."],
@@ -41,11 +44,11 @@ export class CallCounters {
   readonly read: DurationHistogram = new DurationHistogram();
   readonly write: DurationHistogram = new DurationHistogram();
 
-  snapshot(inFlight: number): KvClientMetrics {
+  snapshot(inFlight: number, queued: number): KvClientMetrics {
     const durations = { read: this.read.snapshot(), write: this.write.snapshot() };
     const { overloaded, failedReads, rejectedWrites, unknownWrites } = this;
     return describeMetrics<KvClientMetrics>(
-      { inFlight, overloaded, failedReads, rejectedWrites, unknownWrites, ...durations },
+      { inFlight, queued, overloaded, failedReads, rejectedWrites, unknownWrites, ...durations },
       (writer, metrics) => writer.table("quorate_kv_client", TABLE, metrics),
     );
   }

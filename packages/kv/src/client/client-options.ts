@@ -35,13 +35,20 @@ export interface KvClientOptions {
    */
   readonly attemptTimeoutMs?: number;
   /**
-   * Maximum number of calls in flight. Further calls are rejected as `overloaded`.
+   * Maximum number of calls in flight. Further calls wait in a queue until their timeout.
    *
    * Keep it below the log's `maxResultsPerSession`, which is 10,000 by default.
    *
    * @default 1_024
    */
   readonly maxInflight?: number;
+  /**
+   * Maximum size of the calls that wait because of `maxInflight`: their requests, plus 1 KiB each.
+   * Further calls are rejected as `overloaded`. With 0, no call waits.
+   *
+   * @default 134_217_728
+   */
+  readonly maxQueuedBytes?: number;
   /**
    * Upper bound of the random delay before the first retry, in ms. It doubles with each retry.
    *
@@ -103,6 +110,7 @@ export const CLIENT_OPTION_RULES: OptionRules<KvClientOptions> = {
   timeoutMs: is.positiveNumber,
   attemptTimeoutMs: is.positiveNumber,
   maxInflight: is.integer({ min: 1 }),
+  maxQueuedBytes: is.integer({ min: 0 }),
   firstRetryDelayMs: is.positiveNumber,
   maxRetryDelayMs: is.positiveNumber,
   watchProgressMs: is.positiveNumber,
@@ -117,6 +125,7 @@ export function validateClientOptions(options: KvClientOptions): ValidatedClient
     timeoutMs = 5_000,
     attemptTimeoutMs = 1_000,
     maxInflight = 1_024,
+    maxQueuedBytes = 134_217_728,
     firstRetryDelayMs = 10,
     maxRetryDelayMs = Math.max(250, firstRetryDelayMs),
     watchProgressMs = 5_000,
@@ -129,6 +138,7 @@ export function validateClientOptions(options: KvClientOptions): ValidatedClient
     timeoutMs,
     attemptTimeoutMs,
     maxInflight,
+    maxQueuedBytes,
     retryBackoff: { minBackoffMs: firstRetryDelayMs, maxBackoffMs: maxRetryDelayMs },
     watchProgressMs,
     watchBufferBytes,

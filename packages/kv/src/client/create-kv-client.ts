@@ -11,11 +11,13 @@ import { encodeHold, holdsOf } from "../cut/write-gate.ts";
 import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { commandErrorCode, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
+import { type KvMachineOptions, MACHINE_OPTION_RULES } from "../machine-options.ts";
 import type { Command, Delete, Load, Range, Transaction } from "../operation.ts";
 import type {
   AdvanceRevisionResult,
   CommandResult,
   CompactResult,
+  ConfigureResult,
   DeleteResult,
   DisarmResult,
   KeyValue,
@@ -198,7 +200,11 @@ class RetryingKvClient implements ExtendedKvClient {
   ): Promise<WriteOutcome<TransactionResult>> {
     return rejectOnThrow(() => {
       const call = checkOptions("transaction", options, CALL_RULES);
-      return this.#write(checkTransaction(transaction), call);
+      try {
+        return this.#write(checkTransaction(transaction), call);
+      } catch (error) {
+        return Promise.resolve(rejectionOf(error));
+      }
     });
   }
 
@@ -290,6 +296,15 @@ class RetryingKvClient implements ExtendedKvClient {
     return this.#write({ kind: "advance-revision", revision }, call);
   }
 
+  async configure(
+    settings: KvMachineOptions,
+    options?: CallOptions,
+  ): Promise<WriteOutcome<ConfigureResult>> {
+    const checked = validate.options("configure", settings, MACHINE_OPTION_RULES);
+    const call = checkOptions("configure", options, CALL_RULES);
+    return this.#write({ ...checked, kind: "configure" }, call);
+  }
+
   holdWrites(holdMs: number): void {
     const { nodes, store, attemptTimeoutMs: timeoutMs } = this.#options;
     const protocol = holdsOf(protocolOf(store));
@@ -319,6 +334,7 @@ class RetryingKvClient implements ExtendedKvClient {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
+    this.#limits.flush();
     await Promise.all([this.#leases.stop(), this.#link.idle]);
     await this.#limits.idle();
   }
@@ -353,11 +369,15 @@ class RetryingKvClient implements ExtendedKvClient {
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       const consistency = options.consistency ?? "linearizable";
-      const task = new ReadTask(encodeQuery(read), consistency);
+      const query = encodeQuery(read);
+      const task = new ReadTask(query, consistency);
       const deadline = this.#limits.deadline(options);
-      if (!this.#limits.enter()) throw this.#limits.overloaded();
       const call = new ReadCall(this.#limits, deadline, pick, resolve, reject);
-      this.#attempts.start(task, deadline, call);
+      if (this.#limits.enter()) return this.#attempts.start(task, deadline, call);
+      this.#limits.queue(query.length, deadline, {
+        start: () => this.#attempts.start(task, deadline, call),
+        refuse: () => reject(this.#limits.overloaded()),
+      });
     });
   }
 
@@ -376,7 +396,7 @@ class RetryingKvClient implements ExtendedKvClient {
       deadline: (call) => this.#limits.deadline(call),
       grant: (command, call) => this.#write(command, call),
       revoke: (command, call) => this.#write(command, call),
-      counted: (call) => this.#limits.counted(call),
+      counted: (deadline, call) => this.#limits.counted(deadline, call),
     };
   }
 
@@ -401,15 +421,19 @@ class RetryingKvClient implements ExtendedKvClient {
       const deadline = this.#limits.deadline(options);
       const command = encodeOrReject(operation);
       if (!(command instanceof Uint8Array)) return resolve(command);
-      if (!this.#limits.enter()) return resolve(rejected("overloaded"));
       const { kind } = operation;
-      new WriteCall<K>(
+      const call = new WriteCall<K>(
         this.#writing,
         { kind, command, traceHeaders },
         deadline,
         resolve,
         reject,
-      ).start();
+      );
+      if (this.#limits.enter()) return call.start();
+      this.#limits.queue(command.length, deadline, {
+        start: () => call.start(),
+        refuse: () => resolve(rejected("overloaded")),
+      });
     });
   }
 }
@@ -435,8 +459,13 @@ function encodeOrReject(operation: Command): Uint8Array | ReturnType<typeof reje
   try {
     return encodeCommand(operation);
   } catch (error) {
-    const code = commandErrorCode(error);
-    if (code === undefined) throw error;
-    return rejected(code);
+    return rejectionOf(error);
   }
+}
+
+/** Turns the error of an invalid command into an outcome. Throws any other error. */
+function rejectionOf(error: unknown): ReturnType<typeof rejected> {
+  const code = commandErrorCode(error);
+  if (code === undefined) throw error;
+  return rejected(code);
 }

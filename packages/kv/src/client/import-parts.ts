@@ -17,14 +17,25 @@ const PIECE_BYTES = MAX_REQUEST_BYTES / 2;
 /** Maximum leases in one write. */
 const LEASES_PER_WRITE = 10_000;
 
+/** More revisions than the original can have used since its backup: 11 days at 1,000 per second. */
+export const SKIPPED_REVISIONS = 1_000_000_000;
+
 /** Options for `KvClient.importFrom`. */
 export interface RestoreOptions extends Pick<ImportOptions, "revision"> {
+  /**
+   * Revisions to skip after the backup's, so that the store reissues none that the original used
+   * later. `Archive.restore` counts them from the highest revision in the archive.
+   *
+   * @default 1_000_000_000
+   */
+  readonly skipRevisions?: number;
   /** Called after each write with the bytes restored so far and the total. */
   readonly onProgress?: (bytes: number, all: number) => void;
 }
 
 const RULES: OptionRules<RestoreOptions> = {
   revision: is.integer({ min: 0 }),
+  skipRevisions: is.integer({ min: 0, max: 2 ** 46 }),
   onProgress: is.function,
 };
 const PARTS = is.arrayOf(is.object("a backup part"));
@@ -38,13 +49,17 @@ export async function importParts(
   restoreOptions: RestoreOptions | undefined,
 ): Promise<number> {
   validate.argument("parts", parts, PARTS);
-  const { onProgress, ...options } = validate.options("importFrom", restoreOptions, RULES);
+  const {
+    onProgress,
+    skipRevisions = SKIPPED_REVISIONS,
+    ...options
+  } = validate.options("importFrom", restoreOptions, RULES);
   // The whole backup is read and verified before anything is written.
   const backup = await importBackup(new MemoryEngine(), parts, {
     ...options,
     keepHistory: false,
   });
-  const revision = backup.revision + 1;
+  const revision = backup.revision + skipRevisions + 1;
   const entries = backup.reads.range("\0", "\0");
   const total = bytesOf(entries);
   let done = 0;

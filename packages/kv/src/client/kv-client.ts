@@ -2,10 +2,12 @@ import type { ReadConsistency } from "@quorate/replication";
 import type { BackupPart } from "../backup/export-backup.ts";
 import type { BytesLike } from "../byte-string.ts";
 import type { Lease } from "../lease/lease-table.ts";
+import type { KvMachineOptions } from "../machine-options.ts";
 import type { Delete, Put, Range, Transaction } from "../operation.ts";
 import type {
   AdvanceRevisionResult,
   CompactResult,
+  ConfigureResult,
   DeleteResult,
   DisarmResult,
   KeyValue,
@@ -131,7 +133,7 @@ export interface KvClient extends AsyncDisposable {
    * revisions and versions, and leases keep their IDs. History is not restored. If the restore
    * fails partway, start again with an empty store.
    *
-   * @returns The store's revision, which is the backup's revision plus one.
+   * @returns The store's revision, which is the backup's revision plus `skipRevisions` plus one.
    * @throws {KvError} Before anything is written: `truncated`, `corrupt`, `wrong-part`,
    *   `unsupported-version`, `compacted`, `future-revision`. Later: `unknown`, or a
    *   `WriteRejection` such as `not-empty`.
@@ -193,6 +195,14 @@ export interface ExtendedKvClient extends KvClient {
     revision: number,
     options?: CallOptions,
   ): Promise<WriteOutcome<AdvanceRevisionResult>>;
+  /**
+   * Changes the given settings on all replicas, and returns all settings. A higher `quotaBytes`
+   * also clears the quota alarm. Rejected with `unsupported-version` while a node may run 0.2.0.
+   */
+  configure(
+    settings: KvMachineOptions,
+    options?: CallOptions,
+  ): Promise<WriteOutcome<ConfigureResult>>;
   /**
    * Requests all nodes to delay writes for `holdMs`, or with 0 to resume them. Best effort.
    *

@@ -2,16 +2,18 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { KvError, validate } from "../kv-error.ts";
 import type { KeyValue, RangeResult } from "../operation-result.ts";
 import type { KeyRange } from "../prefix.ts";
-import { checkRange, RANGE_KEYS, RANGE_RULES } from "./call-arguments.ts";
+import { checkRange, NATURAL, RANGE_KEYS, RANGE_RULES } from "./call-arguments.ts";
 import type { KvClient, RangeOptions, ReadCallOptions } from "./kv-client.ts";
 
 /** Options for `scan`. */
 export interface ScanOptions extends ReadCallOptions {
   /**
-   * Read every page at this revision. By default, each page is read at the current revision, so
-   * compaction cannot interrupt a long scan.
+   * The revision of all pages. With `"latest"`, each page is read at the current revision, so
+   * compaction cannot interrupt a long scan, but the scan may see part of a transaction.
+   *
+   * @default the revision of the first page
    */
-  readonly revision?: number;
+  readonly revision?: number | "latest";
   /** Maximum keys in total. 0 means no limit. @default 0 */
   readonly limit?: number;
   /** Maximum keys per page. @default 1_000 */
@@ -23,22 +25,24 @@ export interface ScanOptions extends ReadCallOptions {
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1_048_576;
 /** Options of `range`, such as `keysOnly`, are passed on to it. A scan reports no count. */
-type AllOptions = Omit<RangeOptions, "countOnly" | "skipCount"> & ScanOptions;
+type AllOptions = Omit<RangeOptions, "countOnly" | "skipCount" | "revision"> & ScanOptions;
 const { countOnly: _countOnly, skipCount: _skipCount, ...PAGE_RULES } = RANGE_RULES;
 const { countOnly: _count, limit: _limit, maxBytes: _maxBytes, ...SCAN_KEYS } = RANGE_KEYS;
 export const SCAN_RULES: OptionRules<AllOptions> = {
   ...PAGE_RULES,
+  revision: is.either(NATURAL, is.oneOf("latest")),
   pageKeys: is.integer({ min: 0, max: Infinity }),
 };
 
 /**
- * Iterates over a range of any size in key order, reading one page at a time as needed.
+ * Iterates over a range of any size in key order and at one revision, reading one page at a time as needed.
  *
  * @example
  * ```ts fragment
  * for await (const { key, value } of scan(client, withPrefix("orders/"))) …
  * ```
- * @throws {KvError} Same as `KvClient.range`, including `compacted` if `revision` is compacted.
+ * @throws {KvError} Same as `KvClient.range`, including `compacted` if the store compacts
+ *   that revision during the scan.
  */
 export async function* scan(
   kv: Pick<KvClient, "range">,
@@ -47,7 +51,16 @@ export async function* scan(
 ): AsyncGenerator<KeyValue> {
   checkRange("scan's range", keys, SCAN_KEYS);
   const checked = validate.options<AllOptions>("scan", scanOptions, SCAN_RULES);
-  const { pageKeys = PAGE_KEYS, maxBytes = PAGE_BYTES, limit: total, ...options } = checked;
+  const {
+    pageKeys = PAGE_KEYS,
+    maxBytes = PAGE_BYTES,
+    limit: total,
+    revision,
+    ...rangeOptions
+  } = checked;
+  let options: RangeOptions = rangeOptions;
+  if (revision && revision !== "latest") options = { ...options, revision };
+  const pinsFirstPage = !revision && !(keys as RangeOptions).revision;
   let remaining = total || Infinity;
   let limit = pageKeys;
   const page = async (range: KeyRange): Promise<RangeResult> => {
@@ -56,9 +69,14 @@ export async function* scan(
       try {
         return await kv.range(range, { ...options, limit, maxBytes, skipCount: true });
       } catch (error) {
+        const code = error instanceof KvError && error.code;
+        if (code === "future-revision" && pinsFirstPage && options.consistency === "stale") {
+          // This page has reached a node that is behind the node of the first page.
+          options = { ...options, consistency: "linearizable" };
+          continue;
+        }
         // A caller's own `range`, such as one on a state machine, may ignore `maxBytes`.
-        const isTooLarge = error instanceof KvError && error.code === "result-too-large";
-        if (!isTooLarge || limit === 1) throw error;
+        if (code !== "result-too-large" || limit === 1) throw error;
         limit = Math.ceil((limit || PAGE_KEYS) / 4);
       }
     }
@@ -67,6 +85,7 @@ export async function* scan(
   const isInKeyOrder = target === "key" && order === "ascending";
   for (let rest = keys; ;) {
     const result = await page(rest);
+    if (pinsFirstPage && !options.revision) options = { ...options, revision: result.revision };
     const { kvs, more } = result;
     remaining -= kvs.length;
     if (!more || kvs.length === 0 || remaining <= 0) return yield* kvs;

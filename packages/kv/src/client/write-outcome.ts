@@ -24,8 +24,8 @@ export interface UnknownWrite {
  * The reason why a write was rejected:
  *
  * - A `CommandErrorCode`: the store rejected the command.
- * - `overloaded`: the client has `maxInflight` calls in flight, or the cluster was still overloaded
- *   at the deadline.
+ * - `overloaded`: the client's queue of unsent calls is full (`maxQueuedBytes`), or the client or
+ *   the cluster was still overloaded at the deadline.
  * - `unavailable`: no leader accepted the write before the deadline.
  * - `aborted`, `stopped`: the signal aborted or `stop` was called before any node could have
  *   accepted the write.

@@ -1,5 +1,3 @@
-import { KvError } from "../kv-error.ts";
-import { MAX_OPERATIONS } from "../limits.ts";
 import type {
   DecodedCommand,
   DecodedCompare,
@@ -10,6 +8,7 @@ import type {
 } from "../operation.ts";
 import { type ByteReader, malformed, versionedReader } from "./byte-reader.ts";
 import { readEntry } from "./decode-result.ts";
+import { checkDepth } from "./encode-operation.ts";
 import {
   COMPARE_TARGETS,
   FLAGS,
@@ -50,6 +49,13 @@ function readCommand(reader: ByteReader, kind: Kind, isQuery: boolean): DecodedC
       return { kind, lease: reader.varint(), ttlSeconds: reader.varint() };
     case "revoke-lease":
       return { kind, lease: reader.varint() };
+    case "configure":
+      return {
+        kind,
+        quotaBytes: readOptional(reader),
+        keepRevisions: readOptional(reader),
+        minLeaseTtlSeconds: readOptional(reader),
+      };
     case "disarm":
       return { kind };
     case "load":
@@ -90,6 +96,7 @@ function readOperation(
     case "advance-revision":
     case "grant-lease":
     case "revoke-lease":
+    case "configure":
     case "disarm":
     case "load":
       throw malformed(`${kind} is not an operation`);
@@ -144,18 +151,17 @@ const RANGE_FLAGS = FLAGS.keysOnly | FLAGS.countOnly | FLAGS.descending | FLAGS.
 
 function readTransaction(reader: ByteReader, depth: number, isQuery: boolean): DecodedTransaction {
   // Each level of nesting counts as an operation, so this limit also bounds the recursion.
-  if (depth > MAX_OPERATIONS + 1) {
-    throw new KvError(
-      "too-many-operations",
-      `transactions are nested more than ${MAX_OPERATIONS} deep`,
-    );
-  }
+  checkDepth(depth);
   return {
     kind: "transaction",
     compares: readMany(reader, () => readCompare(reader)),
     success: readMany(reader, () => readOperation(reader, reader.oneOf(KINDS), depth, isQuery)),
     failure: readMany(reader, () => readOperation(reader, reader.oneOf(KINDS), depth, isQuery)),
   };
+}
+
+function readOptional(reader: ByteReader): number | undefined {
+  return reader.oneOf([false, true]) ? reader.varint() : undefined;
 }
 
 function readMany<T>(reader: ByteReader, read: () => T): T[] {

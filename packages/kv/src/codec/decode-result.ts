@@ -33,6 +33,14 @@ function readResult(reader: ByteReader, kind: Kind): CommandResult {
     }
     case "revoke-lease":
       return { kind, revision: reader.varint(), deleted: reader.varint() };
+    case "configure":
+      return {
+        kind,
+        revision: reader.varint(),
+        quotaBytes: reader.varint(),
+        keepRevisions: reader.varint(),
+        minLeaseTtlSeconds: reader.varint(),
+      };
     case "disarm":
       return { kind, revision: reader.varint(), disarmed: readBoolean(reader) };
     case "put":
@@ -67,6 +75,7 @@ function readOperationResult(reader: ByteReader, kind: Kind, depth: number): Ope
     case "advance-revision":
     case "grant-lease":
     case "revoke-lease":
+    case "configure":
     case "disarm":
     case "load":
       throw malformed(`${kind} cannot be part of a transaction`);

@@ -1,7 +1,7 @@
 import { describeValue, is } from "@quorate/runtime/options/internal";
 import { BYTES_LIKE_RULE, type BytesLike } from "../byte-string.ts";
 import { KvError, validate } from "../kv-error.ts";
-import { MAX_ENTRY_BYTES, MAX_REQUEST_BYTES } from "../limits.ts";
+import { MAX_ENTRY_BYTES, MAX_OPERATIONS, MAX_REQUEST_BYTES } from "../limits.ts";
 import type { Command, Compare, Load, Operation, Put, Range } from "../operation.ts";
 import { ByteWriter } from "./byte-writer.ts";
 import {
@@ -10,6 +10,7 @@ import {
   FLAGS,
   KINDS,
   RELATIONS,
+  SETTING_NAMES,
   SORT_TARGETS,
 } from "./wire-numbers.ts";
 
@@ -54,6 +55,17 @@ export function checkLength(command: Uint8Array): void {
   );
 }
 
+/**
+ * Bounds the recursion into a transaction, of which the outermost has depth 1.
+ *
+ * @throws {KvError} `too-many-operations`.
+ */
+export function checkDepth(depth: number): void {
+  if (depth <= MAX_OPERATIONS + 1) return;
+  const message = `transactions are nested more than ${MAX_OPERATIONS} deep`;
+  throw new KvError("too-many-operations", message);
+}
+
 function writeCommand(command: Command, isQuery: boolean): void {
   switch (command.kind) {
     case "compact":
@@ -70,6 +82,14 @@ function writeCommand(command: Command, isQuery: boolean): void {
       writer.byte(KINDS.indexOf(command.kind));
       writer.varint(checked("lease", command.lease));
       return;
+    case "configure":
+      writer.byte(KINDS.indexOf(command.kind));
+      for (const name of SETTING_NAMES) {
+        const value = command[name];
+        writer.byte(value === undefined ? 0 : 1);
+        if (value !== undefined) writer.varint(checked(name, value));
+      }
+      return;
     case "disarm":
       writer.byte(KINDS.indexOf(command.kind));
       return;
@@ -81,7 +101,7 @@ function writeCommand(command: Command, isQuery: boolean): void {
     case "delete":
     case "range":
     case "transaction":
-      writeOperation(command, isQuery);
+      writeOperation(command, isQuery, 1);
   }
 }
 
@@ -100,7 +120,7 @@ function writeLoad({ revision, leases, kvs }: Load): void {
   }
 }
 
-function writeOperation(operation: Operation, isQuery: boolean): void {
+function writeOperation(operation: Operation, isQuery: boolean, depth: number): void {
   writer.byte(KINDS.indexOf(operation.kind));
   switch (operation.kind) {
     case "put":
@@ -114,11 +134,12 @@ function writeOperation(operation: Operation, isQuery: boolean): void {
       writeRange(operation, isQuery);
       return;
     case "transaction":
+      checkDepth(depth);
       writer.varint(operation.compares.length);
       for (const compare of operation.compares) writeCompare(compare);
       for (const branch of [operation.success, operation.failure]) {
         writer.varint(branch.length);
-        for (const each of branch) writeOperation(each, isQuery);
+        for (const each of branch) writeOperation(each, isQuery, depth + 1);
       }
   }
 }

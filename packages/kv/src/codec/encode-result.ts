@@ -2,7 +2,7 @@ import type { ByteString } from "../byte-string.ts";
 import { COMMAND_ERROR_CODES } from "../kv-error.ts";
 import type { CommandResult, KeyValue, OperationResult } from "../operation-result.ts";
 import type { ByteWriter } from "./byte-writer.ts";
-import { CODEC_VERSION, KINDS } from "./wire-numbers.ts";
+import { CODEC_VERSION, KINDS, SETTING_NAMES } from "./wire-numbers.ts";
 
 /** Encodes the result of a command. */
 export function writeResult(writer: ByteWriter, result: CommandResult<ByteString>): void {
@@ -21,6 +21,7 @@ export function writeResult(writer: ByteWriter, result: CommandResult<ByteString
     case "advance-revision":
     case "grant-lease":
     case "revoke-lease":
+    case "configure":
     case "disarm":
     case "load":
       writer.byte(KINDS.indexOf(result.kind));
@@ -31,6 +32,7 @@ export function writeResult(writer: ByteWriter, result: CommandResult<ByteString
     writer.varint(result.ttlSeconds);
   }
   if (result.kind === "revoke-lease") writer.varint(result.deleted);
+  if (result.kind === "configure") for (const name of SETTING_NAMES) writer.varint(result[name]);
   if (result.kind === "disarm") writer.byte(result.disarmed ? 1 : 0);
 }
 

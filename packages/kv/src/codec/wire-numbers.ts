@@ -16,8 +16,12 @@ export const KINDS = [
   "disarm",
   "load",
   "advance-revision",
+  "configure",
 ] as const;
 export type Kind = (typeof KINDS)[number];
+
+/** The fields of `configure` and of its result, in their order on the wire. */
+export const SETTING_NAMES = ["quotaBytes", "keepRevisions", "minLeaseTtlSeconds"] as const;
 
 /** The index of each value is its number on the wire, so add new values at the end. */
 export const RELATIONS: readonly Relation[] = ["=", "!=", "<", ">"];

@@ -1,4 +1,5 @@
-import { statSync } from "node:fs";
+import { chmodSync, mkdirSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { is } from "@quorate/runtime/options/internal";
 import { open, type RootDatabase } from "lmdb";
 import { type ByteString, FROM_KEY } from "../byte-string.ts";
@@ -88,7 +89,8 @@ export class LmdbEngine implements StoreEngine {
 
   /**
    * Opens the store in the directory `path`, which is created if missing. If `path` is a file, as
-   * created by earlier versions together with a `-lock` file, that file is opened.
+   * created by earlier versions together with a `-lock` file, that file is opened. Only the
+   * owner can read the data.
    *
    * @throws {KvError} `invalid-option`, or `corrupt` with the cause.
    */
@@ -96,10 +98,12 @@ export class LmdbEngine implements StoreEngine {
     // Without a path, lmdb would silently open a temporary database.
     validate.argument("path", path, is.nonEmptyString);
     try {
+      const isFile = statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
+      if (!isFile) mkdirSync(path, { recursive: true, mode: 0o700 });
       const root = open<Buffer, Buffer>({
         path,
         // By default, lmdb treats any name that contains a dot as a file.
-        noSubdir: statSync(path, { throwIfNoEntry: false })?.isFile() ?? false,
+        noSubdir: isFile,
         maxDbs: 16,
         encoding: "binary",
         keyEncoding: "binary",
@@ -108,6 +112,7 @@ export class LmdbEngine implements StoreEngine {
         // `Commits` forms the transactions itself.
         eventTurnBatching: false,
       });
+      makePrivate(isFile ? path : join(path, "data.mdb"));
       return new LmdbEngine(root, { path, generation: Number(root.get(GENERATION) ?? 0) });
     } catch (error) {
       const reason = error instanceof Error ? `: ${error.message}` : "";
@@ -378,4 +383,14 @@ function recordsOf(table: LmdbTable): Records {
       }
     },
   };
+}
+
+/** Also covers the files of earlier versions, which were readable by everyone. */
+function makePrivate(file: string): void {
+  try {
+    chmodSync(file, 0o600);
+  } catch (error) {
+    // The file belongs to another user, or its volume has no modes.
+    if (!["EPERM", "ENOTSUP"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  }
 }

@@ -7,11 +7,12 @@ import {
   startMember,
 } from "@quorate/replication/member";
 import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
-import { systemClock } from "@quorate/runtime";
+import { type FileSystem, systemClock } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
-import { validate } from "../kv-error.ts";
+import { SETTING_NAMES } from "../codec/wire-numbers.ts";
+import { KvError, validate } from "../kv-error.ts";
 import {
   type KvMachineDependencies,
   KvStateMachine,
@@ -21,7 +22,7 @@ import { type KvMachineOptions, MACHINE_OPTION_RULES } from "../machine-options.
 import { type KvServer, serveKv } from "../serve-kv.ts";
 import { backUpNode, restoreNode } from "./node-backups.ts";
 
-/** Options for `startKvNode`. Those of `KvMachineOptions` must be the same on every node. */
+/** Options for `startKvNode`. */
 export interface KvNodeOptions<Address extends NetworkAddress = NetworkAddress>
   extends MemberOptions<Address>, KvMachineOptions {
   /** Address on which the node serves other nodes and clients. */
@@ -35,6 +36,13 @@ export interface KvNodeOptions<Address extends NetworkAddress = NetworkAddress>
    * @default 100_000
    */
   readonly keepRevisions?: number;
+  /**
+   * Accepts an on-disk `engine` together with an encrypting `fileSystem`. The engine bypasses that
+   * file system, so set this only if the engine's directory is on an encrypted volume.
+   *
+   * @default false
+   */
+  readonly allowPlainEngine?: boolean;
 }
 
 /** Dependencies of `startKvNode`. The caller closes an `engine` after the node has stopped. */
@@ -64,6 +72,7 @@ export interface KvNode extends Member<KvStateMachine> {
 const OPTION_RULES: OptionRules<KvNodeOptions> = {
   ...MEMBER_OPTION_RULES,
   ...MACHINE_OPTION_RULES,
+  allowPlainEngine: is.boolean,
   listen: required(MEMBER_OPTION_RULES.listen),
   consensus: is.object("raftConsensus, paxosConsensus or zabConsensus", ["createNode"]),
 };
@@ -106,8 +115,15 @@ export async function startKvNode(
     keepRevisions = 100_000,
     quotaBytes,
     minLeaseTtlSeconds,
+    allowPlainEngine = false,
     ...memberOptions
   } = checked;
+  if (engine?.records && encrypts(shared.fileSystem) && !allowPlainEngine) {
+    const message =
+      "the engine would store all values in plain text, because it bypasses the encrypting " +
+      "fileSystem; omit the engine, or put it on an encrypted volume and set allowPlainEngine: true";
+    throw new KvError("invalid-option", message);
+  }
   const machine = new KvStateMachine({ keepRevisions, quotaBytes, minLeaseTtlSeconds }, { engine });
   let server: KvServer | undefined;
   const member = await startMember(memberOptions, {
@@ -131,8 +147,26 @@ export async function startKvNode(
         writer.table("quorate_kv", STORE_METRICS, store);
       });
     },
-    explain: () => [...explainMember(), ...(server?.explain() ?? [])],
+    explain: () => [
+      ...explainMember(),
+      ...(server?.explain() ?? []),
+      ...overridden(checked, machine),
+    ],
     backup: (path: string) => backUpNode(member, path, shared),
     restore: (path: string) => restoreNode(member, path, shared),
   });
+}
+
+function encrypts(fileSystem: FileSystem | undefined): boolean {
+  if (!fileSystem) return false;
+  return fileSystem.isEncrypted === true || encrypts(fileSystem.underlying);
+}
+
+/** Reports the options that have no effect, because the store has recorded other values. */
+function overridden(options: KvMachineOptions, { settings }: KvStateMachine): string[] {
+  return SETTING_NAMES.filter((name) => (options[name] ?? settings[name]) !== settings[name]).map(
+    (name) =>
+      `the store's ${name} is ${settings[name]}, and the option's ${options[name]} applies only ` +
+      `to a new store: call configure({ ${name} }) on a client, or change the option`,
+  );
 }

@@ -2,22 +2,31 @@ import type { ByteString } from "../byte-string.ts";
 import { KvError } from "../kv-error.ts";
 import { drawLeaseId } from "../lease/draw-lease-id.ts";
 import { MAX_LEASE_TTL_SECONDS } from "../limits.ts";
+import type { StoreSettings } from "../machine-options.ts";
 import type {
   CommandResult,
   CompactResult,
+  ConfigureResult,
   GrantLeaseResult,
   LoadResult,
   RevokeLeaseResult,
 } from "../operation-result.ts";
-import type { Compact, DecodedCommand, GrantLease, Load, RevokeLease } from "../operation.ts";
+import type {
+  Compact,
+  Configure,
+  DecodedCommand,
+  GrantLease,
+  Load,
+  RevokeLease,
+} from "../operation.ts";
 import { checkKey } from "./check-operation.ts";
 import { executeOperation } from "./execute-operation.ts";
 import type { Store } from "./store.ts";
 
-/** The command's log index, and the store's lease option. */
+/** The command's log index, and the store's settings. */
 export interface CommandContext {
   readonly index: number;
-  readonly minLeaseTtlSeconds: number;
+  readonly settings: StoreSettings;
 }
 
 /**
@@ -41,6 +50,8 @@ export function executeCommand(
       return grant(store, command, context);
     case "revoke-lease":
       return revoke(store, command);
+    case "configure":
+      return configure(store, command);
     case "disarm": {
       const { revision } = store;
       const disarmed = store.isFull;
@@ -48,7 +59,7 @@ export function executeCommand(
       return { kind: "disarm", revision, disarmed };
     }
     case "load":
-      return load(store, command);
+      return load(store, command, context.settings.maxKeyBytes);
     case "put":
     case "delete":
     case "range":
@@ -73,10 +84,25 @@ function compact(store: Store, { revision: upTo }: Compact): CompactResult {
   return { kind: "compact", revision };
 }
 
+function configure(store: Store, command: Configure): ConfigureResult {
+  const { settings, revision } = store;
+  // Until the settings are recorded, a replica may run 0.2.0, which rejects this command alike.
+  if (!settings) throw new KvError("malformed", "the store has not recorded its settings");
+  const {
+    quotaBytes = settings.quotaBytes,
+    keepRevisions = settings.keepRevisions,
+    minLeaseTtlSeconds = settings.minLeaseTtlSeconds,
+  } = command;
+  if (quotaBytes > settings.quotaBytes) store.setFull(false);
+  const changed = { quotaBytes, keepRevisions, minLeaseTtlSeconds };
+  store.setSettings({ ...settings, ...changed });
+  return { kind: "configure", revision, ...changed };
+}
+
 function grant(
   store: Store,
   command: GrantLease,
-  { index, minLeaseTtlSeconds }: CommandContext,
+  { index, settings }: CommandContext,
 ): GrantLeaseResult {
   if (command.ttlSeconds > MAX_LEASE_TTL_SECONDS) {
     throw new KvError(
@@ -89,7 +115,7 @@ function grant(
     throw new KvError("lease-exists", `lease ${command.lease} already exists`);
   }
   const id = command.lease === 0 ? drawLeaseId(index, isTaken) : command.lease;
-  const ttlSeconds = Math.max(command.ttlSeconds, minLeaseTtlSeconds);
+  const ttlSeconds = Math.max(command.ttlSeconds, settings.minLeaseTtlSeconds);
   store.grant({ id, ttlSeconds });
   return { kind: "grant-lease", revision: store.revision, lease: id, ttlSeconds };
 }
@@ -107,15 +133,19 @@ function revoke(store: Store, { lease: id }: RevokeLease): RevokeLeaseResult {
  */
 const MAX_CHANGES_DURING_LOAD = 10_000;
 
-function load(store: Store, { revision, leases, kvs }: Load<ByteString>): LoadResult {
-  const isNew = store.revision === 1 && store.compactRevision === 0 && store.leases.size === 0;
+function load(
+  store: Store,
+  { revision, leases, kvs }: Load<ByteString>,
+  maxKeyBytes: number,
+): LoadResult {
+  const isNew = store.isUnused;
   // The first piece compacts the store at the backup's revision, which later pieces recognize.
   if (!isNew && store.compactRevision !== revision) throw notEmpty();
   const changes = isNew ? [] : store.reads.changes(revision + 1, MAX_CHANGES_DURING_LOAD);
   if (changes.length >= MAX_CHANGES_DURING_LOAD) throw notEmpty();
   const taken = new Set(changes.map(({ key }) => key));
   for (const { key, createRevision, modRevision, version } of kvs) {
-    checkKey(key, store.engine.maxKeyBytes);
+    checkKey(key, maxKeyBytes);
     const isConsistent = version > 0 && createRevision <= modRevision && modRevision < revision;
     if (!isConsistent)
       throw new KvError("malformed", "a key in the backup has inconsistent revisions");

@@ -43,6 +43,7 @@ function costOf(command: DecodedCommand): number {
     case "compact":
     case "advance-revision":
     case "revoke-lease":
+    case "configure":
     case "disarm":
       return 0;
   }

@@ -1,10 +1,12 @@
 import { ByteReader } from "../codec/byte-reader.ts";
 import { readEntry } from "../codec/decode-result.ts";
+import { readSettings } from "../codec/settings-codec.ts";
 import type { StoreEngine } from "../engine/store-engine.ts";
 import type { Entry } from "../history/entry.ts";
 import { KvError } from "../kv-error.ts";
+import { requireKvSnapshot } from "./foreign-data.ts";
 import { readBlocks } from "./read-blocks.ts";
-import { BLOCK, MAGIC, SNAPSHOT_VERSION } from "./snapshot-format.ts";
+import { BLOCK, MAGIC, SNAPSHOT_VERSION, VERSION_WITHOUT_SETTINGS } from "./snapshot-format.ts";
 import { Store } from "./store.ts";
 
 /**
@@ -18,7 +20,8 @@ export async function readSnapshot(
 ): Promise<Store> {
   const loader = new SnapshotLoader(engine);
   try {
-    for await (const payload of readBlocks(chunks)) engine.batch(() => loader.addBlock(payload));
+    for await (const payload of readBlocks(requireKvSnapshot(chunks)))
+      engine.batch(() => loader.addBlock(payload));
   } catch (error) {
     if (!(error instanceof KvError)) throw error;
     if (error.code === "malformed" || error.code === "truncated") throw corrupt(error.message);
@@ -64,17 +67,18 @@ class SnapshotLoader {
   #readHeader(reader: ByteReader): Store {
     if (reader.byteString() !== MAGIC) throw corrupt("the header is not that of a kv snapshot");
     const version = reader.byte();
-    if (version !== SNAPSHOT_VERSION) {
+    if (version !== SNAPSHOT_VERSION && version !== VERSION_WITHOUT_SETTINGS) {
       throw new KvError(
         "unsupported-version",
-        `the snapshot has format ${version}, but only ${SNAPSHOT_VERSION} is supported`,
+        `the snapshot has format ${version}, but only ${VERSION_WITHOUT_SETTINGS} and ${SNAPSHOT_VERSION} are supported`,
       );
     }
     const revision = reader.varint();
     const compactRevision = reader.varint();
     const sweptRevision = reader.varint();
     const isFull = reader.oneOf([false, true]);
-    return new Store(this.#engine, { revision, compactRevision, sweptRevision, isFull });
+    const settings = version === SNAPSHOT_VERSION ? readSettings(reader) : undefined;
+    return new Store(this.#engine, { revision, compactRevision, sweptRevision, isFull, settings });
   }
 
   #readLeases(reader: ByteReader, store: Store): void {

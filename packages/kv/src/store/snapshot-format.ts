@@ -2,7 +2,8 @@
  * A snapshot is a sequence of blocks. Each block has the payload's length and CRC-32 (4 bytes each,
  * little endian), then the payload, whose first byte is the block kind:
  *
- * 1. One header: magic, version, revision, compacted revision, swept revision and the full flag.
+ * 1. One header: magic, version, revision, compacted revision, swept revision, the full flag and
+ *    the settings.
  * 2. Any number of lease blocks: ID and TTL in seconds.
  * 3. Any number of base blocks: each key's last version before the swept revision.
  * 4. Any number of change blocks, in order and including tombstones.
@@ -11,7 +12,9 @@
  * Chunk boundaries may fall anywhere.
  */
 export const MAGIC = "QRKV";
-export const SNAPSHOT_VERSION = 2;
+export const SNAPSHOT_VERSION = 3;
+/** The format of a store that has not recorded its settings, which 0.2.0 can read. */
+export const VERSION_WITHOUT_SETTINGS = 2;
 
 export const BLOCK = { header: 1, leases: 2, base: 3, changes: 4, trailer: 5 } as const;
 

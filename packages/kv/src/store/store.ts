@@ -2,6 +2,7 @@ import type { ByteString } from "../byte-string.ts";
 import type { StoreEngine, StoreReads } from "../engine/store-engine.ts";
 import { type Entry, tombstone } from "../history/entry.ts";
 import { type Lease, LeaseTable } from "../lease/lease-table.ts";
+import type { StoreSettings } from "../machine-options.ts";
 import { type HashSum, StateHash } from "./state-hash.ts";
 
 /** The overhead that each version counts toward the quota, in addition to its key and value. */
@@ -19,6 +20,8 @@ export interface Standing {
   readonly sweptRevision: number;
   /** Whether writes are rejected because the quota was exceeded. */
   readonly isFull: boolean;
+  /** Undefined until the log has recorded them. */
+  readonly settings?: StoreSettings | undefined;
 }
 
 const STORE_RECORD = "store";
@@ -52,6 +55,7 @@ export class Store {
   #compactRevision: number;
   #sweptRevision: number;
   #isFull: boolean;
+  #settings: StoreSettings | undefined;
   /** The compaction revision that takes effect at the next commit. */
   #compactTo: number;
   #bytes = 0;
@@ -70,6 +74,7 @@ export class Store {
     this.#compactTo = standing.compactRevision;
     this.#sweptRevision = standing.sweptRevision;
     this.#isFull = standing.isFull;
+    this.#settings = standing.settings;
   }
 
   /** Opens the store that was last saved in the engine, or an empty one. */
@@ -108,13 +113,23 @@ export class Store {
     return this.#isFull;
   }
 
-  /** The revisions as of the last commit, and the full flag. */
+  get settings(): StoreSettings | undefined {
+    return this.#settings;
+  }
+
+  /** Whether the store has never had a key, and has no lease. */
+  get isUnused(): boolean {
+    return this.revision === 1 && this.#compactRevision === 0 && this.#leases.size === 0;
+  }
+
+  /** The revisions as of the last commit, the full flag and the settings. */
   get standing(): Standing {
     return {
       revision: this.#revision,
       compactRevision: this.#compactRevision,
       sweptRevision: this.#sweptRevision,
       isFull: this.#isFull,
+      settings: this.#settings,
     };
   }
 
@@ -193,6 +208,11 @@ export class Store {
   /** Takes effect immediately, and is not undone by `rollback`. */
   setFull(isFull: boolean): void {
     this.#isFull = isFull;
+  }
+
+  /** Takes effect immediately, and is not undone by `rollback`. */
+  setSettings(settings: StoreSettings): void {
+    this.#settings = settings;
   }
 
   commit(): void {

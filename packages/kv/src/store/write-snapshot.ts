@@ -1,8 +1,15 @@
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { writeKeyValue } from "../codec/encode-result.ts";
+import { writeSettings } from "../codec/settings-codec.ts";
 import type { StoreView } from "../engine/store-engine.ts";
 import type { Lease } from "../lease/lease-table.ts";
-import { BLOCK, MAGIC, MAX_BLOCK_BYTES, SNAPSHOT_VERSION } from "./snapshot-format.ts";
+import {
+  BLOCK,
+  MAGIC,
+  MAX_BLOCK_BYTES,
+  SNAPSHOT_VERSION,
+  VERSION_WITHOUT_SETTINGS,
+} from "./snapshot-format.ts";
 import type { Standing, Store } from "./store.ts";
 import { block, many } from "./write-blocks.ts";
 
@@ -57,9 +64,10 @@ async function* blocks({
 function writeHeader(writer: ByteWriter, standing: Standing): void {
   writer.byte(BLOCK.header);
   writer.byteString(MAGIC);
-  writer.byte(SNAPSHOT_VERSION);
+  writer.byte(standing.settings ? SNAPSHOT_VERSION : VERSION_WITHOUT_SETTINGS);
   writer.varint(standing.revision);
   writer.varint(standing.compactRevision);
   writer.varint(standing.sweptRevision);
   writer.byte(standing.isFull ? 1 : 0);
+  if (standing.settings) writeSettings(writer, standing.settings);
 }

@@ -4,14 +4,15 @@ import { type BytesLike, utf8 } from "../byte-string.ts";
 import type { KvClient } from "../client/kv-client.ts";
 import { KvError, validate } from "../kv-error.ts";
 import type { Delete, Put } from "../operation.ts";
-import type { OperationResult } from "../operation-result.ts";
+import type { KeyValue, OperationResult } from "../operation-result.ts";
 import { withPrefix } from "../prefix.ts";
 import { put, range, remove, value } from "../transaction-parts.ts";
 
 export interface KvSinkOptions<T> {
   readonly store: Pick<KvClient, "transaction">;
   /**
-   * The prefix of the sink's keys. No other key may have it, because the sink may delete them all.
+   * The prefix that the sink owns. The first run fails if the prefix already has keys. Do not add
+   * any later, because a rebuild deletes them all.
    */
   readonly prefix: string;
   /**
@@ -25,8 +26,8 @@ export interface KvSinkOptions<T> {
   /** @default JSON */
   readonly encode?: (record: T) => BytesLike;
   /**
-   * The run's checkpoint store. If it has no checkpoint to resume from, existing keys under the
-   * prefix are left over from a lost run, and are deleted.
+   * The run's checkpoint store. If it has no checkpoint to resume from, the output of an earlier
+   * run is deleted.
    */
   readonly checkpoints: { latest(): Promise<unknown> };
   /**
@@ -58,6 +59,7 @@ const MAX_WRITES = 100;
 const TOO_LARGE: ReadonlySet<string> = new Set(["request-too-large", "too-many-operations"]);
 /** Pads any safe integer, so that byte order equals numeric order. */
 const ID_DIGITS = 16;
+const STORED_ID = new RegExp(`^\\d{${ID_DIGITS}}$`);
 const RULES: OptionRules<KvSinkOptions<never>> = {
   store: required(is.object("a KvClient", ["transaction"])),
   prefix: required(is.string),
@@ -81,8 +83,11 @@ export function kvSink<T>(options: KvSinkOptions<T>): Sink<T> {
   return {
     recover: async (_, transactions) => {
       const latest = (await checkpoints.latest()) as { readonly id?: number } | undefined;
-      if (latest === undefined) await deleteAll(store, prefix);
-      else requireNotAhead(prefix, await readProgress(store, prefix), latest?.id ?? Infinity);
+      const markers = await readProgress(store, prefix);
+      if (latest !== undefined) requireNotAhead(prefix, markers, latest?.id ?? Infinity);
+      if (markersIn(prefix, markers).length > 0) {
+        if (latest === undefined) await deleteAll(store, prefix);
+      } else if (transactions.length === 0) await claim(store, prefix);
       for (const each of transactions) await commit(options, each as KvTransaction<T>, Infinity);
     },
     open: ({ subtask }) => {
@@ -115,8 +120,37 @@ function unreserved(key: string): string {
   throw new KvError("invalid-option", message);
 }
 
+/** Writes the first marker, which shows later runs that the keys under the prefix are a sink's. */
+async function claim(store: KvSinkOptions<never>["store"], prefix: string): Promise<void> {
+  const keys = withPrefix(prefix);
+  const outcome = await store.transaction({
+    compares: [{ ...keys, target: "version", relation: "=", operand: 0 }],
+    success: [put(prefix + CHECKPOINT, idKey(0))],
+    failure: [range(keys, { limit: 1, keysOnly: true })],
+  });
+  if (outcome.kind !== "committed") {
+    throw new Error(`could not write the sink's marker: ${outcome.reason}`);
+  }
+  const [found] = entriesIn(outcome.result.results);
+  if (!found) return;
+  // A late request of an earlier run may have written the marker since it was read.
+  if (markersIn(prefix, await readProgress(store, prefix)).length > 0) return;
+  const message =
+    `the prefix "${prefix}" has keys that no sink wrote, such as "${utf8(found.key)}"; ` +
+    "give the sink a prefix of its own, or delete those keys";
+  throw new KvError("invalid-option", message);
+}
+
+/** Deletes the output of a lost run, and resets the marker in the same transaction. */
 async function deleteAll(store: KvSinkOptions<never>["store"], prefix: string): Promise<void> {
-  const success = [remove(withPrefix(prefix))];
+  const { key, rangeEnd } = withPrefix(prefix);
+  const marker = prefix + CHECKPOINT;
+  // A transaction cannot both delete and put a key.
+  const success = [
+    remove({ key, rangeEnd: marker }),
+    put(marker, idKey(0)),
+    remove({ key: `${marker}\0`, rangeEnd }),
+  ];
   const outcome = await store.transaction({ compares: [], success, failure: [] });
   if (outcome.kind === "committed") return;
   throw new Error(`could not delete the output of a lost run: ${outcome.reason}`);
@@ -135,14 +169,19 @@ async function readProgress(
   throw new Error(`could not read the sink's progress: ${outcome.reason}`);
 }
 
+function entriesIn(results: readonly OperationResult[]): KeyValue[] {
+  return results.flatMap((result) => (result.kind === "range" ? result.kvs : []));
+}
+
+function markersIn(prefix: string, results: readonly OperationResult[]): KeyValue[] {
+  return entriesIn(results).filter(
+    (kv) => RESERVED_KEY.test(utf8(kv.key).slice(prefix.length)) && STORED_ID.test(utf8(kv.value)),
+  );
+}
+
 /** A store that is ahead would ignore the run's records until the run's checkpoint IDs caught up. */
 function requireNotAhead(prefix: string, markers: readonly OperationResult[], ownId: number): void {
-  const ahead = markers
-    .flatMap((result) => (result.kind === "range" ? result.kvs : []))
-    .find(
-      (kv) =>
-        RESERVED_KEY.test(utf8(kv.key).slice(prefix.length)) && Number(utf8(kv.value)) > ownId,
-    );
+  const ahead = markersIn(prefix, markers).find((kv) => Number(utf8(kv.value)) > ownId);
   if (!ahead) return;
   throw new Error(
     `the store has the output of checkpoint ${Number(utf8(ahead.value))} under "${prefix}", but ` +

@@ -1,6 +1,7 @@
 import { systemClock } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Batch, Source } from "@quorate/stream";
+import { utf8 } from "../byte-string.ts";
 import type { KvClient } from "../client/kv-client.ts";
 import { scan } from "../client/scan.ts";
 import type { ExtendedKvWatch } from "../client/watch/kv-watch.ts";
@@ -14,6 +15,13 @@ export interface KvSourceOptions<T> {
   readonly stores: Readonly<Record<string, WatchedKv>>;
   /** The prefix of the keys to read. They must be written once, and never changed or deleted. */
   readonly prefix: string;
+  /**
+   * Accepts keys that were overwritten, instead of failing the run. A run that starts later, or
+   * resumes after a compaction, then sees only their last values.
+   *
+   * @default false
+   */
+  readonly allowOverwrites?: boolean;
   /** Converts a key and its value into a record. Return undefined to skip the key. */
   readonly decode: (kv: KeyValue) => T | undefined;
 }
@@ -21,6 +29,7 @@ export interface KvSourceOptions<T> {
 const RULES: OptionRules<KvSourceOptions<unknown>> = {
   stores: required(is.object("an object of clients by name")),
   prefix: required(is.string),
+  allowOverwrites: is.boolean,
   decode: required(is.function),
 };
 
@@ -32,7 +41,7 @@ const RULES: OptionRules<KvSourceOptions<unknown>> = {
  * @throws {KvError} `invalid-option`.
  */
 export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
-  const { stores, prefix, decode } = validate.options("kvSource", options, RULES);
+  const { stores, prefix, decode, allowOverwrites } = validate.options("kvSource", options, RULES);
   for (const [name, kv] of Object.entries(stores)) {
     validate.argument(`stores.${name}`, kv, is.object("a KvClient", ["range", "watch"]));
   }
@@ -51,6 +60,7 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
       signal,
       followsClock,
     )) {
+      if (!allowOverwrites) requireWrittenOnce(name, kvs);
       const records = kvs.map(decode).filter((record) => record !== undefined);
       yield { split: name, records, position: revision, ...progress };
     }
@@ -67,6 +77,15 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
       );
     },
   };
+}
+
+function requireWrittenOnce(store: string, kvs: readonly KeyValue[]): void {
+  const changed = kvs.find(({ version }) => version > 1);
+  if (!changed) return;
+  const message =
+    `the key "${utf8(changed.key)}" in store "${store}" was overwritten, so a replay would miss ` +
+    "its earlier values; write each event to a new key, or set allowOverwrites: true";
+  throw new KvError("invalid-option", message);
 }
 
 /** The client methods that the source uses. */

@@ -140,7 +140,7 @@ export class KvTables<Table extends string = string> {
   async checkpoint(kv: Pick<KvClient, "range">, revision?: number): Promise<number> {
     const key = withPrefix(`${this.#options.prefix}checkpoint`);
     const { kvs } = await kv.range(key, revision === undefined ? {} : { revision });
-    return kvs[0] ? Number(utf8(kvs[0].value)) : 0;
+    return kvs.map(({ value }) => Number(utf8(value))).find((id) => id > 0) ?? 0;
   }
 }
 

@@ -126,7 +126,9 @@ describe("an archive", () => {
     for (const writes of [5, 4, 3]) {
       const other = new KvStateMachine();
       for (let at = 0; at < writes; at++) run(other, put("other", `${writes}`));
-      expect(await archive.create(other)).toMatchObject({ fullSince: "another-store" });
+      expect(await archive.create(other, { newHistory: true })).toMatchObject({
+        fullSince: "another-store",
+      });
       expect(await restored()).toEqual(query(other, EVERYTHING));
     }
   });

@@ -61,17 +61,40 @@ function useLegacyNames(): void {
 
 describe("histories", () => {
   it.each(["incremental", "differential", "full"] as const)(
-    "another store with the same last write starts a new history (%s)",
+    "another store with the same last write is refused, or starts a new history (%s)",
     async (kind) => {
       const first = await archive.create(shop("100"));
       const second = shop("950");
       run(second, put("order"));
-      const { part } = await archive.create(second, { kind });
+      await expect(archive.create(second, { kind })).rejects.toThrow(/newHistory: true/);
+      const { part } = await archive.create(second, { kind, newHistory: true });
       expect(part).toMatchObject({ fromRevision: 0 });
       expect(part!.history).not.toBe(first.part!.history);
       expect(await valueAt()).toBe("950");
     },
   );
+
+  it("an empty store does not displace the backups", async () => {
+    await archive.create(storeWith("a"));
+    await expect(archive.create(new KvStateMachine())).rejects.toThrow(/Restore the store first/);
+    expect(await valueAt()).toBe("a");
+  });
+
+  it("each restored store continues above every revision in the archive, and is backed up", async () => {
+    await archive.create(storeWith("a", "b"));
+    const { history } = await archive.locate();
+    let highest = 3;
+    for (const value of ["c", "d"]) {
+      await using store = await startLocalKv();
+      const kv = await store.client();
+      await archive.restore(kv, { history, revision: 2 });
+      const { revision } = (await kv.put("k", value)).result;
+      expect(revision).toBeGreaterThan(highest + 1e9);
+      highest = revision;
+      await archive.create(kv);
+      expect(await valueAt()).toBe(value);
+    }
+  });
 
   it("clients receive the hashes that distinguish two stores", async () => {
     for (const [price, fullSince] of [
@@ -82,7 +105,7 @@ describe("histories", () => {
       const kv = await store.client();
       await kv.put("k", price);
       await kv.put("status", "loaded");
-      expect(await archive.create(kv)).toMatchObject({ fullSince });
+      expect(await archive.create(kv, { newHistory: true })).toMatchObject({ fullSince });
     }
   });
 
@@ -115,7 +138,9 @@ describe("histories", () => {
     const impostor = storeWith("100");
     run(impostor, put("status", "other"));
     write(impostor, "101", "102");
-    expect(await archive.create(impostor)).toMatchObject({ fullSince: "another-store" });
+    expect(await archive.create(impostor, { newHistory: true })).toMatchObject({
+      fullSince: "another-store",
+    });
     expect(await archive.verify()).toEqual([]);
   });
 
@@ -153,7 +178,7 @@ describe("histories", () => {
   it("names the choices if a revision is in several histories", async () => {
     const ids: string[] = [];
     for (const store of [storeWith("a", "a", "a"), storeWith("b", "b", "b"), storeWith("c")]) {
-      ids.push((await archive.create(store)).part!.history);
+      ids.push((await archive.create(store, { newHistory: true })).part!.history);
     }
     const error = await valueAt({ revision: 3 }).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({
@@ -162,7 +187,7 @@ describe("histories", () => {
     });
     expect(await valueAt({ history: ids[0], revision: 3 })).toBe("a");
     expect(await valueAt({ history: ids[1] })).toBe("b");
-    await archive.create(storeWith("d", "d", "d"));
+    await archive.create(storeWith("d", "d", "d"), { newHistory: true });
     expect(await valueAt({ revision: 4 })).toBe("d");
     expect(warnings).toEqual([expect.stringMatching(`${ids[0]}.*${ids[1]}`)]);
   });
@@ -171,7 +196,7 @@ describe("histories", () => {
     const original = storeWith("a");
     const writer = archive.writer(original);
     const { position } = await writer.add();
-    const { part } = await archive.create(storeWith("other"));
+    const { part } = await archive.create(storeWith("other"), { newHistory: true });
     write(original, "b");
     await clock.advance(1_000);
     await writer.add();
@@ -205,7 +230,7 @@ describe("histories", () => {
     load("first");
     await archive.create(store);
     load("k");
-    expect(await archive.create(store)).toMatchObject({ fullSince: "another-store" });
+    expect(await archive.create(store)).toMatchObject({ fullSince: "forgotten" });
     expect(await valueAt()).toBe("v");
   });
 });
@@ -237,7 +262,7 @@ describe("a writer", () => {
     await expect(writer.add()).rejects.toMatchObject({ code: "stopped" });
   });
 
-  it("does not add plaintext to an encrypted archive, except as a full backup", async () => {
+  it("does not add plaintext to an encrypted archive, even as a full backup", async () => {
     const keys = {
       wrap: async (key: Uint8Array) => ({ keyId: "test", wrapped: key }),
       unwrap: async ({ wrapped }: { readonly wrapped: Uint8Array }) => wrapped,
@@ -248,9 +273,8 @@ describe("a writer", () => {
     await expect(archive.create(store)).rejects.toThrow(/is encrypted, but no keys were given/);
     await expect(valueAt()).rejects.toThrow(/the part is encrypted/);
     expect(objects.contents.size).toBe(1);
-    await archive.create(store, { kind: "full" });
-    expect(warnings).toEqual([expect.stringContaining("not encrypted")]);
-    expect(await valueAt()).toBe("b");
+    await expect(archive.create(store, { kind: "full" })).rejects.toThrow(/another location/);
+    expect(objects.contents.size).toBe(1);
   });
 });
 
@@ -294,7 +318,7 @@ describe("corrupt and missing parts", () => {
     const [, second = ""] = await consolidated();
     const position = { history: (await archive.locate()).history, revision: 4 };
     const positions = [position];
-    await archive.create(storeWith("other"));
+    await archive.create(storeWith("other"), { newHistory: true });
     await clock.advance(DAY_MS);
     expect(await archive.prune({ days: 0, positions })).toHaveLength(2);
     expect(await valueAt(position)).toBe("b");

@@ -51,6 +51,27 @@ describe("a store as a sink", () => {
     expect(() => writer().write([{ of, count: 1 }])).toThrow("where the sink stores its progress");
   });
 
+  it.each([undefined, "a checkpoint"])(
+    "refuses a prefix with keys that no sink wrote (%s)",
+    async (checkpoint) => {
+      latest = checkpoint;
+      await kv.put(`${PREFIX}address`, "Mill Lane");
+      await kv.put(`${PREFIX}checkpoint`, "Charlie");
+      await expect(sink().recover({}, [])).rejects.toThrow(
+        /no sink wrote, such as "counts.address"/,
+      );
+      expect(await found()).toEqual({ address: "Mill Lane" });
+    },
+  );
+
+  it("deletes the output of a run that died within its first commit", async () => {
+    latest = undefined;
+    await sink().recover({}, []);
+    for (const key of ["a", "z"]) await kv.put(PREFIX + key, "1");
+    await sink().recover({}, []);
+    expect(await found()).toEqual({});
+  });
+
   it("deletes the keys whose last record is a deletion", async () => {
     const own = writer();
     const all = (count) => Array.from({ length: 250 }, (_, at) => ({ of: `${at}`, count }));

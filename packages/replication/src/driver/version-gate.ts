@@ -84,6 +84,11 @@ export class VersionGate {
     return Math.max(agreed, Math.min(versions.known, limit, ...ofPeers));
   }
 
+  /** Whether a member has reported an earlier version than this node's. */
+  get hasOlderMember(): boolean {
+    return [...this.#found.values()].some((version) => version < this.#parts.versions.known);
+  }
+
   /** Returns why `command` must not be proposed now, or undefined if it may be. */
   obstacleTo(command: string): string | undefined {
     const needed = this.#parts.versions.introduced.get(command);

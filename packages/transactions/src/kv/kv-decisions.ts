@@ -70,7 +70,9 @@ export function kvDecisions(client: TransactionKv, clock: Clock = systemClock): 
     },
     list: async (prefix) => {
       const found: DecisionAge[] = [];
-      for await (const entry of scan(client, withPrefix(DECISIONS + prefix))) {
+      for await (const entry of scan(client, withPrefix(DECISIONS + prefix), {
+        revision: "latest",
+      })) {
         found.push({ key: keyOf(entry), ageMs: ageOf(entry, clock) });
       }
       return found;
@@ -111,7 +113,7 @@ async function prune(
   const isRetained = prefixMatcher(except);
   const expired: Scanned[] = [];
   let corrupt: KeyValue | undefined;
-  for await (const entry of scan(client, withPrefix(DECISIONS + prefix))) {
+  for await (const entry of scan(client, withPrefix(DECISIONS + prefix), { revision: "latest" })) {
     const record = parseRecord(entry);
     if (!record) corrupt ??= entry;
     else if (record.atMs < beforeMs && !isRetained(keyOf(entry))) {

@@ -90,7 +90,9 @@ export function kv(client: TransactionKv, clock: Clock = systemClock): Participa
     finish: (name, verdict) => finish(client, name, verdict),
     inDoubt: async (prefix) => {
       const branches: PreparedBranch[] = [];
-      for await (const entry of scan(client, withPrefix(PREPARED + prefix))) {
+      for await (const entry of scan(client, withPrefix(PREPARED + prefix), {
+        revision: "latest",
+      })) {
         branches.push({ name: utf8(entry.key).slice(PREPARED.length), ageMs: ageOf(entry, clock) });
       }
       return branches;

@@ -351,6 +351,8 @@ export class BackupWriter implements AsyncDisposable {
     this.#writers.set(name, writer);
     const created = await writer.add({
       kind: this.#kind,
+      // A restored cluster may be behind the archive. An empty one must not displace its backups.
+      newHistory: revision > 1,
       onProgress: (bytes, about) => onProgress?.(name, bytes, about),
     });
     if (created.position.revision < revision) {

@@ -49,7 +49,7 @@ export interface LeaseCalls {
   grant(command: GrantLease, call: CallOptions): Promise<WriteOutcome<GrantLeaseResult>>;
   revoke(command: RevokeLease, call: CallOptions): Promise<WriteOutcome<RevokeLeaseResult>>;
   /** Runs `call` within the `maxInflight` limit. @throws {KvError} `overloaded`. */
-  counted<T>(call: () => Promise<T>): Promise<T>;
+  counted<T>(deadline: Deadline, call: () => Promise<T>): Promise<T>;
 }
 
 /** Grants and tracks the leases of one client. */
@@ -143,7 +143,7 @@ export class ClientLeases implements LeaseOwner {
 
   #run<R extends object>(task: Task<R>, call: CallOptions): Promise<R> {
     const deadline = this.#calls.deadline(call);
-    return this.#calls.counted(async () => {
+    return this.#calls.counted(deadline, async () => {
       const result = await this.#calls.attempts.run(task, deadline);
       if (result instanceof Abandoned) throw abandonedReadError(result, call.signal);
       return result;

@@ -1,0 +1,20 @@
+import type { StoreSettings } from "../machine-options.ts";
+import type { ByteReader } from "./byte-reader.ts";
+import type { ByteWriter } from "./byte-writer.ts";
+
+/** Encodes a store's settings, for its log and its snapshots. */
+export function writeSettings(writer: ByteWriter, settings: StoreSettings): void {
+  writer.varint(settings.quotaBytes);
+  writer.varint(settings.keepRevisions);
+  writer.varint(settings.minLeaseTtlSeconds);
+  writer.varint(settings.maxKeyBytes);
+}
+
+export function readSettings(reader: ByteReader): StoreSettings {
+  return {
+    quotaBytes: reader.varint(),
+    keepRevisions: reader.varint(),
+    minLeaseTtlSeconds: reader.varint(),
+    maxKeyBytes: reader.varint(),
+  };
+}

@@ -1,0 +1,87 @@
+import { type ReplicatedLog, ReplicationError } from "@quorate/replication";
+import { VersionGate } from "@quorate/replication/internal";
+import type { Clock, Timer } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
+import type { Transport } from "@quorate/transport";
+import { COMMAND_VERSIONS, encodeSettingsEntry, SETTINGS_VERSION } from "./command-versions.ts";
+import type { KvStateMachine } from "./kv-state-machine.ts";
+
+/** `unsupported`: a member may run 0.2.0. `failed`: the log was unavailable, so retry. */
+type Recording = "recorded" | "unsupported" | "failed";
+
+/**
+ * Records a node's options in the log, once per store: in a new store before its first write, and
+ * in a store of 0.2.0 as soon as every member is upgraded.
+ */
+export class SettingsRecorder {
+  readonly versions: VersionGate;
+  readonly #log: ReplicatedLog<KvStateMachine>;
+  readonly #unsubscribe: () => void;
+  #recording: Promise<Recording> | undefined;
+
+  /** @throws {TransportError} `already-handled`. */
+  constructor(
+    log: ReplicatedLog<KvStateMachine> & { takeSnapshot?(): Promise<void> },
+    parts: { readonly transport: Transport; readonly clock: Clock; readonly protocol: string },
+  ) {
+    const { machine } = log;
+    this.#log = log;
+    this.versions = new VersionGate({
+      ...parts,
+      log,
+      versions: COMMAND_VERSIONS,
+      record: {
+        agreed: () => (machine.hasRecordedSettings ? SETTINGS_VERSION : 0),
+        isNew: () => machine.isUnused,
+        propose: () => log.propose(encodeSettingsEntry(machine.settings)),
+      },
+    });
+    // The commands before the record depend on this node's options. After a snapshot, a restart no
+    // longer replays them. The log reports its own failures.
+    const snapshot = (): void => void log.takeSnapshot?.().catch(() => {});
+    let timer: Timer | undefined;
+    const unlisten = machine.listen({
+      settingsRecorded: () => {
+        // The log must not be called while it applies commands.
+        if (!machine.isUnused) timer = parts.clock.setTimer(0, snapshot);
+      },
+    });
+    this.#unsubscribe = () => {
+      unlisten();
+      timer?.cancel();
+    };
+  }
+
+  /** Records the settings now, if the members allow it. Concurrent calls share one attempt. */
+  record(timeoutMs: number): Promise<Recording> {
+    return (this.#recording ??= outsideTraces(() => this.#record(timeoutMs)).finally(() => {
+      this.#recording = undefined;
+    }));
+  }
+
+  stop(): void {
+    this.versions.stop();
+    this.#unsubscribe();
+  }
+
+  async #record(timeoutMs: number): Promise<Recording> {
+    const { versions } = this;
+    const { machine } = this.#log;
+    await versions.refresh();
+    try {
+      // A node that is still replaying its log would mistake the store for a new one.
+      await this.#log.read(() => {}, { timeoutMs });
+    } catch (error) {
+      if (error instanceof ReplicationError) return "failed";
+      throw error;
+    }
+    if (machine.hasRecordedSettings) return "recorded";
+    // A new store does not wait for silent members.
+    const isKnown = machine.isUnused
+      ? !versions.hasOlderMember
+      : versions.usable >= SETTINGS_VERSION;
+    if (!isKnown) return "unsupported";
+    const { kind } = await this.#log.propose(encodeSettingsEntry(machine.settings), { timeoutMs });
+    return kind === "committed" ? "recorded" : "failed";
+  }
+}

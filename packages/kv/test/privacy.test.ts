@@ -1,0 +1,36 @@
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { EncryptedFileSystem } from "@quorate/encryption";
+import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { expect, it, onTestFinished } from "vitest";
+import { startKvNode } from "../src/index.ts";
+import { LmdbEngine } from "../src/lmdb/index.ts";
+
+function openEngine() {
+  const root = mkdtempSync(join(tmpdir(), "kv-privacy-"));
+  const engine = LmdbEngine.open(join(root, "state"));
+  onTestFinished(async () => {
+    await engine.close();
+    rmSync(root, { recursive: true });
+  });
+  return engine;
+}
+
+it("only the owner can read an engine's data", () => {
+  const { stateDirectory } = openEngine();
+  expect(statSync(stateDirectory).mode & 0o777).toBe(0o700);
+  expect(statSync(join(stateDirectory, "data.mdb")).mode & 0o777).toBe(0o600);
+});
+
+it("an encrypted node refuses an engine that would store plain text, unless allowed", async () => {
+  const keys = {
+    wrap: async (key) => ({ keyId: "test", wrapped: key }),
+    unwrap: async ({ wrapped }) => wrapped,
+  };
+  const fileSystem = new EncryptedFileSystem({ keys, fileSystem: new MemoryFileSystem() });
+  const options = { directory: "/log", listen: "127.0.0.1:0" };
+  const dependencies = { engine: openEngine(), fileSystem };
+  await expect(startKvNode(options, dependencies)).rejects.toThrow(/plain text.*allowPlainEngine/);
+  await (await startKvNode({ ...options, allowPlainEngine: true }, dependencies)).stop();
+});
