@@ -87,7 +87,10 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
     .addOption(
       new Option("--client-tls <mode>", "use TLS for clients too").choices(["server", "mutual"]),
     )
-    .option("--client-ca <file>", "TLS: the certificate authority of the clients (default: --ca)")
+    .option(
+      "--client-ca <file>",
+      "TLS: the certificate authority of the clients (default without --listen: --ca)",
+    )
     .option("--insecure", "allow addresses other than loopback without TLS")
     .option(
       "--min-session-timeout-ms <ms>",
@@ -176,10 +179,6 @@ function start(flags: ServeFlags): Promise<LaunchedKeeper> {
     throw new Error(`listening on ${listen} requires --ca, --cert and --key, or --insecure`);
   if (!isLoopback(host) && !flags.clientTls && !insecure)
     throw new Error(`serving clients on ${host} requires --client-tls or --insecure`);
-  if (tls && flags.clientTls === "mutual" && !flags.clientCa)
-    console.error(
-      "every client's certificate is also valid on --listen; set --client-ca to another authority than --ca",
-    );
   return launchKeeper({
     ...memberOptionsOf(flags),
     advertise: flags.advertiseNode ?? flags.advertise,
@@ -233,6 +232,10 @@ function readCertificates({
   if (!cert || !key) throw new Error("TLS needs --cert and --key");
   if (!ca && (listen || (clientTls === "mutual" && !clientCa)))
     throw new Error("mutual TLS needs --ca");
+  if (listen && clientTls === "mutual" && !clientCa)
+    throw new Error(
+      "--client-tls mutual with --listen needs --client-ca. Use another authority than --ca, whose certificates can act as a node and bypass all ACLs",
+    );
   return {
     ca: ca ? readFileSync(ca) : undefined,
     clientCa: clientCa ? readFileSync(clientCa) : undefined,
