@@ -1,5 +1,4 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { emitWarning } from "@quorate/runtime/internal";
 import {
   describeValue,
   is,
@@ -57,7 +56,7 @@ export interface CallOptions {
   /**
    * Number of nodes that must respond to a read, or persist a write. Fewer are faster and more
    * available; more miss fewer writes. Above the number of nodes, reads throw and writes are
-   * `unknown`, with a warning. The minimum is 1.
+   * `unknown`. The minimum is 1.
    */
   readonly copies?: number;
 }
@@ -125,6 +124,7 @@ const WRITE_RULES: OptionRules<WriteOptions & { values?: unknown }> = {
   context: is.string,
   values: is.anything,
 };
+const READ_CONTEXT = { ...is.string, expected: "the context of a get, whose values are deleted" };
 const VALUE = is.either(is.string, is.bytes);
 
 /**
@@ -147,7 +147,6 @@ export class LeaderlessClient {
   readonly #clock: Clock;
   /** Nodes whose last request failed. Writes try them last. */
   readonly #unresponsive = new Set<string>();
-  readonly #warnings = new Set<string>();
   readonly #counts = { reads: 0, failedReads: 0, writes: 0, unknownWrites: 0, rejectedWrites: 0 };
 
   constructor(
@@ -228,15 +227,17 @@ export class LeaderlessClient {
     return this.#write(key, bytes, validate.options("put", options, WRITE_RULES));
   }
 
-  /** Deletes the values that the read with this `context` returned. Concurrent writes survive. */
+  /**
+   * Deletes the values that the read with this `context` returned. Concurrent writes survive.
+   *
+   * @throws {LeaderlessError} `invalid-option` without a `context`.
+   */
   async delete(
     key: string,
     options: CallOptions & { readonly context: string },
   ): Promise<WriteOutcome> {
     const checked = validate.options<WriteOptions>("delete", options, WRITE_RULES);
-    if (checked.context === undefined) {
-      this.#warnOnce("delete without a context deletes nothing; pass the context of a get");
-    }
+    validate.argument("context", checked.context, READ_CONTEXT);
     return this.#write(key, undefined, checked);
   }
 
@@ -305,12 +306,6 @@ export class LeaderlessClient {
     return { responses: [...responses], failure };
   }
 
-  #warnOnce(message: string): void {
-    if (this.#warnings.has(message)) return;
-    this.#warnings.add(message);
-    emitWarning("QUORATE_LEADERLESS_MISTAKE", message, { store: this.#options.name ?? "store" });
-  }
-
   get #defaultCopies(): number {
     return this.#options.copies ?? majorityOf(this.remote.names.length);
   }
@@ -343,10 +338,6 @@ export class LeaderlessClient {
           });
         }
         const isWritten = response.copies >= copies;
-        // This is no error, because the client may list only some of the nodes.
-        if (!isWritten && copies > this.remote.names.length) {
-          this.#warnOnce("a write is unknown because copies exceeds the number of nodes; lower it");
-        }
         return this.#counted({ kind: isWritten ? "written" : "unknown", copies: response.copies });
       } catch (error) {
         const code = error instanceof TransportError ? error.code : "";

@@ -391,13 +391,17 @@ describe("validation", () => {
     for (const [message, call] of calls) await expect(call()).rejects.toThrow(message);
   });
 
-  it("warns about a delete without a context, and about impossible copies", async () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const client = store.clientAt("n1");
-    expect(await store.run(client.delete("a", {}))).toMatchObject({ kind: "written" });
+  it("rejects a delete without a context", async () => {
+    for (const options of [undefined, {}, { copies: 2 }]) {
+      await expect(store.clientAt("n1").delete("a", options)).rejects.toMatchObject({
+        code: "invalid-option",
+        message: expect.stringContaining("the context of a get"),
+      });
+    }
+  });
+
+  it("reports a write as unknown if there are fewer nodes than copies", async () => {
     expect(await put("n1", "a", "soup", { copies: 4 })).toEqual({ kind: "unknown", copies: 3 });
-    expect(JSON.stringify(warn.mock.calls)).toMatch(/deletes nothing.*exceeds the number/);
   });
 
   it.each([
