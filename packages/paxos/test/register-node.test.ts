@@ -304,7 +304,7 @@ describe("arguments", () => {
         () => a.compareAndSet("k", { value: wrong }, TEA),
         () => a.compareAndSet("k", wrong, TEA),
         () => a.update("k", wrong),
-        () => a.update("k", () => wrong),
+        () => a.update("k", () => wrong ?? (0 as never)),
       ]) {
         await expect(advanceUntil<unknown>(call())).rejects.toMatchObject(INVALID);
       }
@@ -403,19 +403,19 @@ describe("stopping and restarting", () => {
   });
 });
 
-it("an update that modifies its argument and returns nothing deletes, and warns once", async () => {
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
+it("an update deletes a key only by returning null", async () => {
   register = new VirtualRegister();
   const [a] = await register.bootAll();
-  const warnings: number[] = [];
-  for (const modifiedBytes of [0, 1, 1]) {
-    await committed(a.set("k", TEA));
-    await committed(a.update("k", (value) => void value!.fill(0, 0, modifiedBytes)));
-    expect(await valueAt(a, "k")).toBeUndefined();
-    warnings.push(warn.mock.calls.length);
-  }
-  expect(warnings).toEqual([0, 1, 1]);
+  await committed(a.set("k", TEA));
+  const forgetful = a.update("k", (value) => void value!.fill(0));
+  await expect(advanceUntil(forgetful)).rejects.toMatchObject({
+    code: "invalid-option",
+    message: expect.stringContaining("null to delete"),
+  });
+  expect(await committed(a.get("k"))).toMatchObject({ value: TEA });
+  expect(await committed(a.update("k", () => null))).toBeUndefined();
+  expect(await valueAt(a, "k")).toBeUndefined();
+  expect(await committed(a.update("k", (value) => value))).toBeUndefined();
 });
 
 describe("changeMembers (CASPaxos §2.3)", () => {

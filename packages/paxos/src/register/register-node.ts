@@ -77,19 +77,19 @@ export interface RegisterNode extends AsyncDisposable {
     options?: CallOptions,
   ): Promise<RegisterOutcome<CompareAndSetResult>>;
   /**
-   * Replaces a key's value with `change(current)`. Undefined means no value, as argument and as
-   * result. `change` receives a copy, which it may modify and return. Returning it unmodified keeps
-   * the value and its version.
+   * Replaces a key's value with `change(current)`. `change` receives a copy, which it may modify and
+   * return, or undefined if the key has no value. Returning the argument unmodified keeps the value
+   * and its version, and returning null deletes the key.
    *
    * `change` runs on this node, once per ballot, and only one of its results is applied. It must be
    * synchronous, fast and free of side effects.
    *
-   * @throws any error that `change` throws, or `invalid-option` if it returns anything but bytes or
-   *   undefined. The key is then unchanged.
+   * @throws any error that `change` throws, or `invalid-option` if it returns anything but bytes, null
+   *   or its argument. The key is then unchanged.
    */
   update(
     key: string,
-    change: (current: Uint8Array | undefined) => Uint8Array | undefined,
+    change: (current: Uint8Array | undefined) => Uint8Array | null | undefined,
     options?: CallOptions,
   ): Promise<RegisterOutcome<Versioned | undefined>>;
   /** Deletes a key. The result is whether it had a value. Its space is reclaimed later. */

@@ -23,6 +23,10 @@ const BYTES_OR_NONE: Rule = {
   expected: "a Uint8Array or undefined",
   accepts: (value) => value === undefined || is.bytes.accepts(value),
 };
+const BYTES_OR_NULL: Rule = {
+  expected: "a Uint8Array, or null to delete the key",
+  accepts: (value) => value === null || is.bytes.accepts(value),
+};
 const EXPECTED: Rule = {
   expected: "{ value } or { version }",
   accepts: (expected) =>
@@ -67,17 +71,17 @@ export function comparing(
   };
 }
 
-/** @param discarded Called when `change` modifies its argument and then returns nothing. */
 export function updating(
-  change: (current: Uint8Array | undefined) => Uint8Array | undefined,
+  change: (current: Uint8Array | undefined) => Uint8Array | null | undefined,
   maxValueBytes: number,
-  discarded: () => void,
 ): Decide<Versioned | undefined> {
   return (current) => {
     const input = copyOf(current.value);
-    const value = change(input);
-    validate.argument("the result of the change function", value, BYTES_OR_NONE);
-    if (value === undefined && !isEqual(input, current.value)) discarded();
+    const returned = change(input);
+    // A forgotten `return` must not delete the key.
+    const rule = input === undefined && returned === undefined ? BYTES_OR_NONE : BYTES_OR_NULL;
+    validate.argument("the result of the change function", returned, rule);
+    const value = returned ?? undefined;
     const isUnchanged = value === input && isEqual(value, current.value);
     if (isUnchanged) return { kind: "keep", result: versioned(current) };
     if (value && value.length > maxValueBytes) {

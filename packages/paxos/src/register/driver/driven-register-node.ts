@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { Engine, type Persisted, startTicking, warnOfFailure } from "@quorate/replication/internal";
 import type { Clock, Random, Timer } from "@quorate/runtime";
-import { emitWarning, Listeners } from "@quorate/runtime/internal";
+import { Listeners } from "@quorate/runtime/internal";
 import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
 import { describeMetrics } from "@quorate/runtime/metrics/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
@@ -69,7 +69,6 @@ export class DrivenRegisterNode implements RegisterNode {
   #stopping: Promise<void> | undefined;
   #unsubscribe: readonly Unsubscribe[] = [];
   #ticker: Timer | undefined;
-  #hasWarned = false;
   #change: MemberChange | undefined;
   /** The copy of the current joint configuration, which the next `changeMembers` resumes. */
   #copy: KeyCopy | undefined;
@@ -198,13 +197,11 @@ export class DrivenRegisterNode implements RegisterNode {
 
   async update(
     key: string,
-    change: (current: Uint8Array | undefined) => Uint8Array | undefined,
+    change: (current: Uint8Array | undefined) => Uint8Array | null | undefined,
     options?: CallOptions,
   ): Promise<RegisterOutcome<Versioned | undefined>> {
     validate.argument("change", change, is.function);
-    const decide = updating(change, this.#options.maxValueBytes, () =>
-      this.#warnOfMissingReturn(key),
-    );
+    const decide = updating(change, this.#options.maxValueBytes);
     return this.#call(this.#validKey(key), "write", decide, options);
   }
 
@@ -375,16 +372,6 @@ export class DrivenRegisterNode implements RegisterNode {
     if (key !== "" && isShort && !LONE_SURROGATE.test(key)) return key;
     const rule = `key must be a well-formed string of 1 to ${maxKeyBytes} bytes in UTF-8`;
     throw new PaxosError("invalid-option", `${rule}, not ${describeValue(key)}`);
-  }
-
-  #warnOfMissingReturn(key: string): void {
-    if (this.#hasWarned) return;
-    this.#hasWarned = true;
-    emitWarning(
-      "QUORATE_UPDATE_WITHOUT_RETURN",
-      `the function passed to update(${describeValue(key)}) modified its argument and returned ` +
-        "undefined, which deletes the key. To store the modified value, return it",
-    );
   }
 
   #isTooLarge(value: Uint8Array): boolean {
