@@ -3,7 +3,7 @@ import { MemoryFileSystem } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type AcceptorState, UNTOUCHED } from "../src/core/acceptor-state.ts";
-import { WalSynodStorage } from "../src/index.ts";
+import { flexibleQuorums, majorityQuorums, WalSynodStorage } from "../src/index.ts";
 import { Write } from "../src/core/persistence.ts";
 import { decodeSynodRecord, encodeSynodRecord } from "../src/storage/synod-record.ts";
 
@@ -29,6 +29,29 @@ describe("WalSynodStorage", () => {
     expect(found.state).toEqual(UNTOUCHED);
     await found.storage.close();
   });
+
+  it.each([3, 15, 16, 31])(
+    "opens only with the quorums of its first start (%i nodes)",
+    async (size) => {
+      const disk = new MemoryFileSystem();
+      const load = async (quorums) => {
+        const storage = new WalSynodStorage({ directory: DIRECTORY, nodeId: "n1" }, disk);
+        await storage.load(quorums);
+        await storage.persist(new Write(1, [state(1)]));
+        await storage.close();
+      };
+      const nodes = Array.from({ length: size }, (_, at) => `n${at}`);
+      await load(majorityQuorums(nodes));
+      for (const other of [
+        majorityQuorums(nodes.slice(1)),
+        majorityQuorums(nodes.with(0, "other")),
+        flexibleQuorums(nodes, { phase1: size, phase2: 1 }),
+      ]) {
+        await expect(load(other)).rejects.toMatchObject({ code: "wrong-directory" });
+      }
+      await load(majorityQuorums(nodes.toReversed()));
+    },
+  );
 
   it("persisted state survives a crash", async () => {
     const disk = new MemoryFileSystem();
@@ -151,6 +174,7 @@ describe("the record codec", () => {
       promised: ballot,
       accepted: fc.option(fc.record({ ballot, value: fc.uint8Array() }), { nil: undefined }),
     }),
+    quorums: fc.constantFrom(undefined, { nodes: ["a", "b"], digest: "0f" }),
   });
 
   it("every record round-trips, and a truncated one is rejected", () => {
@@ -168,7 +192,7 @@ describe("the record codec", () => {
   it("the first byte is the version, and another version is rejected", () => {
     const identity = { node: "a", storageId: 1, incarnation: 1, votes: true };
     const bytes = encodeSynodRecord({ identity, state: UNTOUCHED }).slice();
-    expect(bytes[0]).toBe(1);
+    expect(bytes[0]).toBe(2);
     bytes[0] = 9;
     expect(() => decodeSynodRecord(bytes)).toThrow(/version 9/);
   });

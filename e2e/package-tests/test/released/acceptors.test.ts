@@ -24,10 +24,10 @@ it.each(releases("acceptors"))(
         await node.start();
         onTestFinished(() => node.stop());
       }
-      return { synod, register };
+      return { synod, register, transport };
     }
 
-    await start("a", false);
+    const first = await start("a", false);
     await start("b", false);
     await rm(join(stored, "c"), { recursive: true });
     const { synod, register } = await start("c", true);
@@ -35,5 +35,14 @@ it.each(releases("acceptors"))(
     const updated = await register.update("k", (value) => Uint8Array.of(value![0]! + 1));
     expect(updated).toMatchObject({ result: { value: Uint8Array.of(9) } });
     expect([synod.status().votes, register.status().votes]).toEqual([false, false]);
+
+    await first.synod.stop();
+    const grown = {
+      quorums: majorityQuorums([...members, "d", "e"]),
+      directory: join(stored, "a", "synod"),
+    };
+    await expect(
+      createSynodNode(grown, { transport: first.transport }).start(),
+    ).rejects.toMatchObject({ code: "wrong-directory" });
   },
 );

@@ -74,7 +74,7 @@ export class DrivenSynodNode implements SynodNode {
 
   async #start(): Promise<void> {
     const { storage, transport, random, clock } = this.#dependencies;
-    const { identity, state } = await storage.load();
+    const { identity, state } = await storage.load(this.#options.quorums);
     if (this.#stopping) {
       await storage.close();
       throw this.#stoppedError();

@@ -4,8 +4,10 @@ import { openWal, type Wal } from "@quorate/wal";
 import { type AcceptorState, UNTOUCHED } from "../core/acceptor-state.ts";
 import { type Identity, identityAtStart } from "../core/identity.ts";
 import type { Write } from "../core/persistence.ts";
+import type { QuorumSystem } from "../core/quorum/quorum-system.ts";
 import { STORAGE_RULES } from "../node-options.ts";
 import { PaxosError, validate } from "../paxos-error.ts";
+import { fingerprintOf, type QuorumFingerprint } from "./quorum-fingerprint.ts";
 import { translateError } from "./translate-error.ts";
 import { decodeSynodRecord, encodeSynodRecord, type SynodRecord } from "./synod-record.ts";
 import type { SynodStorage } from "./synod-storage.ts";
@@ -46,7 +48,7 @@ export class WalSynodStorage implements SynodStorage {
     this.#random = random;
   }
 
-  async load(): Promise<SynodRecord> {
+  async load(quorums?: QuorumSystem): Promise<SynodRecord> {
     const { directory } = this.#options;
     const dependencies = { fileSystem: this.#fileSystem, random: this.#random };
     try {
@@ -55,7 +57,7 @@ export class WalSynodStorage implements SynodStorage {
       throw translateError(error);
     }
     try {
-      return await this.#startIncarnation();
+      return await this.#startIncarnation(quorums && fingerprintOf(quorums));
     } catch (error) {
       await this.#log.close().catch(() => {}); // The original error is more useful.
       throw translateError(error);
@@ -75,15 +77,22 @@ export class WalSynodStorage implements SynodStorage {
     await this.#log.close();
   }
 
-  async #startIncarnation(): Promise<SynodRecord> {
+  async #startIncarnation(quorums: QuorumFingerprint | undefined): Promise<SynodRecord> {
     const { directory, nodeId } = this.#options;
     const last = await this.#lastRecord();
     if (last && last.identity.node !== nodeId) {
       const message = `${directory} contains the data of node ${last.identity.node}, not of ${nodeId}`;
       throw new PaxosError("wrong-directory", message);
     }
+    if (last?.quorums && quorums && last.quorums.digest !== quorums.digest) {
+      throw new PaxosError(
+        "wrong-directory",
+        `${directory} was created with other quorums, of the acceptors ${last.quorums.nodes.join(", ")}. ` +
+          "A change could choose a second value, so pass the original quorums",
+      );
+    }
     const identity = identityAtStart(last?.identity, this.#options, this.#random);
-    const record = { identity, state: last?.state ?? UNTOUCHED };
+    const record = { identity, state: last?.state ?? UNTOUCHED, quorums: quorums ?? last?.quorums };
     await this.#append(record);
     return record;
   }
