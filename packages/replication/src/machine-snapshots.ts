@@ -1,4 +1,3 @@
-import { emitWarning } from "@quorate/runtime/internal";
 import { FileSystemError } from "@quorate/runtime";
 import { describeValue, is } from "@quorate/runtime/options/internal";
 import { ByteWriter } from "./core/byte-writer.ts";
@@ -48,10 +47,9 @@ function isIterable(value: unknown): value is AsyncIterable<unknown> | Iterable<
 
 /**
  * Calls the user's `restore`. If `chunks` throws, so does this function, with the same error,
- * however the machine handled it. Unread chunks only cause a process warning, because a machine
- * may have no use for them.
+ * however the machine handled it.
  *
- * @throws {ReplicationError} `state-machine-failed`.
+ * @throws {ReplicationError} `state-machine-failed`, also if the machine leaves chunks unread.
  */
 export async function restoreInto(
   machine: StateMachine,
@@ -78,8 +76,8 @@ export async function restoreInto(
   let unreadBytes = 0;
   for await (const chunk of remaining()) unreadBytes += chunk.length;
   if (unreadBytes === 0) return;
-  emitWarning(
-    "QUORATE_SNAPSHOT_UNREAD",
+  throw new ReplicationError(
+    "state-machine-failed",
     `the state machine's restore() left ${unreadBytes} bytes of the snapshot unread, so its ` +
       "state may be incomplete; read all chunks, whose boundaries can differ from those written",
   );

@@ -46,8 +46,8 @@ export interface StateMachine {
    * replacing the state. If `chunks` throws, keep the old state and let the error propagate.
    *
    * A failure stops the node, or rejects `start()`, with `state-machine-failed`. At startup, one of
-   * Quorate's own errors, such as a `KvError`, is passed on unchanged. Unread bytes cause the
-   * process warning `QUORATE_SNAPSHOT_UNREAD`.
+   * Quorate's own errors, such as a `KvError`, is passed on unchanged. Leaving chunks unread is
+   * a failure.
    */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }

@@ -135,18 +135,15 @@ describe("restore", () => {
     expect(sizes).toEqual(expected);
   });
 
-  it("causes a warning only if it leaves bytes unread", async () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    try {
-      await restoreInto(machineWith({ restore: collect }), twoChunks());
-      expect(warn).not.toHaveBeenCalled();
-      const restore = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
-        for await (const _ of chunks) break;
-      };
-      await restoreInto(machineWith({ restore, concurrentSnapshots: true }), twoChunks());
-      expect(warn.mock.calls[0]?.[0]).toContain("left 2 bytes of the snapshot unread");
-    } finally {
-      warn.mockRestore();
-    }
+  it("fails if it leaves bytes unread", async () => {
+    await restoreInto(machineWith({ restore: collect }), twoChunks());
+    const restore = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
+      for await (const _ of chunks) break;
+    };
+    const machine = machineWith({ restore, concurrentSnapshots: true });
+    await expect(restoreInto(machine, twoChunks())).rejects.toMatchObject({
+      code: "state-machine-failed",
+      message: expect.stringContaining("left 2 bytes of the snapshot unread"),
+    });
   });
 });
