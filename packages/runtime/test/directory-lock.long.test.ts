@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { lockDirectory } from "../src/directory-lock/index.ts";
 import { systemFileSystem } from "../src/index.ts";
 
@@ -57,6 +57,18 @@ describe("lockDirectory", () => {
         message: `${path} is in use by process ${process.pid}`,
       });
     }
+  });
+
+  it("refuses a writable directory that cannot hold a lock, unless that is allowed", async () => {
+    await symlink(join(root, "elsewhere"), join(directory, ".quorate-lock"));
+    await expect(lockDirectory(directory)).rejects.toMatchObject({
+      code: "io-error",
+      message: expect.stringContaining("QUORATE_ALLOW_UNLOCKED=1"),
+    });
+    vi.stubEnv("QUORATE_ALLOW_UNLOCKED", "1");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await hold(directory);
+    await expect(lockDirectory(directory)).rejects.toMatchObject({ code: "in-use" });
   });
 
   it("keeps any two scopes independent", async () => {
@@ -162,9 +174,9 @@ describe.runIf(hasNamespaces).each([
     expect(await other.send("lock")).toMatch(/^in-use: .* is in use by process 1\b/);
   });
 
-  it("warn if the directory cannot hold a lock, and still exclude their own processes", async () => {
+  it("lock a read-only directory against their own processes", async () => {
     const { send } = await startContainer(`${image} && mount -t tmpfs -o ro none "${directory}"`);
-    expect(await send("lock")).toBe("locked QUORATE_DATA_NOT_LOCKED");
+    expect(await send("lock")).toBe("locked");
     expect(await send("lock")).toMatch(/^in-use/);
   });
 });

@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
-import { realpath } from "node:fs/promises";
+import { access, constants, realpath, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { CleanupStack } from "../cleanup-stack.ts";
-import { emitWarning } from "../emit-warning.ts";
 import { FileSystemError } from "../file-system-error.ts";
 import type { FileSystem } from "../file-system.ts";
 import { usesSystemPaths } from "../layered-files.ts";
@@ -29,18 +28,23 @@ const TRANSIENT_ERRORS = new Set([
   "ENOMEM",
   "ESTALE",
 ]);
+/** The type that `statfs` reports for NFS. */
+const NFS = 0x6969;
+/** An environment variable, because the volume belongs to the deployment and not to the program. */
+const OPT_OUT = "QUORATE_ALLOW_UNLOCKED";
 
 /**
  * Takes an exclusive lock on an existing directory. Any other attempt fails, including one from this
  * process, through a symbolic link or from another container. The lock is the entry `.quorate-lock`
  * in the directory, and the kernel releases it even after SIGKILL.
  *
- * If the directory cannot hold a lock, this emits the warning `QUORATE_DATA_NOT_LOCKED`, and
- * excludes only processes in the same network namespace.
+ * The lock on a read-only directory excludes only processes in the same network namespace. So does
+ * the lock on one that cannot hold a lock, which needs `QUORATE_ALLOW_UNLOCKED=1` in the environment.
  *
  * @param scope Locks with different scopes do not exclude each other. A library passes its own
  * scope so that its caller can lock the same directory.
- * @throws {FileSystemError} `in-use`, with the holder's process ID if it is known; `not-found`.
+ * @throws {FileSystemError} `in-use`, with the holder's process ID if it is known; `not-found`;
+ * `io-error` if the directory is writable and cannot be locked.
  */
 export async function lockDirectory(directory: string, scope = ""): Promise<DirectoryLock> {
   const path = await translateErrors("lock", directory, () => realpath(directory));
@@ -66,30 +70,48 @@ async function tryLock(directory: string, scope: string): Promise<Attempt> {
     : createHash("sha256").update(scope).digest("hex");
   const path = join(directory, LOCK_PREFIX + (suffix && `-${suffix}`));
   try {
-    return (await tryFileLock(path)) ?? (await trySocketLock(path));
+    const attempt = await tryFileLock(path);
+    if (attempt) return attempt;
+    if (!isUnlockedAllowed() && (await statfs(directory)).type === NFS) {
+      throw new Error(`NFS needs the program flock, and ${path} must not be a directory`);
+    }
+    return await trySocketLock(path);
   } catch (error) {
     const { code = "", message } = error as NodeJS.ErrnoException;
     if (TRANSIENT_ERRORS.has(code)) throw error;
-    emitWarning(
-      "QUORATE_DATA_NOT_LOCKED",
-      `${directory} cannot hold a lock, so make sure that only one process uses it: ${message}`,
+    if (isUnlockedAllowed() || (await isReadOnly(directory)))
+      return tryAddressLock(directory, scope);
+    throw new Error(
+      `${message}. Two processes could write to it. Use a volume that supports locks, or set ` +
+        `${OPT_OUT}=1 if only one process can ever use it`,
+      { cause: error },
     );
-    return tryAddressLock(directory, scope);
   }
+}
+
+function isUnlockedAllowed(): boolean {
+  return process.env[OPT_OUT] === "1";
+}
+
+function isReadOnly(directory: string): Promise<boolean> {
+  return access(directory, constants.W_OK).then(
+    () => false,
+    () => true,
+  );
 }
 
 /**
  * Locks the data directory of a node or store. Does nothing unless the file system stores its files
  * on the system's, directly or through wrappers.
  *
- * @throws {FileSystemError} `in-use`. On `systemFileSystem`, also the other errors of `lockDirectory`.
+ * @throws {FileSystemError} Same as `lockDirectory`.
  */
 export async function lockDataDirectory(
   fileSystem: FileSystem,
   directory: string,
 ): Promise<DirectoryLock> {
   // Earlier releases take only the unscoped lock, and none through a wrapper. Programs that use a
-  // wrapper may therefore hold the unscoped lock themselves, or map paths to other directories.
+  // wrapper may therefore hold the unscoped lock themselves.
   const isWrapped = fileSystem !== systemFileSystem;
   const scopes = isWrapped ? ["data"] : ["", "data"];
   const locks = new CleanupStack();
@@ -100,10 +122,7 @@ export async function lockDataDirectory(
     }
   } catch (error) {
     await locks.run();
-    if (!isWrapped || !(error instanceof FileSystemError) || error.code !== "not-found")
-      throw error;
-    const message = `${directory} is not locked against other processes: ${error.message}`;
-    emitWarning("QUORATE_DATA_NOT_LOCKED", message);
+    throw error;
   }
   return { [Symbol.asyncDispose]: () => locks.run() };
 }

@@ -4,21 +4,13 @@
  */
 import { randomUUID } from "node:crypto";
 import { closeSync, openSync } from "node:fs";
-import { chmod, mkdir, readdir, rename, rm, rmdir, statfs } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { chmod, mkdir, readdir, rename, rm, rmdir } from "node:fs/promises";
+import { join } from "node:path";
 import { CleanupStack } from "../cleanup-stack.ts";
-import { emitWarning } from "../emit-warning.ts";
 import { readHolder } from "./file-lock.ts";
 import { type Attempt, describeHolder, queryHolder, serveIdentity } from "./holder.ts";
 
-/** The type that `statfs` reports for NFS. */
-const NFS = 0x6969;
-
 export async function trySocketLock(path: string): Promise<Attempt> {
-  if ((await statfs(dirname(path))).type === NFS) {
-    const message = `${dirname(path)} is not locked against other machines; install flock`;
-    emitWarning("QUORATE_DATA_NOT_LOCKED", message);
-  }
   const name = randomUUID();
   let directory = `${path}.${name}`;
   await mkdir(directory);
