@@ -10,7 +10,7 @@ import { TestCluster } from "./test-cluster.ts";
 async function linked(bytesPerSecond) {
   const cluster = new TestCluster();
   const { clock } = cluster;
-  const common = { clusterId: "test", flushTimeoutMs: 0 };
+  const common = { clusterId: "test", flushTimeoutMs: 0, drainTimeoutMs: 0 };
   const node = createTcpTransport({ ...common, nodeId: "a", listen: { port: 0 } }, { clock });
   const transport = createTcpTransport({ ...common, nodeId: "client" }, { clock });
   const link = new SlowLink(clock, bytesPerSecond);

@@ -35,13 +35,13 @@ export class StreamTraffic {
       await stream.end();
     });
     this.#on(node, "failed reply", async (stream) => {
-      const duplex = toDuplex(stream, { allowHalfOpen: true });
+      const duplex = toDuplex(stream);
       await readAll(duplex);
       duplex.write("the start of a reply");
       duplex.destroy(new Error(PLANNED_FAILURE));
     });
     this.#on(node, "subscription", async (stream) => {
-      const duplex = toDuplex(stream, { allowHalfOpen: true });
+      const duplex = toDuplex(stream);
       await readAll(duplex);
       const events = new PassThrough();
       events.write("the only event");

@@ -123,7 +123,7 @@ export class TcpNode {
   /** Stops and exits. Returns whether the flush has used all its time. */
   async stop(): Promise<boolean> {
     const { log, plan } = this.#setting;
-    const { flushTimeoutMs = 30_000, drainTimeoutMs = 0 } = plan.options;
+    const { flushTimeoutMs = 30_000, drainTimeoutMs = 3_000 } = plan.options;
     this.isRunning = false;
     this.endedAtMs = this.loop.now();
     const overdue = (): void => log.check(false, `stop() of ${this.name} exceeds its limit`);

@@ -39,6 +39,7 @@ const FAULTS = [
   "churn",
   "stall",
   "long stall",
+  "stall before a power loss",
 ] as const;
 const STEPS = [...TRAFFIC, "protocols", "duplicate", ...STOPS, ...FAULTS] as const;
 /** A fault is most telling just after traffic between the same nodes. */
@@ -129,7 +130,7 @@ const THEMES: readonly Theme[] = [
   {
     link: { delayMs: 30 },
     options: { keepAliveMs: 1_000 },
-    kinds: ["stall", "quiet reset", "power loss"],
+    kinds: ["stall", "stall before a power loss", "quiet reset", "power loss"],
   },
   {
     link: { bytesPerMs: 1_000_000 },
@@ -178,7 +179,7 @@ export function generatePlan(random: Random): Plan {
     keepAliveMs: pick(random, [1_000, 5_000]),
     maxHandshakes: 16,
     ...(random.next() < 0.3 && { flushTimeoutMs: pick(random, [0, 1_000, 1_000, 60_000]) }),
-    ...(random.next() < 0.25 && { drainTimeoutMs: pick(random, [300, 2_000]) }),
+    ...(random.next() < 0.75 && { drainTimeoutMs: pick(random, [0, 0, 0, 300, 2_000]) }),
     ...theme.options,
   };
   return {

@@ -225,14 +225,13 @@ export class TcpRun {
           await node.wait(400);
         }
         return;
-      case "stall": {
-        // It starts while the reply to a keep-alive may be on its way.
-        const { keepAliveMs } = plan.options;
-        const connectedMs = node.loop.now() - (node.peers.get(to)?.atMs ?? 0);
-        await node.wait(keepAliveMs - (connectedMs % keepAliveMs) + 2);
-        if (!node.isRunning) return;
-        return this.#stall(node, STALL_MS);
-      }
+      case "stall":
+        return this.#stallAfterPing(node, to);
+      case "stall before a power loss":
+        // The keep-alive checks must continue after one of them has found a late reply.
+        await this.#stallAfterPing(node, to);
+        await node.wait(100);
+        return this.#in(to, async (other) => this.#kill(other, true, pauseMs));
       case "long stall":
         this.#stall(node, 4 * plan.options.keepAliveMs);
         this.#resetAtMs.set(from, node.loop.now());
@@ -241,10 +240,22 @@ export class TcpRun {
         this.#traffic.messages(node, to, step);
         await node.wait(300);
         if (!node.isRunning) return;
-        node.exit(kind === "power loss");
-        for (const name of NAMES) this.#ledger.excuse(node, name);
-        world.at(node.exitedAtMs + pauseMs, () => this.#start(from));
+        return this.#kill(node, kind === "power loss", pauseMs);
     }
+  }
+
+  #kill(node: TcpNode, isPowerLoss: boolean, pauseMs: number): void {
+    node.exit(isPowerLoss);
+    for (const name of NAMES) this.#ledger.excuse(node, name);
+    this.setting.world.at(node.exitedAtMs + pauseMs, () => this.#start(node.name));
+  }
+
+  /** The stall starts while the reply to a keep-alive may be on its way. */
+  async #stallAfterPing(node: TcpNode, to: string): Promise<void> {
+    const { keepAliveMs } = this.setting.plan.options;
+    const connectedMs = node.loop.now() - (node.peers.get(to)?.atMs ?? 0);
+    await node.wait(keepAliveMs - (connectedMs % keepAliveMs) + 2);
+    if (node.isRunning) this.#stall(node, STALL_MS);
   }
 
   #reset(node: TcpNode): void {

@@ -13,6 +13,12 @@ const mutants: Mutants = {
   maxSeeds: 10_000,
   mutants: [
     {
+      bug: "keep-alive checks end once a reply has come late",
+      file: `${TCP}/connection.ts`,
+      original: "this.#pinged = false;\n      this.#scheduleKeepAlive();",
+      planted: "this.#pinged = false;",
+    },
+    {
       bug: "the backlog of a node that has exited makes its successor a duplicate",
       file: `${TCP}/connection.ts`,
       original: "else wait(this.#bytesReceived);",

@@ -106,8 +106,8 @@ export interface Transport {
    * Stops the transport permanently. Pending requests reject with `stopped`, and streams are reset.
    * No listener is called after it resolves. Calling it again has no further effect.
    *
-   * With `drainTimeoutMs`, the TCP and memory transports first let accepted requests and streams
-   * finish. They then deliver the messages that `send` accepted for other nodes, for up to
+   * For up to `drainTimeoutMs`, the TCP and memory transports first let accepted requests and
+   * streams finish. They then deliver the messages that `send` accepted for other nodes, for up to
    * `flushTimeoutMs`.
    */
   stop(): Promise<void>;

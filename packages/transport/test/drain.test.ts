@@ -206,6 +206,28 @@ describe.each([
 describe("a drain over TCP", () => {
   const DRAIN = { drainTimeoutMs: 5_000 };
 
+  it("finishes an accepted request and message without any option", async () => {
+    const { store, client, warnings } = lab(0, { delayMs: 10 });
+    let isStored = false;
+    listen(
+      store.node,
+      "order",
+      async () => void (await pause(store.loop, 2_000), (isStored = true)),
+    );
+    store.node.onRequest("charge", async (_, message) => {
+      void store.node.stop();
+      await pause(store.loop, 1_000);
+      return message;
+    });
+    const reply = await client(async (node, loop) => {
+      node.send("store", "order", EMPTY);
+      const response = await node.request("store", "charge", Uint8Array.of(7));
+      await pause(loop, 2_000);
+      return response;
+    });
+    expect([[...reply], isStored, warnings]).toEqual([[7], true, []]);
+  });
+
   it("handles every message that a steady sender has had accepted", async () => {
     const { store, client, warnings } = lab(2, { delayMs: 10 }, DRAIN);
     const [accepted, reports] = await client(async (node, loop) => {
@@ -262,6 +284,7 @@ describe("a drain over TCP", () => {
     };
     let ended: Promise<number>;
     await client(async (node) => {
+      node.onRequest("r", () => EMPTY);
       store.loop.setImmediate(() => void (ended = callUntilGone()));
       await node.stop();
     }, DRAIN);

@@ -9,6 +9,7 @@ import { toDuplex } from "../src/tcp/index.ts";
 import { tcpClient, tcpNode } from "./tcp-node.ts";
 
 const FILE = randomBytes(300_000);
+const LIKE_A_SOCKET = { allowHalfOpen: false };
 const HALF_OPEN = { allowHalfOpen: true };
 
 async function sockets(options) {
@@ -28,8 +29,8 @@ async function duplexes(options) {
   await bob.start();
   const alice = tcpClient("alice", { peers: { bob: bob.address } });
   await alice.start();
-  const client = toDuplex(await alice.openStream("bob", "s"));
-  const server = toDuplex(await accepted.promise, options);
+  const client = toDuplex(await alice.openStream("bob", "s"), LIKE_A_SOCKET);
+  const server = toDuplex(await accepted.promise, { ...LIKE_A_SOCKET, ...options });
   return { client, server, abort: (side) => side.destroy(), loseClient: () => alice.cutOff() };
 }
 

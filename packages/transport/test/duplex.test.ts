@@ -4,7 +4,6 @@ import { PassThrough, Readable, Writable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { finished, pipeline } from "node:stream/promises";
 import { createGzip, gunzipSync } from "node:zlib";
-import { setLogger } from "@quorate/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createMemoryNetwork, type Transport, type TransportStream } from "../src/index.ts";
 import { toDuplex } from "../src/tcp/index.ts";
@@ -13,6 +12,7 @@ import { tcpClient, tcpNode } from "./tcp-node.ts";
 /** With so few streams, a leak makes `openStream` fail. */
 const LIMITS = { streamWindowBytes: 16_384, maxStreamsPerPeer: 4 };
 const DATA = randomBytes(20_000);
+const ONE_WAY = { allowHalfOpen: false };
 const RESET = { code: "stream-reset" };
 
 function* endless(): Generator<Uint8Array> {
@@ -53,6 +53,7 @@ describe.each([
     await Promise.all([alice.start(), bob.start()]);
     return {
       alice,
+      bob,
       open: async (options = {}) => [await alice.openStream("bob", "data", options), accepted],
       roundTrip: () => alice.request("bob", "echo", new Uint8Array()),
     };
@@ -97,7 +98,7 @@ describe.each([
       const chunks: Buffer[] = [];
       await Promise.all([
         pipeline([DATA], toDuplex(from)),
-        pipeline(toDuplex(to), slowDisk(chunks)),
+        pipeline(toDuplex(to, ONE_WAY), slowDisk(chunks)),
       ]);
       expect(DATA.equals(Buffer.concat(chunks))).toBe(true);
     }));
@@ -116,7 +117,7 @@ describe.each([
   it("is released after a for await loop", () =>
     repeat(async (from, to) => {
       toDuplex(from).end("all");
-      expect(await text(toDuplex(to))).toBe("all");
+      expect(await text(toDuplex(to).end())).toBe("all");
     }));
 
   it("stops its source while the destination is stalled, and still passes on an abort", async () => {
@@ -162,7 +163,7 @@ describe.each([
     async (consume) => {
       const { open, roundTrip } = await connect();
       const [near, far] = await open();
-      const [client, server] = [toDuplex(near), toDuplex(far, { allowHalfOpen: true })];
+      const [client, server] = [toDuplex(near), toDuplex(far)];
       await Promise.all([pipeline([DATA], client), consume(server)]);
       await roundTrip();
       await pipeline(["stored"], server);
@@ -171,31 +172,55 @@ describe.each([
     },
   );
 
-  it.each(["write", "end"])("warns of a late %s without allowHalfOpen", async (method) => {
-    const codes = [];
-    setLogger({ warn: ({ code }) => codes.push(code), error: () => {} });
-    onTestFinished(() => setLogger(undefined));
-    const [near, far] = await (await connect()).open();
-    const server = toDuplex(far);
-    await Promise.all([near.end(), text(server), text(near)]);
-    server.end()[method]("late");
-    expect(codes).toEqual(["QUORATE_LATE_REPLY"]);
+  it("carries the late reply of a handler, or of the callbacks that it leaves behind", async () => {
+    const { alice, bob, roundTrip } = await connect();
+    const reply = async (_from, stream) => {
+      const duplex = toDuplex(stream);
+      await pipeline(duplex, slowDisk());
+      await roundTrip();
+      duplex.end("stored");
+    };
+    bob.onStream("awaited", reply);
+    bob.onStream("detached", async (from, stream) => void reply(from, stream));
+    for (const protocol of ["awaited", "detached"]) {
+      const client = toDuplex(await alice.openStream("bob", protocol));
+      expect(await text(client.end(DATA))).toBe("stored");
+    }
   });
 
-  it("rejects a late reply without allowHalfOpen", async () => {
+  it.each([text, (input: Readable) => pipeline(input, slowDisk())])(
+    "is released when its handler has read it and finishes without a reply (%#)",
+    async (consume) => {
+      const { alice, bob } = await connect();
+      bob.onStream("upload", async (_from, stream) => void (await consume(toDuplex(stream))));
+      for (let count = 0; count < 3 * LIMITS.maxStreamsPerPeer; count++) {
+        const client = toDuplex(await alice.openStream("bob", "upload"));
+        expect(await text(client.end(DATA))).toBe("");
+      }
+    },
+  );
+
+  it.each(["write", "end"])("throws at a %s after its automatic end", async (method) => {
+    const [near, far] = await (await connect()).open();
+    const server = toDuplex(far, ONE_WAY);
+    await Promise.all([near.end(), text(server), text(near)]);
+    expect(() => server.end()[method]("late")).toThrow(/allowHalfOpen/);
+  });
+
+  it("rejects a pipeline after its automatic end", async () => {
     const { open, roundTrip } = await connect();
     const [near, far] = await open();
-    const server = toDuplex(far);
+    const server = toDuplex(far, ONE_WAY);
     await Promise.all([near.end(), text(server), roundTrip()]);
     await expect(pipeline(Readable.from(["late"]), server)).rejects.toThrow(/allowHalfOpen|closed/);
   });
 
   it.each([false, true])(
     "can be both ends of a pipeline (with a generator: %s)",
-    async (allowHalfOpen) => {
+    async (hasGenerator) => {
       const [near, far] = await (await connect()).open();
-      const server = toDuplex(far, { allowHalfOpen });
-      const served = pipeline([server, createGzip(), ...(allowHalfOpen ? [copy] : []), server]);
+      const server = toDuplex(far);
+      const served = pipeline([server, createGzip(), ...(hasGenerator ? [copy] : []), server]);
       const [reply] = await Promise.all([buffer(toDuplex(near).end(DATA)), served]);
       expect(DATA.equals(gunzipSync(reply))).toBe(true);
     },

@@ -34,7 +34,7 @@ describe("after a peer has gone, stop() reports no loss if", () => {
 it.each([1, 10, 99, 100])(
   "a listener that stops its node at message %i of 100 confirms no more than that",
   async (last) => {
-    const { store, client } = lab(0);
+    const { store, client } = lab(0, {}, { drainTimeoutMs: 0 });
     let count = 0;
     store.node.onMessage("row", () => void (++count === last && store.node.stop()));
     const reports = await client(async (node) => {

@@ -134,7 +134,7 @@ describe("stop()", () => {
     [0, []],
     [3, ["QUORATE_FLUSH_INCOMPLETE"]],
   ])("reports a peer that stops %i s later, with the warnings %j", async (seconds, expected) => {
-    const { store, client, warnings } = lab(10);
+    const { store, client, warnings } = lab(10, {}, { drainTimeoutMs: 0 });
     const stopLater = () => store.loop.setTimer(1_000 * seconds, () => void store.node.stop());
     const result = await client(sendAndStop(1_000, 10, stopLater));
     expect(result).toEqual({ seconds, reports: unconfirmed("store disconnected") });

@@ -17,6 +17,7 @@ export function tcpCluster(
           nodeId,
           clusterId: "compliance",
           listen: { port: 0 },
+          drainTimeoutMs: 0, // Many cases leave work unfinished.
           reconnectBackoffMs: { min: 1, max: 10 },
           ...(own && { tls: own }),
         });

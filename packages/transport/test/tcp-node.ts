@@ -6,7 +6,7 @@ import {
   type TcpTransportOptions,
 } from "../src/tcp/index.ts";
 
-/** Creates a transport that listens on a free port, reconnects quickly and stops after the test. */
+/** Creates a transport that listens on a free port, reconnects quickly, and stops after the test without a drain. */
 export function tcpNode(
   nodeId: string,
   options: Partial<TcpTransportOptions> = {},
@@ -22,7 +22,13 @@ export function tcpClient(
   dependencies: TcpTransportDependencies = {},
 ): TcpTransport {
   const transport = createTcpTransport(
-    { nodeId, clusterId: "test", reconnectBackoffMs: { min: 1, max: 10 }, ...options },
+    {
+      nodeId,
+      clusterId: "test",
+      reconnectBackoffMs: { min: 1, max: 10 },
+      drainTimeoutMs: 0,
+      ...options,
+    },
     dependencies,
   );
   onTestFinished(() => transport.stop());

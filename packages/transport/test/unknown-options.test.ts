@@ -6,7 +6,7 @@ const typo = { typo: true };
 const options = { nodeId: "a", clusterId: "test" };
 const address = { host: "127.0.0.1", port: 0 };
 const tls = { ca: "ca", cert: "cert", key: "key", ...typo };
-const node = createTcpTransport({ ...options, listen: address });
+const node = createTcpTransport({ ...options, listen: address, drainTimeoutMs: 0 });
 await node.start();
 node.onStream("stream", async () => {});
 afterAll(() => node.stop());

@@ -41,7 +41,13 @@ export class Lab {
   async process(name: string, transportOptions: object = {}): Promise<Dependencies> {
     const { clock, link } = this;
     const random = seededRandom(name);
-    const options = { clusterId: "lab", nodeId: name, listen: { port: 0 }, flushTimeoutMs: 0 };
+    const options = {
+      clusterId: "lab",
+      nodeId: name,
+      listen: { port: 0 },
+      flushTimeoutMs: 0,
+      drainTimeoutMs: 0,
+    };
     const transport = createTcpTransport({ ...options, ...transportOptions }, { clock, random });
     await transport.start();
     const { port } = transport.address;

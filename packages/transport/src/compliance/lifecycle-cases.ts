@@ -138,8 +138,11 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
         void bob.stop().then(stopped.resolve);
       });
       for (let at = 0; at < 10; at++) alice.send("bob", "m", EMPTY);
+      const down = nextPeerEvent(alice, "bob", "down");
       await stopped.promise;
-      expect(calls).toBe(1);
+      const callsAtStop = calls;
+      await down;
+      expect(calls).toBe(callsAtStop);
     });
 
     it("a node that restarts with the same ID is reachable again", async () => {

@@ -19,8 +19,24 @@ export class HandlerTable {
   readonly streams: Map<string, StreamHandler> = new Map();
   /** True once `stop()` has removed the handlers. Messages that arrive later are dropped. */
   isCleared = false;
+  /** Whether any protocol has ever had a handler. If not, a drain needs no peer's confirmation. */
+  isServer = false;
   readonly #peers = new Set<{ readonly listener: PeerListener }>();
   readonly #arrivals = new Set<{ readonly listener: ArrivalListener }>();
+
+  /** Registers a handler. @throws {TransportError} `already-handled` or `invalid-option`. */
+  add<H>(table: Map<string, H>, protocol: string, handler: H): Unsubscribe {
+    validate.argument("protocol", protocol, NAME);
+    validate.argument("handler", handler, is.function);
+    if (table.has(protocol)) {
+      throw new TransportError("already-handled", `protocol ${protocol} already has a handler`);
+    }
+    table.set(protocol, handler);
+    this.isServer = true;
+    return () => {
+      if (table.get(protocol) === handler) table.delete(protocol);
+    };
+  }
 
   onPeer(listener: PeerListener): Unsubscribe {
     validate.argument("listener", listener, is.function);
@@ -52,19 +68,6 @@ export class HandlerTable {
     this.#peers.clear();
     this.#arrivals.clear();
   }
-}
-
-/** Registers a handler. @throws {TransportError} `already-handled` or `invalid-option`. */
-export function addHandler<H>(table: Map<string, H>, protocol: string, handler: H): Unsubscribe {
-  validate.argument("protocol", protocol, NAME);
-  validate.argument("handler", handler, is.function);
-  if (table.has(protocol)) {
-    throw new TransportError("already-handled", `protocol ${protocol} already has a handler`);
-  }
-  table.set(protocol, handler);
-  return () => {
-    if (table.get(protocol) === handler) table.delete(protocol);
-  };
 }
 
 /**

@@ -17,7 +17,7 @@ import { CALL_TIMEOUT, NAME, PAYLOAD, validate } from "../validate.ts";
 import { newCounters } from "./counters.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Drain } from "./drain.ts";
-import { addHandler, HandlerTable } from "./handler-table.ts";
+import { HandlerTable } from "./handler-table.ts";
 import { REQUESTS, withTraces } from "./request-traces.ts";
 import type { Route } from "./route.ts";
 import type { SessionContext, SessionLimits } from "./session-context.ts";
@@ -128,15 +128,15 @@ export abstract class SessionTransport implements Transport {
   }
 
   onMessage(protocol: string, listener: MessageListener): Unsubscribe {
-    return addHandler(this.context.handlers.messages, protocol, listener);
+    return this.context.handlers.add(this.context.handlers.messages, protocol, listener);
   }
 
   onRequest(protocol: string, handler: RequestHandler): Unsubscribe {
-    return addHandler(this.context.handlers.requests, protocol, handler);
+    return this.context.handlers.add(this.context.handlers.requests, protocol, handler);
   }
 
   onStream(protocol: string, handler: StreamHandler): Unsubscribe {
-    return addHandler(this.context.handlers.streams, protocol, handler);
+    return this.context.handlers.add(this.context.handlers.streams, protocol, handler);
   }
 
   onPeer(listener: PeerListener): Unsubscribe {

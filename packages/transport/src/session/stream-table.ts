@@ -206,6 +206,7 @@ export class StreamTable implements StreamOwner {
     this.#context.drain.runningHandlers++;
     try {
       await handler(this.#peer, stream);
+      stream.onHandled?.();
     } catch (error) {
       stream.reset(messageOf(error));
     }

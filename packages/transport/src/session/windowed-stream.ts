@@ -62,6 +62,9 @@ export class WindowedStream implements TransportStream {
     (resolve) => (this.#onClosed = resolve),
   );
 
+  /** Called when the handler that accepted this stream has returned, or its promise has resolved. */
+  onHandled: (() => void) | undefined;
+
   constructor(id: number, owner: StreamOwner, windowBytes: number, credit: number) {
     this.#id = id;
     this.#owner = owner;

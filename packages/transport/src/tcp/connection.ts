@@ -122,7 +122,7 @@ export class Connection {
     socket.on("close", () => lose(this.#lost("the peer closed it")));
     this.#unwatch = context.drain.watch(() => ({
       [`confirmations from ${remote.from}`]:
-        context.drain.isClosing && !this.#announceClosing() ? 1 : 0,
+        context.drain.isClosing && context.handlers.isServer && !this.#announceClosing() ? 1 : 0,
     }));
     this.#scheduleKeepAlive();
   }
@@ -184,7 +184,7 @@ export class Connection {
    * discards undelivered data.
    */
   end(error: TransportError): void {
-    const { hasStarted: hasDrained } = this.#context.drain;
+    const hasDrained = this.#context.drain.hasStarted && this.#context.handlers.isServer;
     // Without data to confirm or a drain to report, the last ping has no purpose.
     if (!this.#receipts.hasSentData && !hasDrained) this.close(error);
     if (this.#isClosed || this.#endedBy) return;

@@ -74,7 +74,7 @@ export interface TcpTransportOptions<
    * Longest time that `stop()` waits for accepted requests and streams to finish, before it flushes.
    * New ones are rejected in the meantime, and are safe to retry. Measured on the system clock.
    *
-   * @default 0
+   * @default 3_000
    */
   readonly drainTimeoutMs?: number;
   /**
@@ -169,7 +169,7 @@ export function checkedTcpOptions(options: TcpTransportOptions<NetworkAddress>):
     reconnectBackoffMs: { min, max },
     keepAliveMs: options.keepAliveMs ?? 5_000,
     unref: options.unref ?? false,
-    drainTimeoutMs: options.drainTimeoutMs ?? 0,
+    drainTimeoutMs: options.drainTimeoutMs ?? 3_000,
     flushTimeoutMs: options.flushTimeoutMs,
     // With a shorter flush, the process may exit while its kernel is still sending. A progress
     // report from the peer would then reset the connection.

@@ -1,20 +1,20 @@
 import { Duplex, finished } from "node:stream";
-import { emitWarning } from "@quorate/runtime/internal";
 import { is, messageOf } from "@quorate/runtime/options/internal";
 import { WindowedStream } from "../session/windowed-stream.ts";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import { validate } from "../validate.ts";
 
-const TOO_LATE = "the stream has ended; to reply after its input, pass allowHalfOpen to toDuplex";
+const TOO_LATE = "the stream has ended; to reply this late, pass allowHalfOpen: true to toDuplex";
 
 /**
  * Wraps a stream of any transport in a Node.js `Duplex`, which takes over reading and writing.
  * Destroying the duplex resets the stream, and a reset destroys the duplex with `stream-reset`. So
  * does a lost connection, but input whose end has arrived can be read first.
  *
- * If nothing was written or piped to the duplex when its input has been read to the end, it ends
- * its own side too. To reply after that, set `allowHalfOpen`.
+ * The output stays open until `end()`, so a reply can follow the end of the input. It ends
+ * automatically if the stream's handler has read the whole input and finishes without any output.
+ * `allowHalfOpen: true` prevents that. With `false`, a duplex without output ends with its input.
  *
  * @throws {TransportError} `invalid-option`.
  */
@@ -23,14 +23,14 @@ export function toDuplex(
   options?: { readonly allowHalfOpen?: boolean },
 ): Duplex {
   const checked = validate.options("toDuplex", options, { allowHalfOpen: is.boolean });
-  return new StreamDuplex(stream, checked.allowHalfOpen ?? false);
+  return new StreamDuplex(stream, checked.allowHalfOpen);
 }
 
 type Done = (error?: Error | null) => void;
 
 /**
  * `allowHalfOpen` is also state here: the first write or piped source sets it. While it is false,
- * the duplex has no output of its own, and Node.js ends the writable side at the end of the input.
+ * the duplex has no output of its own, and its writable side ends once the input has.
  *
  * The two directions of a lost connection fail separately. Incomplete input destroys the duplex
  * immediately. Complete input stays readable, and `#failOutput` fails the output afterwards.
@@ -56,14 +56,16 @@ class StreamDuplex extends Duplex {
    */
   #isUnread = false;
   #hasEmittedClose = false;
+  #hasOutput = false;
 
-  constructor(stream: TransportStream, allowHalfOpen: boolean) {
+  constructor(stream: TransportStream, allowHalfOpen: boolean | undefined) {
     // With `autoDestroy`, a completed `for await` loop would destroy the duplex before it can reply.
-    super({ allowHalfOpen, autoDestroy: false });
+    super({ allowHalfOpen: allowHalfOpen ?? true, autoDestroy: false });
     this.#stream = stream;
     this.#chunks = stream[Symbol.asyncIterator]();
     this.on("pipe", (source) => {
       this.#pipedSources++;
+      this.#hasOutput = true;
       this.allowHalfOpen = true;
       process.nextTick(() => this.#failOutput());
       // On Node.js 20, `pipeline` would drop the data and succeed.
@@ -82,6 +84,7 @@ class StreamDuplex extends Duplex {
     this.on("newListener", (event, listener) => this.#onNewListener(event, listener));
     finished(this, (error) => this.destroy(error ?? undefined));
     if (stream instanceof WindowedStream) {
+      if (allowHalfOpen === undefined) stream.onHandled = () => this.#endIfOneWay();
       void stream.closed.then((error) => {
         if (stream.hasLostInput) return void this.destroy(error);
         this.#lostBy = error;
@@ -132,6 +135,7 @@ class StreamDuplex extends Duplex {
   }
 
   override _write(chunk: Uint8Array, _: string, done: Done): void {
+    this.#hasOutput = true;
     this.allowHalfOpen = true;
     this.#stream.write(chunk).then(() => done(), done);
   }
@@ -158,6 +162,14 @@ class StreamDuplex extends Duplex {
    */
   get #hasSource(): boolean {
     return this.#pipedSources + this.listenerCount("drain") > 0;
+  }
+
+  /** A handler that has finished before its input leaves the work to callbacks, which may reply. */
+  #endIfOneWay(): void {
+    const mayWrite = this.#hasOutput || this.#hasSource || this.writableLength > 0;
+    if (!this.readableEnded || mayWrite || !this.writable) return;
+    this.allowHalfOpen = false;
+    this.end();
   }
 
   /**
@@ -201,7 +213,8 @@ class StreamDuplex extends Duplex {
    */
   #reportIfLate(chunk: unknown): void {
     if (!chunk || typeof chunk === "function" || !this.readableEnded) return;
-    if (this.writableEnded && !this.allowHalfOpen) emitWarning("QUORATE_LATE_REPLY", TOO_LATE);
+    if (this.writableEnded && !this.allowHalfOpen)
+      throw new TransportError("stream-reset", TOO_LATE);
     this.#emitDeferredError();
   }
 }

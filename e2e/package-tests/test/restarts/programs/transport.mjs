@@ -5,7 +5,6 @@ const shop = createTcpTransport({
   nodeId: `shop-${index}`,
   clusterId: "market",
   listen: addresses[index],
-  drainTimeoutMs: 5_000,
 });
 shop.onRequest("charge", async (_, id) => {
   await work(Buffer.from(id).toString());
