@@ -61,6 +61,39 @@ export async function createStore(consensus: Consensus, origin: "grown" | "peers
 }
 
 export function wipeCases(consensus: Consensus, recover: typeof recoverRaft): void {
+  it("a wiped first node joins the members that reach it, and serves no empty state", async () => {
+    const { clock, start, wipe, connect, get } = await createStore(consensus, "grown");
+    await wipe(A);
+    const wiped = await start(A);
+    await clock.advance(10_000);
+    expect(wiped.log.status()).toMatchObject({
+      isVoter: true,
+      voters: expect.arrayContaining(peers),
+    });
+    const { kv } = await connect([A]);
+    expect(await clock.until(kv.getString("k"))).toBe("v");
+    expect(await clock.until(kv.put("k", "w"))).toMatchObject({ kind: "committed" });
+    expect(await get()).toBe("w");
+  });
+
+  it("a first node that has kept only its member record joins the other members", async () => {
+    const { clock, disks, start, stop, connect } = await createStore(consensus, "grown");
+    await stop(A);
+    const disk = disks.get(A)!;
+    for (const part of await disk.list("/data")) {
+      if (part === "member.json") continue;
+      for (const name of await disk.list(`/data/${part}`))
+        await disk.remove(`/data/${part}/${name}`);
+    }
+    const wiped = await start(A);
+    await clock.advance(10_000);
+    expect(wiped.log.status()).toMatchObject({
+      isVoter: true,
+      voters: expect.arrayContaining(peers),
+    });
+    expect(await (await connect([A])).get()).toBe("v");
+  });
+
   it("clients never use the empty cluster of a wiped first node", async () => {
     const { clock, network, start, wipe, connect, kv, get } = await createStore(consensus, "grown");
     await wipe(A);

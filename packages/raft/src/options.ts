@@ -25,7 +25,8 @@ export interface RaftOptions extends NodeOptions {
    * - `true`: this is the node's first start, and it votes immediately.
    * - `false`: the node has lost its data, and `start` fails with `data-lost`.
    * - Not set: the node asks the other voters. It votes once enough of them report that they know
-   *   no earlier data of this node, and stops with `data-lost` if one of them does.
+   *   no earlier data of this node, and stops with `data-lost` if one of them does. A new cluster
+   *   needs the reports of all voters.
    *
    * @default asks the other voters
    */

@@ -311,7 +311,8 @@ it("empty voters do not elect a survivor without a cluster ID that they heard be
   const { disk } = cluster.members[2]!;
   const survivor = await bootAsEarlierRelease(cluster, "n4", disk, undefined, voters);
   const { term } = survivor.log.status();
-  for (const name of ["n1", "n2"]) await cluster.boot(name);
+  for (const name of ["n1", "n2"])
+    await cluster.boot(name, undefined, (log) => log.trustBlankMajority!());
   await cluster.pass(1_000);
   cluster.heal();
   await cluster.until(() => !cluster.members[0]!.log.explain().join().includes("has no data"));

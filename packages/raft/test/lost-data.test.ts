@@ -133,21 +133,42 @@ describe("a voter without its data", () => {
 });
 
 describe("a first start without `bootstrap`", () => {
-  it("bootstraps a cluster with a majority of its voters", async () => {
+  /** Only the first nodes get `bootstrap: true`. */
+  async function startedBy(size: number, names: string[]) {
+    const options: { bootstrap?: boolean } = { bootstrap: true };
+    const cluster = newCluster(size, options);
+    for (const name of names) await cluster.boot(name);
+    delete options.bootstrap;
+    await commit(cluster, "a");
+    return cluster;
+  }
+
+  it("creates a cluster only once all voters are running", async () => {
     const cluster = newCluster(3);
     await cluster.boot("n1");
-    await cluster.pass(1_000);
-    expect(cluster.members[0]!.log.explain().join()).toContain("n2, n3 must say");
     await cluster.boot("n2");
+    await cluster.pass(5_000);
+    expect(cluster.members.map(({ log }) => log.status().term)).toEqual([0, 0]);
+    expect(cluster.members[0]!.log.explain().join()).toMatch(/: n3 must say.*bootstrap: true/);
+    await cluster.boot("n3");
     await commit(cluster, "a");
     await cluster.stop();
   });
 
+  it("does not form a new cluster with a wiped voter while the survivor is down", async () => {
+    const cluster = await startedBy(3, ["n1", "n2"]);
+    const [survivor, lost] = cluster.members;
+    await survivor!.stop();
+    await lost!.stop();
+    const wiped = await cluster.boot("n2", new MemoryFileSystem());
+    const late = await cluster.boot("n3");
+    await cluster.pass(5_000);
+    expect([wiped.log.status().term, late.log.status().term]).toEqual([0, 0]);
+    await cluster.stop();
+  });
+
   it("joins a cluster that has run without it", async () => {
-    const cluster = newCluster(3);
-    await cluster.boot("n1");
-    await cluster.boot("n2");
-    await commit(cluster, "a");
+    const cluster = await startedBy(3, ["n1", "n2"]);
     await cluster.boot("n3");
     await cluster.pass(500);
     expect(cluster.members[2]!.machine.lines).toEqual(["a"]);
@@ -159,14 +180,12 @@ describe("a first start without `bootstrap`", () => {
   });
 
   it("asks again the voters that had no data themselves", async () => {
-    const cluster = newCluster(5);
-    for (const name of ["n1", "n2", "n3"]) await cluster.boot(name);
-    await commit(cluster, "a");
+    const cluster = await startedBy(5, ["n1", "n2", "n3"]);
     for (const name of ["n4", "n5"]) cluster.network.partition(name, "n3");
     const cutOff = await cluster.boot("n4");
     await cluster.boot("n5");
     await cluster.pass(1_000);
-    expect(cutOff.log.explain().join()).toContain("n3, n5 must say");
+    expect(cutOff.log.explain().join()).toContain("n3 must say");
     cluster.heal();
     cluster.network.partition("n4", "n3");
     await cluster.pass(2_000);
@@ -175,10 +194,8 @@ describe("a first start without `bootstrap`", () => {
   });
 
   it("waits if only an absent voter could know whether it had data", async () => {
-    const cluster = newCluster(3);
-    const first = await cluster.boot("n1");
-    await cluster.boot("n2");
-    await commit(cluster, "a");
+    const cluster = await startedBy(3, ["n1", "n2"]);
+    const first = cluster.members[0]!;
     await first.stop();
     const late = await cluster.boot("n3");
     await cluster.pass(2_000);

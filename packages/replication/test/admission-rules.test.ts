@@ -81,8 +81,6 @@ class Model {
     for (const [key, state] of states) {
       const violation = this.#violation(state);
       if (violation) throw new Error(`${violation}: ${key}`);
-      // The known limit: a blank majority that never met the node looks like a new cluster.
-      if (state.origin === "wiped" && isOpen(state)) continue;
       for (const next of this.#steps(state)) states.set(keyOf(next), next);
     }
     return states.size;
@@ -90,16 +88,15 @@ class Model {
 
   #violation(state: State): string | undefined {
     const { peers, disk, origin, verdict } = state;
-    const blank = peers.filter(({ response }) => response === "blank").length;
-    const looksNew = 2 * (blank + 1) > peers.length + 1 && blank === responsesOf(peers).size;
-    if (origin === "wiped" && isOpen(state) && !looksNew) return "safety: a wiped voter votes";
+    const looksNew = peers.every(({ response }) => response === "blank");
+    if (origin === "wiped" && isOpen(state)) return "safety: a wiped voter votes";
     if (isRightful(state) && verdict === "data-lost") return "safety: an intact voter is stopped";
     const firstDisk = { storageId: 1, joinIndex: 0, term: 1, isConfirmed: false };
     const takesBack = ({ known }: Peer) =>
       known.storageId > 1 && this.#rules.acceptPeer(known, firstDisk, { index: 0, hasPeer: true });
     if (peers.some(takesBack)) return "safety: an old disk displaces its successor";
 
-    if (origin === "first" && looksNew && !isOpen(state)) return "liveness: a new majority waits";
+    if (origin === "first" && looksNew && !isOpen(state)) return "liveness: a new cluster waits";
     if (isRightful(state) && state.startedWithData && !isOpen(state))
       return "liveness: a restarted voter waits";
     const end = this.#exchangeWithAll(this.#exchangeWithAll(state));
@@ -179,6 +176,7 @@ class Model {
       others: namesOf(state.peers),
       responses: responsesOf(state.peers),
       isTrusted: state.startedWithData || state.origin === "replacement",
+      trustsBlankMajority: false,
     });
     const next = { ...state, verdict };
     return isOpen(next) ? { ...next, wasAdmitted: true } : next;
@@ -213,6 +211,13 @@ it.each<[string, Partial<typeof RULES>]>([
   [
     "a blank node is trusted",
     { decideAdmission: (last, seen) => decideAdmission(last, { ...seen, isTrusted: true }) },
+  ],
+  [
+    "a blank majority is trusted",
+    {
+      decideAdmission: (last, seen) =>
+        decideAdmission(last, { ...seen, trustsBlankMajority: true }),
+    },
   ],
   [
     "a node with data is not trusted",

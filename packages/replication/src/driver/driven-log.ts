@@ -86,6 +86,7 @@ export class DrivenLog<
    * Whether to keep running on meeting a rival: a separately recovered survivor of this cluster.
    */
   #toleratesRivals = false;
+  #trustsBlankMajority = false;
   #failure: ReplicationError | undefined;
   #starting: Promise<void> | undefined;
   /** Set as soon as the node starts to stop or fails. Settles when it has shut down. */
@@ -149,6 +150,11 @@ export class DrivenLog<
   /** @internal */
   tolerateRivals(): void {
     this.#toleratesRivals = true;
+  }
+
+  /** @internal */
+  trustBlankMajority(): void {
+    this.#trustsBlankMajority = true;
   }
 
   stop(): Promise<void> {
@@ -346,6 +352,7 @@ export class DrivenLog<
       configuredAt: () => this.#running && configuredAt?.(this.#running.core),
       random: this.#idRandom,
       timeoutMs: this.#options.electionTimeoutMs,
+      trustsBlankMajority: this.#trustsBlankMajority,
       term: () => this.#running?.core.server.term ?? 0,
       clusterId: () => this.#running?.gate.id ?? storedId,
       isToleratedRival: (peer) => {

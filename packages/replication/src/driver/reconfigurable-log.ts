@@ -89,6 +89,13 @@ export interface ReconfigurableNode<
    * @internal
    */
   tolerateRivals?(): void;
+  /**
+   * Lets a majority of blank voters create the cluster. Call it before `start`, and only after
+   * checking that no other voter has data.
+   *
+   * @internal
+   */
+  trustBlankMajority?(): void;
 }
 
 /** Returns the voters after `change`. */

@@ -60,6 +60,8 @@ interface Parts {
   readonly appeared: () => void;
   readonly protocol: string;
   readonly timeoutMs: number;
+  /** Same as in `Evidence`. */
+  readonly trustsBlankMajority: boolean;
   /** Whether this node has promised anything yet. */
   readonly hasData: () => boolean;
   readonly term: () => number;
@@ -182,17 +184,21 @@ export class Admission {
           "It does not vote unless the other voters confirm that it was removed and added again",
       ];
     }
-    const reported = [...this.#reportedVoters.values()].at(-1) ?? this.#others;
-    const others = reported.filter((other) => this.#responses.get(other) !== "has-data");
     if (this.#isJoining) {
+      const reported = [...this.#reportedVoters.values()].at(-1) ?? this.#others;
+      const others = reported.filter((other) => this.#responses.get(other) !== "has-data");
       return [
         `${nodeId} cannot join until a majority of the voters has recorded its storage ID. ` +
           `It is waiting for ${others.join(", ")}`,
       ];
     }
+    const silent = this.#others.filter((other) => !this.#responses.has(other));
+    const advice = this.#parts.trustsBlankMajority
+      ? ""
+      : ". If it has never run, `bootstrap: true` lets it vote without them";
     return [
-      `${nodeId} has no data and does not vote yet: ${others.join(", ")} must say whether it had ` +
-        "data before. Start them, or check that they are reachable",
+      `${nodeId} has no data and does not vote yet: ${silent.join(", ")} must say whether it had ` +
+        `data before. Start them, or check that they are reachable${advice}`,
     ];
   }
 
@@ -342,6 +348,7 @@ export class Admission {
       others: this.#others,
       responses: this.#voterResponses,
       isTrusted: this.#own.isTrusted,
+      trustsBlankMajority: this.#parts.trustsBlankMajority,
     });
     if (this.#verdict === "undecided") return;
     this.#isOpen =

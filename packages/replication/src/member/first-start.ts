@@ -1,4 +1,4 @@
-/** Decides whether an empty node with `peers` creates a cluster or joins one. */
+/** Decides whether an empty node without `join` creates a cluster or joins one. */
 import type { Listeners } from "@quorate/runtime/internal";
 import { pause } from "@quorate/runtime";
 import { requireThat } from "../driver/node-options.ts";
@@ -55,7 +55,7 @@ async function followUnlisted(
   return {
     wait:
       `it joins the cluster of ${names} once that has a leader. ${RECOVERY_ADVICE}. ` +
-      `To create an empty cluster instead, stop ${names} and restart the nodes in peers`,
+      `To create an empty cluster instead, stop ${names} and restart the empty nodes`,
   };
 }
 
@@ -115,7 +115,7 @@ export async function createOrJoin(
   const others = settings.peers.filter((peer) => peer !== settings.address);
   const views = new Map<string, ClusterView>();
   let warnAtMs = clock.now() + WARN_AFTER_MS;
-  const createAtMs = clock.now() + (others.length > 0 ? LISTEN_MS : 0);
+  const createAtMs = clock.now() + (settings.mayBeKnown ? LISTEN_MS : 0);
   let newPeer = new AbortController();
   // Empty nodes announce themselves, so the last one to start need not be running at the next poll.
   const unsubscribe = announcements.add((peer, view) => {

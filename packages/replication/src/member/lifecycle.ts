@@ -90,7 +90,7 @@ export class Lifecycle<S extends StateMachine> {
     this.watch = new ClusterWatch(link, this.log, () => this.#record, options);
   }
 
-  /** Resolves once the node is a member or, with `peers`, once it has to wait for other nodes. */
+  /** Resolves once the node is a member or, without `join`, once it has to wait for other nodes. */
   start(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#release = resolve;
@@ -193,6 +193,8 @@ export class Lifecycle<S extends StateMachine> {
   async #startLog(): Promise<void> {
     const node = this.#createNode();
     node.tolerateRivals?.(); // The watch reports them.
+    // `createOrJoin` has seen the peers without data, at this start or an earlier one.
+    if (this.#parts.settings.peers.length > 0) node.trustBlankMajority?.();
     node.onFailure((error) => {
       const { committed, snapshotsReceived } = node.metrics();
       if (committed + snapshotsReceived > 0) this.#data = "present";
@@ -239,7 +241,7 @@ export class Lifecycle<S extends StateMachine> {
     await this.#save({ ...this.#record, state: "member" });
   }
 
-  /** With `join`, a step of joining has one attempt. With `peers`, it is repeated until it succeeds. */
+  /** With `join`, a step of joining has one attempt. Otherwise it is repeated until it succeeds. */
   async #attempt<T>(step: (attempt: JoinAttempt) => Promise<T>): Promise<T> {
     const { settings, link, signal } = this.#parts;
     const isRepeated = settings.join.length === 0;

@@ -141,6 +141,8 @@ export interface MemberSettings {
   readonly listen: TcpAddress | undefined;
   /** The node's name. Its port is 0 if a free port is still to be chosen. */
   readonly address: string;
+  /** Whether other nodes may know this address from before the node's start. */
+  readonly mayBeKnown: boolean;
   readonly peers: readonly string[];
   readonly waitForAllPeers: boolean;
   readonly join: readonly string[];
@@ -161,6 +163,7 @@ export function memberSettings(options: MemberOptions): MemberSettings {
   const common = {
     directory,
     listen,
+    mayBeKnown: listen !== undefined && listen.port !== 0,
     peers,
     waitForAllPeers,
     join,

@@ -41,7 +41,7 @@ export async function withChosenPort(
   if (settings.listen?.port !== 0) return settings;
   const { host } = settings.listen;
   const listen = { host, port: stored?.port ?? (await findFreePort(host)) };
-  return { ...settings, listen, address: formatAddress(listen) };
+  return { ...settings, listen, address: formatAddress(listen), mayBeKnown: stored !== undefined };
 }
 
 function findFreePort(host: string): Promise<number> {

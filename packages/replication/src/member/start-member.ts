@@ -190,8 +190,9 @@ async function openDirectory(
   if (stored) requireUsable(stored, { ...settings, algorithm: consensus.name });
   // A record without a log counts as an empty directory. Otherwise the node would skip the steps
   // that remove its former self, and that keep empty nodes from creating a second cluster.
-  const isEmpty =
-    stored && seedsOf(settings).length > 0 && !(await hasLogFiles(fileSystem, directory));
+  const isFirstNode = hasPort && !stored.joined && stored.initialVoters.length === 1;
+  const mayStartAgain = stored && (isFirstNode || seedsOf(settings).length > 0);
+  const isEmpty = mayStartAgain && !(await hasLogFiles(fileSystem, directory));
   return { settings, stored: isEmpty ? undefined : stored };
 }
 

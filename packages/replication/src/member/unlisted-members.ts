@@ -11,8 +11,9 @@ import type { ClusterLink } from "./request-change.ts";
 const MAX_MEMBERS = 64;
 
 /**
- * Finds the members with data that an empty node's `peers` do not list, because they joined later.
- * The node does not know their addresses, but they keep dialing it while they count it as a member.
+ * Finds the members with data that an empty node's `peers` do not list, because they joined later
+ * or because it has no `peers`. The node does not know their addresses, but they keep dialing it
+ * while they count it as a member.
  */
 export class UnlistedMembers {
   readonly #link: ClusterLink;
@@ -24,7 +25,6 @@ export class UnlistedMembers {
   constructor(link: ClusterLink, peers: readonly string[]) {
     this.#link = link;
     this.#peers = peers;
-    if (peers.length === 0) return;
     link.transport.onPeer(({ peer, state }) => {
       if (state !== "up") this.#connected.delete(peer);
       else if (isAddress(peer) && !peers.includes(peer)) this.#connected.add(peer);

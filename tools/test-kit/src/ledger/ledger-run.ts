@@ -305,9 +305,9 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
   }
 
   /**
-   * Models an operator who either states at each start whether the disk was replaced, or does so
-   * only in the one case that nodes cannot detect: together with the nodes that have never had a
-   * leader, the wiped node is a majority, which looks like a new cluster.
+   * Models an operator who either states at each start whether the disk was replaced, or never does
+   * before the faults end. That includes a wiped node that is a majority together with the nodes
+   * that have never had a leader, which looks like a new cluster.
    */
   #bootstrap(name: string): boolean | undefined {
     const { world, core, swarm } = this.#context;
@@ -315,7 +315,7 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
     const blank = swarm.names.filter((each) => damaged.has(each) || !this.#hadLeader.has(each));
     const looksNew = damaged.has(name) && 2 * blank.length > swarm.names.length;
     if (looksNew) this.#cover("wipes that look like a new cluster");
-    const isGiven = this.#isBootstrapGiven || looksNew || core !== undefined;
+    const isGiven = this.#isBootstrapGiven || core !== undefined;
     return isGiven ? !damaged.has(name) : undefined;
   }
 

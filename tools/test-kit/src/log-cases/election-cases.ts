@@ -77,10 +77,20 @@ export function electionCases(
       expect(await timeToLeader(cluster)).toBeLessThan(HEARTBEAT_MS);
     });
 
-    it("gives an absent voter an election timeout to report that the others had data", async () => {
+    it("as a majority gives an absent voter an election timeout to report that the others had data", async () => {
+      const cluster = unstarted(3);
+      for (const name of ["n1", "n2"])
+        await cluster.boot(name, undefined, (log) => log.trustBlankMajority!());
+      expect(await timeToLeader(cluster)).toBeGreaterThanOrEqual(TIMEOUT_MS);
+    });
+
+    it("waits for an absent voter, which may know that the others had data", async () => {
       const cluster = unstarted(3);
       for (const name of ["n1", "n2"]) await cluster.boot(name);
-      expect(await timeToLeader(cluster)).toBeGreaterThanOrEqual(TIMEOUT_MS);
+      await cluster.pass(10 * TIMEOUT_MS);
+      expect(cluster.members.map(({ log }) => log.status().term)).toEqual([0, 0]);
+      await cluster.boot("n3");
+      expect(await timeToLeader(cluster)).toBeLessThan(TIMEOUT_MS);
     });
 
     it.each([0, 1, 2])("elects soon after a majority is back, without voter %i", async (absent) => {

@@ -22,6 +22,11 @@ function commit(cluster: Cluster, { log }: Member, text: string): Promise<Uint8A
   return resultOf(cluster, log.propose(bytes(text), { forward: true }));
 }
 
+/** Lets a node create a cluster with a majority, as a member with `waitForAllPeers: false` does. */
+function withMajority(log: Node): void {
+  log.trustBlankMajority!();
+}
+
 /**
  * Makes a node look like a release without cluster IDs, which has no listener for that protocol.
  */
@@ -67,8 +72,8 @@ export function identityCases(algorithm: string, newCluster: (size: number) => C
 
     it("is assigned when a new cluster starts with a bare majority", async () => {
       const cluster = newCluster(3);
-      const first = await cluster.boot("n1");
-      await cluster.boot("n2");
+      const first = await cluster.boot("n1", undefined, withMajority);
+      await cluster.boot("n2", undefined, withMajority);
       const sessionId = await resultOf(cluster, first.log.openSession({ forward: true }));
       expect(sessionId).toBeGreaterThanOrEqual(2 ** 52);
       const late = await cluster.boot("n3");
@@ -164,7 +169,8 @@ export function identityCases(algorithm: string, newCluster: (size: number) => C
       async (event) => {
         const cluster = await withAddedLeader();
         await cluster.settled(cluster.stop());
-        for (const name of ["n1", "n2"]) await bootAsEarlierRelease(cluster, name);
+        for (const name of ["n1", "n2"])
+          await bootAsEarlierRelease(cluster, name, undefined, withMajority);
         await commit(cluster, await cluster.leader(), "new");
         cluster.network.partition("n1", "n2");
         for (const member of event === "restart" ? cluster.members.slice(0, 2) : []) {

@@ -30,7 +30,8 @@ export interface PaxosLogOptions extends NodeOptions {
    * - `false`: the node lost its data. It could break promises that it no longer remembers, so it
    * votes only after it is added again.
    * - Not set: the node asks the other voters. It votes once enough of them confirm that they know
-   * no earlier data of it, and acts as with `false` if one of them does.
+   * no earlier data of it, and acts as with `false` if one of them does. A new cluster needs the
+   * confirmations of all voters.
    */
   readonly bootstrap?: boolean;
   /**

@@ -61,6 +61,11 @@ export interface Evidence {
   readonly responses: ReadonlyMap<string, VoterResponse>;
   /** Whether the node is known to have its data, or never to have had any. */
   readonly isTrusted: boolean;
+  /**
+   * Whether a blank majority counts as a new cluster. That needs other evidence, because the node
+   * may have been wiped while the voters that know it are down.
+   */
+  readonly trustsBlankMajority: boolean;
 }
 
 export type Verdict =
@@ -78,7 +83,7 @@ export type Verdict =
 /** Decides whether a node may participate. */
 export function decideAdmission(
   previous: Verdict,
-  { others, responses, isTrusted }: Evidence,
+  { others, responses, isTrusted, trustsBlankMajority }: Evidence,
 ): Verdict {
   const size = others.length + 1;
   const majority = Math.floor(size / 2) + 1;
@@ -90,8 +95,8 @@ export function decideAdmission(
   if (previous === "confirmed" || withData > size - majority) return "confirmed";
   // With `majority - 1` witnesses, too few voters remain for the confirmation above.
   if (witnesses > 0) return witnesses < majority - 1 ? "disputed" : "data-lost";
-  const isNewCluster = withData === 0 && responses.size >= majority - 1;
-  // If an election was interrupted at the first start, only its candidate may have data.
+  const isNewCluster = trustsBlankMajority && withData === 0 && responses.size >= majority - 1;
+  // This is a usual first start. If its election was interrupted, the candidate may have data.
   const isAcceptedByAll = others.every((other) => responses.has(other));
   const isAdmitted = previous === "admitted" || isTrusted || isNewCluster || isAcceptedByAll;
   return isAdmitted ? "admitted" : "undecided";
