@@ -1,6 +1,6 @@
 import { seededRandom } from "@quorate/runtime";
 import { openWal } from "@quorate/wal";
-import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { NODES, VirtualStore } from "../sim/virtual-store.ts";
 import { decode, encode } from "../src/codec.ts";
 import { parseCopyResponse } from "../src/protocol.ts";

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { FileSystemError, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
-import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterEach, describe, expect, it } from "vitest";
 import { decodeFrame } from "../src/register/core/codec/frame-codec.ts";
 import {
   createRegisterNode,
