@@ -26,6 +26,8 @@ export interface TextReadingOptions<T> {
    * @default the error is thrown
    */
   readonly onInvalid?: ((error: RecordsError, raw: string) => void) | undefined;
+  /** Called with each decoded record and its size. If it throws, the record is invalid. */
+  readonly check?: (value: unknown, bytes: number) => void;
   /** See `TextOptions.isLive`. */
   readonly isLive?: boolean;
 }
@@ -203,7 +205,7 @@ export class TextReading<T> {
   }
 
   #decodeBatch(batch: RecordBatch, into: T[]): void {
-    const { onInvalid } = this.#options;
+    const { onInvalid, check } = this.#options;
     if (batch.count === 0) return;
     this.#reader.use(batch);
     // Lines are counted from the previous invalid record, so that many errors take linear time.
@@ -211,7 +213,9 @@ export class TextReading<T> {
     for (let index = 0; index < batch.count; index++) {
       try {
         const value = this.#reader.value(index);
-        if (value !== undefined) into.push(value);
+        if (value === undefined) continue;
+        check?.(value, batch.ends[index]! - batch.starts[index]!);
+        into.push(value);
       } catch (cause) {
         const starts = batch.starts.subarray(counted.index);
         const rest = { ...batch, starts, line: counted.line };

@@ -45,7 +45,7 @@ export function simulatedSubtasks(
   return (restored, eventsOf) => {
     const { clock, random, subtasks } = world;
     const exchange = new SimulatedExchange(world);
-    const memory = alignmentMemory(subtasks);
+    const memory = alignmentMemory(subtasks, graph);
     const giveWay = (): Promise<void> =>
       new Promise((resolve) => clock.setTimer(random.next(), resolve));
     for (let subtask = 0; subtask < subtasks; subtask++) {
@@ -58,7 +58,7 @@ export function simulatedSubtasks(
           subtasks,
           giveWay,
           exchange: exchange.of(subtask),
-          alignment: new WatermarkAlignment(memory, subtask),
+          alignment: new WatermarkAlignment(memory, subtask, subtasks),
         },
         withDuplicateParts(eventsOf(subtask), world),
       );

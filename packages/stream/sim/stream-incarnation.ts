@@ -12,7 +12,7 @@ import type { SimulatedSource, SourceWorld } from "./simulated-source.ts";
 import { type ExchangeWorld, simulatedSubtasks } from "./simulated-subtasks.ts";
 import type { Cover } from "./stream-coverage.ts";
 import type { StoreWorld } from "./modelled-checkpoints.ts";
-import { textCodec } from "./text-codec.ts";
+import { reopeningCodec, textCodec } from "./text-codec.ts";
 import type { SinkWorld, TransactionalLog } from "./transactional-log.ts";
 
 const SLOW_CALL_MS = 60_000;
@@ -101,7 +101,8 @@ export class StreamIncarnation {
       maxDriftMs: pick(random, [20, Infinity]),
       tickMs: pick(random, [1, 20]),
       isObserved: random.next() < 0.5,
-      codec: textCodec,
+      // New input has the same range of event time as the first.
+      codec: program.data.prefix === "" ? textCodec : reopeningCodec,
       clock,
       ...(from && { from }),
       ...(this.#isSlow && SLOW_OPTIONS),

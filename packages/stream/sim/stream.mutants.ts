@@ -132,9 +132,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a timestamp far in the future advances the watermark",
       file: `${SRC}/core/source-input.ts`,
-      original:
-        "      if (aheadMs > horizon.limitMs && !horizon.admits(aheadMs, splitMs)) continue;\n",
-      planted: "",
+      original: "if (aheadMs > limitMs) {",
+      planted: "if (aheadMs > limitMs + Infinity) {",
     },
     {
       bug: "a subtask whose sources have ended still holds the others back",

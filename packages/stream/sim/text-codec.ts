@@ -9,6 +9,19 @@ export const textCodec: StateCodec = {
   decode: (bytes) => untagged(JSON.parse(Buffer.from(bytes).toString())),
 };
 
+/**
+ * Reads checkpoints as if 0.2.0 had written them, which did not store the time that it had closed.
+ * Records for that time are then accepted, and must not be late.
+ */
+export const reopeningCodec: StateCodec = {
+  ...textCodec,
+  decode(bytes) {
+    const value = textCodec.decode(bytes);
+    delete Object(value).closedThroughMs;
+    return value;
+  },
+};
+
 /** A value that JSON cannot represent becomes an object with one of these keys. */
 const MAP = "$map";
 const NUMBER = "$number";

@@ -1,28 +1,5 @@
 import type { WatermarkStrategy } from "./core/time/watermarks.ts";
 
-/** The pauses of a followed directory. Its reader updates them, and checkpoints store them. */
-export interface PauseHistory {
-  /** The longest time between two changes. */
-  longestMs?: number;
-  /** Wall time of the last change. */
-  changedAtMs?: number;
-  /** Whether joins and windows have stopped waiting since that change. */
-  isSkipped?: boolean;
-}
-
-/** What a source knows about the others that feed the same join or window. */
-export interface JoinedSources {
-  readonly others: readonly {
-    readonly isIdle: boolean;
-    readonly isEnded: boolean;
-    readonly watermarkMs: number;
-    readonly hasDefaultIdleness: boolean;
-  }[];
-  /** Shared by all of them: the wall time at which one last resumed after a long pause. */
-  readonly pause: { endedAtMs: number };
-  readonly ownPauses?: PauseHistory;
-}
-
 /** Records that were read together, with the position that follows them. */
 export interface Batch<T> {
   readonly records: readonly T[];
@@ -140,13 +117,6 @@ export interface SourceContext {
    */
   readonly hasDurableCheckpoints?: boolean;
   /**
-   * The other sources that feed the same join or window. Set only if that would drop this source's
-   * next records by passing them while the source is quiet.
-   *
-   * @internal
-   */
-  readonly joined?: JoinedSources | undefined;
-  /**
    * Whether a split without `hasMore` can become idle.
    *
    * @internal
@@ -176,6 +146,13 @@ export interface SourceContext {
  * split, and must not change that choice while it is open.
  */
 export interface Source<T> {
+  /**
+   * Whether the source normally never ends. Windows then stop waiting for the pipeline's other
+   * sources when those end. See `RunOptions.closeWindowsAtEnd`.
+   *
+   * @default false
+   */
+  readonly isEndless?: boolean;
   /** Called once per subtask, at the start and at each restart. */
   open(context: SourceContext): SourceReader<T> | Promise<SourceReader<T>>;
   /**
@@ -234,7 +211,7 @@ export interface Sink<T> {
        */
       readonly isFirstStart?: boolean;
       /**
-       * The checkpoint that the run resumes from, if its store has a lock.
+       * The checkpoint or savepoint that the run resumes from, if its store has a lock.
        *
        * @internal
        */

@@ -1,6 +1,6 @@
 // Detects a pipeline that reads the files that it writes. The files connector sets the symbols.
-import { emitWarning } from "@quorate/runtime/internal";
 import type { GraphNode } from "./graph.ts";
+import { StreamError } from "./stream-error.ts";
 
 export const READS_FILE: unique symbol = Symbol("readsFile");
 export const EXAMPLE_FILE: unique symbol = Symbol("exampleFile");
@@ -15,8 +15,8 @@ export interface WritesFiles {
   readonly [EXAMPLE_FILE]?: string;
 }
 
-/** Warns for each source that selects the files of a sink. Never rejects. */
-export async function warnOfFileLoops(graph: readonly GraphNode[]): Promise<void> {
+/** @throws {StreamError} `invalid-graph` if a source selects the files of a sink. */
+export async function checkFileLoops(graph: readonly GraphNode[]): Promise<void> {
   for (const writer of graph) {
     const path = writer.role === "sink" && (writer.sink as WritesFiles)[EXAMPLE_FILE];
     if (!path) continue;
@@ -24,11 +24,10 @@ export async function warnOfFileLoops(graph: readonly GraphNode[]): Promise<void
       const reads = reader.role === "source" && (reader.source as ReadsFiles)[READS_FILE];
       // A `matches` function may throw for a name that it does not expect.
       if (!reads || !(await reads(path).catch(() => false))) continue;
-      emitWarning(
-        "QUORATE_FILES_LOOP",
-        `${reader.id} reads the files that ${writer.id} writes, so the output becomes input ` +
-          "again. Write to another directory, or exclude the output with the matches option",
-        { source: reader.id, sink: writer.id },
+      throw new StreamError(
+        "invalid-graph",
+        `${reader.id} would read the files that ${writer.id} writes, such as ${path}. Write to ` +
+          "another directory, or exclude the output with the matches option",
       );
     }
   }

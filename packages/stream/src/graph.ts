@@ -56,6 +56,11 @@ export interface SinkNode extends BaseNode {
 
 export type GraphNode = SourceNode | OperatorNode | SinkNode;
 
+/** Whether a node runs a process function of the user, which has its own state and timestamps. */
+export function isUserFunction({ kind }: GraphNode): boolean {
+  return kind === "process" || kind === "coProcess" || kind === "broadcastProcess";
+}
+
 /** A pipeline's nodes in topological order: each comes after the nodes that it reads. */
 export type Graph = readonly GraphNode[];
 

@@ -22,10 +22,10 @@ import { TimeSlice } from "./core/time-slice.ts";
 import { Horizon } from "./core/time/horizon.ts";
 import { TickedTime } from "./core/time/ticked-time.ts";
 import { type ExchangeEdge, Wiring } from "./core/wiring.ts";
-import type { Graph, GraphNode, SourceNode } from "./graph.ts";
+import { type Graph, type GraphNode, isUserFunction, type SourceNode } from "./graph.ts";
 import type { ExchangeOptions, JobOptions } from "./job.ts";
+import { StreamError } from "./stream-error.ts";
 import { tableLoadOptions } from "./table-sources.ts";
-import { warnDiscardedState } from "./warnings.ts";
 
 /** An operator that had to pause while it was firing timers. */
 export interface Stopped {
@@ -166,7 +166,7 @@ export class JobParts {
       context,
       outputs.main,
       node.watermarks as never,
-      new Horizon(node.id, this.#maxAheadMs(node), this.time, node.watermarks.hasDefaultMaxAhead),
+      new Horizon(node.id, this.#maxAheadMs(node), this.time),
       this.#onError(node, context),
       ({ invalid = 0, skipped = 0, reason }) => {
         counter.dropped.invalid += invalid;
@@ -180,7 +180,7 @@ export class JobParts {
   }
 
   #sink(id: string, at: number): SinkBuffer<unknown> {
-    this.#warnIfStored(id);
+    this.#rejectStored(id);
     const { sinkRecords = SINK_RECORDS } = this.#options;
     const backpressure = this.#wiring.backpressureOn(at);
     const buffer = new SinkBuffer<unknown>(sinkRecords, backpressure, this.#hooks.onBarrier);
@@ -196,7 +196,7 @@ export class JobParts {
   ): readonly Channel<unknown>[] {
     const context = this.#contextOf(node.id, at, outputs);
     const inputs = node.create(context, outputs.main) as readonly Channel<unknown>[];
-    if (inputs[0] instanceof Operator) this.#warnIfStored(node.id);
+    if (inputs[0] instanceof Operator) this.#rejectStored(node.id);
     inputs.forEach((input, number) => {
       if (input instanceof Port) input.backpressure = this.#wiring.backpressureOnInput(at, number);
     });
@@ -214,13 +214,23 @@ export class JobParts {
   }
 
   /**
-   * Warns if the checkpoint has state for a node that is now stateless. Only the last layer counts,
-   * because older ones may have state that an earlier run already discarded.
+   * Throws if the checkpoint has state for a node that is now stateless. Only the last layer counts,
+   * because older ones may have state that an earlier run was allowed to discard.
    */
-  #warnIfStored(id: string): void {
-    const { restored, subtask = 0, allowDropped } = this.#options;
-    if (subtask === 0 && restored?.at(-1)?.operators.has(id) && !allowDropped?.includes(id))
-      warnDiscardedState(id, []);
+  #rejectStored(id: string): void {
+    const { restored, allowDropped } = this.#options;
+    if (!restored?.at(-1)?.operators.has(id) || allowDropped?.includes(id)) return;
+    const message = `the checkpoint has state for ${id}, which is now stateless; restore that operator, or discard its state with allowDropped`;
+    throw new StreamError("incompatible-state", message);
+  }
+
+  /** A source that ends next to an endless one would otherwise hold the windows back forever. */
+  #closesWindows(at: number): boolean {
+    const { closeWindowsAtEnd, hasDurableCheckpoints } = this.#options;
+    const endless = this.#graph.map((node) => node.role === "source" && node.source.isEndless);
+    return (
+      closeWindowsAtEnd ?? (!hasDurableCheckpoints || (!endless[at] && endless.includes(true)))
+    );
   }
 
   #onError({ id, onError }: GraphNode, context: OperatorContext): OnRecordError {
@@ -248,8 +258,11 @@ export class JobParts {
     const context: OperatorContext = {
       ...this.#checkpointContextOf(id),
       isNamed: id !== `${this.#graph[at]?.kind}-${at}`,
+      isUserFunction: isUserFunction(this.#graph[at] as GraphNode),
       ...(pieces && { pieces }),
       isLogged,
+      closesWindows: this.#closesWindows(at),
+      mayDropState: this.#options.allowDropped?.includes(id) ?? false,
       processingTime: this.time,
       migrations: this.#graph[at]?.migrations ?? {},
       restoring: (filling) => void this.restoring.push(filling),

@@ -31,8 +31,12 @@ export interface JobOptions {
   readonly clock?: Pick<Clock, "now">;
   /** The layers of the checkpoint to resume from, oldest first. */
   readonly restored?: readonly StoredLayer[];
-  /** IDs of removed operators whose state may be discarded. @default none */
+  /** See `RunOptions.allowDropped`. @default none */
   readonly allowDropped?: readonly string[];
+  /** See `RunOptions.closeWindowsAtEnd`. */
+  readonly closeWindowsAtEnd?: boolean | undefined;
+  /** See `SourceContext.hasDurableCheckpoints`. @default false */
+  readonly hasDurableCheckpoints?: boolean;
   /** Index of this subtask among `subtasks`. @default 0 of 1 */
   readonly subtask?: number;
   readonly subtasks?: number;
@@ -213,6 +217,15 @@ export class Job {
    */
   end(source: SourceInput<unknown>): void {
     this.#guarded(source, () => source.end());
+  }
+
+  /**
+   * See `SourceInput.settle`.
+   *
+   * @throws {StreamError} `record-failed`
+   */
+  settle(source: SourceInput<unknown>, finalMs: number | undefined): void {
+    this.#guarded(source, () => source.settle(finalMs));
   }
 
   /**

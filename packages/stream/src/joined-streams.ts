@@ -9,7 +9,7 @@ import type { GraphInput } from "./graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { validate } from "./stream-error.ts";
 import { WindowedStream } from "./windowed-stream.ts";
-import { checkingFirstResult } from "./warnings.ts";
+import { checkingFirstResult } from "./check-results.ts";
 
 interface KeyedInput<K, T> {
   readonly input: GraphInput;

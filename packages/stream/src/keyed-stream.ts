@@ -1,6 +1,7 @@
 import { is, type Rule } from "@quorate/runtime/options/internal";
-import { accumulate, type Aggregate, applyReduce, detach, shallowCopy } from "./core/aggregate.ts";
+import { accumulate, type Aggregate, applyReduce } from "./core/aggregate.ts";
 import { type CoKeys, type CoProcessFactory, CoProcessOperator } from "./core/co-process.ts";
+import { deepCopy } from "./core/deep-copy.ts";
 import { deduplicate, type DeduplicateOptions } from "./core/deduplicate.ts";
 import { rowJoinOptions, type TableJoinChange, type TableRows } from "./core/joins/row-join.ts";
 import { tableJoin, type TableJoinOptions } from "./core/joins/table-join.ts";
@@ -20,6 +21,7 @@ import { countEvictor } from "./core/windows/evictors.ts";
 import { countOrEndTrigger, countTrigger, everyCountTrigger } from "./core/windows/triggers.ts";
 import { BroadcastConnectedStreams, BroadcastStream } from "./broadcast-stream.ts";
 import { checkAggregate, checkFunction } from "./check-function.ts";
+import { checkingFirstResult, sameKeyType } from "./check-results.ts";
 import { ConnectedKeyedStreams } from "./connected-streams.ts";
 import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "./graph.ts";
@@ -27,7 +29,6 @@ import { JoinedStreams } from "./joined-streams.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { addRowJoin } from "./row-join-stages.ts";
 import { validate } from "./stream-error.ts";
-import { checkingFirstResult, comparingKeyTypes } from "./warnings.ts";
 import { WindowedStream } from "./windowed-stream.ts";
 
 const KEYED_STREAM: Rule = {
@@ -57,8 +58,8 @@ export class KeyedStream<K extends Key, T> {
     return this.#pipeline.operator<T>("reduce", [this.#input], (context, next) => [
       new RollingOperator(context, next, this.#keyOf, {
         add: (before: T | undefined, value: T) =>
-          before === undefined ? shallowCopy(value) : applyReduce(reduce, before, value),
-        result: (accumulator: T, mayChange) => (mayChange ? shallowCopy(accumulator) : accumulator),
+          before === undefined ? deepCopy(value) : applyReduce(reduce, before, value),
+        result: (accumulator: T) => accumulator,
       }),
     ]);
   }
@@ -79,11 +80,7 @@ export class KeyedStream<K extends Key, T> {
     return this.#pipeline.operator<unknown>("aggregate", [this.#input], (context, next) => [
       new RollingOperator(context, next, this.#keyOf, {
         add: (before: Acc | undefined, value: T) => accumulate(aggregate, before, value),
-        result(accumulator: Acc, mayChange, key: K) {
-          const value = aggregate.result(accumulator);
-          const output = toOutput(value, key);
-          return mayChange && (value as unknown) === accumulator ? detach(output, value) : output;
-        },
+        result: (accumulator: Acc, key: K) => toOutput(aggregate.result(accumulator), key),
         keeps: kindOf(aggregate.create()),
       }),
     ]);
@@ -119,14 +116,14 @@ export class KeyedStream<K extends Key, T> {
     });
   }
 
-  /** Same as without options. With `emitsRest`, incomplete windows are emitted when the input ends. */
+  /** Same as without options. `emitsRest` decides whether the end of the input emits incomplete windows. */
   countWindow(size: number, options: { readonly emitsRest?: boolean }): WindowedStream<K, T>;
   /**
    * Groups every `size` records of a key into a window. With `slide`, emits the last `size` records
    * after every `slide` records.
    *
-   * A window that is incomplete when the input ends stays in the state for the next run, and
-   * without `slide` causes a warning. With `{ emitsRest: true }`, it is emitted instead.
+   * Without `slide`, an incomplete window is emitted if the end of the input closes windows (see
+   * `RunOptions.closeWindowsAtEnd`). `emitsRest: true` emits it at every end, and `false` never.
    */
   countWindow(size: number, slide?: number): WindowedStream<K, T>;
   countWindow(
@@ -137,7 +134,9 @@ export class KeyedStream<K extends Key, T> {
     const windows = this.window(global());
     if (typeof slide === "object") {
       const { emitsRest } = validate.options("countWindow", slide, { emitsRest: is.boolean });
-      return windows.trigger(emitsRest ? countOrEndTrigger(size) : countTrigger(size));
+      return windows.trigger(
+        emitsRest === false ? countTrigger(size) : countOrEndTrigger(size, emitsRest),
+      );
     }
     validate.argument("slide", slide, is.integer({ min: 1 }));
     return windows
@@ -303,7 +302,8 @@ export class KeyedStream<K extends Key, T> {
 
   #joinKeys<Right>(kind: string, right: KeyedStream<K, Right>): CoKeys<K, T, Right> {
     this.#checkOther(kind, right);
-    return comparingKeyTypes(kind, this.#keyOf, right.#keyOf);
+    const checking = sameKeyType(kind, "keys");
+    return { left: checking(this.#keyOf), right: checking(right.#keyOf) };
   }
 
   #checkOther<Right>(method: string, other: KeyedStream<K, Right>): void {

@@ -16,7 +16,7 @@ import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "./graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { StagedNode } from "./stages.ts";
-import { checkingFirstResult, comparingIdTypes } from "./warnings.ts";
+import { checkingFirstResult, sameKeyType } from "./check-results.ts";
 
 interface Side<T> {
   readonly input: GraphInput;
@@ -62,7 +62,7 @@ export function addRowJoin<Left, Right, Out>(
 }
 
 function addRouting<T>(pipeline: Pipeline, { input, keyOf, rows }: Side<T>): GraphInput {
-  const idOf = comparingIdTypes(rows.idOf);
+  const idOf = sameKeyType("tableJoin", "IDs on one side")(rows.idOf);
   const { isDeleted, isTruncated } = rows;
   const side: TableRows<T> = {
     idOf,

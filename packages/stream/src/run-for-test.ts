@@ -4,6 +4,7 @@ import type { Checkpoint } from "./checkpoint/checkpoint.ts";
 import { layerOfSubtasks } from "./checkpoint/merge-layers.ts";
 import { ERROR_POLICY, type ErrorPolicy } from "./core/record-location.ts";
 import type { StateBackend } from "./core/state/state-backend.ts";
+import { checkFileLoops } from "./file-loops.ts";
 import type { Graph } from "./graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { type DropReport, dropReport, warnOfDropped } from "./run/dropped-records.ts";
@@ -89,6 +90,7 @@ export async function runForTest(
   const checked = validate.options("runForTest", options, RULES);
   const { crashes = [], parallelism = 1, onDropped = warnOfDropped } = checked;
   const graph = pipeline.checkedGraph();
+  await checkFileLoops(graph);
   const counts = typeof parallelism === "number" ? [parallelism] : parallelism;
   let checkpoint: TestCheckpoint | undefined;
   let nowMs = 0;

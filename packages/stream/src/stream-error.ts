@@ -7,8 +7,9 @@ import type { RecordLocation } from "./core/record-location.ts";
  * The reason why a call or a run failed. The list is closed, so a `switch` can be exhaustive.
  *
  * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
- * - `invalid-graph`: the pipeline has no source, two operators have the same ID, or streams of
- *   different pipelines are combined.
+ * - `invalid-graph`: the pipeline has no source, two operators have the same ID, streams of
+ *   different pipelines are combined, a window has no event time or can never emit, or a source
+ *   would read the files of a sink.
  * - `invalid-timestamp`: an event time, watermark or timer is not a number, but for example a
  *   string, a `Date` or `NaN`. The message shows the value, and `place` locates the record.
  * - `record-failed`: an operator's function threw or returned an invalid value, such as an invalid
@@ -24,11 +25,13 @@ import type { RecordLocation } from "./core/record-location.ts";
  * - `checkpoint-failed`: a checkpoint could not be stored, or timed out.
  * - `damaged-checkpoint`: a stored checkpoint is corrupt, and using an older one would repeat
  *   output that sinks have committed. The message names the file.
- * - `incompatible-state`: a checkpoint does not match the pipeline. The message names the operator.
+ * - `incompatible-state`: a checkpoint does not match the pipeline, or is older than the files of
+ *   a sink. The message names the operator.
  * - `state-failed`: state could not be read, written or encoded. The message names the file or key.
  *   A restart rebuilds the state on disk from the checkpoint.
  * - `invalid-record`: a source could not decode a record, or a sink could not encode one. A run
- *   reports it as the `cause` of `source-failed` or `sink-failed`.
+ *   reports it as the `cause` of `source-failed` or `sink-failed`. It is also the code for a record
+ *   whose window an earlier run has closed.
  * - `position-lost`: the data after a saved position was deleted, truncated or replaced.
  * - `transaction-lost`: a transaction that a checkpoint recorded can no longer be committed.
  * - `in-use`: another run uses the same checkpoint directory. The message names its process. Stop

@@ -49,16 +49,19 @@ class CopyingDeserializer extends BaseDeserializer {
  */
 const MAX_UNTRACKED_OBJECTS = 10_000;
 const MAX_UNTRACKED_DEPTH = 64;
+/** V8 encodes values that are nested deeper than it can decode, which is about 2,000 levels. */
+const MAX_DEPTH = 1_000;
 let untrackedLeft = 0;
 let visited: Set<object> | undefined;
 
-/** Describes the first object that would lose its methods. The loops are separate for speed. */
+/** Describes the first object that would not be restored. The loops are separate for speed. */
 function findLoss(value: object, depth: number): string | undefined {
   if (untrackedLeft-- <= 0 || depth > MAX_UNTRACKED_DEPTH) {
     untrackedLeft = 0;
     visited ??= new Set();
     if (visited.has(value)) return undefined;
     visited.add(value);
+    if (depth >= MAX_DEPTH) return `it is nested more than ${MAX_DEPTH} levels deep`;
   }
   // Reading `constructor` is faster than `Object.getPrototypeOf`.
   const isPlain = value.constructor === Object || value.constructor === Array;

@@ -5,12 +5,7 @@ import type { Key } from "./core/state/key-groups.ts";
 import { isEndless, type WindowAssigner } from "./core/windows/assigners.ts";
 import { elementsOf, reducing, valuesOf } from "./core/windows/contents.ts";
 import type { Evictor, WindowElement } from "./core/windows/evictors.ts";
-import {
-  eventTimeTrigger,
-  neverTrigger,
-  processingTimeTrigger,
-  type Trigger,
-} from "./core/windows/triggers.ts";
+import { eventTimeTrigger, processingTimeTrigger, type Trigger } from "./core/windows/triggers.ts";
 import {
   type KeyedWindow,
   WindowOperator,
@@ -21,7 +16,7 @@ import type { GraphInput } from "./graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { checkAggregate, checkEmits, checkFunction, checkMethods } from "./check-function.ts";
 import { StreamError, validate } from "./stream-error.ts";
-import { checkingFirstResult, warnNoTrigger } from "./warnings.ts";
+import { checkingFirstResult } from "./check-results.ts";
 
 /** The input and the settings of a window operator. */
 export interface Windowing<K, T> {
@@ -56,7 +51,7 @@ export class WindowedStream<K extends Key, T> {
     this.#windowing = windowing;
   }
 
-  /** Sets when a window emits. By default it emits at its end, and a global window never does. */
+  /** Sets when a window emits. By default it emits at its end. A global window needs a trigger. */
   trigger(trigger: Trigger<T>): WindowedStream<K, T> {
     checkMethods("the trigger", trigger, ["onRecord"], ["onTimer"]);
     return this.#with({ trigger });
@@ -175,7 +170,11 @@ export class WindowedStream<K extends Key, T> {
     const { pipeline, input, keyOf, assigner, trigger, lateTag } = this.#windowing;
     const { allowedLatenessMs = 0 } = this.#windowing;
     const isGlobal = isEndless(assigner);
-    if (isGlobal && !trigger) warnNoTrigger();
+    if (isGlobal && !trigger) {
+      const message =
+        "global() windows never emit without a trigger; add .trigger(...) or use countWindow";
+      throw new StreamError("invalid-graph", message);
+    }
     const fullSpec: WindowSpec<K, T, Acc, Agg, Out> = {
       ...spec,
       assigner,
@@ -195,6 +194,5 @@ export class WindowedStream<K extends Key, T> {
 }
 
 function defaultTrigger(assigner: WindowAssigner): Trigger<unknown> {
-  if (isEndless(assigner)) return neverTrigger;
   return assigner.domain === "event" ? eventTimeTrigger : processingTimeTrigger;
 }

@@ -1,6 +1,5 @@
-import { setLogger } from "@quorate/runtime";
 import fc from "fast-check";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { CheckpointLayer } from "../src/core/state/layer.ts";
 import {
   createPipeline,
@@ -59,6 +58,7 @@ async function runVersions(
   { withState }: Backend,
   versions: readonly (readonly [Version, readonly Event[]])[],
   keysLeft: (keys: number) => void = () => {},
+  dropsAt?: number,
 ): Promise<readonly unknown[]> {
   return withState(async (state) => {
     const out: unknown[] = [];
@@ -71,7 +71,11 @@ async function runVersions(
         .keyBy(({ key }) => key);
       version(keyed).to(new MemorySink(), "out");
       const options = { codec: v8Codec, keyGroups: 16, nowMs: 0, isObserved: true, ...state };
-      const job = new Job(pipeline.graph, { ...options, restored });
+      const job = new Job(pipeline.graph, {
+        ...options,
+        restored,
+        allowDropped: number === dropsAt ? ["sums"] : [],
+      });
       try {
         await job.restored();
         const [source] = job.sources.values();
@@ -163,23 +167,42 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
         .named("sums");
 
   it.each([
-    ["a reduce becomes a window", 1, reduced, paired, 1],
-    ["an open window becomes a reduce", 1, paired, reduced, 2],
-    ["a closed window becomes a reduce", 0, paired, reduced, 1],
-    ["a large list is renamed", 1, listedIn("a"), listedIn("b"), 5_000],
-    ["one of two states is removed", 0, listedIn("a", "b"), listedIn("b"), 1],
-  ])("losing all state is reported: if %s, %i time(s)", async (_, times, one, other, records) => {
-    const warn = vi.fn<(...event: unknown[]) => void>();
-    setLogger({ ...console, warn });
-    onTestFinished(() => setLogger(undefined));
-    await runVersions(backend, [
-      [one, at(0)],
-      [one, at(...Array.from({ length: records }, () => 1))],
-      [other, []],
-      [other, []],
-    ]);
-    const logged = warn.mock.calls.map((event) => JSON.stringify(event));
-    expect(logged).toEqual(Array(times).fill(expect.stringContaining("sums starts without")));
+    ["a reduce becomes a window", reduced, paired, 1],
+    ["a large list is renamed", listedIn("a"), listedIn("b"), 5_000],
+    ["one of two states is removed", listedIn("a", "b"), listedIn("b"), 1],
+  ])(
+    "state is dropped only with allowDropped, which is needed once, if %s",
+    async (_, one, other, records) => {
+      const versions = [
+        [one, at(0)],
+        [one, at(...Array.from({ length: records }, () => 1))],
+        [other, []],
+        [other, []],
+      ] as const;
+      await expect(runVersions(backend, versions)).rejects.toMatchObject({
+        code: "incompatible-state",
+        message: expect.stringMatching(/sums.*does not declare.*allowDropped/),
+      });
+      await expect(runVersions(backend, versions, () => {}, 2)).resolves.toBeDefined();
+    },
+  );
+
+  it("a state may lose its time to live", async () => {
+    const counted =
+      (ttl?: { ttlMs: number }): Version =>
+      (stream) =>
+        stream
+          .process<number>(({ state, emit }) => {
+            const count = state.value<number>("count", ttl);
+            return { onRecord: () => (count.set((count.get() ?? 0) + 1), emit(count.get()!)) };
+          })
+          .named("sums");
+    expect(
+      await runVersions(backend, [
+        [counted({ ttlMs: 100 }), at(1)],
+        [counted(), at(2)],
+      ]),
+    ).toEqual([1, 2]);
   });
 
   it("count windows may grow", async () => {
@@ -192,7 +215,7 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
         [counted(2), at(1, 2, 3)],
         [counted(3), at(4, 5, 6)],
       ]),
-    ).toEqual([2, 3]);
+    ).toEqual([2, 3, 1]);
   });
 
   const value =
@@ -240,7 +263,7 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
     [
       "tumbling windows became global",
       summedIn(tumbling(30)),
-      summedIn(global()),
+      (s) => s.window(global()).trigger(eventTimeTrigger).aggregate(summing).named("sums"),
       ["tumbling(30)", "global()"],
     ],
     [
@@ -305,7 +328,7 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
     },
   );
 
-  it("accepts any change if no window is open, the state name differs, or it is migrated", async () => {
+  it("accepts any change if no window is open or it is migrated", async () => {
     expect(
       await runVersions(backend, [
         [summedIn(tumbling(30)), []],
@@ -313,12 +336,6 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
       ]),
     ).toHaveLength(1);
     const total: Version = (stream) => stream.aggregate(counting).named("sums");
-    expect(
-      await runVersions(backend, [
-        [total, at(1)],
-        [summedIn(tumbling(30)), at(2)],
-      ]),
-    ).toEqual([1, { key: "a", startMs: 0, endMs: 30, sum: 1 }]);
     const migration: StateMigration = { version: 2, migrate: (sum: number) => [sum] };
     const migrated: Version = (stream) =>
       stream.aggregate(gathering).named("sums").migrateState("accumulator", migration);

@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it } from "vitest";
 import {
   createPipeline,
   memoryCheckpoints,
@@ -25,30 +25,25 @@ const OPERATORS = {
 };
 type Kind = keyof typeof OPERATORS | "sink";
 
-/** Deploys each kind under one name, and returns whether each deployment warned or failed. */
+/** Deploys each kind under one name, and returns whether each deployment failed. */
 async function deploy(...kinds: Kind[]): Promise<boolean[]> {
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
   const checkpoints = memoryCheckpoints();
   const reports = [];
   for (const kind of kinds) {
-    warn.mockClear();
     const sink = new MemorySink<unknown>();
     const pipeline =
       kind === "sink" ? input().to(sink, "it") : OPERATORS[kind]().named("it").to(sink, "out");
     const end = await runPipeline(pipeline, { checkpoints }).done.catch(() => "failed");
-    reports.push(
-      end === "failed" || JSON.stringify(warn.mock.calls).includes("it starts without its stored"),
-    );
+    reports.push(end === "failed");
   }
   return reports;
 }
 
 it.each(["map", "filter", "flatMap", "sink"] as const)(
-  "a %s that takes the name of a stateful operator warns once",
+  "a %s that takes the name of a stateful operator fails, and the earlier program still starts",
   async (kind) => {
     for (const earlier of ["reduce", "aggregate", "asyncMap"] as const)
-      expect(await deploy(earlier, earlier, kind, kind)).toEqual([false, false, true, false]);
+      expect(await deploy(earlier, earlier, kind, earlier)).toEqual([false, false, true, false]);
   },
 );
 

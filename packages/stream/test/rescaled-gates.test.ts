@@ -3,7 +3,7 @@ import { mergeLayers } from "../src/checkpoint/merge-keyed.ts";
 import { layerOfSubtasks } from "../src/checkpoint/merge-layers.ts";
 import { readLayer } from "../src/checkpoint/read-layers.ts";
 import type { CheckpointLayer } from "../src/core/state/layer.ts";
-import { boundedDisorder, createPipeline, fromArray, MemorySink, tumbling } from "../src/index.ts";
+import { boundedDisorder, createPipeline, fromArray, MemorySink } from "../src/index.ts";
 import { Job } from "../src/job.ts";
 import { v8Codec } from "../src/v8-codec.ts";
 
@@ -12,9 +12,10 @@ pipeline
   .from(fromArray<number>([]), { watermarks: boundedDisorder((atMs) => atMs, 0) })
   .named("times")
   .keyBy(() => "key")
-  .window(tumbling(10))
-  .reduce((first) => first)
-  .named("windows")
+  .process((context) => ({
+    onRecord: (ms) => void (ms <= context.watermarkMs && context.countLate()),
+  }))
+  .named("late")
   .to(new MemorySink(), "sink");
 
 /** Pushes each subtask's timestamps, in subtask order, and then takes a checkpoint. */
@@ -55,7 +56,7 @@ function run(
   deliver();
   return {
     layer: layerOfSubtasks(jobs.map((job) => job.takeLayer(id)!)),
-    late: jobs.reduce((sum, job) => sum + (job.dropped().get("windows")?.late ?? 0), 0),
+    late: jobs.reduce((sum, job) => sum + (job.dropped().get("late")?.late ?? 0), 0),
   };
 }
 

@@ -121,8 +121,8 @@ describe("incorrect use of state", () => {
     first.push("a");
     expect(String(warn.mock.lastCall?.[0])).toContain("state lazy is declared too late");
     warn.mockRestore();
-    const { push } = start(factory, [first.job.checkpoint(1)]);
-    expect(() => push("a")).toThrow("state lazy is declared too late");
+    const restored = [first.job.checkpoint(1)];
+    expect(() => start(factory, restored)).toThrow("the state lazy, which the program does not");
   });
 
   it("rejects a write without a current key", () => {

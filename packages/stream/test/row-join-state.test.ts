@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { type Change, changesOf, layersOf } from "../src/core/state/changelog.ts";
 import { inGroupOf, keyGroup } from "../src/core/state/key-groups.ts";
 import type { CheckpointLayer } from "../src/core/state/layer.ts";
@@ -19,8 +19,8 @@ describe.each(backends)("the rows of a table join $name", (backend) => {
   const step = fc.record({
     side: fc.constantFrom("left", "right"),
     row: fc.record({
-      id: fc.constantFrom(0, 1, "1", 1n, true, "true", "\ud800"),
-      key: fc.constantFrom(1, 1, 1, "1", undefined),
+      id: fc.constantFrom("0", "1", "01", "1n", "", "true", "\ud800"),
+      key: fc.constantFrom(1, 1, 1, 2, undefined),
       value: fc.nat(99),
     }),
     next: fc.constantFrom("row", "row", "row", "checkpoint", "checkpoint", "restart"),
@@ -29,8 +29,6 @@ describe.each(backends)("the rows of a table join $name", (backend) => {
   it.each(["checkpoints", "a changelog"])(
     "give the same changes in the same order however they are stored, restored from %s",
     async (source) => {
-      // The mixed types of IDs and keys cause warnings.
-      using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
       const isLogged = source === "a changelog";
       const property = fc.asyncProperty(
         fc.array(step, { minLength: 20, maxLength: 50 }),

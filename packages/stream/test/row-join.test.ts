@@ -43,16 +43,15 @@ describe("tableJoin with row IDs", () => {
     expect(join).toHaveBeenCalledTimes(calls);
   });
 
-  it("warns once if a deletion's ID has another type than the row's", async () => {
-    using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  it("fails if a deletion's ID has another type than the row's", async () => {
     const rows = [{ id: 1, key: 1 }, { id: "1" }, { id: "2" }].map((each) => ({
       side: "left",
       ...each,
     }));
-    await runForTest(joined(rows as Row[]).to(new MemorySink(), "out"));
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([
-      expect.stringContaining("number and string IDs"),
-    ]);
+    const pipeline = joined(rows as Row[]).to(new MemorySink(), "out");
+    await expect(runForTest(pipeline, { onError: "skip" })).rejects.toThrow(
+      "number and string IDs",
+    );
   });
 
   it("stores nothing for deleted rows", async () => {

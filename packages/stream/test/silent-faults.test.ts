@@ -6,11 +6,13 @@ import {
   type DataStream,
   deadLetter,
   type DeadLetter,
+  everyCountTrigger,
   fromArray,
   global,
   type KeyedStream,
   MemorySink,
   memoryCheckpoints,
+  noEventTime,
   outputTag,
   runForTest,
   runPipeline,
@@ -61,12 +63,17 @@ describe("keys", () => {
     expect(await run(largest.aggregate(count))).toEqual([1, 1]);
   });
 
-  it("warns once if the two sides of a join have keys of different types", async () => {
-    const warnings = captureWarnings();
+  it("of different types end a join under any error policy and restart strategy", async () => {
     const times = createPipeline().from(fromArray([1, 2]), { watermarks });
     const strings = times.keyBy<string | number>(String);
-    await run(strings.intervalJoin(times.keyBy(Number), { fromMs: 0, toMs: 0 }, sum));
-    expect(warnings).toEqual([expect.stringContaining("string keys on the left and number keys")]);
+    const joined = strings.intervalJoin(times.keyBy(Number), { fromMs: 0, toMs: 0 }, sum);
+    const options = { onError: "skip", checkpoints: memoryCheckpoints() } as const;
+    await expect(
+      runPipeline(joined.to(new MemorySink(), "out"), options).done,
+    ).rejects.toMatchObject({
+      code: "record-failed",
+      message: expect.stringContaining("string and number keys"),
+    });
   });
 });
 
@@ -167,10 +174,10 @@ describe("a function that returns a promise without being async", () => {
       "onBroadcast of broadcastProcess-2",
       () => withBroadcast({ onRecord() {}, onBroadcast: promise }),
     ],
-  ])("is named in one warning: %s", async (name, create) => {
-    const warnings = captureWarnings();
-    await run(create());
-    expect(warnings).toEqual([expect.stringContaining(`${name} returned a promise`)]);
+  ])("ends the run under any error policy: %s", async (name, create) => {
+    await expect(collect(create(), { onError: "skip" })).rejects.toThrow(
+      `${name} failed: it returned a promise`,
+    );
   });
 });
 
@@ -203,17 +210,15 @@ describe("a join function that throws for one stored record", () => {
 describe("count windows at the end of the input", () => {
   const keyed = (length) => from(Array.from({ length }, (_, at) => at)).keyBy((at) => at % 2);
 
-  it("warn only if records were not emitted", async () => {
-    const warnings = captureWarnings();
-    expect(await run(keyed(8).countWindow(2).aggregate(count))).toEqual([2, 2, 2, 2]);
-    expect(warnings).toEqual([]);
-    expect(await run(keyed(5).countWindow(2).aggregate(count))).toEqual([2, 2]);
-    expect(warnings).toEqual([expect.stringContaining("incomplete count windows for 1 key(s)")]);
+  it("are left out with emitsRest: false", async () => {
+    expect(await run(keyed(5).countWindow(2, { emitsRest: false }).aggregate(count))).toEqual([
+      2, 2,
+    ]);
   });
 
-  it.each([0, 1, 5, 6, 7, 13])("emit each of %i records once with emitsRest", async (length) => {
+  it.each([0, 1, 5, 6, 7, 13])("emit each of %i records once", async (length) => {
     const warnings = captureWarnings();
-    const windows = keyed(length).countWindow(3, { emitsRest: true });
+    const windows = keyed(length).countWindow(3);
     const batches = await run(windows.process<number[]>((all, _, emit) => emit([...all])));
     expect(batches.flat().toSorted((a, b) => a - b)).toEqual([...Array(length).keys()]);
     expect(batches.filter((batch) => batch.length < 3).length).toBeLessThanOrEqual(2);
@@ -238,6 +243,34 @@ describe("accumulators", () => {
     const wrapped = await run(keyed().aggregate(aggregate, (total, key) => ({ key, total })));
     expect(wrapped.map(({ total }) => total)).toEqual(expected);
     expect(input).toEqual(ones());
+  });
+
+  const tally = {
+    create: () => ({ seen: { list: [] as number[], set: new Set<number>() } }),
+    add: (all, ms: number) => (all.seen.list.push(ms), all.seen.set.add(ms), all),
+    result: ({ seen }) => ({ seen }),
+  };
+  it.each<[string, (keyed: KeyedStream<string, number>) => DataStream<unknown>]>([
+    ["aggregate", (keyed) => keyed.aggregate(tally)],
+    [
+      "an add that returns a new outer object",
+      (keyed) => keyed.aggregate({ ...tally, add: (all, ms) => ({ ...tally.add(all, ms) }) }),
+    ],
+    [
+      "a window that fires again",
+      (keyed) => keyed.window(global()).trigger(everyCountTrigger(1)).aggregate(tally),
+    ],
+    [
+      "a process function",
+      (keyed) =>
+        keyed.process(({ state, emit }) => {
+          const all = state.aggregating("all", tally);
+          return { onRecord: (ms) => (all.add(ms), emit(all.get())) };
+        }),
+    ],
+  ])("with nested objects do not change the earlier results of %s", async (_, build) => {
+    const expected = [[1], [1, 2]].map((list) => ({ seen: { list, set: new Set(list) } }));
+    expect(await run(build(timed([1, 2])))).toEqual(expected);
   });
 
   it("modified in place are not shared between overlapping windows", async () => {
@@ -292,13 +325,11 @@ describe("promises", () => {
     await expect(async () => build(timed([1]))).rejects.toThrow("must not be async");
   });
 
-  it("from filter or flatMap fail the record, and from map give a warning", async () => {
+  it("from filter, flatMap or map fail the run", async () => {
     const promise = (): never => Promise.resolve(false) as never;
     await expect(run(from([1]).filter(promise))).rejects.toThrow("returned a promise");
     await expect(run(from([1]).flatMap((_value, _emit) => promise()))).rejects.toThrow("a promise");
-    const warnings = captureWarnings();
-    await run(from([1, 2]).map(promise));
-    expect(warnings).toEqual([expect.stringContaining("map-1 returned a promise")]);
+    await expect(run(from([1]).map(promise))).rejects.toThrow("returned a promise");
   });
 });
 
@@ -326,6 +357,39 @@ describe("options that would change the result", () => {
   });
 });
 
+describe("a program without a meaningful result", () => {
+  const inWindows = (stream: DataStream<number>) =>
+    run(
+      stream
+        .keyBy(() => 0)
+        .window(tumbling(10))
+        .reduce(sum),
+    );
+
+  it.each<[string, string, () => unknown]>([
+    ["invalid-graph", "source-0 has none", () => inWindows(from([1]))],
+    ["invalid-graph", "without a trigger", () => timed([1]).window(global()).reduce(sum)],
+    ["invalid-option", "more than 100000 windows", () => sliding(30 * 86_400_000, 60)],
+    [
+      "invalid-timestamp",
+      "must be milliseconds",
+      () => run(timed([1.7e18]).window(sliding(100, 10)).reduce(sum)),
+    ],
+    ["record-failed", "returned records", () => run(from([1, 2]).flatMap((n, _index) => [n]))],
+  ])("fails with %s: %s", async (code, text, build) => {
+    await expect(async () => build()).rejects.toMatchObject({
+      code,
+      message: expect.stringContaining(text),
+    });
+  });
+
+  it("does not include one window for the whole input, with noEventTime", async () => {
+    expect(
+      await inWindows(createPipeline().from(fromArray([1, 2]), { watermarks: noEventTime() })),
+    ).toEqual([3]);
+  });
+});
+
 describe("warnings", () => {
   const inWindows = (keyed: KeyedStream<string, number>): Promise<unknown> =>
     run(keyed.window(tumbling(10)).reduce(sum));
@@ -333,19 +397,6 @@ describe("warnings", () => {
   it.each<[string, string, () => unknown]>([
     ["EVENT_TIME", "looks like seconds", () => inWindows(timed([1_700_000_000]))],
     ["EVENT_TIME", "looks like microseconds", () => inWindows(timed([1.7e15]))],
-    ["EVENT_TIME", "have the timestamp 0", () => inWindows(from([1]).keyBy(String))],
-    ["RETURN_VALUE", "returned records", () => run(from([1, 2]).flatMap((n, _index) => [n]))],
-    ["OPEN_WINDOWS", "without a trigger", () => timed([1]).window(global()).reduce(sum)],
-    [
-      "OPEN_WINDOWS",
-      "open processing-time windows",
-      () =>
-        run(
-          timed([1])
-            .window(tumbling(10, { domain: "processing" }))
-            .reduce(sum),
-        ),
-    ],
     [
       "NO_SINK",
       "reduce-1 reaches no sink",
@@ -438,12 +489,25 @@ describe("the end of the input", () => {
     expect(await run(joined)).toEqual([10]);
   });
 
+  it("emits each processing-time window once, in time for the windows after it", async () => {
+    const hours = timed([1, 2]).window(tumbling(3_600_000, { domain: "processing" }));
+    const sums = hours.trigger(continuousTrigger(10, "processing")).reduce(sum);
+    expect(
+      await run(
+        sums
+          .keyBy(() => 0)
+          .window(tumbling(86_400_000))
+          .reduce(sum),
+      ),
+    ).toEqual([3]);
+  });
+
   it("fires a continuous trigger on a global window one last time", async () => {
     const windows = timed([1, 2]).window(global()).trigger(continuousTrigger(10, "event"));
     expect(await run(windows.reduce(sum))).toEqual([3]);
   });
 
-  it("makes a later record late if its version was pruned, instead of unmatched", async () => {
+  it("rejects a later record if its version was pruned, instead of leaving it unmatched", async () => {
     captureWarnings();
     const checkpoints = memoryCheckpoints();
     const sink = new MemorySink<number | undefined>();
@@ -453,12 +517,10 @@ describe("the end of the input", () => {
         .temporalJoin(timed([10, 20, 30, 40], pipeline), (_, version) => version)
         .named("join")
         .to(sink, "out");
-      const running = runPipeline(pipeline, { checkpoints });
-      await running.done;
-      return (await running.metrics()).operators.get("join")?.lateRecords;
+      return runPipeline(pipeline, { checkpoints }).done;
     };
     await runWith([50]);
-    expect(await runWith([50, 15])).toBe(1);
+    await expect(runWith([50, 15])).rejects.toMatchObject({ code: "invalid-record" });
     expect(sink.committed).toEqual([40]);
   });
 });

@@ -72,7 +72,13 @@ function jobOf<In>(
   const stream = pipeline.from(fromArray<In>([])).named("in").keyBy(keyOf).process(factory);
   if (isMigrated) stream.migrateState("list", { version: 2, migrate });
   stream.named("state").to(new MemorySink(), "out");
-  return new Job(pipeline.graph, { codec: v8Codec, keyGroups: 2, nowMs: 0, ...options });
+  return new Job(pipeline.graph, {
+    codec: v8Codec,
+    keyGroups: 2,
+    nowMs: 0,
+    allowDropped: ["state"],
+    ...options,
+  });
 }
 
 function push(job: Job, records: readonly unknown[]): readonly unknown[] {

@@ -126,7 +126,7 @@ describe.each(backends)(
           values
             .map((cents) => new Money(cents))
             .keyBy(all)
-            .countWindow(3)
+            .countWindow(3, { emitsRest: false })
             .process((_, __, emit: (one: number) => void) => emit(1)),
       ],
       [

@@ -113,7 +113,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
           await runForTest(pipeline);
           const expected = ["a", "b", "c"].flatMap((key) => {
             const of = input.filter((event) => event.key === key).map(({ n }) => n);
-            return Array.from({ length: Math.floor(of.length / count) }, (_, at) => [
+            return Array.from({ length: Math.ceil(of.length / count) }, (_, at) => [
               key,
               of.slice(at * count, (at + 1) * count),
             ]);

@@ -9,6 +9,7 @@ import {
   type Key,
   type KeyedStream,
   MemorySink,
+  noEventTime,
   noRestart,
   runPipeline,
   type Source,
@@ -110,7 +111,9 @@ describe.each(backends)("an invalid key, with state $name", ({ runForTest }) => 
     onError: ErrorPolicy = "fail",
   ): Promise<unknown> => {
     const pipeline = createPipeline();
-    const values = pipeline.from(fromArray([1, 2, 3])).named("numbers");
+    const values = pipeline
+      .from(fromArray([1, 2, 3]), { watermarks: noEventTime() })
+      .named("numbers");
     const built = operators[operator]?.(values.map((value) => value).keyBy(keyOf)).named("sums");
     built?.to(new MemorySink(), "out");
     return runForTest(pipeline, { parallelism, onError });
@@ -181,7 +184,7 @@ it("explain names the source that has sent no watermark", async () => {
   };
   const timed = { watermarks: boundedDisorder(Number, 0) };
   pipeline
-    .from(iterableSource(endless()))
+    .from(iterableSource(endless()), { watermarks: noEventTime() })
     .named("clicks")
     .union(pipeline.from(fromArray([1]), timed).named("orders"))
     .keyBy(() => "all")

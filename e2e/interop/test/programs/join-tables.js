@@ -42,7 +42,11 @@ const save = checkpoints.save.bind(checkpoints);
 let saving;
 checkpoints.save = (checkpoint) => (saving = save(checkpoint));
 
-const results = pairs.results({ checkpoints, checkpointIntervalMs: Infinity });
+const results = pairs.results({
+  checkpoints,
+  checkpointIntervalMs: Infinity,
+  closeWindowsAtEnd: true,
+});
 let received = 0;
 let killAt = Infinity;
 for await (const pair of results) {

@@ -222,7 +222,8 @@ describe.each(releases("data"))(
       const dir = join(parent, "stream/checkpoints");
       const run = async (upTo: number) => {
         const { pipeline, totals, windows } = countedOrders(upTo);
-        await runPipeline(pipeline, { checkpoints: fileCheckpoints({ directory: dir }) }).done;
+        const checkpoints = fileCheckpoints({ directory: dir });
+        await runPipeline(pipeline, { checkpoints, closeWindowsAtEnd: true }).done;
         const windowCents = windows.committed.reduce((sum, one) => sum + one, 0);
         return [totals.committed.length, totals.committed.slice(-3), windowCents];
       };

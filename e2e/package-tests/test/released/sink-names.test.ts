@@ -28,6 +28,6 @@ describe.each(releases("sink-names"))("the files of a sink of $release", (record
   });
 
   it("show by their names that an older checkpoint was restored", async () => {
-    expect((await resume("older")).warnings).toEqual(["QUORATE_FILES_AHEAD"]);
+    await expect(resume("older")).rejects.toMatchObject({ cause: { code: "incompatible-state" } });
   });
 });

@@ -66,6 +66,7 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
     }
   }
   return {
+    isEndless: true,
     open: async function* (context): AsyncGenerator<Batch<T>> {
       const { subtask, subtasks, positions, signal, followsClock = false } = context;
       const splits = Object.entries(stores)

@@ -57,8 +57,8 @@ export const countWindow: BranchKind = (branch, data, random) => {
   const size = integerBetween(random, 1, 4);
   const results: Expected[] = [];
   for (const [key, events] of groupedBy(input.events, ({ own }) => own)) {
-    for (let at = size; at <= events.length; at += size) {
-      results.push({ key, text: idsOf(events.slice(at - size, at)) });
+    for (let at = 0; at < events.length; at += size) {
+      results.push({ key, text: idsOf(events.slice(at, at + size)) });
     }
   }
   return {

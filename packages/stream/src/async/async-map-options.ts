@@ -2,7 +2,7 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { checkFunction } from "../check-function.ts";
 import { POSITIVE_OR_INFINITY } from "../check-values.ts";
 import { validate } from "../stream-error.ts";
-import { checkingFirstResult } from "../warnings.ts";
+import { checkingFirstResult } from "../check-results.ts";
 import type { CallContext } from "./attempt.ts";
 
 /**

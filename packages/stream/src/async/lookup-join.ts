@@ -4,7 +4,7 @@ import { POSITIVE_OR_INFINITY } from "../check-values.ts";
 import type { Channel } from "../core/channel.ts";
 import type { OperatorContext } from "../core/operator-context.ts";
 import { validate } from "../stream-error.ts";
-import { checkingFirstResult } from "../warnings.ts";
+import { checkingFirstResult } from "../check-results.ts";
 import {
   ASYNC_RULES,
   type AsyncMapOptions,

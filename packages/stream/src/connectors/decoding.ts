@@ -4,8 +4,10 @@ import { emitWarning } from "@quorate/runtime/internal";
 import { SLOW_CALL_MS } from "../async/async-map.ts";
 import { isPromiseLike } from "../async/is-promise-like.ts";
 import type { DroppedInput } from "../connector.ts";
+import type { RecordLocation } from "../core/record-location.ts";
 import { StreamError } from "../stream-error.ts";
 import { isOutage, outageError, reasonOf } from "./failures.ts";
+import { checkNesting } from "./nesting.ts";
 
 /**
  * Called with each record that cannot be decoded, for example to write it to a dead-letter queue.
@@ -80,6 +82,7 @@ function callbackError(invalid: StreamError, cause: unknown): StreamError {
  * Decodes a batch of messages, one at a time and in order.
  *
  * @param placeOf Describes the location of a message, for errors.
+ * @param locate Returns the `place` of the message with this index.
  * @throws {StreamError} `invalid-record` if `decode` fails and there is no `onInvalid`;
  *   `unavailable`.
  */
@@ -87,6 +90,7 @@ export async function decodeAll<Raw, T>(
   raws: Iterable<Raw>,
   decode: (raw: Raw) => T | PromiseLike<T>,
   placeOf: (raw: Raw) => string,
+  locate: (raw: Raw, index: number) => RecordLocation,
   onInvalid?: OnInvalid<Raw>,
 ): Promise<T[]> {
   const records: T[] = [];
@@ -103,16 +107,19 @@ export async function decodeAll<Raw, T>(
       let decoded: T | PromiseLike<T> | undefined;
       try {
         decoded = decode(current);
-        if (!isPromiseLike(decoded)) records.push(decoded);
-        else {
+        if (isPromiseLike(decoded))
           hangTimer = hangTimer?.refresh() ?? setTimeout(warnOfHang, SLOW_CALL_MS).unref();
-          records.push(await decoded);
-        }
+        const record = isPromiseLike(decoded) ? await decoded : decoded;
+        checkNesting(record);
+        records.push(record);
       } catch (cause) {
         if (isPromiseLike(decoded) && isOutage(cause)) throw outageError("decode", cause);
         const text = `${placeOf(current)}: ${reasonOf(cause)}`;
         const advice = onInvalid ? "" : ". Fix decode, or set onInvalid to skip such records";
-        const error = new StreamError("invalid-record", `${text}${advice}`, { cause });
+        const error = new StreamError("invalid-record", `${text}${advice}`, {
+          cause,
+          place: locate(current, records.length),
+        });
         if (!onInvalid) throw error;
         onInvalid(error, current);
       }
@@ -123,23 +130,35 @@ export async function decodeAll<Raw, T>(
   return records;
 }
 
-/** Adapts a source's `onInvalid` for `TextReading`. Errors start with `name`. */
+/** A text that a source reads. */
+export interface TextInput extends Pick<RecordLocation, "source" | "split"> {
+  /** Starts the message of each error. */
+  readonly name: string;
+}
+
+/** Adapts a source's `onInvalid` for `TextReading`. */
 export function onInvalidOf(
-  name: string,
+  input: TextInput,
   onInvalid: OnInvalid<string> | undefined,
 ): TextReadingOptions<unknown>["onInvalid"] {
-  return onInvalid && ((error, raw) => onInvalid(invalidRecord(name, error), raw));
+  return onInvalid && ((error, raw) => onInvalid(invalidRecord(input, error), raw));
 }
 
 /** Converts a `RecordsError` to `invalid-record`, and returns any other error unchanged. */
-export function sourceError(name: string, error: unknown): unknown {
-  return error instanceof RecordsError ? invalidRecord(name, error) : error;
+export function sourceError(input: TextInput, error: unknown): unknown {
+  return error instanceof RecordsError ? invalidRecord(input, error) : error;
 }
 
-function invalidRecord(name: string, error: RecordsError): StreamError {
-  const { place, reason } = error;
+function invalidRecord({ name, source, split }: TextInput, error: RecordsError): StreamError {
+  const { offset, line } = error.place ?? {};
   const where =
-    place && (place.line === undefined ? `, byte ${place.offset}` : `, line ${place.line}`);
-  const cause = error.cause ?? error;
-  return new StreamError("invalid-record", `${name}${where ?? ""}: ${reason}`, { cause });
+    offset !== undefined && (line === undefined ? `, byte ${offset}` : `, line ${line}`);
+  // As in the position of a file, `line` counts the lines before the record.
+  const position = where
+    ? { at: offset, ...(line !== undefined && { line: line - 1 }) }
+    : undefined;
+  return new StreamError("invalid-record", `${name}${where || ""}: ${error.reason}`, {
+    cause: error.cause ?? error,
+    place: { source, split, position, index: 0 },
+  });
 }

@@ -9,7 +9,7 @@ export interface Aggregate<In, Acc, Out> {
   /** Returns a new, empty accumulator. */
   readonly create: () => Acc;
   readonly add: (accumulator: Acc, value: In) => Acc;
-  /** Computes the result. It must copy any nested object that a later `add` modifies. */
+  /** Computes the result. The operator emits a copy if a later `add` could change it. */
   readonly result: (accumulator: Acc) => Out;
   /** Combines the accumulators of two windows that merge. Only session windows need it. */
   readonly merge?: (accumulator: Acc, other: Acc) => Acc;
@@ -43,31 +43,4 @@ function promiseAsState(name: string): StreamError {
 export function missingReturn(name: string): StreamError {
   const message = `${name} returned undefined; it must return the accumulated value`;
   return new StreamError("record-failed", message);
-}
-
-/**
- * Copies a plain object or array, and returns any other value as it is. Accumulators may
- * be modified in place, which must not change a record that is buffered downstream or
- * held by another window.
- */
-export function shallowCopy<T>(value: T): T {
-  if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.slice() as T;
-  return Object.getPrototypeOf(value) === Object.prototype ? { ...value } : value;
-}
-
-/**
- * Returns `output` with a shallow copy in place of `accumulator`, if it is the accumulator or has
- * it as a field. An output that only summarizes a large accumulator costs no copy.
- */
-export function detach(output: unknown, accumulator: unknown): unknown {
-  if (output === accumulator) return shallowCopy(output);
-  if (typeof output !== "object" || output === null) return output;
-  let fields = output as Record<string, unknown>;
-  for (const name in fields) {
-    if (fields[name] !== accumulator) continue;
-    fields = shallowCopy(fields);
-    fields[name] = shallowCopy(accumulator);
-  }
-  return fields;
 }

@@ -1,5 +1,4 @@
 import { checkMethods } from "../check-function.ts";
-import { promiseWarner } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import { FunctionOperator, type ProcessContext, type TimerFunction } from "./function-operator.ts";
 import { Inputs, type InputsState } from "./inputs.ts";
@@ -53,18 +52,16 @@ export class BroadcastProcessOperator<
     const process = factory(this.processContext(), this.#broadcast);
     checkMethods(context.id, process, ["onRecord", "onBroadcast"], ["onTimer"]);
     this.timerFunction = process;
-    const checkRecord = promiseWarner(`onRecord of ${context.id}`);
-    const checkBroadcast = promiseWarner(`onBroadcast of ${context.id}`);
     this.inputs = new Inputs(this, [
       (value: In, timestampMs) => {
         this.timestampMs = timestampMs;
         this.rows.select(keyOf(value));
-        checkRecord(process.onRecord(value, timestampMs));
+        this.checkResult("onRecord", process.onRecord(value, timestampMs));
       },
       (value: Rule, timestampMs) => {
         this.timestampMs = timestampMs;
         this.rows.leave();
-        checkBroadcast(process.onBroadcast(value, timestampMs, this.#broadcast));
+        this.checkResult("onBroadcast", process.onBroadcast(value, timestampMs, this.#broadcast));
       },
     ]);
     this.restore({ of: "a process function with broadcast state" });

@@ -14,6 +14,6 @@ export interface Channel<T> {
   idle(): void;
   /** Checkpoint `checkpointId` covers everything before this call, and nothing after it. */
   barrier(checkpointId: number): void;
-  /** Ends the input. Follows a watermark of `Infinity`. */
+  /** Ends the input. Follows a watermark of `Infinity`, unless the run keeps its windows open. */
   end(): void;
 }

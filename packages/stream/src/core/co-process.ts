@@ -1,5 +1,4 @@
 import { checkMethods } from "../check-function.ts";
-import { promiseWarner } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import { FunctionOperator, type ProcessContext, type TimerFunction } from "./function-operator.ts";
 import { Inputs, type InputsState } from "./inputs.ts";
@@ -10,6 +9,8 @@ import type { Key } from "./state/key-groups.ts";
 export interface CoProcessFunction<Left, Right> extends TimerFunction {
   onLeft(value: Left, timestampMs: number): void;
   onRight(value: Right, timestampMs: number): void;
+  /** Called before the state is checkpointed. @internal */
+  beforeBarrier?(): void;
 }
 
 /** Called once per subtask, before the first record. Declare all states here. */
@@ -38,21 +39,24 @@ export class CoProcessOperator<K extends Key, Left, Right, Out> extends Function
     const process = factory(this.processContext());
     this.timerFunction = process;
     checkMethods(context.id, process, ["onLeft", "onRight"], ["onTimer"]);
-    const checkLeft = promiseWarner(`onLeft of ${context.id}`);
-    const checkRight = promiseWarner(`onRight of ${context.id}`);
     this.inputs = new Inputs(this, [
       (value: Left, timestampMs) => {
         this.timestampMs = timestampMs;
         this.rows.select(keys.left(value));
-        checkLeft(process.onLeft(value, timestampMs));
+        this.checkResult("onLeft", process.onLeft(value, timestampMs));
       },
       (value: Right, timestampMs) => {
         this.timestampMs = timestampMs;
         this.rows.select(keys.right(value));
-        checkRight(process.onRight(value, timestampMs));
+        this.checkResult("onRight", process.onRight(value, timestampMs));
       },
     ]);
     this.restore({ of: "a process function of two inputs" });
+  }
+
+  override barrier(checkpointId: number): void {
+    this.timerFunction.beforeBarrier?.();
+    super.barrier(checkpointId);
   }
 
   protected override own(): InputsState {

@@ -1,11 +1,13 @@
+import { rejectPromise } from "../check-results.ts";
 import { checkTime, invalidTime, TIME_DOMAIN } from "../check-values.ts";
 import { StreamError, validate } from "../stream-error.ts";
-import { promiseWarner } from "../warnings.ts";
+import { deepCopy } from "./deep-copy.ts";
 import { KeyedCore } from "./keyed-core.ts";
 import { OUTPUT_TAG, type OutputTag } from "./output-tag.ts";
 import type { Key } from "./state/key-groups.ts";
 import { type KeyedStates, statesOf } from "./state/states.ts";
 import type { ExpiringCell, ExpiryHost } from "./state/time-to-live.ts";
+import type { ClosedTime } from "./time/closed-time.ts";
 import type { KeyTimer, TimeDomain } from "./time/key-timer.ts";
 
 /** The API of a process function. State and timers belong to the current key. */
@@ -21,12 +23,19 @@ export interface ProcessContext<K extends Key, Out> {
   setTimer(domain: TimeDomain, timeMs: number): void;
   /** Cancels a timer. Does nothing if the timer is not set. */
   deleteTimer(domain: TimeDomain, timeMs: number): void;
-  /** Emits a record. `timestampMs` defaults to the time of the current record or timer. */
+  /** Emits a record, as a deep copy if the function has state. `timestampMs` defaults to the time of the current record or timer. */
   emit(value: Out, timestampMs?: number): void;
   /** Sends a record to a side output. It is discarded if nothing reads that output. */
   sideOutput<T>(tag: OutputTag<T>, value: T): void;
   /** Counts a record that the function drops as late, for the metrics and the result of the run. */
   countLate(): void;
+}
+
+/** The context of built-in joins. */
+export interface JoinContext<K extends Key, Out> extends ProcessContext<K, Out> {
+  readonly closed: ClosedTime;
+  /** Whether a row can be written to disk at any time, and not only at a barrier. */
+  readonly isPaged: boolean;
 }
 
 export interface TimerFunction {
@@ -40,7 +49,6 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
   protected timestampMs = 0;
   protected abstract readonly timerFunction: TimerFunction;
   readonly #expiring: ExpiringCell[] = [];
-  readonly #checkTimerResult = promiseWarner(`onTimer of ${this.context.id}`);
   /**
    * The time of the event timer that is firing. State expires by this time and not by the
    * watermark, which may have jumped far ahead, as it does at the end of the input.
@@ -60,14 +68,23 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
       return;
     }
     this.timestampMs = timer.timeMs;
-    this.#checkTimerResult(this.timerFunction.onTimer?.(timer.timeMs, timer.domain));
+    this.checkResult("onTimer", this.timerFunction.onTimer?.(timer.timeMs, timer.domain));
   }
 
-  protected processContext(): ProcessContext<K, Out> {
+  protected checkResult(handler: string, returned: unknown): void {
+    if (returned !== undefined) rejectPromise(`${handler} of ${this.context.id}`, returned);
+  }
+
+  protected processContext(): JoinContext<K, Out> {
     const watermarkMs = (): number => this.watermarkMs;
     const { rows, timers, context, next } = this;
+    // A user's function may emit an object of its state, and modify it for the next record.
+    const detached = <T>(value: T): T =>
+      context.isUserFunction && rows.names.length > 0 ? deepCopy(value) : value;
     return {
       state: statesOf(this.#expiryHost(), this.#expiring),
+      closed: this.closed,
+      isPaged: rows.paged !== undefined,
       get key() {
         if (!rows.row) throw noKey("key");
         return rows.row.key;
@@ -94,11 +111,11 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
         if (atMs !== this.timestampMs && !Number.isFinite(atMs)) {
           throw invalidTime("the timestamp passed to emit", atMs);
         }
-        next.record(value, atMs);
+        next.record(detached(value), atMs);
       },
       sideOutput: (tag, value) => {
         validate.argument("the tag of sideOutput", tag, OUTPUT_TAG);
-        context.sideOutput(tag).record(value, this.timestampMs);
+        context.sideOutput(tag).record(detached(value), this.timestampMs);
       },
       countLate: () => context.countLate(this.watermarkMs),
     };

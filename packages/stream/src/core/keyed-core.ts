@@ -1,6 +1,6 @@
 import { messageOf } from "@quorate/runtime/options/internal";
 import { StreamError } from "../stream-error.ts";
-import { warnDiscardedState, warnIfNotMilliseconds } from "../warnings.ts";
+import { warnIfNotMilliseconds } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
@@ -14,6 +14,8 @@ import {
 import { KeyedRows } from "./state/keyed-rows.ts";
 import { misfit, type StateDefinition, versionsOf } from "./state/migrations.ts";
 import type { Filling } from "./state/row-store.ts";
+import { EXPIRY_SUFFIX } from "./state/time-to-live.ts";
+import { ClosedTime } from "./time/closed-time.ts";
 import { KeyTimers } from "./time/key-timers.ts";
 import type { KeyTimer } from "./time/key-timer.ts";
 import { resumedWatermarkMs } from "./time/resumed-watermark.ts";
@@ -28,6 +30,7 @@ export abstract class KeyedCore<K extends Key, Out> {
   protected readonly context: OperatorContext;
   protected readonly next: Channel<Out>;
   protected watermarkMs: number = -Infinity;
+  protected readonly closed: ClosedTime = new ClosedTime();
   #tickMs = -Infinity;
   /** True while the firing of timers is paused. No records arrive in that time, but barriers do. */
   #isStopped = false;
@@ -55,11 +58,12 @@ export abstract class KeyedCore<K extends Key, Out> {
   /** Fires due timers before forwarding the watermark, so that their output is not late. */
   watermark(ms: number): void {
     if (this.watermarkMs === -Infinity) warnIfNotMilliseconds(this.context.id, ms);
+    if (ms === Infinity) this.closed.extend(this.watermarkMs);
     // After rescaling, an input may be behind the operator's restored watermark.
     this.watermarkMs = Math.max(this.watermarkMs, ms);
     this.#isIdleHeld = false;
     if (this.#isWatermarkHeld) return;
-    if (this.timers.fire("event", this.watermarkMs, this.#fire, this.context.flow)) {
+    if (this.fireDue()) {
       this.next.watermark(this.watermarkMs);
       return;
     }
@@ -74,7 +78,8 @@ export abstract class KeyedCore<K extends Key, Out> {
 
   barrier(checkpointId: number): void {
     const { rows, watermarkMs, context } = this;
-    const layer = keyedLayer(rows, watermarkMs, context, this.own(), this.#isWatermarkHeld);
+    const progress = { isFiring: this.#isWatermarkHeld, closedThroughMs: this.closed.throughMs };
+    const layer = keyedLayer(rows, watermarkMs, context, this.own(), progress);
     this.context.keepPieces(checkpointId, layer, this.rows.paged);
     this.next.barrier(checkpointId);
   }
@@ -99,7 +104,7 @@ export abstract class KeyedCore<K extends Key, Out> {
       let isFilling = false;
       const check = (): void => {
         this.#checkFits(own[0]);
-        this.#warnIfReplaced(own[0]?.names ?? []);
+        this.#checkDeclared(own[0]?.names ?? []);
       };
       const filled = function* (filling: Filling): Filling {
         try {
@@ -114,6 +119,7 @@ export abstract class KeyedCore<K extends Key, Out> {
         this.context.restoring(filled(filling));
       });
       this.watermarkMs = resumedWatermarkMs(checkpointedMs, this.context.horizonMs);
+      this.#restoreClosed(own, checkpointedMs === Infinity);
       this.#isWatermarkHeld = this.watermarkMs > -Infinity && own.some((one) => one.isFiring);
       if (this.#isWatermarkHeld) this.#stop();
       if (!isFilling) check();
@@ -136,12 +142,31 @@ export abstract class KeyedCore<K extends Key, Out> {
     if (mismatch) throw new Error(mismatch);
   }
 
-  /** Removing some states is an ordinary change. Sharing none suggests another kind of operator. */
-  #warnIfReplaced(storedNames: readonly string[]): void {
-    const { id, names, discardedStates } = this.rows;
-    if (storedNames.some((name) => names.includes(name))) return;
-    const lost = storedNames.filter((name) => discardedStates.has(name));
-    if (lost.length > 0) warnDiscardedState(id, lost);
+  /** `storedNames` are those of the last layer. Older ones may have states that were dropped. */
+  #checkDeclared(storedNames: readonly string[]): void {
+    const { names, discardedStates, paged, size } = this.rows;
+    // Rows on disk are read only when they are used, so any of them may have a value.
+    const isLost = (name: string): boolean =>
+      discardedStates.has(name) || (paged !== undefined && size > 0 && !names.includes(name));
+    const lost = storedNames.filter((name) => isLost(name) && !name.endsWith(EXPIRY_SUFFIX));
+    if (lost.length === 0 || this.context.mayDropState) return;
+    throw new Error(
+      `the checkpoint has the state ${lost.join(", ")}, which the program does not declare; ` +
+        "declare it again, or discard it by listing the operator in allowDropped",
+    );
+  }
+
+  /** Until all subtasks have reached the end, records of the same input may still be in flight. */
+  #restoreClosed(own: readonly OwnState[], hadEnded: boolean): void {
+    const allMs = own.map(({ closedThroughMs = -Infinity }) => closedThroughMs);
+    const { subtask, subtasks } = this.context;
+    if (hadEnded) this.closed.extend(Math.max(...allMs));
+    else this.closed.extend(own.length === subtasks ? allMs[subtask]! : Math.min(...allMs));
+  }
+
+  /** Fires the timers that the watermark has reached. Returns false if that was interrupted. */
+  protected fireDue(): boolean {
+    return this.timers.fire("event", this.watermarkMs, this.#fire, this.context.flow);
   }
 
   /** Returns the unkeyed state, if any. Every checkpoint stores it in full. */
@@ -183,7 +208,7 @@ export abstract class KeyedCore<K extends Key, Out> {
     if (!this.continueWork()) return false;
     const { flow } = this.context;
     if (this.#isWatermarkHeld) {
-      if (!this.timers.fire("event", this.watermarkMs, this.#fire, flow)) return false;
+      if (!this.fireDue()) return false;
       this.#isWatermarkHeld = false;
       this.next.watermark(this.watermarkMs);
       if (this.#isIdleHeld) this.next.idle();

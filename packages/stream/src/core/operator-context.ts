@@ -38,6 +38,8 @@ export interface OperatorContext {
    * the program may give such an ID to a different operator.
    */
   readonly isNamed: boolean;
+  /** Whether the operator runs a process function of the user, and not a built-in one. */
+  readonly isUserFunction: boolean;
   readonly subtask: number;
   readonly subtasks: number;
   /** Number of groups that keys are hashed into, which is also the maximum parallelism. */
@@ -55,6 +57,10 @@ export interface OperatorContext {
   readonly restored: readonly StoredOperatorLayer[];
   /** Checkpointed watermarks at or beyond this time are not restored. May be `Infinity`. */
   readonly horizonMs: number;
+  /** For a source, whether its end closes the windows that it feeds. */
+  readonly closesWindows: boolean;
+  /** Whether stored states that the operator no longer declares may be discarded. */
+  readonly mayDropState: boolean;
   /**
    * Registers restore work that must finish before the first record. It throws the
    * operator's restore errors.

@@ -1,5 +1,4 @@
 import { checkMethods } from "../check-function.ts";
-import { promiseWarner } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import { FunctionOperator, type ProcessContext, type TimerFunction } from "./function-operator.ts";
 import type { OperatorContext } from "./operator-context.ts";
@@ -21,7 +20,6 @@ export class ProcessOperator<K extends Key, In, Out>
 {
   protected readonly timerFunction: ProcessFunction<In>;
   readonly #keyOf: (value: In) => K;
-  readonly #checkReturned: (returned: unknown) => void;
 
   constructor(
     context: OperatorContext,
@@ -31,7 +29,6 @@ export class ProcessOperator<K extends Key, In, Out>
   ) {
     super(context, next);
     this.#keyOf = keyOf;
-    this.#checkReturned = promiseWarner(`onRecord of ${context.id}`);
     this.timerFunction = factory(this.processContext());
     checkMethods(context.id, this.timerFunction, ["onRecord"], ["onTimer"]);
     this.restore({ of: "a process function" });
@@ -40,7 +37,6 @@ export class ProcessOperator<K extends Key, In, Out>
   record(value: In, timestampMs: number): void {
     this.timestampMs = timestampMs;
     this.rows.select(this.#keyOf(value));
-    const returned: unknown = this.timerFunction.onRecord(value, timestampMs);
-    if (returned !== undefined) this.#checkReturned(returned);
+    this.checkResult("onRecord", this.timerFunction.onRecord(value, timestampMs));
   }
 }

@@ -1,4 +1,5 @@
 import type { Channel } from "./channel.ts";
+import { deepCopy } from "./deep-copy.ts";
 import { KeyedOperator } from "./keyed-operator.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
@@ -6,8 +7,7 @@ import type { Key } from "./state/key-groups.ts";
 /** The functions of a running aggregate. `before` is `undefined` for a key's first record. */
 export interface Fold<K, In, Acc, Out> {
   readonly add: (before: Acc | undefined, value: In) => Acc;
-  /** `mayChange` is true if the next `add` may modify the accumulator in place. */
-  readonly result: (accumulator: Acc, mayChange: boolean, key: K) => Out;
+  readonly result: (accumulator: Acc, key: K) => Out;
   /** The accumulator's type, if known. A restore compares it with that in the checkpoint. */
   readonly keeps?: string | undefined;
 }
@@ -37,10 +37,9 @@ export class RollingOperator<K extends Key, In, Acc, Out> extends KeyedOperator<
     const before = row.slots[this.#slot] as Acc | undefined;
     const accumulator = this.#fold.add(before, value);
     this.rows.put(this.#slot, accumulator);
-    // A fold that returns a new accumulator each time does not modify it later.
-    const mayChange =
-      typeof accumulator === "object" && (before === undefined || before === accumulator);
-    this.next.record(this.#fold.result(accumulator, mayChange, row.key), timestampMs);
+    const result = this.#fold.result(accumulator, row.key);
+    // The next `add` may modify any object of the accumulator in place.
+    this.next.record(typeof accumulator === "object" ? deepCopy(result) : result, timestampMs);
   }
 
   protected onTimer(): void {

@@ -1,4 +1,4 @@
-import type { Batch, DroppedInput, PauseHistory } from "../connector.ts";
+import type { Batch, DroppedInput } from "../connector.ts";
 import { checkTime, invalidTime } from "../check-values.ts";
 import { warnNotCaughtUp } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
@@ -16,7 +16,7 @@ import {
 import { TableLoad, type TableLoadOptions } from "./table-load.ts";
 import type { Horizon } from "./time/horizon.ts";
 import { Idleness } from "./time/idleness.ts";
-import { isIdlenessUnset, type WatermarkStrategy } from "./time/watermarks.ts";
+import { hasEventTime, type WatermarkStrategy } from "./time/watermarks.ts";
 
 /**
  * Of two joined sources, one is paused when it leads the other's watermark by between this many
@@ -34,7 +34,12 @@ const UNREPORTED_WARNING_MS = 60_000;
 export class SourceInput<T> {
   /** Number of records read since the subtask started. */
   records = 0;
+  /** Set once the end of the input has been sent downstream. */
   isEnded = false;
+  /** Set once the reader has ended in a run that keeps its windows open. `settle` must follow. */
+  isExhausted = false;
+  /** Processing time of the last record, or of the start. */
+  lastRecordAtMs: number;
   /** Set while the source is paused for being too far ahead of the slowest one. */
   isAhead = false;
   /** Set while the source has been asked for a batch and has not delivered one. */
@@ -43,7 +48,6 @@ export class SourceInput<T> {
   defersCheckpoints = false;
   /** The time in which the process did not run, until a tick has taken it into account. */
   pausedMs = 0;
-  readonly pauses: PauseHistory;
   /** The watermark as it was at least `LEAD_RECORDS` records ago. */
   earlierWatermarkMs: number = -Infinity;
   /** The next value of `earlierWatermarkMs`, and the number of records when it was taken. */
@@ -91,13 +95,11 @@ export class SourceInput<T> {
     this.#onDropped = onDropped;
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
-    this.pauses = { ...states[subtask]?.pauses };
     this.#table = table && new TableLoad(table);
     const idleAfterMs = table?.loadedAfterMs ?? strategy.idleAfterMs;
     this.#idleness = new Idleness(this.#splits, idleAfterMs, processingTime.nowMs);
     this.#horizon = horizon;
-    // Called for its side effect: a restored watermark shows that the source follows the clock.
-    horizon.isNear(this.#splits.watermarkMs);
+    this.lastRecordAtMs = processingTime.nowMs;
     const rest = states[subtask]?.rest;
     // After rescaling, this subtask may have other splits, whose watermarks are unknown.
     this.#rest = rest && states.length !== subtasks ? { ...rest, othersMs: -Infinity } : rest;
@@ -145,8 +147,9 @@ export class SourceInput<T> {
     return this.idleAfterMs < Infinity;
   }
 
-  get hasDefaultIdleness(): boolean {
-    return isIdlenessUnset(this.#strategy);
+  /** Whether this source holds windows back without a limit while it has no records. */
+  get isAwaited(): boolean {
+    return hasEventTime(this.#strategy) && !this.hasIdleTimeout;
   }
 
   /** Whether a batch or the end of the input was interrupted. */
@@ -191,7 +194,7 @@ export class SourceInput<T> {
     if (batch.defersCheckpoints) this.defersCheckpoints = true;
     if (this.#strategy.atClock && batch.caughtUpAtMs !== undefined) split.activeAtMs = nowMs;
     const isActive = records.length > 0 || hasMore;
-    if (records.length > 0) split.lastRecordAtMs = nowMs;
+    if (records.length > 0) this.lastRecordAtMs = split.lastRecordAtMs = nowMs;
     if (isActive || split.hasMore) {
       split.activeAtMs = nowMs;
       split.isIdle = false;
@@ -213,7 +216,7 @@ export class SourceInput<T> {
     try {
       const timestampMs = timestampOf(value);
       const ms = Math.min(after(value, timestampMs), timestampMs - 1);
-      return Number.isFinite(timestampMs) && this.#horizon.isNear(ms) ? ms : -Infinity;
+      return Number.isFinite(timestampMs) && ms <= this.#horizon.limitMs ? ms : -Infinity;
     } catch {
       // The error policy applies when the record is pushed.
       return -Infinity;
@@ -230,13 +233,35 @@ export class SourceInput<T> {
     return this.isReadPending && !this.isBusy;
   }
 
-  /** Ends the input and emits an infinite watermark. Call it only while `isReady`. */
+  /**
+   * Ends the input with an infinite watermark, unless the run keeps its windows open. Call it only
+   * while `isReady`.
+   */
   end(): void {
+    this.defersCheckpoints = false;
+    if (this.#context.closesWindows) this.#endAt(Infinity);
+    else this.isExhausted = true;
+  }
+
+  /**
+   * Continues the end of an exhausted input. Call it only while `isReady`, until `isEnded`.
+   *
+   * @param finalMs The source's highest watermark in any subtask, once all are exhausted. Event
+   *   time stays there for the next run. Before that, the subtasks that still read decide alone.
+   */
+  settle(finalMs: number | undefined): void {
+    if (finalMs !== undefined) this.#endAt(finalMs);
+    else if (!this.#isIdle) this.#goIdle();
+  }
+
+  #endAt(watermarkMs: number): void {
     this.#wake();
     this.#isEnding = true;
-    this.defersCheckpoints = false;
-    this.#splits.watermarkMs = Infinity;
-    this.#next.watermark(Infinity);
+    if (watermarkMs > this.#splits.watermarkMs) {
+      this.#splits.watermarkMs = watermarkMs;
+      this.#next.watermark(watermarkMs);
+    }
+    if (watermarkMs < Infinity && !this.isAwaited) this.#goIdle();
     this.resume();
   }
 
@@ -291,8 +316,7 @@ export class SourceInput<T> {
       rest = { records: batch.records, othersMs: this.#splits.othersMs(split) };
     }
     rest &&= { ...rest, records: rest.records.slice(this.#at) };
-    const pauses = Object.keys(this.pauses).length > 0 && { pauses: this.pauses };
-    const state: SourceState = { ...this.#splits.state(), ...pauses, ...(rest && { rest }) };
+    const state: SourceState = { ...this.#splits.state(), ...(rest && { rest }) };
     this.#context.keep(checkpointId, {
       groups: NO_GROUPS,
       own: [this.#context.codec.encode(state)],
@@ -336,7 +360,7 @@ export class SourceInput<T> {
     const { timestampOf, after } = this.#strategy;
     const { flow } = this.#context;
     const next = this.#next;
-    const horizon = this.#horizon;
+    const { limitMs } = this.#horizon;
     let splitMs = split.watermarkMs;
     let { watermarkMs } = this.#splits;
     for (let at = this.#at; at < end; at++) {
@@ -356,8 +380,10 @@ export class SourceInput<T> {
       }
       next.record(value, timestampMs);
       if (aheadMs <= splitMs) continue;
-      if (aheadMs > horizon.limitMs && !horizon.admits(aheadMs, splitMs)) continue;
-      horizon.reached(aheadMs);
+      if (aheadMs > limitMs) {
+        this.#horizon.exceeded(aheadMs);
+        continue;
+      }
       splitMs = aheadMs;
       split.watermarkMs = aheadMs;
       const leastMs = splitMs < othersMs ? splitMs : othersMs;
@@ -409,7 +435,7 @@ export class SourceInput<T> {
 
   #tick(nowMs: number): void {
     const passedMs = this.#idleness.tick(nowMs);
-    if (this.isEnded) return;
+    if (this.isEnded || this.isExhausted) return;
     const isHeld = !this.isReady || this.isAhead;
     if (isHeld && !this.#isIdle) this.#idleness.exclude(passedMs, this.#mayBeQuiet);
     if (this.pausedMs > 0) this.#endPause(isHeld ? 0 : passedMs);

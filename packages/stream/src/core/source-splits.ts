@@ -1,4 +1,3 @@
-import type { PauseHistory } from "../connector.ts";
 import { resumedWatermarkMs } from "./time/resumed-watermark.ts";
 
 /** A split (partition or file) of a source, as tracked by the subtask that reads it. */
@@ -45,7 +44,6 @@ export interface SourceState {
   /** The restored splits that this subtask has removed, of which subtask 0 still has copies. */
   readonly removed?: readonly string[];
   readonly rest?: Rest;
-  readonly pauses?: PauseHistory;
 }
 
 /** The unprocessed records of a batch without `positionBefore`. They precede the split's position. */

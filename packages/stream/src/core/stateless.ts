@@ -1,7 +1,7 @@
 import { isPromiseLike } from "../async/is-promise-like.ts";
+import { programError, rejectPromise } from "../check-results.ts";
 import { formatValue } from "../check-values.ts";
 import { StreamError } from "../stream-error.ts";
-import { warnIfPromise, warnIgnoredRecords } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import { Operator } from "./operator.ts";
 
@@ -25,7 +25,7 @@ export class MapOperator<In, Out> extends Operator<In, Out> {
 
   #checkFirst(result: Out): void {
     this.#isFirst = false;
-    warnIfPromise(this.#id, result);
+    rejectPromise(this.#id, result);
   }
 }
 
@@ -61,7 +61,6 @@ export class FlatMapOperator<In, Out> extends Operator<In, Out> {
   readonly #emit: (value: Out) => void;
   #timestampMs = 0;
   #hasEmitted = false;
-  #hasWarned = false;
 
   constructor(id: string, next: Channel<Out>, transform: FlatMapFunction<In, Out>) {
     super(next);
@@ -90,10 +89,12 @@ export class FlatMapOperator<In, Out> extends Operator<In, Out> {
   /** Catches `(value, index) => [...]`, written as for an array, and calls that emit too late. */
   #checkIgnored(returned: Iterable<Out>): void {
     if (isPromiseLike(returned)) throw returnedPromise("flatMap");
-    if (this.#hasEmitted || this.#hasWarned || !returned || typeof returned !== "object") return;
+    if (this.#hasEmitted || !returned || typeof returned !== "object") return;
     if (Array.isArray(returned) ? returned.length === 0 : !(Symbol.iterator in returned)) return;
-    this.#hasWarned = true;
-    warnIgnoredRecords(this.#id);
+    throw programError(
+      this.#id,
+      "it returned records, but its function has the second parameter emit; call emit, or remove that parameter",
+    );
   }
 }
 

@@ -47,11 +47,8 @@ export class Attempt {
     this.#graph = graph;
     this.#from = from;
     const isStored = options.checkpoints.acquire !== undefined;
-    const isFirstStart = isStored && !from && savepoint.length === 0;
-    this.#origin = {
-      ...(isFirstStart && { isFirstStart }),
-      ...(isStored && from && { checkpointId: from.id }),
-    };
+    const start = from ?? savepoint.at(-1);
+    this.#origin = isStored ? (start ? { checkpointId: start.id } : { isFirstStart: true }) : {};
     this.ended = new Promise((resolve, reject) => {
       this.#end = resolve;
       this.#fail = reject;

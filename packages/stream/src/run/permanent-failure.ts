@@ -70,6 +70,9 @@ export function isPermanentFailure(failure: unknown, hasCheckpointed: boolean): 
   for (let depth = 0; depth < MAX_CAUSES && WRAPPER_CODES.has(error.code); depth++) {
     error = error.cause ?? {};
   }
+  // The codec has rejected a value, which a replay would produce again.
+  if (error.code === "state-failed" && (error.cause as ErrorFields)?.code === "invalid-record")
+    return true;
   if (PERMANENT_CODES.has(error.code) || brokenStreamErrors.has(error)) return true;
   // The system's code, such as ENOENT, is in the cause.
   if (error.name === "FileSystemError") error = error.cause ?? {};

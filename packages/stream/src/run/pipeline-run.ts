@@ -6,6 +6,7 @@ import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
 import { bytesById } from "../checkpoint/layer-bytes.ts";
 import type { SavepointDirectory } from "../checkpoint/savepoint-directory.ts";
 import type { StoredLayer } from "../core/state/layer.ts";
+import { checkFileLoops } from "../file-loops.ts";
 import type { Graph } from "../graph.ts";
 import { StreamError, validate } from "../stream-error.ts";
 import { warnLateRejection } from "../warnings.ts";
@@ -172,6 +173,7 @@ export class PipelineRun implements AsyncDisposable {
     try {
       const { fenced } = (lock = await checkpoints.acquire?.()) ?? {};
       fenced?.addEventListener("abort", () => this.#hasEnded || this.#fail(fenced.reason));
+      await checkFileLoops(this.#graph);
       end = await this.#runAttempts();
       const savepoints = end === "cancelled" ? [] : this.#finalSavepoints;
       for (const target of savepoints) await this.#writeSavepoint(target);
@@ -265,7 +267,11 @@ export class PipelineRun implements AsyncDisposable {
     if (checkpoint && checkpoint.transactions.size > 0) await checkpoints.committing(checkpoint.id);
     let savepoint: readonly StoredLayer[] = [];
     if (from && !checkpoint) savepoint = await (state && from.open ? from.open() : from.read());
-    this.#ledger.nextId = Math.max(this.#ledger.nextId, (checkpoint?.id ?? 0) + 1);
+    // IDs continue after a savepoint, so that a sink can tell which output is ahead of it.
+    this.#ledger.nextId = Math.max(
+      this.#ledger.nextId,
+      ((checkpoint ?? savepoint.at(-1))?.id ?? 0) + 1,
+    );
     const restored = bytesById(checkpoint?.layers ?? savepoint);
     this.#ledger.stateBytes = { ...this.#ledger.stateBytes, restored };
     return { checkpoint, savepoint };

@@ -1,8 +1,8 @@
 import { messageOf } from "@quorate/runtime/options/internal";
+import { rejectPromise } from "../check-results.ts";
 import type { Batch, SourceReader } from "../connector.ts";
 import type { SourceInput } from "../core/source-input.ts";
 import { StreamError } from "../stream-error.ts";
-import { warnIfPromise } from "../warnings.ts";
 
 type Next = IteratorResult<Batch<unknown>>;
 
@@ -83,7 +83,7 @@ export class Reading {
     if (this.#hasRecords || batch.records.length === 0) return;
     this.#hasRecords = true;
     // This covers the functions that no source awaits, such as the `decode` of a record format.
-    warnIfPromise(`source ${this.id}`, batch.records[0]);
+    rejectPromise(`source ${this.id}`, batch.records[0]);
   }
 
   #read(): Next | undefined {
@@ -111,5 +111,9 @@ export class Reading {
 }
 
 export function sourceFailed(id: string, cause: unknown): StreamError {
-  return new StreamError("source-failed", `source ${id} failed: ${messageOf(cause)}`, { cause });
+  const place = cause instanceof StreamError ? cause.place : undefined;
+  return new StreamError("source-failed", `source ${id} failed: ${messageOf(cause)}`, {
+    cause,
+    place,
+  });
 }

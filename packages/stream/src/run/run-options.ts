@@ -44,14 +44,25 @@ export interface RunOptions {
   readonly stopTimeoutMs?: number;
   /** The savepoint to start from if there is no checkpoint. @default the start of each source */
   readonly from?: Savepoint;
-  /** IDs of operators that were removed from the pipeline, whose state may be discarded. */
+  /** IDs of operators whose stored state may be discarded, if the program no longer declares it. */
   readonly allowDropped?: readonly string[];
+  /**
+   * Whether the end of the input closes all windows, or leaves them open for the next run.
+   *
+   * Closing also fires all event-time timers. If a later run with the same checkpoints reads a
+   * record for a closed window or join, that record fails with `invalid-record`. By default, a
+   * source that ends next to one that `isEndless` stops holding windows back in either case.
+   *
+   * @default true with checkpoints in memory, otherwise false
+   */
+  readonly closeWindowsAtEnd?: boolean;
   /**
    * Decides whether and when the run restarts after a failure.
    *
    * Some failures end the run under any strategy. These are the codes `invalid-option`,
    * `invalid-graph`, `invalid-timestamp`, `invalid-record`, `window-too-large`,
-   * `incompatible-state`, `damaged-checkpoint`, `position-lost`, `transaction-lost` and `fenced`.
+   * `incompatible-state`, `damaged-checkpoint`, `position-lost`, `transaction-lost` and `fenced`,
+   * and `state-failed` for a value that the codec could not restore.
    *
    * So do a `TypeError`, `ReferenceError` or `RangeError` without a `cause` (a network failure of
    * `fetch` has one), and a `SyntaxError` while a record is processed in the thread that read it.
@@ -128,7 +139,7 @@ export interface RunOptions {
   readonly clock?: Clock;
 }
 
-type WithoutDefault = "from" | "signal" | "onMetrics" | "state";
+type WithoutDefault = "from" | "signal" | "onMetrics" | "state" | "closeWindowsAtEnd";
 
 /** Validated options, with the defaults applied. */
 export type CheckedRunOptions = Required<Omit<RunOptions, WithoutDefault>> &
@@ -149,6 +160,7 @@ export const RUN_RULES: OptionRules<RunOptions> = {
   stopTimeoutMs: DURATION,
   from: is.object("a savepoint such as savepointDirectory(directory)", ["read"]),
   allowDropped: is.arrayOf(is.string),
+  closeWindowsAtEnd: is.boolean,
   restart: is.object("a strategy such as fixedDelay()", ["delayMs"]),
   onError: ERROR_POLICY,
   codec: CODEC,

@@ -6,7 +6,8 @@ import { Job, type JobOptions } from "../job.ts";
 import type { DroppedByOperator } from "./dropped-records.ts";
 import { PauseWatch } from "./pause-watch.ts";
 import { Reading } from "./reading.ts";
-import { awaitedSources, SourcePacing, type Alignment } from "./watermark-alignment.ts";
+import { SourceProgress } from "./source-progress.ts";
+import { SourcePacing, type Alignment } from "./watermark-alignment.ts";
 import { Writing } from "./writing.ts";
 
 /** One subtask's contribution to a checkpoint. */
@@ -44,8 +45,6 @@ export interface SubtaskOptions extends JobOptions {
   readonly maxDriftMs?: number;
   /** Extends the pacing to the sources of other subtasks. @default this subtask only */
   readonly alignment?: Alignment;
-  /** See `SourceContext.hasDurableCheckpoints`. @default false */
-  readonly hasDurableCheckpoints?: boolean;
 }
 
 /**
@@ -57,6 +56,7 @@ export class Subtask {
   readonly #graph: Graph;
   readonly #options: SubtaskOptions;
   readonly #pacing: SourcePacing;
+  readonly #progress: SourceProgress;
   readonly #createdAtMs: number;
   #pauses: PauseWatch | undefined;
   readonly #aborted = new AbortController();
@@ -84,6 +84,7 @@ export class Subtask {
     this.job = new Job(graph, options);
     const { maxDriftMs = Infinity, alignment } = options;
     this.#pacing = new SourcePacing(graph, this.job.sources, maxDriftMs, alignment);
+    this.#progress = new SourceProgress(graph, this.job, alignment);
   }
 
   /** Whether all input has been processed. A barrier can still follow. */
@@ -106,7 +107,6 @@ export class Subtask {
     await this.job.restored();
     const { subtask = 0, subtasks = 1, onReady = () => {} } = this.#options;
     const { signal } = this.#aborted;
-    const awaited = awaitedSources(this.#graph);
     for (const node of this.#graph) {
       if (signal.aborted) break;
       const { id } = node;
@@ -125,7 +125,6 @@ export class Subtask {
       const watermarkBefore = node.isUntimed
         ? undefined
         : (record: unknown) => input.watermarkBefore(record);
-      const group = awaited.get(id);
       const reader = await node.source.open({
         id,
         subtask,
@@ -137,11 +136,6 @@ export class Subtask {
         hasDurableCheckpoints: this.#options.hasDurableCheckpoints ?? false,
         hasIdleTimeout: input.hasIdleTimeout,
         isTable: input.isTable,
-        joined: group && {
-          others: group.others.flatMap((other) => this.job.sources.get(other) ?? []),
-          pause: group.pause,
-          ownPauses: input.pauses,
-        },
         watermarks: node.isUntimed ? undefined : (node.watermarks as never),
       });
       this.#opened.push(new Reading(id, input, reader, onReady));
@@ -228,6 +222,7 @@ export class Subtask {
   read(): boolean {
     this.#pacing.update();
     if (this.#isStopped || this.#isBarrierDue || this.job.isInBatch) return false;
+    if (this.#progress.update()) return true;
     for (let turn = this.#readings.length; turn > 0; turn--) {
       const reading = this.#readings.shift() as Reading;
       const { input } = reading;

@@ -1,9 +1,15 @@
-import type { JoinedSources } from "../connector.ts";
 import type { SourceInput } from "../core/source-input.ts";
 import { type Graph, upstreamSources } from "../graph.ts";
 
 /** Number of groups of sources that can be aligned separately. Further sources join the last. */
 const MAX_GROUPS = 16;
+
+export interface SharedProgress {
+  /** The highest watermark. */
+  readonly watermarkMs: number;
+  /** Whether every reader has ended. */
+  readonly isExhausted: boolean;
+}
 
 /** Extends the pacing of a subtask's sources to those of other subtasks or tasks. */
 export interface Alignment {
@@ -14,14 +20,17 @@ export interface Alignment {
   readonly alignsSingleSources?: boolean;
   /** Publishes `ownMs` and returns the minimum of all. `Infinity` means no limit. */
   slowestMs(ownMs: number, group: number): number;
+  /** Publishes the progress of the source with this index, and returns that of all its subtasks. */
+  share?(source: number, own: SharedProgress): SharedProgress;
 }
 
 /**
  * Allocates the memory that the subtasks of an attempt share across threads. Every slot starts at
  * `-Infinity`, so no subtask runs ahead of one that has not started.
  */
-export function alignmentMemory(subtasks: number): SharedArrayBuffer {
-  const memory = new SharedArrayBuffer(MAX_GROUPS * subtasks * Float64Array.BYTES_PER_ELEMENT);
+export function alignmentMemory(subtasks: number, graph: Graph): SharedArrayBuffer {
+  const slots = MAX_GROUPS + 2 * graph.filter(({ role }) => role === "source").length;
+  const memory = new SharedArrayBuffer(slots * subtasks * Float64Array.BYTES_PER_ELEMENT);
   new Float64Array(memory).fill(-Infinity);
   return memory;
 }
@@ -32,26 +41,41 @@ export function alignmentMemory(subtasks: number): SharedArrayBuffer {
  * watermark and reads those of the others.
  */
 export class WatermarkAlignment implements Alignment {
-  /** One double per subtask and group, stored as bits because `Atomics` works only on integers. */
+  /** Each subtask has a double per group and two per source, stored as bits for `Atomics`. */
   readonly #shared: BigInt64Array;
   readonly #subtask: number;
+  readonly #slots: number;
   readonly #ms = new Float64Array(1);
   readonly #bits = new BigInt64Array(this.#ms.buffer);
 
-  constructor(memory: SharedArrayBuffer, subtask: number) {
+  constructor(memory: SharedArrayBuffer, subtask: number, subtasks: number) {
     this.#shared = new BigInt64Array(memory);
     this.#subtask = subtask;
+    this.#slots = this.#shared.length / subtasks;
   }
 
   slowestMs(ownMs: number, group = 0): number {
-    this.#ms[0] = ownMs;
-    Atomics.store(this.#shared, this.#subtask * MAX_GROUPS + group, this.#bits[0] as bigint);
-    let slowestMs = ownMs;
-    for (let at = group; at < this.#shared.length; at += MAX_GROUPS) {
+    return this.#combine(group, ownMs, Math.min);
+  }
+
+  share(source: number, own: SharedProgress): SharedProgress {
+    const slot = MAX_GROUPS + 2 * source;
+    // A watermark is written before its end, and read after it, so that the final one is not missed.
+    this.#combine(slot, own.watermarkMs, Math.max);
+    const isExhausted = this.#combine(slot + 1, Number(own.isExhausted), Math.min) === 1;
+    return { watermarkMs: this.#combine(slot, own.watermarkMs, Math.max), isExhausted };
+  }
+
+  /** Publishes this subtask's value of a slot, and combines it with those of the others. */
+  #combine(slot: number, own: number, combine: typeof Math.min): number {
+    this.#ms[0] = own;
+    Atomics.store(this.#shared, this.#subtask * this.#slots + slot, this.#bits[0] as bigint);
+    let result = own;
+    for (let at = slot; at < this.#shared.length; at += this.#slots) {
       this.#bits[0] = Atomics.load(this.#shared, at);
-      slowestMs = Math.min(slowestMs, this.#ms[0]);
+      result = combine(result, this.#ms[0]);
     }
-    return slowestMs;
+    return result;
   }
 }
 
@@ -86,7 +110,8 @@ export class SourcePacing {
       let ownMs = Infinity;
       for (const input of inputs) {
         const isAwaited = isLimited ? input.watermarkMs > -Infinity : input.hasMore;
-        if (isAwaited && !input.isIdle) ownMs = Math.min(ownMs, input.watermarkMs);
+        if (isAwaited && !input.isIdle && !input.isExhausted)
+          ownMs = Math.min(ownMs, input.watermarkMs);
       }
       const slowestMs = this.#alignment?.slowestMs(ownMs, group) ?? ownMs;
       for (const input of inputs) {
@@ -105,33 +130,8 @@ export class SourcePacing {
   }
 }
 
-interface AwaitedSource extends Pick<JoinedSources, "pause"> {
-  readonly others: readonly string[];
-}
-
-/**
- * Maps the ID of each joined source to those of the others in its group. The tables of temporal
- * joins are left out, because they may be static.
- */
-export function awaitedSources(graph: Graph): ReadonlyMap<string, AwaitedSource> {
-  const groups = joinedSources(graph, 2);
-  const awaited = new Set(groups.flat());
-  for (const { kind, inputs } of graph) {
-    const table = kind === "temporalJoin" ? inputs[1] : undefined;
-    if (table) for (const { id } of upstreamSources(graph, table.from)) awaited.delete(id);
-  }
-  return new Map(
-    groups.flatMap((group) => {
-      const ids = group.filter((id) => awaited.has(id));
-      // Shared by the group: when one of its sources last resumed after a long pause.
-      const pause = { endedAtMs: -Infinity };
-      return ids.map((id) => [id, { others: ids.filter((other) => other !== id), pause }] as const);
-    }),
-  );
-}
-
 /** Returns disjoint groups of the IDs of sources whose event times meet in an operator. */
-function joinedSources(graph: Graph, minSources: number): string[][] {
+export function joinedSources(graph: Graph, minSources: number): string[][] {
   let groups: string[][] = [];
   for (const [at, node] of graph.entries()) {
     if (node.role !== "operator" || !node.usesEventTime) continue;

@@ -172,25 +172,18 @@ describe("Nexmark on 100,000 events matches brute force, with and without crashe
       const key = `${event.bidder} ${windowOf(Math.floor(n / 1024))}`;
       counts.set(key, (counts.get(key) ?? 0) + 1);
     });
-    const endMs = Math.floor(EVENTS.length / 1024) * batchMs;
     const texts = records.map((one) => `${one.bidder} ${one.startMs} ${one.bids}`);
-    // The input ends before the last window does, so that window is not emitted.
-    const expected = [...counts]
-      .filter(([key]) => Number(key.split(" ")[1]) + 10_000 <= endMs)
-      .map(([key, count]) => `${key} ${count}`);
+    const expected = [...counts].map(([key, count]) => `${key} ${count}`);
     expect(texts.toSorted()).toEqual(expected.toSorted());
     expect(expected.length).toBeGreaterThan(1_000);
   });
 
-  it("q12 with crashes: counts no bid twice, although replays fall into later windows", async () => {
+  it("q12 with crashes: counts each bid once, although replays fall into later windows", async () => {
     const batchMs = 1_000;
     const records = await runQuery(q12, { ...CRASHES, batchMs });
     const last = Math.max(...records.map(({ startMs }) => startMs)) + 10_000;
     const counted = records.reduce((sum, one) => sum + one.bids, 0);
-    // Bids in the last, open window are not emitted.
-    const open = 20 * 1024;
-    expect(counted).toBeLessThanOrEqual(bids.length);
-    expect(counted).toBeGreaterThan(bids.length - open);
+    expect(counted).toBe(bids.length);
     expect(last).toBeGreaterThan(0);
   });
 

@@ -66,37 +66,21 @@ describe("a timestamp far ahead of the clock", () => {
   });
 
   const nowMs = Date.now();
-  it.each([
-    ["all times are in the future", [0, 1, 9, 0].map((n) => FUTURE_MS + n * MINUTE_MS), {}],
-    ["time runs fast", [0, 10, 20, 30, 25].map((n) => nowMs + n * MINUTE_MS), {}],
-    ["maxAheadMs allows it", [PAST_MS, FUTURE_MS, PAST_MS], { maxAheadMs: Infinity }],
-  ])("advances the watermark if %s, and the warning shows it", async (_, times, options) => {
+  it("advances the watermark if maxAheadMs allows it", async () => {
     const warnings = watchWarnings();
-    expect(await lateCount(fromArray(times), options)).toBe(1);
-    const watermark = new Date(Math.max(...times) - 1).toISOString();
-    expect(warnings()).toContain(`1 late in minutes (watermark: ${watermark})`);
+    expect(
+      await lateCount(fromArray([PAST_MS, FUTURE_MS, PAST_MS]), { maxAheadMs: Infinity }),
+    ).toBe(1);
+    expect(warnings()).toContain(
+      `1 late in minutes (watermark: ${new Date(FUTURE_MS - 1).toISOString()})`,
+    );
   });
 
   const ahead = (minutes: readonly number[]): number[] => minutes.map((n) => nowMs + n * MINUTE_MS);
   const days = (...values: number[]): number[] => values.map((n) => n * DAY_MINUTES);
   it.each([
-    ["hourly", [...Array.from({ length: 30 }, (_, n) => 60 * n), 200]],
-    ["daily, from the past on", days(-3, -2, -1, 0, 1, 2, 3, 4, 2)],
-    ["dense after one gap", [0, ...Array.from({ length: 200 }, (_, n) => 600 + 10 * n), 600]],
-    ["daily, after a wrong one", days(0, 1, 900, 2, 3, 4, 5, 6, 4)],
-    ["daily, before a wrong one", days(0, 1, 2, 3, 900, 4, 5, 3)],
-  ])("advances the watermark among consecutive times that are %s", async (_, minutes) => {
-    watchWarnings();
-    expect(await lateCount(fromArray(ahead(minutes)))).toBe(1);
-  });
-
-  it("is never believed beyond a maxAheadMs that the program has set", async () => {
-    watchWarnings();
-    const times = ahead(days(-1, 0, 1, 2, 3, 4, 2));
-    expect(await lateCount(fromArray(times), { maxAheadMs: 900_000 })).toBe(0);
-  });
-
-  it.each([
+    ["daily times that run into the future", days(-1, 0, 1, 2, 3, 4, 2)],
+    ["times that are all in the future", days(7, 8, 9, 7)],
     ["an upload from another time zone", [0, 60, 120, 180, 240, 300, 1]],
     ["daily records from a clock in the wrong year", days(0, 365, 366, 367, 368, 369, 0)],
     ["several wrong clocks", days(0, 1, 30, 365, 365.01, 0)],

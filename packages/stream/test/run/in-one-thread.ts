@@ -1,3 +1,4 @@
+import { isDurable } from "../../src/checkpoint/memory-checkpoints.ts";
 import type { Pipeline, RunOptions } from "../../src/index.ts";
 import { PipelineRun } from "../../src/run/pipeline-run.ts";
 import { checkRunOptions } from "../../src/run/run-options.ts";
@@ -15,14 +16,15 @@ export function runSubtasks(
   const checked = checkRunOptions(options);
   const graph = pipeline.checkedGraph();
   return new PipelineRun(graph, checked, (restored, events) => {
-    const memory = alignmentMemory(subtasks);
+    const memory = alignmentMemory(subtasks, graph);
     const loops: SubtaskLoop[] = Array.from({ length: subtasks }, (_, subtask) => {
-      const alignment = new WatermarkAlignment(memory, subtask);
+      const alignment = new WatermarkAlignment(memory, subtask, subtasks);
       return new SubtaskLoop(
         graph,
         {
           ...checked,
           restored,
+          hasDurableCheckpoints: isDurable(checked.checkpoints),
           subtask,
           subtasks,
           alignment,

@@ -59,7 +59,7 @@ function daily(build: Build): (first: number[], second?: number[]) => Promise<st
   };
 }
 
-describe("the run after a finished run", () => {
+describe("the run after one that closed its windows", () => {
   it("puts new records into their windows, and emits nothing without new records", async () => {
     const run = daily(windows);
     expect(await run([1, 2, 11])).toEqual(["1+2", "11"]);
@@ -67,10 +67,10 @@ describe("the run after a finished run", () => {
     expect(await run([21, 22, 31])).toEqual(["21+22", "31"]);
   });
 
-  it("fires a window again with only its new records", async () => {
+  it("rejects a record for a closed window", async () => {
     const run = daily(windows);
     expect(await run([1, 11, 21])).toEqual(["1", "11", "21"]);
-    expect(await run([2, 3, 22])).toEqual(["2+3", "22"]);
+    await expect(run([22])).rejects.toMatchObject({ code: "invalid-record" });
   });
 
   it("waits for every source of a union", async () => {
@@ -78,7 +78,7 @@ describe("the run after a finished run", () => {
       byKey(first.union(second)).window(session(5)).aggregate(list),
     );
     expect(await run([1], [100])).toEqual(["1", "100"]);
-    expect(await run([20, 50], [21, 51])).toEqual(["20+21", "50+51"]);
+    expect(await run([120, 150], [121, 151])).toEqual(["120+121", "150+151"]);
   });
 
   it("joins new records with each other", async () => {
@@ -86,7 +86,7 @@ describe("the run after a finished run", () => {
       byKey(first).intervalJoin(byKey(second), { fromMs: 0, toMs: 5 }, (a, b) => `${a}&${b}`),
     );
     expect(await run([1], [2])).toEqual(["1&2"]);
-    expect(await run([3, 20], [4, 21])).toEqual(["20&21", "3&4"]);
+    expect(await run([7, 20], [8, 21])).toEqual(["20&21", "7&8"]);
   });
 
   it("keeps keyed state, and fires timers only when they are due", async () => {
@@ -137,8 +137,10 @@ describe("checkpoints with an infinite watermark, written by b963372 on two thre
 
   it("resume in one thread", async () => {
     const results = await resume((argument, directory) => {
-      return runPipeline(windowsAndJoin(argument), { checkpoints: fileCheckpoints({ directory }) })
-        .done;
+      return runPipeline(windowsAndJoin(argument), {
+        checkpoints: fileCheckpoints({ directory }),
+        closeWindowsAtEnd: true,
+      }).done;
     });
     expect(results).toEqual(expected);
   });
@@ -147,7 +149,9 @@ describe("checkpoints with an infinite watermark, written by b963372 on two thre
     const url = new URL("./programs/windows-and-join.ts", import.meta.url);
     const results = await resume(async (argument, directory) => {
       const checkpoints = fileCheckpoints({ directory });
-      return (await runProgram(url, { parallelism: 2, argument, checkpoints })).done;
+      return (
+        await runProgram(url, { parallelism: 2, argument, checkpoints, closeWindowsAtEnd: true })
+      ).done;
     });
     expect(results).toEqual(expected);
   });

@@ -109,39 +109,24 @@ describe("the result of a pipeline over files", () => {
     expect(counts).toEqual(["0: 2"]);
   });
 
-  it.each([
-    ["waits for a daily file", undefined, 30, [], /wait for its next file.*idleAfterMs/],
-    ["does not wait for two days", undefined, 48, ["0: 2"], /36 hours, so.*idleAfterMs/],
-    ["waits for as long as idleAfterMs says", Infinity, 48, [], /wait for its next file\./],
-  ])("%s, and warns", async (_, idleAfterMs, hours, expected, warning) => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const counts = await joinFollowed(1, idleAfterMs, async (write, _wait, skipHours) => {
-      await write(0, "a", "1\n");
-      await write(1, "a", "2\n25\n");
-      await skipHours(hours);
-    });
-    expect(counts).toEqual(expected);
-    expect(String(warn.mock.calls[0]?.[0])).toMatch(warning);
-  });
-
-  it.each([
-    ["includes the files that follow", 1, "101\n125\n", ["0: 2", "100: 2"]],
-    ["does not wait for the others beyond 12 hours", 13, "", ["0: 2", "100: 1"]],
-  ])("%s when one directory resumes after a weekend", async (_, hours, times, expected) => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const counts = await joinFollowed(2, undefined, async (write, _wait, skipHours) => {
-      for (const side of [0, 1]) await write(side, "friday", "1\n");
-      await skipHours(72);
-      await write(0, "monday", "102\n125\n");
-      await skipHours(hours);
-      if (times) await write(1, "monday", times);
-      await skipHours(0);
-    });
-    expect(counts).toEqual(expected);
-    expect(JSON.stringify(warn.mock.calls)).toMatch(/wait up to 12 hours.*idleAfterMs/);
-  });
+  it.each([1, 2])(
+    "waits for a quiet directory without a limit and names it once, in %i subtasks",
+    async (subtasks) => {
+      const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+      onTestFinished(() => warn.mockRestore());
+      const counts = await joinFollowed(subtasks, undefined, async (write, _wait, skipHours) => {
+        await write(0, "friday", "1\n");
+        await write(1, "all", "2\n15\n25\n");
+        await skipHours(1_000);
+        await write(0, "monday", "3\n16\n25\n");
+        await skipHours(1_000);
+      });
+      expect(counts).toEqual(["0: 3", "10: 2"]);
+      expect(warn.mock.calls.map(([text]) => text)).toEqual([
+        expect.stringMatching(/wait for source source-0.*idleAfterMs/),
+      ]);
+    },
+  );
 
   it("does not wait after a weekend for a source that has idleAfterMs", async () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});

@@ -47,7 +47,7 @@ class Race {
         .from({ open: ({ subtask }) => this.#run(steps[subtask]?.[source] ?? []) }, { watermarks })
         .to(new MemorySink<number>(), `sink ${source}`);
     }
-    const memory = alignmentMemory(steps.length);
+    const memory = alignmentMemory(steps.length, pipeline.graph);
     this.subtasks = steps.map((_, subtask) => {
       return new Subtask(pipeline.graph, {
         codec: v8Codec,
@@ -56,7 +56,7 @@ class Race {
         subtask,
         subtasks: steps.length,
         maxDriftMs: DRIFT_MS,
-        alignment: new WatermarkAlignment(memory, subtask),
+        alignment: new WatermarkAlignment(memory, subtask, steps.length),
       });
     });
   }

@@ -52,13 +52,13 @@ export class FileChanges {
   }
 
   async compare<F extends KnownFile>(known: ReadonlyMap<string, F>): Promise<Comparison<F>> {
-    let listed = await this.#listing.list(known.keys());
+    let listed = await this.#listing.list(known);
     for (let attempt = 1; ; attempt++) {
       const comparison = await this.#compareWith(known, listed);
       if (comparison.moved.length === 0 || attempt === MAX_SCAN_ATTEMPTS) return comparison;
       // A listing that was taken during a rotation may be missing a file's new name.
       const before = listed;
-      listed = await this.#listing.list(known.keys());
+      listed = await this.#listing.list(known);
       const isSame = [...listed].every(([name, { id }]) => before.get(name)?.id === id);
       if (isSame && listed.size === before.size) return comparison;
     }
@@ -109,6 +109,7 @@ export class FileChanges {
       );
       if (file) found.push(isWanted ? file : rotated(file));
     }
+    found.push(...(await this.#findStrays(unclaimed, comparison, known)));
     const isLog = ({ name }: FoundFile): boolean => name === logOf(name);
     const ordered = inRenameOrder(
       this.#listing.isSelective
@@ -127,7 +128,7 @@ export class FileChanges {
   async checkRemoved({ name, position }: KnownFile, others: Iterable<KnownFile>): Promise<void> {
     const isWanted =
       (await this.#listing.isWanted(name)) ||
-      (position.isRotated && (await this.#listing.isWanted(logOf(name))));
+      (position.isRotated && (await this.#listing.isWanted(logOf(position.rotatedFrom ?? name))));
     if (!isWanted || this.#listing.isSkippedLink(name)) return;
     const successor = await this.#fingerprint(name);
     // Nothing was read yet, so the file is read as it is now.
@@ -141,13 +142,6 @@ export class FileChanges {
       other.head === position.head &&
       other.at >= position.at;
     if ([...others].some(isCopy)) return;
-    if (position.isEnd && successor?.matchesStart(position)) {
-      const message =
-        `${this.#listing.path(name)} was replaced by a file with the same first 4 KiB, which is ` +
-        "read from its start. Records that are in both files are read twice";
-      emitWarning("QUORATE_FILES_REPLACED", message, { path: this.#listing.path(name) });
-      return;
-    }
     const cause = isTruncated
       ? "it was truncated or rewritten"
       : "it was replaced or removed before it was read to its end";
@@ -193,16 +187,43 @@ export class FileChanges {
     if (unclaimed.size === 0) return undefined;
     return this.#inspect(name, async (fingerprint, file) => {
       for (const origin of unclaimed) {
-        if (!fingerprint.matchesStart(origin.position)) continue;
+        if (!fingerprint.matchesStart(origin.position) || isNewer(name, entry, origin)) continue;
         if (!(await fingerprint.matches(file, origin.position))) continue;
         unclaimed.delete(origin);
-        this.#warnIfNewer(name, entry, origin);
         const position = afterChange(origin.position, fingerprint);
         const found = { name, entry, position, renamedFrom: origin.name };
         return origin.name === name ? found : rotated(found);
       }
       return undefined;
     });
+  }
+
+  /** Looks for the `unclaimed` files among the names that show no relation to a selected file. */
+  async #findStrays(
+    unclaimed: ReadonlySet<KnownFile>,
+    { unknown }: Comparison<KnownFile>,
+    known: ReadonlyMap<string, KnownFile>,
+  ): Promise<readonly FoundFile[]> {
+    if (unclaimed.size === 0) return [];
+    const origins = new Set(unclaimed);
+    const sinceMs = [...origins].reduce(
+      (ms, { position }) => Math.min(ms, position.createdAtMs ?? -Infinity),
+      Infinity,
+    );
+    const found: FoundFile[] = [];
+    for (const [name, entry] of await this.#listing.unselectedNextTo(
+      [...origins].map((one) => one.name),
+    )) {
+      if (known.has(name) || unknown.has(name) || (entry.modifiedAtMs ?? Infinity) < sinceMs)
+        continue;
+      const file = await this.#asRenamed(name, entry, origins);
+      if (!file) continue;
+      const origin = known.get(file.renamedFrom!)!;
+      // A finished file that has no successor was put aside, as with `orders.csv.done`.
+      if (file.position.isEnd && !unknown.has(origin.name)) continue;
+      found.push({ ...file, position: { rotatedFrom: origin.name, ...file.position } });
+    }
+    return found;
   }
 
   /**
@@ -245,21 +266,6 @@ export class FileChanges {
       async (fingerprint, file) => !(await fingerprint.matches(file, log.position)),
     );
     return isTruncated ? undefined : found;
-  }
-
-  /**
-   * Warns if a file that counts as renamed was created after its origin, so it may be a new one
-   * with the same start. A name that starts with that of the log is exempt, because rotation by
-   * copying or compressing creates such files.
-   */
-  #warnIfNewer(name: string, { createdAtMs = -Infinity }: Entry, origin: KnownFile): void {
-    const { at, createdAtMs: originMs = Infinity } = origin.position;
-    if (at === 0 || createdAtMs <= originMs || name.startsWith(logOf(origin.name))) return;
-    const path = this.#listing.path(name);
-    const message =
-      `${path} starts with all that was read from ${origin.name}, which is gone, so it counts as ` +
-      `renamed, and its first ${at} bytes are skipped. If it is a new file, deliver those records again`;
-    emitWarning("QUORATE_FILES_RENAMED", message, { path });
   }
 
   #warnOfCopy(name: string, log: string): void {
@@ -307,6 +313,19 @@ export class FileChanges {
     const path = this.#listing.path(name);
     return withFile(this.#disk, path, async (file) => use(await Fingerprint.of(file), file));
   }
+}
+
+/**
+ * Whether a file was created after `origin`, so that it only starts like it. A related name is
+ * exempt, because rotation by copying or compressing creates such files.
+ */
+function isNewer(name: string, { createdAtMs = -Infinity }: Entry, origin: KnownFile): boolean {
+  if (createdAtMs <= (origin.position.createdAtMs ?? Infinity)) return false;
+  const log = logOf(origin.name);
+  const isOfLog = logOf(name) === log || name.startsWith(`${log}.`) || name.startsWith(`${log}-`);
+  // The files of two days have the same log, but neither is renamed to the other.
+  const [date = ""] = /\d{4}-?\d\d-?\d\d/.exec(origin.name) ?? [];
+  return !isOfLog || !name.includes(date);
 }
 
 function rotated(file: FoundFile): FoundFile {

@@ -29,14 +29,18 @@ export interface FilePosition {
   readonly decodedBytes?: number;
   /** Lets a non-UTF-8 file resume near `at`, without decoding it from its start. */
   readonly anchor?: TextPosition["anchor"];
-  /** Start of a last record that was read without a line end. It is reread if the file grows. */
-  readonly last?: TextPosition;
+  /** Start of a last line that was read without a line end. `isEmpty` if it gave no record. */
+  readonly last?: TextPosition & { readonly isEmpty?: boolean };
   /** Set inside a batch: reading resumes at `from`, and leaves out the first `skip` records. */
   readonly inside?: { readonly from: TextPosition; readonly skip: number };
   /** Set once the file has been renamed, which means that its writer is about to finish. */
   readonly isRotated?: boolean;
+  /** The earlier name of a rotated file, if its own name does not show it. */
+  readonly rotatedFrom?: string;
   /** Checksums of the log's old rotated files, which are not selected and must not be read. */
   readonly archives?: readonly number[];
+  /** Whether `archives` covers the names that `hasLongDate`, which 0.2.0 did not know. */
+  readonly hasDatedArchives?: boolean;
   /** The `Entry.id` of the directory in which the file was last seen. */
   readonly directoryId?: string | undefined;
   /** See `Entry.createdAtMs`. */
@@ -56,8 +60,15 @@ interface Tail {
 type Compression = ReturnType<typeof compressionOf>;
 
 /** The position of a name whose file is gone. A new log of that name has the same archives. */
-export function vacated({ archives }: Pick<FilePosition, "archives">): FilePosition {
-  return { at: 0, head: "", isEnd: true, ...(archives && { archives }) };
+export function vacated(position: Partial<FilePosition>): FilePosition {
+  return { at: 0, head: "", isEnd: true, ...archivesOf(position) };
+}
+
+export function archivesOf({
+  archives,
+  hasDatedArchives,
+}: Partial<FilePosition>): Partial<FilePosition> {
+  return { ...(archives && { archives }), ...(hasDatedArchives && { hasDatedArchives }) };
 }
 
 const HEAD_BYTES = 64;

@@ -1,6 +1,5 @@
 import { basename, dirname, isAbsolute, posix, relative, resolve, sep } from "node:path";
 import { isHiddenFileName } from "@quorate/records/internal";
-import { emitWarning } from "@quorate/runtime/internal";
 import type { SourceContext } from "../../connector.ts";
 import { keyGroup } from "../../core/state/key-groups.ts";
 import { StreamError } from "../../stream-error.ts";
@@ -34,6 +33,8 @@ export class FileListing {
   #populated = new Set<string>();
   /** The names that the last listing selected. */
   #wanted = new Set<string>();
+  /** All names of the last listing. */
+  #all: readonly string[] = [];
 
   constructor(disk: InputDisk, options: ListingOptions, context: SourceContext) {
     this.#disk = disk;
@@ -95,16 +96,15 @@ export class FileListing {
    *
    * @throws {StreamError} `invalid-option` if the directory does not exist.
    */
-  async list(known: Iterable<string>): Promise<ReadonlyMap<string, Entry>> {
-    const isFirst = this.#isFirst;
+  async list(known: ReadonlyMap<string, unknown>): Promise<ReadonlyMap<string, Entry>> {
+    if (this.#isFirst) await this.#resolveDirectory();
     this.#isFirst = false;
-    if (isFirst) await this.#resolveDirectory();
     const top = await this.#disk.list(this.#directory);
     if (!top) throw this.#notFound();
     const [topEntry] = await this.#disk.stat([this.#directory]);
     this.#directoryIds.clear();
     if (topEntry) this.#directoryIds.set(".", topEntry.id);
-    const isRecursive = this.#options.recursive && this.#only === undefined;
+    const isRecursive = this.#options.recursive !== false && this.#only === undefined;
     const all = isRecursive
       ? await this.#withDescendants("", top, new Set([topEntry?.id ?? ""]))
       : top;
@@ -112,9 +112,12 @@ export class FileListing {
     for (const name of all) if (await this.isWanted(name)) wanted.add(name);
     this.selected = wanted.size;
     this.#wanted = wanted;
+    this.#all = all;
     this.#populated = new Set([...wanted].map((name) => posix.dirname(name)));
-    const logs = new Set([...known, ...wanted].map(logOf));
-    const names = all.filter((name) => logs.has(logOf(name)) && this.isOurs(name));
+    const logs = new Set([...known.keys(), ...wanted].map(logOf));
+    const names = all.filter(
+      (name) => known.has(name) || (logs.has(logOf(name)) && this.isOurs(name)),
+    );
     const files = await this.#entries(names, "file");
     this.#skippedLinks = new Set();
     for (const [name, { target }] of files) {
@@ -122,8 +125,15 @@ export class FileListing {
       this.#skippedLinks.add(name);
       files.delete(name);
     }
-    if (isFirst && files.size === 0) await this.#warnOfSubdirectories(top);
     return files;
+  }
+
+  /** Returns the files of the last listing that are next to one of `names`, and not selected. */
+  unselectedNextTo(names: readonly string[]): Promise<ReadonlyMap<string, Entry>> {
+    const directories = new Set(names.map((name) => posix.dirname(name)));
+    const isCandidate = (name: string): boolean =>
+      !this.#wanted.has(name) && directories.has(posix.dirname(name));
+    return this.#entries(this.#all.filter(isCandidate), "file");
   }
 
   async #resolveDirectory(): Promise<void> {
@@ -155,7 +165,9 @@ export class FileListing {
     visited: Set<string>,
   ): Promise<readonly string[]> {
     const names = children.map((name) => prefix + name);
-    const visible = children.filter((name) => !isHiddenFileName(name)).map((name) => prefix + name);
+    const visible = children
+      .filter((name) => isEntered(this.#options, name))
+      .map((name) => prefix + name);
     for (const [name, { id }] of await this.#entries(visible, "directory")) {
       if (visited.has(id)) continue;
       visited.add(id);
@@ -165,21 +177,6 @@ export class FileListing {
       for (const path of await this.#withDescendants(`${name}/`, inside, visited)) names.push(path);
     }
     return names;
-  }
-
-  /** Partitioned output, such as `day=1/part-00000`, would otherwise look like an empty input. */
-  async #warnOfSubdirectories(top: readonly string[]): Promise<void> {
-    const { directory, recursive } = this.#options;
-    if (recursive !== undefined || this.#only !== undefined || this.#context.subtask !== 0) return;
-    const visible = top.filter((name) => !isHiddenFileName(name));
-    if (visible.length === 0) return;
-    if ((await this.#entries(visible, "directory")).size < visible.length) return;
-    const advice = "Set recursive: true to read them, or recursive: false to hide this warning";
-    emitWarning(
-      "QUORATE_FILES_NOT_RECURSIVE",
-      `${directory} contains only subdirectories. ${advice}`,
-      { directory },
-    );
   }
 
   async #entries(names: readonly string[], kind: Entry["kind"]): Promise<Map<string, Entry>> {
@@ -197,8 +194,12 @@ export class FileListing {
 export async function wouldRead(options: ListingOptions, path: string): Promise<boolean> {
   const name = relative(options.directory, path);
   const parts = name.split(sep);
-  const isBelow = parts.slice(0, -1).every((part) => options.recursive && !isHiddenFileName(part));
+  const isBelow = parts.slice(0, -1).every((part) => isEntered(options, part));
   return isBelow && !isAbsolute(name) && isSelected(options, parts.join("/"));
+}
+
+function isEntered({ recursive }: ListingOptions, directory: string): boolean {
+  return (recursive ?? /^[^=]+=/.test(directory)) && !isHiddenFileName(directory);
 }
 
 async function isSelected({ matches }: ListingOptions, name: string): Promise<boolean> {
@@ -211,7 +212,14 @@ async function isSelected({ matches }: ListingOptions, name: string): Promise<bo
   return !JOB_FILES.has(fileName) || !(await matches(name.slice(0, start) + fileName.slice(1)));
 }
 
-/** Returns `app.log` for `app.log`, `app.log.1` and `app.log-20240131.gz`. */
+/** A date such as `2024-01-31`, with an optional time or number, at the end or before `.log`. */
+const LONG_DATE = /[._-]\d{4}-\d\d-\d\d([T._-]\d+)*(?=(\.log)?(\.(gz|zst))?$)/;
+
+/** Returns `app.log` for itself, `app.log.1`, `app.log-20240131.gz` and `app-2024-01-31.log`. */
 export function logOf(name: string): string {
-  return name.replace(/([.-]\d{8}|\.\d+)?(\.(gz|zst))?$/, "");
+  return name.replace(LONG_DATE, "").replace(/([.-]\d{8}|\.\d+)?(\.(gz|zst))?$/, "");
+}
+
+export function hasLongDate(name: string): boolean {
+  return LONG_DATE.test(name);
 }

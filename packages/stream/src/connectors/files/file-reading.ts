@@ -1,8 +1,11 @@
 import { type ByteSource, type TextPosition, TextReading } from "@quorate/records/internal";
 import { RecordsError } from "@quorate/records";
 import type { Batch } from "../../connector.ts";
-import { InvalidRecords, onInvalidOf, sourceError } from "../decoding.ts";
+import { StreamError } from "../../stream-error.ts";
+import { InvalidRecords, onInvalidOf, sourceError, type TextInput } from "../decoding.ts";
+import { checkNesting } from "../nesting.ts";
 import {
+  archivesOf,
   type FilePosition,
   fileSource,
   Fingerprint,
@@ -27,9 +30,15 @@ export interface Read<T> extends Pick<Batch<T>, "records" | "positionBefore" | "
   readonly retryAtQuietMs?: number;
 }
 
+/** A file of a source. */
+export interface FileInput extends TextInput {
+  /** Waits until the file has settled. Resolves to false if its size is no longer `bytes`. */
+  readonly settles?: ((bytes: number) => Promise<boolean>) | undefined;
+}
+
 /** An open file that is read from a position up to its current end. */
 export class FileReading<T> {
-  readonly #name: string;
+  readonly #input: FileInput;
   readonly #file: InputFile;
   readonly #settings: FilesSourceSettings<T>;
   readonly #invalid: InvalidRecords<string>;
@@ -41,17 +50,19 @@ export class FileReading<T> {
   #isComplete = false;
   /** The highest file offset that has been read. */
   #offset = 0;
+  /** Whether the file has grown while its last line was awaited. */
+  #isGrowing = false;
   /** Where the current read started. */
   #from: TextPosition = { at: 0 };
 
   constructor(
-    name: string,
+    input: FileInput,
     file: InputFile,
     fingerprint: Fingerprint,
     position: FilePosition,
     settings: FilesSourceSettings<T>,
   ) {
-    this.#name = name;
+    this.#input = input;
     this.#file = file;
     this.#fingerprint = fingerprint;
     this.sizeAtOpen = fingerprint.size;
@@ -90,7 +101,7 @@ export class FileReading<T> {
       const isCutOff = error instanceof RecordsError && error.code === "invalid-input";
       const mayGrow = follow && !isRemoved && quietMs < settledAfterMs;
       if (!isCutOff || !mayGrow || !this.#fingerprint.isCompressed) {
-        throw sourceError(this.#name, error);
+        throw sourceError(this.#input, error);
       }
       // The writer of a compressed file has probably stalled.
       this.#closeText();
@@ -104,7 +115,7 @@ export class FileReading<T> {
   }
 
   async #read(quietMs: number, isRemoved: boolean): Promise<Read<T>> {
-    const { follow, lastLine, settledAfterMs } = this.#settings;
+    const { follow, settledAfterMs } = this.#settings;
     const text = this.#text ?? (await this.#open(quietMs, isRemoved));
     if (!(text instanceof TextReading)) return text;
     // Titles above a header are counted by the read that starts at 0.
@@ -112,7 +123,7 @@ export class FileReading<T> {
     this.#from = isFirst ? { at: 0 } : text.position;
     const records = await text.read();
     if (records) return { ...(await this.#advance(text, records, false)), hasMore: true };
-    if (!follow) return lastLine === "wait" ? this.#advance(text, [], true) : this.#finish(text);
+    if (!follow) return this.#atEnd(text);
     if (isRemoved || this.#isComplete || !text.canGrow) return this.#finish(text);
     if (!text.isInRecord) return this.#advance(text, [], true);
     if (this.#isFinished(quietMs)) return this.#finish(text);
@@ -120,16 +131,32 @@ export class FileReading<T> {
     return this.#position.isRotated ? { ...read, retryAtQuietMs: settledAfterMs } : read;
   }
 
+  get #leavesLastLine(): boolean {
+    return this.#settings.lastLine === "wait" || this.#isGrowing;
+  }
+
+  /** Without `follow`, decides about a last line that has no line end. */
+  async #atEnd(text: TextReading<T>): Promise<Read<T>> {
+    if (this.#leavesLastLine) return this.#advance(text, [], !text.isInRecord || !this.#isGrowing);
+    const { settles } = this.#input;
+    if (!settles || !text.isInRecord || !text.canGrow || (await settles(this.#offset)))
+      return this.#finish(text);
+    this.#isGrowing = true;
+    const read = await this.#advance(text, [], false);
+    this.#closeText();
+    return { ...read, hasMore: true };
+  }
+
   /** Opens the text, or returns an empty read if there is nothing to read yet. */
   async #open(quietMs: number, isRemoved: boolean): Promise<TextReading<T> | Read<T>> {
-    const { follow, lastLine, settledAfterMs } = this.#settings;
+    const { follow, settledAfterMs } = this.#settings;
     const isQuiet = !follow || quietMs >= QUIET_MS;
     // A file that has grown since it was opened may turn out to be compressed.
     if (follow && this.#fingerprint.isShorterThan(Infinity)) await this.#refreshFingerprint();
     if (this.#fingerprint.isCompressed && !isQuiet) return this.#nothing(QUIET_MS);
     const start = await this.#start();
     if (!start) return this.#nothing();
-    const isFinal = follow ? isRemoved || this.#isFinished(quietMs) : lastLine === "read";
+    const isFinal = follow ? isRemoved || this.#isFinished(quietMs) : !this.#leavesLastLine;
     this.#isComplete = isFinal || this.#fingerprint.isCompressed;
     this.#text = await this.#openText(start, isQuiet);
     if (this.#text) return this.#text;
@@ -150,12 +177,28 @@ export class FileReading<T> {
       const bytes = decodedBytes ?? at;
       const isSameSize = (await this.#file.size()) === bytes;
       if (isSameSize || !(await isLongerThan(this.#file, bytes))) return undefined;
+      if (!last.isEmpty && this.#settings.lastLine !== "read") return this.#afterLastLine();
     }
     const start = inside?.from ?? last ?? this.#position;
     // Offsets in a plain file include the byte-order mark, but those in decompressed text do not.
     const hadMark = decodedBytes === undefined && head.startsWith("efbbbf");
     const shift = hadMark && this.#fingerprint.isCompressed ? 3 : 0;
     return { at: Math.max(0, start.at - shift), line: start.line, anchor: start.anchor };
+  }
+
+  /** @throws {StreamError} `position-lost`, unless the line that was read has only got its end. */
+  async #afterLastLine(): Promise<TextPosition> {
+    const { at, line, decodedBytes } = this.#position;
+    const next = Buffer.alloc(2);
+    if (decodedBytes === undefined && !this.#fingerprint.isCompressed)
+      await this.#file.read(next, at);
+    const [lineEnd] = /^\r?\n/.exec(next.toString("latin1")) ?? [];
+    if (lineEnd) return { at: at + lineEnd.length, line: line === undefined ? line : line + 1 };
+    throw new StreamError(
+      "position-lost",
+      `the last line of ${this.#input.name} has grown after it was read, so its record was incomplete. ` +
+        'Process the input again, or set lastLine: "read" to read the whole line as another record',
+    );
   }
 
   /** Returns `undefined` if the file is too short to determine its encoding or header. */
@@ -167,8 +210,8 @@ export class FileReading<T> {
     };
     const bytesFrom = (at: number): ByteSource => fileSource({ read }, at);
     const { format, readBytes, maxRecordBytes } = this.#settings;
-    const onInvalid = onInvalidOf(this.#name, this.#invalid.onInvalid);
-    const options = { format, readBytes, maxRecordBytes, onInvalid };
+    const onInvalid = onInvalidOf(this.#input, this.#invalid.onInvalid);
+    const options = { format, readBytes, maxRecordBytes, onInvalid, check: checkNesting };
     return this.#isComplete
       ? TextReading.open(bytesFrom, start, options)
       : TextReading.openGrowing(bytesFrom, start, options, isQuiet);
@@ -177,8 +220,10 @@ export class FileReading<T> {
   /** Reads a last line that has no line end. If the file grows later, the text is opened again. */
   async #finish(text: TextReading<T>): Promise<Read<T>> {
     const before = text.position;
-    const read = await this.#advance(text, text.last(), true);
-    if (read.position.at > before.at) this.#position = { ...read.position, last: before };
+    const records = text.last();
+    const read = await this.#advance(text, records, true);
+    const last = records.length > 0 ? before : { ...before, isEmpty: true };
+    if (read.position.at > before.at) this.#position = { ...read.position, last };
     this.#closeText();
     return { ...read, position: this.#position };
   }
@@ -187,9 +232,9 @@ export class FileReading<T> {
     const from = this.#from;
     const skip = this.#position.inside?.skip ?? 0;
     const { at, line, anchor } = text.position;
-    if (from.at === 0) this.#invalid.skipTitles(this.#name, text);
+    if (from.at === 0) this.#invalid.skipTitles(this.#input.name, text);
     if (this.#fingerprint.isShorterThan(at)) await this.#refreshFingerprint();
-    const { archives, directoryId, createdAtMs } = this.#position;
+    const { rotatedFrom, directoryId, createdAtMs } = this.#position;
     const tail = await this.#tail(at, text.isPlain ? at : this.#offset);
     this.#position = {
       at,
@@ -197,7 +242,8 @@ export class FileReading<T> {
       ...this.#fingerprint.identity(at || Infinity),
       isEnd,
       ...(tail && { tail }),
-      ...(archives && { archives }),
+      ...archivesOf(this.#position),
+      ...(rotatedFrom && { rotatedFrom }),
       ...(directoryId && { directoryId, createdAtMs }),
       ...(line !== undefined && { line }),
       ...(anchor && { anchor }),

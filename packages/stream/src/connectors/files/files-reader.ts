@@ -9,9 +9,8 @@ import { FileListing, logOf } from "./file-listing.ts";
 import { CHECK_READ_BYTES, checkOrder, type FileOrder } from "./file-order.ts";
 import { FileReading } from "./file-reading.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
-import type { Entry, InputDisk } from "./input-disk.ts";
+import type { Entry, InputDisk, InputFile } from "./input-disk.ts";
 import { MissingFiles } from "./missing-files.ts";
-import { QuietDirectory } from "./quiet-directory.ts";
 
 interface TrackedFile {
   readonly name: string;
@@ -56,7 +55,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #watermarks: SourceContext["watermarks"];
   readonly #isTable: boolean;
   readonly #followsClock: boolean;
-  readonly #quiet: QuietDirectory;
+  readonly #id: string;
+  readonly #awaitsLastLines: boolean;
   readonly #disk: InputDisk;
   readonly #clock: Clock;
   readonly #listing: FileListing;
@@ -72,11 +72,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   /** The wall times at which the last two scans started, newest first. */
   #scannedAtMs: readonly (number | undefined)[] = [];
   #isIdle = false;
-  #hasScanned = false;
   /** Whether the reader has been idle, and has found a file since then. */
   #hasSettled = false;
-  /** Whether the unnamed split is open, which holds the watermark for the joined sources. */
-  #isHolding = false;
   #unsortedRecords = 0;
 
   constructor(
@@ -91,7 +88,9 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#watermarks = context.watermarks;
     this.#isTable = context.isTable === true;
     this.#followsClock = context.followsClock === true;
-    this.#quiet = new QuietDirectory(settings.directory, context, clock);
+    this.#id = context.id;
+    this.#awaitsLastLines =
+      context.hasDurableCheckpoints === true && settings.lastLine === undefined;
     this.#disk = disk;
     this.#clock = clock;
     this.#startedAtMs = clock.now();
@@ -201,8 +200,6 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       file.watermarkMs = this.#lastWatermarkMs(read.records) ?? file.watermarkMs;
     }
     if (!read.hasMore) this.#queue.delete(file);
-    this.#quiet.read(read.records);
-    if (this.#queue.size === 0) this.#quiet.caughtUp();
     const isLast = !read.hasMore && !this.#settings.follow;
     if (isLast) await this.#close(file);
     const hasMore = read.hasMore || retryAtQuietMs !== undefined;
@@ -222,21 +219,51 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       if (this.#open.size < this.#settings.maxOpenFiles) break;
       if (!other.isActive) await this.#close(other);
     }
-    return this.#reading(file, this.#settings);
+    return this.#reading(file, this.#settings, this.#awaitsLastLines);
+  }
+
+  /** See `FileInput.settles`. Without modification times, a file counts from the last scan. */
+  async #settles(
+    { name, changedAtMs }: TrackedFile,
+    handle: InputFile,
+    bytes: number,
+  ): Promise<boolean> {
+    const { settledAfterMs, pollMs } = this.#settings;
+    const [entry] = await this.#disk.stat([this.#listing.path(name)]);
+    const ageMs =
+      entry?.modifiedAtMs === undefined
+        ? this.#clock.now() - changedAtMs
+        : this.#clock.wallTime() - entry.modifiedAtMs;
+    for (
+      let leftMs = settledAfterMs - Math.max(0, ageMs);
+      !this.#signal.aborted;
+      leftMs -= pollMs
+    ) {
+      if ((await handle.size()) !== bytes) return false;
+      if (leftMs <= 0) return true;
+      await pause(this.#clock, Math.min(pollMs, leftMs), [this.#signal]);
+    }
+    return false;
   }
 
   /** Returns `undefined` if the name no longer belongs to the file. */
   async #reading(
-    { name, position }: TrackedFile,
+    file: TrackedFile,
     settings: FilesSourceSettings<T>,
+    awaitsLastLine = false,
   ): Promise<FileReading<T> | undefined> {
+    const { name, position } = file;
     const handle = await this.#disk.open(this.#listing.path(name));
     if (!handle) return undefined;
     let reading: FileReading<T> | undefined;
     try {
       const fingerprint = await Fingerprint.of(handle);
       if (!(await fingerprint.matches(handle, position))) return undefined;
-      reading = new FileReading(name, handle, fingerprint, position, settings);
+      const settles = awaitsLastLine
+        ? (bytes: number) => this.#settles(file, handle, bytes)
+        : undefined;
+      const input = { source: this.#id, split: name, name, settles };
+      reading = new FileReading(input, handle, fingerprint, position, settings);
       return reading;
     } finally {
       if (!reading) await handle.close();
@@ -268,11 +295,6 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       this.#queue.delete(file);
       this.#files.delete(file.name);
     }
-    if (this.#settings.follow) await this.#noteChanges(found);
-    if (found.length > 0 && this.#isIdle && this.#quiet.resumed()) {
-      this.#isHolding = true;
-      yield { records: [], position: undefined };
-    }
     const queued = found.map((file) => this.#update(file));
     for (const file of queued.toSorted((a, b) => this.#compare(a, b))) this.#queue.add(file);
     for (const file of queued) yield await this.#announce(file);
@@ -282,10 +304,6 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       yield renamed.has(name) ? this.#removal(name) : this.#disappearance(name, position);
     }
     for (const name of this.#missing.takeDeleted()) yield this.#removal(name);
-    if (this.#isHolding && !this.#quiet.isWaitingForOthers) {
-      this.#isHolding = false;
-      yield { records: [], position: undefined, isLast: true };
-    }
     const { follow, pollMs } = this.#settings;
     if (follow) yield* this.#settleQuietFiles();
     this.#queue = new Set([...this.#queue].toSorted((a, b) => a.watermarkMs - b.watermarkMs || 0));
@@ -315,15 +333,6 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   #removal(split: string, last: Partial<FilePosition> = {}): Batch<T> {
     const isRemoved = !this.#listing.isSingleFile || split !== basename(this.#settings.directory);
     return { records: [], split, position: vacated(last), isLast: true, isRemoved };
-  }
-
-  /** After the first scan, a file counts from its arrival, because a copy may keep an old time. */
-  async #noteChanges(found: readonly FoundFile[]): Promise<void> {
-    if (this.#hasScanned) return found.length > 0 ? this.#quiet.arrived() : undefined;
-    this.#hasScanned = true;
-    const [directory] = await this.#disk.stat([this.#settings.directory]);
-    this.#quiet.changed(directory?.modifiedAtMs);
-    this.#quiet.found(found.map(({ entry }) => entry.modifiedAtMs));
   }
 
   /** Reads the rest of a moved file if it is still open. */
@@ -429,7 +438,10 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     return file;
   }
 
-  /** Ends the splits of files that have stopped growing, and may go idle once all have. */
+  /**
+   * Ends the splits of files that have stopped growing. Once all have, a source without event time
+   * goes idle. One with event time holds its watermark, because the next file may continue there.
+   */
   *#settleQuietFiles(): Generator<Batch<T>, void> {
     const { settledAfterMs } = this.#settings;
     const nowMs = this.#clock.now();
@@ -441,14 +453,14 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
         if (quietMs >= file.retryAtQuietMs) this.#queue.add(file);
       } else if (quietMs > settledAfterMs && !this.#queue.has(file)) {
         file.isSettled = true;
-        this.#isIdle = --remaining === 0 && this.#quiet.mayGoIdle();
+        this.#isIdle = --remaining === 0 && !this.#watermarks;
         const { name: split, position } = file;
         yield { records: [], split, position, isLast: true, isIdle: this.#isIdle };
       }
     }
     if (remaining > 0 || this.#isIdle) return;
-    if (nowMs - this.#startedAtMs <= settledAfterMs || !this.#quiet.mayGoIdle()) return;
-    // This subtask has no files, its last growing file was removed, or it is no longer awaited.
+    if (nowMs - this.#startedAtMs <= settledAfterMs || this.#watermarks) return;
+    // This subtask has no files, or its last growing file was removed.
     this.#isIdle = true;
     yield { records: [], position: undefined, isLast: true, isIdle: true };
   }

@@ -6,7 +6,6 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { emitWarning } from "@quorate/runtime/internal";
 import {
   CLOCK_AND_RANDOM,
   is,
@@ -15,7 +14,7 @@ import {
 } from "@quorate/runtime/options/internal";
 import type { Sink } from "../../connector.ts";
 import { EXAMPLE_FILE, type WritesFiles } from "../../file-loops.ts";
-import { validate } from "../../stream-error.ts";
+import { StreamError, validate } from "../../stream-error.ts";
 import { strictString } from "../encoding.ts";
 import { checkLocalPath, DIRECTORY } from "./directory-option.ts";
 import { newRun } from "./output-names.ts";
@@ -94,8 +93,8 @@ const DEPENDENCY_RULES: OptionRules<FilesSinkDependencies> = {
  * complete and durable, when the checkpoint of its records is committed. Until then, its name
  * starts with a dot. After a crash, the sink removes its hidden files that no checkpoint lists.
  *
- * The warning `QUORATE_FILES_AHEAD` reports committed files if `fileCheckpoints` has no checkpoint,
- * or if a later checkpoint than the restored one has committed them.
+ * With stored checkpoints, the run fails with `incompatible-state` if the directory has files of
+ * this sink that its checkpoint or savepoint does not cover, because it would write them again.
  *
  * @throws {StreamError} `invalid-option`
  */
@@ -123,20 +122,17 @@ export function filesSink<T>(
       const listed = transactions as readonly (readonly WrittenFile[])[];
       for (const transaction of listed) await files.commit(transaction);
       const names = await fileSystem.list(directory);
-      await files.removeUncommitted(names, id);
       let ahead = isFirstStart
-        ? files.anyCommitted(names)
+        ? files.anyCommitted(names, id)
         : files.committedAfter(names, listed.flat());
       if (checkpointId !== undefined) {
         ahead ??= files.committedAfterCheckpoint(names, id, checkpointId);
       }
-      if (ahead === undefined) return;
-      emitWarning(
-        "QUORATE_FILES_AHEAD",
-        `${id} found ${files.path(ahead)}, which no checkpoint covers. If the checkpoints were lost ` +
-          "or restored from a copy, the run writes those records again. In that case, stop it, " +
-          "and put back the latest checkpoints or move the repeated output aside",
-        { sink: id, path: files.path(ahead) },
+      if (ahead === undefined) return files.removeUncommitted(names, id);
+      throw new StreamError(
+        "incompatible-state",
+        `no checkpoint covers ${files.path(ahead)}, so the run would write its records again. Put ` +
+          "back the latest checkpoints, or move the uncovered files out of the directory",
       );
     },
     open: ({ id, subtask }) => {

@@ -29,7 +29,11 @@ export interface FilesSourceOptions<T> {
    * @default all files except those that start with `.`, or start with `_` and contain no `=`
    */
   readonly matches?: (name: string) => boolean | PromiseLike<boolean>;
-  /** Whether to read subdirectories, except those with hidden names. @default false */
+  /**
+   * Whether to read subdirectories, except those with hidden names.
+   *
+   * @default only partitions, which are named like `day=2026-03-02`
+   */
   readonly recursive?: boolean;
   /**
    * Whether to keep reading appended records and new files. A record is then read once its line end
@@ -39,11 +43,12 @@ export interface FilesSourceOptions<T> {
    */
   readonly follow?: boolean;
   /**
-   * How to treat a last line that has no line end, without `follow`. `"read"` reads it; if the file
-   * then grows, the next run reads the whole line again. `"wait"` leaves it for the next run, which
-   * suits a log that is still being written.
+   * How to treat a last line that has no line end, without `follow`. `"read"` reads it at once; if
+   * it then grows, the next run reads the whole line again. `"wait"` leaves it for the next run.
    *
-   * @default "read"
+   * @default With stored checkpoints, the line is read once the file has not grown for
+   * `settledAfterMs`, and left for the next run if the file keeps growing. Otherwise it is read at
+   * once. A line that grows after it was read fails the source with `position-lost`.
    */
   readonly lastLine?: "read" | "wait";
   /** Interval between checks for new and grown files with `follow`, in ms. @default 1000 */
@@ -72,7 +77,7 @@ export interface FilesSourceOptions<T> {
 
 /** The options with their defaults applied. */
 export type FilesSourceSettings<T> = FilesSourceOptions<T> &
-  Required<Omit<FilesSourceOptions<T>, "matches" | "recursive" | "onInvalid">>;
+  Required<Omit<FilesSourceOptions<T>, "matches" | "recursive" | "lastLine" | "onInvalid">>;
 
 const RULES: OptionRules<FilesSourceOptions<unknown>> = {
   directory: DIRECTORY,
@@ -91,7 +96,6 @@ const RULES: OptionRules<FilesSourceOptions<unknown>> = {
 
 const DEFAULTS = {
   follow: false,
-  lastLine: "read",
   pollMs: 1_000,
   maxOpenFiles: 64,
   readBytes: 2 ** 18,
@@ -123,14 +127,13 @@ const DEPENDENCY_RULES: OptionRules<FilesSourceDependencies> = {
  *
  * The compared ranges are the first 4 KiB and the last 4 KiB that were read (8 bytes, if the file
  * is compressed). A change between them is not noticed, and a new file that has both ranges of one
- * that was removed since the last poll counts as renamed. A file that is compressed again with other
+ * that was removed since the last poll counts as renamed, unless it is newer and has an unrelated
+ * name. A file that is compressed again with other
  * settings counts as another file. A compressed file is decompressed from its start each time
  * reading resumes in it.
  *
  * A finished file that is overwritten is read from its start if it differs in the first 64 bytes.
- * Otherwise the source fails with `position-lost` if the file is shorter than the position or
- * differs in the first 4 KiB. If it differs only in the last range, it is read from its start, with
- * the warning `QUORATE_FILES_REPLACED`.
+ * Otherwise the source fails with `position-lost`, unless the file has only grown.
  *
  * The last line of a rotated log is read even without a line end, after `settledAfterMs`. Rotated
  * files that `matches` does not select and that exist when the source first sees the log are never
@@ -153,7 +156,7 @@ const DEPENDENCY_RULES: OptionRules<FilesSourceDependencies> = {
  *
  * A symbolic link is skipped if the source also selects its target. Hard links, and several links
  * to a file that is not selected, are each read. Selecting the output of a `filesSink` in the same
- * pipeline causes the warning `QUORATE_FILES_LOOP`; that check does not resolve links.
+ * pipeline fails the run with `invalid-graph`; that check does not resolve links.
  *
  * @throws {StreamError} `invalid-option`
  */
@@ -173,6 +176,7 @@ export function filesSource<T>(
   const settings = { settledAfterMs: 10 * checked.pollMs, ...checked };
   const disk = inputDisk(fileSystem);
   const source: Source<T> & ReadsFiles = {
+    isEndless: settings.follow,
     open(context) {
       // Only one reader can know that no older file is about to be read elsewhere.
       const hasOneReader = settings.follow && context.watermarkBefore !== undefined;

@@ -1,5 +1,5 @@
 import type { FilePosition } from "./file-identity.ts";
-import { logOf } from "./file-listing.ts";
+import { hasLongDate, logOf } from "./file-listing.ts";
 
 interface Positioned {
   readonly name: string;
@@ -20,6 +20,8 @@ interface Changes {
 export class LogArchives {
   /** The archives that the stored positions list, by log. */
   readonly #stored = new Map<string, Set<number>>();
+  /** The logs whose stored archives include those with a long date. */
+  readonly #dated = new Set<string>();
   /** The archives that this scan has found, by log. */
   readonly #found = new Map<string, number[]>();
   /** The names that were rotated away or created since the previous scan. */
@@ -32,6 +34,7 @@ export class LogArchives {
     for (const { name, position } of known.values()) {
       if (!position.archives) continue;
       const log = logOf(name);
+      if (position.hasDatedArchives) this.#dated.add(log);
       this.#stored.set(log, new Set([...(this.#stored.get(log) ?? []), ...position.archives]));
     }
   }
@@ -41,14 +44,13 @@ export class LogArchives {
     const log = logOf(name);
     if (log === name) return false;
     if (this.#changed.has(log) || this.#wasEmpty(name)) return true;
-    // Positions of earlier versions list no archives.
-    return this.#known.has(log) && !this.#stored.has(log);
+    return this.#known.has(log) && !this.#isListed(name);
   }
 
   /** Whether the file has to be read. If not, it is recorded as an archive. */
   isMissedRotation(name: string, checksum: number): boolean {
     const log = logOf(name);
-    if (this.#stored.get(log)?.has(checksum) === false) return true;
+    if (this.#isListed(name) && !this.#stored.get(log)!.has(checksum)) return true;
     this.#found.set(log, [...(this.#found.get(log) ?? []), checksum]);
     return false;
   }
@@ -56,8 +58,14 @@ export class LogArchives {
   /** Adds the archives to the position of a log that does not list them yet. */
   addTo<F extends Positioned>(file: F): F {
     const { name, position } = file;
-    if (name !== logOf(name) || position.archives || position.isRotated) return file;
-    return { ...file, position: { ...position, archives: this.#found.get(name) ?? [] } };
+    if (name !== logOf(name) || position.hasDatedArchives || position.isRotated) return file;
+    const archives = [...new Set([...(position.archives ?? []), ...(this.#found.get(name) ?? [])])];
+    return { ...file, position: { ...position, archives, hasDatedArchives: true } };
+  }
+
+  /** Whether a position lists the archives with such names. Earlier versions list none or some. */
+  #isListed(name: string): boolean {
+    return (hasLongDate(name) ? this.#dated : this.#stored).has(logOf(name));
   }
 
   /** A log can be rotated while it is empty, and be written afterwards. */

@@ -54,9 +54,13 @@ export class RolledFiles {
     await this.#fileSystem.syncDirectory(this.#directory);
   }
 
-  /** Returns the name of a committed file of any run, if there is one. */
-  anyCommitted(names: readonly string[]): string | undefined {
-    return names.find((name) => this.#parse(name));
+  /** Returns the name of a committed file, unless it is known to belong to another sink. */
+  anyCommitted(names: readonly string[], id: string): string | undefined {
+    const tag = sinkTag(id);
+    return names.find((name) => {
+      const file = this.#parse(name);
+      return file && (file.origin?.sink ?? tag) === tag;
+    });
   }
 
   /** Returns the name of a committed file that a writer of `files` started after all of them. */
@@ -73,7 +77,7 @@ export class RolledFiles {
 
   /**
    * Returns the name of a file that the sink's latest run committed after a checkpoint. Earlier
-   * runs do not count, because checkpoint IDs start again after a savepoint or a fresh start.
+   * runs do not count, because checkpoint IDs start again after a fresh start.
    */
   committedAfterCheckpoint(
     names: readonly string[],

@@ -1,9 +1,9 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { isPromiseLike } from "../../async/is-promise-like.ts";
 import type { Batch, SourceContext } from "../../connector.ts";
+import type { RecordLocation } from "../../core/record-location.ts";
 import { decodeAll, InvalidRecords } from "../decoding.ts";
 import { BacklogReports, backlogs } from "./backlog-reports.ts";
-import { EmptyPartitions } from "./empty-partitions.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import { type KafkaRecord, recordsOf } from "./kafka-record.ts";
 import type { BrokerAddress } from "./kafka-options.ts";
@@ -26,6 +26,7 @@ const BATCH_DECODE_MS = 100;
 /** Reads the partitions of one subtask, including those that are added while it runs. */
 export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   readonly #options: KafkaSourceOptions<T | PromiseLike<T>, BrokerAddress>;
+  readonly #id: string;
   readonly #signal: AbortSignal;
   readonly #onAbort = (): void => void this.#close();
   readonly #client: KafkaClient;
@@ -49,6 +50,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     clock: Clock = systemClock,
   ) {
     this.#options = options;
+    this.#id = context.id;
     this.#signal = context.signal;
     this.#client = client;
     this.#signal.addEventListener("abort", this.#onAbort);
@@ -128,9 +130,6 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     const clock = this.#followsClock ? this.#clock : undefined;
     const reader = new PartitionReader(this.#client, this.#cursors, { ...limits, clock });
     const reports = this.#reportsBacklogs ? new BacklogReports(reader) : undefined;
-    const empty = this.#partitions.skipsEmpty
-      ? new EmptyPartitions(this.#client, this.#options.partitions, this.#clock)
-      : undefined;
     const nextDiscoveryMs = (): number =>
       this.#discoversPartitions ? this.#clock.now() + discoverEveryMs : Infinity;
     let discoverAtMs = nextDiscoveryMs();
@@ -140,7 +139,6 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
       const unread = new Set(fetched);
       for (const one of fetched ?? []) yield* this.#batchesOf(one, unread);
       yield* caughtUpReports(reader.caughtUp);
-      if (empty) yield* empty.check(this.#cursors);
       if (!fetched) {
         if (!this.#discoversPartitions) return;
         await pause(this.#clock, discoverAtMs - this.#clock.now(), [this.#signal]);
@@ -226,8 +224,14 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
         onInvalid(error, record);
       });
     const placeOf = (record: KafkaRecord): string => `${split} at offset ${record.offset}`;
+    const locate = ({ offset }: KafkaRecord): RecordLocation => ({
+      source: this.#id,
+      split,
+      position: offset,
+      index: 0,
+    });
     const wanted = skipTombstones ? withoutTombstones(raws) : raws;
-    const records = await decodeAll(wanted, decodeOne, placeOf, skip);
+    const records = await decodeAll(wanted, decodeOne, placeOf, locate, skip);
     const { reason } = (await this.#invalid.take()) ?? {};
     return [...new Set([...gaps.keys(), records.length])].map((end, at, ends) => {
       const start = ends[at - 1] ?? 0;

@@ -121,9 +121,7 @@ const RULES: OptionRules<KafkaSourceOptions<unknown, BrokerAddress>> = {
  * source runs (see `discoverEveryMs`).
  *
  * A partition without records holds back the watermark until it becomes idle (see `idleAfterMs` of
- * the watermark strategy). A subtask without partitions does not hold it back. With `runOnKafka`
- * and without `idleAfterMs`, neither does a partition that has never had a record, once another
- * partition of its topic has had records for 5 seconds.
+ * the watermark strategy). A subtask without partitions does not hold it back.
  *
  * @throws {StreamError} `invalid-option`
  */
@@ -148,6 +146,7 @@ export function kafkaSource<T>(
 const TASK_DISCOVERY_MS = 1_000;
 
 export class KafkaSource<T> implements Source<T> {
+  readonly isEndless: boolean;
   readonly topics: readonly string[];
   /** Undefined if the source reads all partitions. */
   readonly partitions: readonly number[] | undefined;
@@ -161,6 +160,7 @@ export class KafkaSource<T> implements Source<T> {
     clock: Clock,
     share?: TaskShare,
   ) {
+    this.isEndless = options.until !== "end";
     this.topics = options.topics;
     this.partitions = options.partitions;
     this.#options = options;

@@ -14,8 +14,6 @@ type Options = Pick<
 export interface TaskShare {
   readonly task: number;
   readonly tasks: number;
-  /** Whether the watermark ignores partitions that have never had a record. @default false */
-  readonly skipsEmpty?: boolean;
 }
 
 /**
@@ -41,10 +39,6 @@ export class OwnPartitions {
     this.#client = client;
     this.#options = options;
     this.#context = context;
-  }
-
-  get skipsEmpty(): boolean {
-    return this.#share.skipsEmpty ?? false;
   }
 
   /** Stored in the checkpoint, to distinguish added partitions from the original ones. */

@@ -10,7 +10,14 @@ import { is, type OptionRules, required, type Rule } from "@quorate/runtime/opti
 import { andThen } from "../../async/and-then.ts";
 import type { Sink, Source } from "../../connector.ts";
 import { validate } from "../../stream-error.ts";
-import { InvalidRecords, type OnInvalid, onInvalidOf, sourceError } from "../decoding.ts";
+import {
+  InvalidRecords,
+  type OnInvalid,
+  onInvalidOf,
+  sourceError,
+  type TextInput,
+} from "../decoding.ts";
+import { checkNesting } from "../nesting.ts";
 import { encodeAll, strictString } from "../encoding.ts";
 import { chunksSink } from "../streams/sinks.ts";
 import {
@@ -73,7 +80,15 @@ export function linesSource(
 ): Source<unknown> {
   validate.argument("bytes", bytes, BYTE_STREAM);
   const checked = validate.options("linesSource", options, RULES);
-  return streamSource(decode(bytes, checked), merge, checked);
+  // The stream outlives each attempt, and is not read before the first one has set the ID.
+  const input = { name: NAME, source: "", split: "" };
+  const source = streamSource(decode(bytes, checked, input), merge, checked);
+  return {
+    open(context) {
+      input.source = context.id;
+      return source.open(context);
+    },
+  };
 }
 
 /**
@@ -104,6 +119,7 @@ export function linesSink<T>(
 async function* decode<T>(
   bytes: AsyncIterable<Uint8Array | string>,
   { format, maxRecordBytes = 2 ** 20, onInvalid }: LinesSourceOptions<T>,
+  input: TextInput,
 ): AsyncGenerator<Decoded<T>> {
   const invalid = new InvalidRecords(onInvalid);
   const options = {
@@ -111,7 +127,8 @@ async function* decode<T>(
     maxRecordBytes,
     readBytes: READ_BYTES,
     isLive: true,
-    onInvalid: onInvalidOf(NAME, invalid.onInvalid),
+    check: checkNesting,
+    onInvalid: onInvalidOf(input, invalid.onInvalid),
   };
   let text: TextReading<T> | undefined;
   try {
@@ -122,7 +139,7 @@ async function* decode<T>(
     }
     yield { records: text.last(), dropped: await invalid.take() };
   } catch (error) {
-    throw sourceError(NAME, error);
+    throw sourceError(input, error);
   } finally {
     text?.close();
   }

@@ -2,6 +2,7 @@ import type { Agent, OutgoingHttpHeaders } from "node:http";
 import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import type { Batch, Source, SourceContext } from "../../connector.ts";
+import type { RecordLocation } from "../../core/record-location.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import { decodeAll, InvalidRecords, type OnInvalid } from "../decoding.ts";
 import { describeUrl } from "../failures.ts";
@@ -116,6 +117,12 @@ export function sseSource<T>(
     let position = startPosition("sseSource", context, from);
     const reconnection = new Reconnection(checked, clock, signal);
     const invalid = new InvalidRecords(checked.onInvalid);
+    const locate = (_: unknown, index: number): RecordLocation => ({
+      source: context.id,
+      split: "",
+      position,
+      index,
+    });
     const connection: ConnectionOptions = {
       url,
       headers,
@@ -137,7 +144,13 @@ export function sseSource<T>(
         for await (const received of eventsOf(response, connection, clock)) {
           reconnection.received();
           hasRead ||= received.events.length > 0;
-          const records = await decodeAll(received.events, decode, placeOf, invalid.onInvalid);
+          const records = await decodeAll(
+            received.events,
+            decode,
+            placeOf,
+            locate,
+            invalid.onInvalid,
+          );
           position = positionAfter(position, received);
           yield { records, position, dropped: await invalid.take() };
         }
@@ -150,7 +163,7 @@ export function sseSource<T>(
       if (!signal.aborted) checkNothingLost(name, position, hasRead, checked);
     }
   }
-  return { open: (context) => batches(context) };
+  return { isEndless: true, open: (context) => batches(context) };
 }
 
 function positionAfter(

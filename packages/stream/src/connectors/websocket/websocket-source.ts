@@ -4,6 +4,7 @@ import { is, type OptionRules, required, secret } from "@quorate/runtime/options
 import { type ClientOptions, createWebSocketStream, WebSocket } from "ws";
 import { isPromiseLike } from "../../async/is-promise-like.ts";
 import type { Batch, Source, SourceContext } from "../../connector.ts";
+import type { RecordLocation } from "../../core/record-location.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import { decodeAll, InvalidRecords, type OnInvalid } from "../decoding.ts";
 import { describeRecord, describeUrl, reasonOf } from "../failures.ts";
@@ -118,6 +119,12 @@ export function webSocketSource<T, P = never>(
     const name = (): string => describeUrl(currentUrl());
     const reconnection = new Reconnection(checked, clock, signal);
     const invalid = new InvalidRecords(checked.onInvalid);
+    const locate = (_: unknown, index: number): RecordLocation => ({
+      source: context.id,
+      split: "",
+      position,
+      index,
+    });
     checkNothingLost(name(), position, hasRead, checked);
     yield { records: [], position };
     while (!signal.aborted) {
@@ -139,7 +146,7 @@ export function webSocketSource<T, P = never>(
         for await (const messages of available<WebSocketMessage>(messagesOf(socket, maxMessages))) {
           reconnection.received();
           hasRead = true;
-          const records = await decodeAll(messages, decode, name, invalid.onInvalid);
+          const records = await decodeAll(messages, decode, name, locate, invalid.onInvalid);
           position = positionAfter(position, records, positionOf);
           yield { records, position, dropped: await invalid.take() };
         }
@@ -157,7 +164,7 @@ export function webSocketSource<T, P = never>(
       if (!signal.aborted) checkNothingLost(name(), position, hasRead, checked);
     }
   }
-  return { open: (context) => batches(context) };
+  return { isEndless: true, open: (context) => batches(context) };
 }
 
 /** The close code of a connection that has fulfilled its purpose (RFC 6455, section 7.4.1). */

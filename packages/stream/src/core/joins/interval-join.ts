@@ -1,9 +1,9 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkFunction } from "../../check-function.ts";
 import { validate } from "../../stream-error.ts";
-import { checkingFirstResult } from "../../warnings.ts";
+import { checkingFirstResult } from "../../check-results.ts";
 import type { CoProcessFactory, CoProcessFunction } from "../co-process.ts";
-import type { ProcessContext } from "../function-operator.ts";
+import type { JoinContext } from "../function-operator.ts";
 import type { Key } from "../state/key-groups.ts";
 import type { BufferState, OperatorStates, ValueState } from "../state/states.ts";
 import { PairEmitter } from "./pair-emitter.ts";
@@ -74,7 +74,7 @@ export function intervalJoin<K extends Key, Left, Right, Out>(
       return { records, isOuter, slackMs };
     };
     return new IntervalJoin(
-      context,
+      context as JoinContext<K, Out>,
       { ...sideOf("left"), fromMs, toMs, join: joinLeft },
       {
         ...sideOf("right"),
@@ -87,13 +87,13 @@ export function intervalJoin<K extends Key, Left, Right, Out>(
 }
 
 class IntervalJoin<Out> implements CoProcessFunction<unknown, unknown> {
-  readonly #context: ProcessContext<Key, Out>;
+  readonly #context: JoinContext<Key, Out>;
   readonly #left: Side<Out>;
   readonly #right: Side<Out>;
   /** The time of the key's timer. There is one per key instead of one per record. */
   readonly #pruneAtMs: ValueState<number>;
 
-  constructor(context: ProcessContext<Key, Out>, left: Side<Out>, right: Side<Out>) {
+  constructor(context: JoinContext<Key, Out>, left: Side<Out>, right: Side<Out>) {
     this.#context = context;
     this.#left = left;
     this.#right = right;
@@ -117,6 +117,7 @@ class IntervalJoin<Out> implements CoProcessFunction<unknown, unknown> {
   #add(side: Side<Out>, other: Side<Out>, value: unknown, atMs: number): void {
     const context = this.#context;
     if (atMs <= context.watermarkMs) return context.countLate();
+    context.closed.check(atMs);
     const partners = other.records.get() ?? [];
     const pairs = new PairEmitter(context);
     let isUnmatched = side.isOuter;
@@ -162,6 +163,8 @@ class IntervalJoin<Out> implements CoProcessFunction<unknown, unknown> {
   #prune(side: Side<Out>): number {
     const records = side.records.get();
     if (!records) return Infinity;
+    const { watermarkMs, closed } = this.#context;
+    if (watermarkMs === Infinity) closed.extend(records.at(-1)!.timestampMs + side.toMs);
     const expired = records.findIndex((record) => !this.#isExpired(side, record));
     const removed = expired < 0 ? records : records.splice(0, expired);
     if (expired < 0) side.records.clear();

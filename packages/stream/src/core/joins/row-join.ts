@@ -1,7 +1,7 @@
 import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { validate } from "../../stream-error.ts";
-import { shallowCopy } from "../aggregate.ts";
 import type { CoProcessFactory } from "../co-process.ts";
+import { deepCopy } from "../deep-copy.ts";
 import type { ProcessFactory } from "../process.ts";
 import type { Key } from "../state/key-groups.ts";
 import type { OperatorStates } from "../state/states.ts";
@@ -158,10 +158,7 @@ export function orderResults<Out>(
       if (isUnchanged?.(before, after)) return;
       if (after === undefined) results.delete(rightId);
       else results.set(rightId, after);
-      context.emit(
-        { leftId: context.key, rightId, before, after: shallowCopy(after) },
-        timestampMs,
-      );
+      context.emit({ leftId: context.key, rightId, before, after: deepCopy(after) }, timestampMs);
     };
     const postpone = ({ key, rightId, result }: PairUpdate<Out>, timestampMs: number): void => {
       const ofKey = waiting.get(key) ?? new Map<Key, StoredRow<Out>>();

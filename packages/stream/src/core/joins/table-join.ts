@@ -2,7 +2,7 @@ import { is, type OptionRules, required } from "@quorate/runtime/options/interna
 import { checkFunction } from "../../check-function.ts";
 import { TIME_DOMAIN } from "../../check-values.ts";
 import { validate } from "../../stream-error.ts";
-import { checkingFirstResult } from "../../warnings.ts";
+import { checkingFirstResult } from "../../check-results.ts";
 import type { CoProcessFactory } from "../co-process.ts";
 import type { ProcessContext } from "../function-operator.ts";
 import type { Key } from "../state/key-groups.ts";

@@ -2,8 +2,9 @@ import type { OptionRules } from "@quorate/runtime/options/internal";
 import { checkFunction } from "../../check-function.ts";
 import { TTL_OPTION } from "../../check-values.ts";
 import { validate } from "../../stream-error.ts";
-import { checkingFirstResult } from "../../warnings.ts";
+import { checkingFirstResult } from "../../check-results.ts";
 import type { CoProcessFactory } from "../co-process.ts";
+import type { JoinContext } from "../function-operator.ts";
 import type { Key } from "../state/key-groups.ts";
 import type { OperatorStates } from "../state/states.ts";
 import type { TimeToLive } from "../state/time-to-live.ts";
@@ -43,55 +44,72 @@ export function temporalJoin<K extends Key, Left, Version, Out>(
   checkFunction("the function of temporalJoin", join);
   join = checkingFirstResult("the function of temporalJoin", join);
   const { ttl } = validate.options("temporalJoin", options, RULES);
-  return (context) => {
+  return (given) => {
+    const context = given as JoinContext<K, Out>;
     const state = context.state as OperatorStates;
     const waiting = state.buffer<Timed<Left>>("waiting");
     const versions = state.buffer<StoredVersion<Version>>("versions", ttl);
-    /** Retains the version that is valid at the watermark, and all later ones. */
-    const withoutPast = (list: StoredVersion<Version>[]): StoredVersion<Version>[] => {
-      const past = firstAfter(list, context.watermarkMs) - 1;
-      if (past <= 0) return list;
-      const retained = list.slice(past);
-      const { value, timestampMs } = retained[0] as Timed<Version>;
-      retained[0] = { value, timestampMs, followsPruned: true };
-      return retained;
-    };
+    /** The number of joined records that a waiting list still starts with. No checkpoint has them. */
+    const joined = new Map<Timed<Left>[], number>();
+    /** Returns the index of the version that is valid at the watermark, or -1. */
+    const validIn = (list: readonly Timed<Version>[]): number =>
+      firstAfter(list, context.watermarkMs) - 1;
     return {
       onLeft(left, timestampMs) {
         if (timestampMs <= context.watermarkMs) return context.countLate();
+        // After a run that closed its windows, the version of this time may have been pruned.
+        const oldest = timestampMs <= context.closed.throughMs ? versions.get()?.[0] : undefined;
+        if (oldest?.followsPruned && timestampMs < oldest.timestampMs)
+          context.closed.check(timestampMs);
         const list = waiting.get() ?? [];
         insertByTime(list, { value: left, timestampMs });
         waiting.set(list);
-        if (list[0]?.timestampMs === timestampMs) context.setTimer("event", timestampMs);
+        if (list[joined.get(list) ?? 0]?.timestampMs === timestampMs)
+          context.setTimer("event", timestampMs);
       },
       onRight(version, timestampMs) {
-        const list = withoutPast(versions.get() ?? []);
-        const [oldest] = list;
+        context.closed.check(timestampMs);
+        const list = versions.get() ?? [];
+        const oldest = list[Math.max(0, validIn(list))];
         const isPast = timestampMs <= context.watermarkMs;
         if (isPast && oldest && timestampMs < oldest.timestampMs) return context.countLate();
         insertByTime(list, { value: version, timestampMs });
-        versions.set(withoutPast(list));
+        const past = validIn(list);
+        if (isWorthRemoving(past, list)) {
+          const { value, timestampMs: validFromMs } = list[past] as Timed<Version>;
+          list.splice(0, past + 1, { value, timestampMs: validFromMs, followsPruned: true });
+        }
+        versions.set(list);
       },
       onTimer() {
         const list = waiting.get() ?? [];
         const due = firstAfter(list, context.watermarkMs);
         const table = versions.get() ?? [];
-        for (let at = 0; at < due; at++) {
+        for (let at = joined.get(list) ?? 0; at < due; at++) {
           const { value, timestampMs } = list[at] as Timed<Left>;
           const next = firstAfter(table, timestampMs);
           const version = table[next - 1];
-          // Event time starts again in a run after the input ended, so the version may be gone.
+          if (context.watermarkMs === Infinity) context.closed.extend(timestampMs);
+          // A restore can reset event time without a closed time, so the version may be gone.
           if (table[next]?.followsPruned) context.countLate();
           else context.emit(join(value, version && versions.expose(version).value), timestampMs);
         }
-        const rest = list.slice(due);
-        if (rest[0]) {
-          waiting.set(rest);
-          context.setTimer("event", rest[0].timestampMs);
-        } else {
-          waiting.clear();
-        }
+        joined.delete(list);
+        if (due === list.length) return waiting.clear();
+        context.setTimer("event", list[due]!.timestampMs);
+        if (context.isPaged || isWorthRemoving(due, list)) list.splice(0, due);
+        else if (due > 0) joined.set(list, due);
+        waiting.set(list);
+      },
+      beforeBarrier() {
+        for (const [list, count] of joined) list.splice(0, count);
+        joined.clear();
       },
     };
   };
+}
+
+/** Removing the start of a list moves the rest, so a long list waits until an eighth has passed. */
+function isWorthRemoving(count: number, list: readonly unknown[]): boolean {
+  return count > 0 && (list.length <= 64 || 8 * count >= list.length);
 }

@@ -35,6 +35,8 @@ export interface OwnState extends RowForm {
   readonly watermarkMs: number;
   /** Set if timers of `watermarkMs` were still due, so that it had not been forwarded. */
   readonly isFiring?: boolean;
+  /** See `ClosedTime`. Absent if the end of the input has closed nothing. */
+  readonly closedThroughMs?: number;
   /** Identifies the layer to a state backend. Absent for state in memory. */
   readonly stamp?: string;
   /** Additional state of the operator. */
@@ -52,7 +54,7 @@ export function keyedLayer<K extends Key>(
   watermarkMs: number,
   options: EncodingOptions,
   more?: unknown,
-  isFiring = false,
+  { isFiring, closedThroughMs = -Infinity }: Pick<OwnState, "isFiring" | "closedThroughMs"> = {},
 ): LayerPieces {
   const versions = versionsOf(rows.migrations);
   const paged = rows.paged?.freeze((options.pieces ?? PIECES).rows);
@@ -63,6 +65,7 @@ export function keyedLayer<K extends Key>(
     versions,
     more,
     ...(isFiring && { isFiring }),
+    ...(closedThroughMs > -Infinity && { closedThroughMs }),
     ...(paged && { stamp: paged.stamp }),
     ...(definition && { definition }),
   };

@@ -26,6 +26,7 @@ export function encodeState(codec: StateCodec, value: unknown, what: () => strin
   try {
     reason = codec.unfit?.(value);
     if (reason === undefined) return codec.encode(value);
+    cause = new StreamError("invalid-record", reason);
   } catch (error) {
     cause = error;
     reason = messageOf(error);

@@ -8,7 +8,13 @@ import { type Cell, SlotCell } from "./cell.ts";
 import type { Key } from "./key-groups.ts";
 import type { KeyedRows } from "./keyed-rows.ts";
 import { TableState } from "./table-state.ts";
-import { ExpiringCell, type ExpiryHost, type TimeToLive, validTimeToLive } from "./time-to-live.ts";
+import {
+  ExpiringCell,
+  EXPIRY_SUFFIX,
+  type ExpiryHost,
+  type TimeToLive,
+  validTimeToLive,
+} from "./time-to-live.ts";
 
 /** A single value for the current key. `undefined` means that no value is set. */
 export interface ValueState<T> {
@@ -82,7 +88,7 @@ export function statesOf(host: ExpiryHost, expiring: ExpiringCell[]): OperatorSt
     if (rows.definition) reportLateState(name, rows.isRestored);
     const slot = slotOf(name, holds);
     if (!ttl) return new SlotCell(rows, slot);
-    const expirySlot = slotOf(`${name}: expires at`);
+    const expirySlot = slotOf(name + EXPIRY_SUFFIX);
     const cell = new ExpiringCell(host, slot, expirySlot, validTimeToLive(name, ttl));
     expiring.push(cell);
     return cell;

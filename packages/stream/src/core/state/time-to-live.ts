@@ -123,3 +123,6 @@ export class ExpiringCell implements Cell {
     this.#host.rows.put(this.#expirySlot, undefined);
   }
 }
+
+/** Ends the name of the slot that holds the expiry time of a state. Checkpoints store it. */
+export const EXPIRY_SUFFIX = ": expires at";

@@ -7,6 +7,9 @@ import { TimerHeap } from "./timer-heap.ts";
 /** A key with more timers than this gets an index instead of a linear scan. */
 const MAX_SCANNED = 64;
 
+/** A process function has all its timers in namespace 0, so those are indexed by time instead. */
+type TimerIndex<K> = Record<"byTime" | "byNamespace", Map<Namespace, KeyTimer<K>[]>>;
+
 /**
  * The timers of one operator. Each is stored in its key's row, so checkpoints and rescaling include
  * it. The heaps are an in-memory index that a restore rebuilds.
@@ -18,8 +21,8 @@ export class KeyTimers<K> {
     processing: new TimerHeap(),
   };
   #sequence = 0;
-  /** For each long timer list, its timers by namespace. Built on first use. */
-  readonly #indexes = new WeakMap<readonly KeyTimer<K>[], Map<Namespace, KeyTimer<K>[]>>();
+  /** The index of each long timer list. Built on first use. */
+  readonly #indexes = new WeakMap<readonly KeyTimer<K>[], TimerIndex<K>>();
 
   constructor(rows: KeyedRows<K>) {
     this.#rows = rows;
@@ -117,10 +120,10 @@ export class KeyTimers<K> {
 
   /** Removes a timer in constant time by moving the last one into its position. */
   #swapOut(timers: KeyTimer<K>[], timer: KeyTimer<K>): void {
-    const index = this.#indexOf(timers);
-    const same = index.get(timer.namespace) as KeyTimer<K>[];
+    const [index, entry] = entryOf(this.#indexOf(timers), timer);
+    const same = index.get(entry) as KeyTimer<K>[];
     if (same.length > 1) same.splice(same.indexOf(timer), 1);
-    else index.delete(timer.namespace);
+    else index.delete(entry);
     const last = timers.pop() as KeyTimer<K>;
     if (last !== timer) {
       timers[timer.place] = last;
@@ -129,18 +132,18 @@ export class KeyTimers<K> {
     if (timers.length <= MAX_SCANNED) this.#indexes.delete(timers);
   }
 
-  /** Returns a short list that includes all timers of `namespace`, however many the row has. */
-  #candidates(row: Row<K>, namespace: Namespace): readonly KeyTimer<K>[] {
-    const { timers } = row;
-    return timers.length > MAX_SCANNED
-      ? (this.#indexOf(timers).get(namespace) ?? NO_TIMERS)
-      : timers;
+  /** Returns a list that includes all timers of `namespace`, or those that also have `timeMs`. */
+  #candidates({ timers }: Row<K>, namespace: Namespace, timeMs?: number): readonly KeyTimer<K>[] {
+    if (timers.length <= MAX_SCANNED) return timers;
+    const { byTime, byNamespace } = this.#indexOf(timers);
+    if (namespace !== 0) return byNamespace.get(namespace) ?? NO_TIMERS;
+    return timeMs === undefined ? [...byTime.values()].flat() : (byTime.get(timeMs) ?? NO_TIMERS);
   }
 
-  #indexOf(timers: readonly KeyTimer<K>[]): Map<Namespace, KeyTimer<K>[]> {
+  #indexOf(timers: readonly KeyTimer<K>[]): TimerIndex<K> {
     let index = this.#indexes.get(timers);
     if (!index) {
-      index = new Map();
+      index = { byTime: new Map(), byNamespace: new Map() };
       for (const [place, timer] of timers.entries()) addToIndex(index, timer, place);
       this.#indexes.set(timers, index);
     }
@@ -153,7 +156,7 @@ export class KeyTimers<K> {
     timeMs: number,
     namespace: Namespace,
   ): KeyTimer<K> | undefined {
-    for (const timer of this.#candidates(row, namespace)) {
+    for (const timer of this.#candidates(row, namespace, timeMs)) {
       if (timer.timeMs === timeMs && timer.namespace === namespace && timer.domain === domain) {
         return timer;
       }
@@ -162,15 +165,19 @@ export class KeyTimers<K> {
   }
 }
 
-function addToIndex<K>(
-  index: Map<Namespace, KeyTimer<K>[]>,
-  timer: KeyTimer<K>,
-  place: number,
-): void {
+function entryOf<K>(
+  index: TimerIndex<K>,
+  { namespace, timeMs }: KeyTimer<K>,
+): readonly [Map<Namespace, KeyTimer<K>[]>, Namespace] {
+  return namespace === 0 ? [index.byTime, timeMs] : [index.byNamespace, namespace];
+}
+
+function addToIndex<K>(all: TimerIndex<K>, timer: KeyTimer<K>, place: number): void {
   timer.place = place;
-  const same = index.get(timer.namespace);
+  const [index, entry] = entryOf(all, timer);
+  const same = index.get(entry);
   if (same) same.push(timer);
-  else index.set(timer.namespace, [timer]);
+  else index.set(entry, [timer]);
 }
 
 export function addTimer<K>(row: Row<K>, timer: KeyTimer<K>): void {

@@ -20,10 +20,6 @@ export interface WatermarkStrategy<T> {
   readonly idleAfterMs: number;
   /** See `WatermarkOptions.maxAheadMs`. @default Infinity */
   readonly maxAheadMs?: number;
-  /** Whether `idleAfterMs` is the default, and not the program's choice. @internal */
-  readonly hasDefaultIdleness?: boolean;
-  /** The same for `maxAheadMs`. @internal */
-  readonly hasDefaultMaxAhead?: boolean;
   /** Returns the watermark of a split that was caught up at this wall time. @internal */
   readonly atClock?: (caughtUpAtMs: number) => number;
 }
@@ -31,18 +27,14 @@ export interface WatermarkStrategy<T> {
 export interface WatermarkOptions {
   /**
    * Processing time without a record after which a split stops holding back the watermark, in ms.
-   * Any value, including Infinity, replaces both exceptions of the default.
    *
-   * @default no limit, except for a followed directory that has not changed for 36 hours and for
-   * twice its longest pause, and for a partition of `runOnKafka` that has never had a record
+   * @default Infinity
    */
   readonly idleAfterMs?: number;
   /**
-   * A record does not advance the watermark to more than this far ahead of the clock, in ms. The
-   * limit does not apply to a source whose times start beyond it, or pass it without a jump.
-   * Unless you set it, times that run over a day ahead at the source's pace are believed too.
+   * A record does not advance the watermark to more than this far ahead of the clock, in ms.
    *
-   * Set Infinity if time jumps into the future on purpose, or if records that were late before a
+   * Set Infinity if the data lies in the future on purpose, or if records that were late before a
    * restart must also be late just after it. `runForTest` applies no limit.
    *
    * @default 15 minutes for `boundedDisorder`, Infinity for `punctuated`
@@ -105,9 +97,7 @@ export function boundedDisorder<T>(
   return {
     timestampOf,
     idleAfterMs,
-    hasDefaultIdleness: checked.idleAfterMs === undefined && !followClock,
     maxAheadMs,
-    hasDefaultMaxAhead: checked.maxAheadMs === undefined,
     after,
     ...(followClock && { atClock: (caughtUpAtMs: number) => after(undefined, caughtUpAtMs) }),
   };
@@ -126,18 +116,22 @@ export function punctuated<T>(
   return {
     timestampOf,
     idleAfterMs,
-    hasDefaultIdleness: checked.idleAfterMs === undefined,
     maxAheadMs,
     after: (value, timestampMs) => watermarkOf(value, timestampMs) ?? -Infinity,
   };
 }
 
-/** Whether the program leaves it to the source to decide when a quiet split is idle. */
-export function isIdlenessUnset(strategy: WatermarkStrategy<never>): boolean {
-  return strategy.hasDefaultIdleness === true && strategy.idleAfterMs === Infinity;
-}
+const NO_EVENT_TIME: WatermarkStrategy<unknown> = {
+  timestampOf: () => 0,
+  after: () => -Infinity,
+  idleAfterMs: Infinity,
+};
 
 /** For records without event time. All timestamps are 0, and the only watermark is at the end. */
 export function noEventTime<T>(): WatermarkStrategy<T> {
-  return { timestampOf: () => 0, after: () => -Infinity, idleAfterMs: Infinity };
+  return { ...NO_EVENT_TIME };
+}
+
+export function hasEventTime({ after }: WatermarkStrategy<never>): boolean {
+  return after !== NO_EVENT_TIME.after;
 }

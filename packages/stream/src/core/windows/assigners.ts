@@ -1,6 +1,6 @@
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { TIME_DOMAIN } from "../../check-values.ts";
-import { validate } from "../../stream-error.ts";
+import { StreamError, validate } from "../../stream-error.ts";
 import type { TimeDomain } from "../time/key-timer.ts";
 import type { Window } from "./window.ts";
 
@@ -58,7 +58,13 @@ export function tumbling(sizeMs: number, options: WindowOptions = {}): WindowAss
   };
 }
 
-/** Windows of `sizeMs` that start every `slideMs`. A record is in `sizeMs / slideMs` of them. */
+/** Each window of a record costs a few hundred bytes. */
+const MAX_WINDOWS_PER_RECORD = 100_000;
+
+/**
+ * Windows of `sizeMs` that start every `slideMs`. A record is in `sizeMs / slideMs` of them, which
+ * may be at most 100,000.
+ */
 export function sliding(
   sizeMs: number,
   slideMs: number,
@@ -66,6 +72,10 @@ export function sliding(
 ): WindowAssigner {
   validate.argument("sizeMs", sizeMs, is.positiveNumber);
   validate.argument("slideMs", slideMs, is.positiveNumber);
+  if (sizeMs / slideMs > MAX_WINDOWS_PER_RECORD) {
+    const message = `sliding(${sizeMs}, ${slideMs}) would put each record into more than ${MAX_WINDOWS_PER_RECORD} windows; raise slideMs`;
+    throw new StreamError("invalid-option", message);
+  }
   const { offsetMs = 0, domain = "event" } = validate.options("sliding", options, RULES);
   // Consecutive records usually share their windows, so the last list is reused.
   const isMultiple = sizeMs % slideMs === 0;
@@ -78,6 +88,11 @@ export function sliding(
     assign(timeMs) {
       let startMs = startOf(timeMs, slideMs, offsetMs);
       if (isMultiple && startMs === lastStartMs) return windows;
+      // Subtracting the slide from such a number has no effect, so the loop would never end.
+      if (Math.abs(timeMs) * Number.EPSILON > slideMs) {
+        const message = `the timestamp ${timeMs} is too large for a slide of ${slideMs} ms; timestamps must be milliseconds`;
+        throw new StreamError("invalid-timestamp", message);
+      }
       lastStartMs = startMs;
       windows = [];
       for (; startMs > timeMs - sizeMs; startMs -= slideMs) {
@@ -103,7 +118,7 @@ export function session(
   };
 }
 
-/** One window per key that never ends. It emits only if you set a trigger. */
+/** One window per key that never ends. It needs a trigger. */
 export function global(): WindowAssigner {
   const windows = [{ startMs: 0, endMs: Infinity }];
   return { domain: "event", isMerging: false, name: "global()", assign: () => windows };

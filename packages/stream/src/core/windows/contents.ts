@@ -1,4 +1,5 @@
-import { type Aggregate, applyReduce, shallowCopy } from "../aggregate.ts";
+import { type Aggregate, applyReduce } from "../aggregate.ts";
+import { deepCopy } from "../deep-copy.ts";
 import type { WindowElement } from "./evictors.ts";
 
 /**
@@ -8,7 +9,7 @@ import type { WindowElement } from "./evictors.ts";
  */
 export function reducing<T>(reduce: (before: T, value: T) => T): Aggregate<T, T[], T> {
   const fold = (into: T[], value: T): T[] => {
-    into[0] = into.length === 0 ? shallowCopy(value) : applyReduce(reduce, into[0] as T, value);
+    into[0] = into.length === 0 ? deepCopy(value) : applyReduce(reduce, into[0] as T, value);
     return into;
   };
   return {

@@ -1,7 +1,8 @@
 import { checkTime } from "../../check-values.ts";
 import type { KeyedRows } from "../state/keyed-rows.ts";
 import type { Namespace } from "../time/key-timer.ts";
-import type { Window } from "./window.ts";
+import { SortedWindows } from "./sorted-windows.ts";
+import { overlaps, type Window } from "./window.ts";
 
 /** The stored state of one window of one key. */
 export interface Pane<Acc> extends Window {
@@ -22,19 +23,18 @@ const MAX_SCANNED = 64;
 
 /**
  * The open windows of the current key, stored as a list in its row. Long lists are indexed for
- * constant-time lookup. Merging windows are few and change their bounds, so they have no index.
+ * constant-time lookup, and those of merging windows also by time.
  */
 export class Panes<Acc> {
   readonly #rows: KeyedRows<unknown>;
   readonly #slot: number;
-  readonly #maxScanned: number;
   /** For each long list, the position of each pane by namespace. Built on first use. */
   readonly #indexes = new WeakMap<readonly Pane<Acc>[], Map<Namespace, number>>();
+  readonly #sorted = new WeakMap<readonly Pane<Acc>[], SortedWindows<Pane<Acc>>>();
 
-  constructor(rows: KeyedRows<unknown>, isMerging: boolean, maySplit: boolean) {
+  constructor(rows: KeyedRows<unknown>, maySplit: boolean) {
     this.#rows = rows;
     this.#slot = rows.declare("panes", maySplit ? "panes" : undefined);
-    this.#maxScanned = isMerging ? Infinity : MAX_SCANNED;
   }
 
   get all(): readonly Pane<Acc>[] {
@@ -44,7 +44,7 @@ export class Panes<Acc> {
   /** Returns the pane whose timers have this namespace. */
   at(namespace: Namespace): Pane<Acc> | undefined {
     const panes = this.all;
-    if (panes.length > this.#maxScanned) return panes[this.#indexOf(panes).get(namespace) ?? -1];
+    if (panes.length > MAX_SCANNED) return panes[this.#indexOf(panes).get(namespace) ?? -1];
     for (const pane of panes) if (namespaceOf(pane) === namespace) return pane;
     return undefined;
   }
@@ -52,12 +52,31 @@ export class Panes<Acc> {
   of(window: Window): Pane<Acc> | undefined {
     const { startMs, endMs } = window;
     const panes = this.all;
-    if (panes.length > this.#maxScanned) {
+    if (panes.length > MAX_SCANNED) {
       const pane = this.at(startMs);
       return pane?.endMs === endMs ? pane : this.at(rangeNamespace(window));
     }
     for (const pane of panes) if (pane.startMs === startMs && pane.endMs === endMs) return pane;
     return undefined;
+  }
+
+  /** Only for merging windows, whose panes never overlap each other. */
+  overlapping(window: Window): readonly Pane<Acc>[] {
+    const panes = this.all;
+    if (panes.length <= MAX_SCANNED) return panes.filter((pane) => overlaps(pane, window));
+    let sorted = this.#sorted.get(panes);
+    if (!sorted) {
+      this.#sorted.set(panes, (sorted = new SortedWindows()));
+      for (const pane of panes) sorted.add(pane);
+    }
+    return sorted.overlapping(window);
+  }
+
+  /** Gives a merging window an earlier start, which is also its namespace. */
+  moveStart(pane: Pane<Acc>, startMs: number): void {
+    const index = this.#indexes.get(this.all);
+    index?.set(startMs, index.get(pane.startMs)!).delete(pane.startMs);
+    pane.startMs = startMs;
   }
 
   add({ startMs, endMs }: Window, accumulator: Acc | undefined, count: number): Pane<Acc> {
@@ -71,7 +90,10 @@ export class Panes<Acc> {
     }
     if (this.at(startMs)) pane.namespace = rangeNamespace(pane);
     const place = panes.push(pane) - 1;
-    if (place > this.#maxScanned) this.#indexes.get(panes)?.set(namespaceOf(pane), place);
+    if (place > MAX_SCANNED) {
+      this.#indexes.get(panes)?.set(namespaceOf(pane), place);
+      this.#sorted.get(panes)?.add(pane);
+    }
     this.#rows.touch();
     return pane;
   }
@@ -80,7 +102,7 @@ export class Panes<Acc> {
   remove(pane: Pane<Acc>): boolean {
     const panes = this.#list ?? [];
     const isRemoved =
-      panes.length > this.#maxScanned ? this.#swapOut(panes, pane) : removeItem(panes, pane);
+      panes.length > MAX_SCANNED ? this.#swapOut(panes, pane) : removeItem(panes, pane);
     if (!isRemoved) return false;
     if (panes.length === 0) this.#rows.put(this.#slot, undefined);
     else this.#rows.touch();
@@ -102,7 +124,10 @@ export class Panes<Acc> {
       index.set(namespaceOf(last), place);
     }
     index.delete(namespaceOf(pane));
-    if (panes.length <= this.#maxScanned) this.#indexes.delete(panes);
+    this.#sorted.get(panes)?.remove(pane);
+    if (panes.length > MAX_SCANNED) return true;
+    this.#indexes.delete(panes);
+    this.#sorted.delete(panes);
     return true;
   }
 

@@ -28,6 +28,8 @@ export interface TriggerContext {
 export interface Trigger<T> {
   /** The number of records at which the trigger purges a window, if that is constant. */
   readonly count?: number;
+  /** Whether its event-time timers also fire at the end of a run that keeps windows open. @internal */
+  readonly firesAtEveryEnd?: boolean;
   /** Called after a record was added, and after any merge of windows that it caused. */
   onRecord(value: T, timestampMs: number, context: TriggerContext): TriggerResult;
   onTimer(domain: TimeDomain, timeMs: number, context: TriggerContext): TriggerResult;
@@ -55,7 +57,7 @@ export const processingTimeTrigger: Trigger<unknown> = {
     domain === "processing" && timeMs === lastMs(window) ? "fire" : "continue",
 };
 
-/** Never fires. This is the default for global windows. */
+/** Never fires. */
 export const neverTrigger: Trigger<unknown> = {
   onRecord: () => "continue",
   onTimer: () => "continue",
@@ -72,10 +74,11 @@ export function countTrigger(count: number): Trigger<unknown> {
 }
 
 /** Same as `countTrigger`, but also fires when the input ends, which is an infinite watermark. */
-export function countOrEndTrigger(count: number): Trigger<unknown> {
+export function countOrEndTrigger(count: number, firesAtEveryEnd = false): Trigger<unknown> {
   const counting = countTrigger(count);
   return {
     count,
+    firesAtEveryEnd,
     onRecord(value, timestampMs, context) {
       const result = counting.onRecord(value, timestampMs, context);
       if (result === "continue") context.setTimer("event", Infinity);

@@ -1,8 +1,8 @@
 import { is } from "@quorate/runtime/options/internal";
 import { StreamError, validate } from "../../stream-error.ts";
-import { warnIncompleteCounts, warnOpenWindows } from "../../warnings.ts";
-import { accumulate, type Aggregate, missingReturn, shallowCopy } from "../aggregate.ts";
+import { accumulate, type Aggregate, missingReturn } from "../aggregate.ts";
 import type { Channel } from "../channel.ts";
+import { deepCopy } from "../deep-copy.ts";
 import { KeyedOperator } from "../keyed-operator.ts";
 import type { OperatorContext } from "../operator-context.ts";
 import type { OutputTag } from "../output-tag.ts";
@@ -60,6 +60,8 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
   /** The timestamp of the last record, which the results of global windows use. */
   #recordMs = 0;
   #resultMs = 0;
+  #copiesResults = false;
+  readonly #onTimer = (timer: KeyTimer<K>): void => this.onTimer(timer);
 
   constructor(
     context: OperatorContext,
@@ -76,14 +78,15 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     const isOverlapping = spec.elements !== undefined && spec.assigner.assign(0).length > 1;
     const maySplit = isOverlapping ? context.isLogged === true : spec.elements !== undefined;
     if (isOverlapping && maySplit) this.rows.limits = nearMessageSize(this.rows.limits);
-    this.#panes = new Panes(this.rows, spec.assigner.isMerging, maySplit);
+    this.#panes = new Panes(this.rows, maySplit);
     this.#triggerContext = new PaneContext(
       spec.assigner.domain,
       () => this.watermarkMs,
       () => this.context.processingTime.nowMs,
       (domain, timeMs, namespace) => this.timers.set(domain, timeMs, namespace),
     );
-    this.#emitResult = (result) => next.record(result, this.#resultMs);
+    this.#emitResult = (result) =>
+      next.record(this.#copiesResults ? deepCopy(result) : result, this.#resultMs);
     this.restore(definitionOf(spec));
   }
 
@@ -96,6 +99,8 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     const timeMs = isEvent ? timestampMs : this.context.processingTime.nowMs;
     let isInAny = false;
     const windows = assigner.assign(timeMs);
+    if (isEvent && timeMs <= this.closed.throughMs && !isEndless(assigner))
+      this.closed.check(timeMs);
     for (const window of windows) {
       const pane = assigner.isMerging ? this.#merged(window) : this.#paneOf(window);
       if (!pane) continue;
@@ -113,18 +118,27 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
   }
 
   override end(): void {
-    const { size } = this.rows;
-    const { assigner, trigger } = this.#spec;
-    if (size > 0 && assigner.domain !== "event") warnOpenWindows(this.context.id, size);
-    // A complete count window is removed, so each remaining row has records that were not emitted.
-    else if (size > 0 && trigger.count !== undefined) warnIncompleteCounts(this.context.id, size);
+    if (this.#spec.trigger.firesAtEveryEnd) this.timers.fire("event", Infinity, this.#onTimer);
     super.end();
+  }
+
+  /** The infinite watermark also closes processing-time windows, before it is forwarded. */
+  protected override fireDue(): boolean {
+    const isClosing = this.watermarkMs === Infinity && this.#spec.assigner.domain === "processing";
+    if (isClosing && !this.timers.fire("processing", Infinity, this.#onTimer, this.context.flow))
+      return false;
+    return super.fireDue();
   }
 
   protected onTimer({ domain, timeMs, namespace }: KeyTimer<K>): void {
     const pane = this.#panes.at(namespace);
     if (!pane) return;
     const { trigger, assigner } = this.#spec;
+    if (this.watermarkMs === Infinity) {
+      if (assigner.domain === "event") this.closed.extend(lastMs(pane));
+      // Early results would only repeat the final one.
+      else if (timeMs < lastMs(pane)) return;
+    }
     this.#apply(trigger.onTimer(domain, timeMs, this.#triggerContext.of(pane)), pane);
     if (domain !== assigner.domain || timeMs < lastMs(pane)) return;
     if (timeMs >= this.#expiresAtMs(pane)) this.#drop(pane);
@@ -140,29 +154,25 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
 
   /** Merges a new session with all that it overlaps. Returns `undefined` if it has expired. */
   #merged(window: Window): Pane<Acc> | undefined {
-    let first: Pane<Acc> | undefined;
-    let overlapped = 0;
-    for (const pane of this.#panes.all) {
-      if (!overlaps(pane, window)) continue;
-      first ??= pane;
-      overlapped++;
-    }
+    const overlapped = this.#panes.overlapping(window);
+    const [first] = overlapped;
     if (!first) return this.#paneOf(window);
-    return overlapped === 1 ? this.#extended(first, window) : this.#joined(window);
+    return overlapped.length === 1
+      ? this.#extended(first, window)
+      : this.#joined(overlapped, window);
   }
 
   /** Extends a pane in place, because most records overlap exactly one session. */
   #extended(pane: Pane<Acc>, { startMs, endMs }: Window): Pane<Acc> {
     if (startMs >= pane.startMs && endMs <= pane.endMs) return pane;
     this.timers.clear(pane.startMs);
-    pane.startMs = Math.min(pane.startMs, startMs);
+    if (startMs < pane.startMs) this.#panes.moveStart(pane, startMs);
     pane.endMs = Math.max(pane.endMs, endMs);
     this.#setCleanupTimer(pane);
     return pane;
   }
 
-  #joined(window: Window): Pane<Acc> {
-    const overlapped = this.#panes.all.filter((pane) => overlaps(pane, window));
+  #joined(overlapped: readonly Pane<Acc>[], window: Window): Pane<Acc> {
     const startMs = Math.min(window.startMs, ...overlapped.map((pane) => pane.startMs));
     const endMs = Math.max(window.endMs, ...overlapped.map((pane) => pane.endMs));
     const accumulator = overlapped
@@ -216,7 +226,8 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     if (evictor?.when === "before") this.#evict(evictor, pane);
     this.#resultMs = endMs === Infinity ? this.#recordMs : endMs - 1;
     const value = aggregate.result(pane.accumulator);
-    result(mayChange ? shallowCopy(value) : value, { startMs, endMs, key }, this.#emitResult);
+    this.#copiesResults = mayChange && typeof pane.accumulator === "object";
+    result(value, { startMs, endMs, key }, this.#emitResult);
     if (evictor?.when === "after") this.#evict(evictor, pane);
   }
 
@@ -286,12 +297,4 @@ function definitionOf<K, In, Acc, Agg, Out>(
     ...(last !== undefined && { last }),
     ...(name && { as: name }),
   };
-}
-
-/**
- * Windows that only touch do not overlap. Otherwise the result would depend on whether the earlier
- * one had already been emitted, and so on the order of arrival.
- */
-function overlaps(pane: Window, window: Window): boolean {
-  return pane.startMs < window.endMs && pane.endMs > window.startMs;
 }

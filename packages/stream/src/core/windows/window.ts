@@ -11,3 +11,11 @@ export interface Window {
 export function lastMs({ endMs }: Window): number {
   return endMs - 1;
 }
+
+/**
+ * Windows that only touch do not overlap. Otherwise the result would depend on whether the earlier
+ * one had already been emitted, and so on the order of arrival.
+ */
+export function overlaps(one: Window, other: Window): boolean {
+  return one.startMs < other.endMs && one.endMs > other.startMs;
+}

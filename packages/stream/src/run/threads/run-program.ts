@@ -80,7 +80,7 @@ export async function runProgram(
   const logs = new ThreadLogs(checked.clock);
   const createSubtasks: SubtaskFactory = (restored, events) => {
     const peers = meshOf(parallelism);
-    const alignment = alignmentMemory(parallelism);
+    const alignment = alignmentMemory(parallelism, pipeline.graph);
     return peers.map((ports, subtask) => {
       const data = {
         program,
@@ -124,6 +124,7 @@ function threadOptionsOf(
     onError,
     allowDropped,
     state,
+    closeWindowsAtEnd: options.closeWindowsAtEnd,
     hasDurableCheckpoints: isDurable(options.checkpoints),
   };
 }

@@ -104,7 +104,7 @@ class ThreadSubtask {
         codec,
         state: state && (await loadState(state)),
         clock: systemClock,
-        alignment: new WatermarkAlignment(alignment, subtask),
+        alignment: new WatermarkAlignment(alignment, subtask, subtasks),
         subtask,
         subtasks,
         restored: restored.map((layer, at) => this.#stored(layer, at)),

@@ -50,6 +50,7 @@ export interface ThreadOptions {
   readonly tickMs: number;
   readonly isObserved: boolean;
   readonly hasDurableCheckpoints?: boolean;
+  readonly closeWindowsAtEnd: boolean | undefined;
   readonly onError: ErrorPolicy;
   readonly allowDropped: readonly string[];
   /** The module and options from which the thread creates the state backend. */

@@ -3,7 +3,7 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { filesSource } from "../../../src/connectors/files/index.ts";
 import { createPipeline, memoryCheckpoints, MemorySink, type Source } from "../../../src/index.ts";
 import { runSubtasks } from "../../run/in-one-thread.ts";
@@ -109,17 +109,14 @@ describe.each([
     expect((await run()).records).toEqual(["milk", "other", "rice", "tea"]);
   });
 
-  it("a newer file that takes the place of an equal one causes a warning", async () => {
+  it("a newer file that takes the place of an equal one is read", async () => {
     const { run, bringBack, file } = await vanish(3_600_000);
     bringBack();
     utimesSync(file, 1, 1);
     await run();
     rmSync(file);
     writeFileSync(join(dirname(file), "b"), "milk\n");
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    await run();
-    expect(warn.mock.calls[0]?.[0]).toContain("its first 5 bytes are skipped");
+    expect((await run()).records).toEqual(["milk", "milk"]);
   });
 
   it("a newer file with the same name and content is read", async () => {

@@ -68,34 +68,3 @@ it("daily files that are sorted newest first are counted in full", async () => {
   await runPipeline(pipeline).done;
   expect(counts).toEqual(Array(480).fill(1));
 });
-
-it("a followed directory whose last file is two days old does not stop windows", async () => {
-  const root = scratch();
-  const earlier = new Date(Date.now() - 2 * DAY_MS);
-  write(`${root}/refunds/1.jsonl`, [{ atMs: earlier.getTime() }]);
-  for (const name of ["refunds/1.jsonl", "refunds"])
-    utimesSync(`${root}/${name}`, earlier, earlier);
-  write(`${root}/orders/1.jsonl`, rowsFrom(TODAY_MS - HOUR_MS, 660, 1_000));
-  const pipeline = createPipeline();
-  const refunds = read(pipeline, `${root}/refunds`, true);
-  const counts = countPer(MINUTE_MS, read(pipeline, `${root}/orders`, true).union(refunds));
-  await using run = runPipeline(pipeline);
-  await expect.poll(() => counts, WAIT).toEqual([1, ...Array(10).fill(60)]);
-  expect(run.dropped.total).toBe(0);
-});
-
-it.each([
-  ["one file", 14],
-  ["daily files", 1],
-])("followed daily events that run into the future close their windows, in %s", async (_, size) => {
-  const directory = scratch();
-  const rows = rowsFrom(TODAY_MS - 3 * DAY_MS + MINUTE_MS, 14, DAY_MS);
-  for (let at = 0; at < rows.length; at += size) {
-    write(`${directory}/${10 + at}.jsonl`, rows.slice(at, at + size));
-  }
-  const pipeline = createPipeline();
-  const counts = countPer(DAY_MS, read(pipeline, directory, true));
-  await using run = runPipeline(pipeline);
-  await expect.poll(() => counts, WAIT).toEqual(Array(13).fill(1));
-  expect(run.dropped.total).toBe(0);
-});

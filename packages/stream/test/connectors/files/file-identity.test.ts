@@ -47,17 +47,17 @@ describe.each([
   const monday = [...rows("same", 200), ...rows("monday", 20)];
   const tuesday = [...rows("same", 200), ...rows("tuesday", 90)];
 
-  it.each([
-    ["b", []],
-    ["a", ["QUORATE_FILES_REPLACED"]],
-  ])("a new file %s does not continue the removed file a", async (name, expected) => {
-    const disk = await diskWith({ a: pack(text(monday)) });
-    const run = runs(disk);
-    await run();
-    await disk.remove("/in/a");
-    await append(disk, name, pack(text(tuesday)));
-    expect(await run()).toEqual(tuesday);
-    expect(warnings).toEqual(expected);
+  it("a new file does not continue a removed one, and fails the source if it has its name", async () => {
+    const replacedBy = async (name: string) => {
+      const disk = await diskWith({ a: pack(text(monday)) });
+      const run = runs(disk);
+      await run();
+      await disk.remove("/in/a");
+      await append(disk, name, pack(text(tuesday)));
+      return run();
+    };
+    expect(await replacedBy("b")).toEqual(tuesday);
+    await expect(replacedBy("a")).rejects.toMatchObject({ code: "position-lost" });
   });
 
   it("renamed files keep their own positions", async () => {
@@ -71,6 +71,33 @@ describe.each([
 });
 
 describe("rotated logs that matches does not select", () => {
+  const onlyLog = { ...lines, matches: (name: string) => name === "app.log" };
+
+  it("dated archives that a position of 0.2.0 does not list are not read", async () => {
+    const disk = await diskWith({ "app.log": "b\n", "app.log.2026-03-01": "old\n" });
+    let positions = new Map<string, unknown>([
+      ["app.log", { at: 2, head: "620a", isEnd: true, archives: [] }],
+    ]);
+    const read: string[] = [];
+    for (const day of [2, 3]) {
+      await append(disk, "app.log", `end of ${day}\n`);
+      await disk.rename("/in/app.log", `/in/app.log.2026-03-0${day}`);
+      await append(disk, "app.log", `after ${day}\n`);
+      const batches = await batchesOf(filesSource(onlyLog, { fileSystem: disk }), positions);
+      positions = new Map(positionsOf(batches, positions));
+      read.push(...batches.flatMap(({ records }) => records));
+    }
+    expect(read).toEqual(["end of 2", "after 2", "end of 3", "after 3"]);
+  });
+
+  it("a finished file that is put aside under another name is forgotten", async () => {
+    const disk = await diskWith({ "app.log": "a\n" });
+    const source = filesSource(onlyLog, { fileSystem: disk });
+    const positions = positionsOf(await batchesOf(source));
+    await disk.rename("/in/app.log", "/in/done");
+    expect((await batchesOf(source, positions)).map(({ split }) => split)).toEqual(["app.log"]);
+  });
+
   it("a long log resumes after it was compressed", async () => {
     const disk = await diskWith({ "app.log": text(rows("a", 400)) });
     const run = runs(disk, onlyLog);
@@ -211,16 +238,17 @@ describe("filesSource on a real directory", () => {
   it.each([
     ["", {}, 1],
     ["out", { recursive: true }, 1],
+    ["day=1", {}, 1],
     ["out", {}, 0],
     ["_out", { recursive: true }, 0],
     ["", { matches: (name: string) => name.endsWith(".csv") }, 0],
-  ])("warns only if it selects the output in %j with %o", async (below, options, count) => {
+  ])("is rejected only if it selects the output in %j with %o", async (below, options, isLoop) => {
     const directory = await temporaryDirectory();
     const pipeline = createPipeline();
     pipeline
       .from(filesSource({ ...lines, directory, ...options }))
       .to(filesSink({ directory: join(directory, below), encode: String }), "out");
-    await runPipeline(pipeline).done;
-    expect(warnings.filter((code) => code === "QUORATE_FILES_LOOP")).toHaveLength(count);
+    const outcome = await runPipeline(pipeline).done.catch(({ code }) => code);
+    expect(outcome).toBe(isLoop ? "invalid-graph" : "finished");
   });
 });

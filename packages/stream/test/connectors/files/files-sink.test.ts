@@ -11,6 +11,9 @@ import {
   fileCheckpoints,
   fromArray,
   runPipeline,
+  type PipelineRun,
+  type Savepoint,
+  savepointDirectory,
   type Sink,
 } from "../../../src/index.ts";
 
@@ -36,14 +39,7 @@ async function visibleLines(disk: MemoryFileSystem): Promise<readonly string[]> 
   return [...files.values()].flatMap((text) => text.split("\n").filter((line) => line !== ""));
 }
 
-function recordWarnings() {
-  const codes = [];
-  const spy = vi.spyOn(process, "emitWarning").mockImplementation((_, { code }) => {
-    codes.push(code);
-  });
-  onTestFinished(() => spy.mockRestore());
-  return codes;
-}
+const outcomeOf = ({ done }: PipelineRun) => done.catch(({ cause }) => cause.code);
 
 interface Checkpoint {
   readonly checkpointId: number;
@@ -207,26 +203,23 @@ describe("filesSink", () => {
     ]);
   });
 
-  it("warns when the checkpoints are lost, but not when a run resumes or stores none", async () => {
-    const warnings = recordWarnings();
+  it("refuses to start when the checkpoints are lost, but not when a run resumes or stores none", async () => {
     const fileSystem = new MemoryFileSystem();
     const runWith = async (directory?: string) => {
       const pipeline = createPipeline();
       pipeline.from(fromArray(RECORDS)).to(filesSink(options, { fileSystem }), "out");
       const checkpoints = directory && fileCheckpoints({ directory, fileSystem });
-      await runPipeline(pipeline, checkpoints ? { checkpoints } : {}).done;
-      return warnings.splice(0);
+      return outcomeOf(runPipeline(pipeline, checkpoints ? { checkpoints } : {}));
     };
-    expect(await runWith("/volume")).toEqual([]);
-    expect(await runWith("/volume")).toEqual([]);
-    expect(await runWith()).toEqual([]);
-    expect(await runWith("/empty-volume")).toEqual(["QUORATE_FILES_AHEAD"]);
+    expect(await runWith("/volume")).toBe("finished");
+    expect(await runWith("/volume")).toBe("finished");
+    expect(await runWith()).toBe("finished");
+    expect(await runWith("/empty-volume")).toBe("incompatible-state");
   });
 
   it.each(["", "1.csv"])(
-    "warns when it resumes from a checkpoint before its files (suffix %j)",
+    "refuses when it resumes from a checkpoint before its files (suffix %j)",
     async (suffix) => {
-      const warnings = recordWarnings();
       const bucketOf = (record) => `bucket-${record.at(-1) % 2}`;
       const sink = filesSink(
         { ...options, suffix, bucketOf },
@@ -238,9 +231,9 @@ describe("filesSink", () => {
       );
       const [first, , last, empty] = stored;
       for (const { transactions } of [last, empty]) await sink.recover(context, transactions);
-      expect(warnings).toEqual([]);
-      await sink.recover(context, first.transactions);
-      expect(warnings).toEqual(["QUORATE_FILES_AHEAD"]);
+      await expect(sink.recover(context, first.transactions)).rejects.toMatchObject({
+        code: "incompatible-state",
+      });
     },
   );
 
@@ -249,8 +242,8 @@ describe("filesSink", () => {
     function setUp() {
       const fileSystem = new MemoryFileSystem();
       const clock = new VirtualClock();
-      const warnings = recordWarnings();
-      const runWith = async (directory: string, count: number, id = "out") => {
+      const saved = (count: number) => savepointDirectory(`/saved/${count}`, { fileSystem });
+      const runWith = async (directory: string, count: number, id = "out", from?: Savepoint) => {
         await clock.advance(1_000);
         const pipeline = createPipeline();
         const records = fromArray(RECORDS.slice(0, count));
@@ -258,8 +251,10 @@ describe("filesSink", () => {
         const own = Object.assign(new VirtualClock(), { wallTime: () => clock.wallTime() });
         pipeline.from(records).to(filesSink(options, { fileSystem, clock: own }), id);
         const checkpoints = fileCheckpoints({ directory, fileSystem });
-        await runPipeline(pipeline, { checkpoints }).done;
-        return warnings.splice(0);
+        const running = runPipeline(pipeline, { checkpoints, ...(from && { from }) });
+        const outcome = await outcomeOf(running);
+        if (outcome === "finished") await running.stop(saved(count));
+        return outcome;
       };
       const copy = async (from: string, to: string) => {
         await fileSystem.makeDirectory(to);
@@ -270,27 +265,33 @@ describe("filesSink", () => {
           await (await fileSystem.open(`${to}/${name}`, { create: "new" })).write(bytes, 0);
         }
       };
-      return { runWith, copy };
+      return { runWith, copy, saved };
     }
 
     it.each([
       ["that was the last of its run", [1], [2]],
       ["that lists no file", [1, 1], [2]],
       ["after which a run wrote nothing", [1], [1, 2, 2]],
-    ])("warns when a checkpoint %s is restored", async (_, before, after) => {
+    ])("refuses when a checkpoint %s is restored", async (_, before, after) => {
       const { runWith, copy } = setUp();
-      for (const count of before) expect(await runWith("/volume", count)).toEqual([]);
+      for (const count of before) expect(await runWith("/volume", count)).toBe("finished");
       await copy("/volume", "/backup");
-      for (const count of after) expect(await runWith("/volume", count)).toEqual([]);
-      expect(await runWith("/backup", 2)).toEqual(["QUORATE_FILES_AHEAD"]);
+      for (const count of after) expect(await runWith("/volume", count)).toBe("finished");
+      expect(await runWith("/backup", 2)).toBe("incompatible-state");
     });
 
-    it("does not warn again about files from before a fresh start, or of another sink", async () => {
+    it("accepts the files of another sink", async () => {
       const { runWith } = setUp();
-      for (const count of [1, 2, 3, 4]) await runWith("/old", count);
-      await runWith("/new", 1);
-      for (const count of [1, 2, 3, 4]) await runWith("/other", count, "other");
-      expect(await runWith("/new", 2)).toEqual([]);
+      for (const count of [1, 2, 3]) await runWith("/other", count, "other");
+      for (const count of [1, 2]) expect(await runWith("/new", count)).toBe("finished");
+    });
+
+    it("starts and resumes from the latest savepoint, and refuses an earlier one", async () => {
+      const { runWith, saved } = setUp();
+      for (const count of [1, 2, 3]) await runWith("/old", count);
+      expect(await runWith("/earlier", 3, "out", saved(1))).toBe("incompatible-state");
+      for (const count of [3, 4])
+        expect(await runWith("/new", count, "out", saved(3))).toBe("finished");
     });
   });
 

@@ -174,14 +174,32 @@ describe("filesSource", () => {
     expect(read).toEqual(["one", "two, before", "three, of a new file", "four"]);
   });
 
-  it("reads an unterminated last line, and reads it again in full if it grows", async () => {
+  it('reads an unterminated last line, and fails if it grows, unless lastLine is "read"', async () => {
     const disk = await diskWith({ a: "login ann\nlogin bo" });
     const batches = await batchesOf(filesSource(lines, { fileSystem: disk }));
     expect(batches.flatMap(({ records }) => records)).toEqual(["login ann", "login bo"]);
     const positions = new Map([["a", batches.at(-1)?.position]]);
     expect(await recordsOf(disk, lines, positions)).toEqual([]);
     await append(disk, "a", "b\nlogin cy\n");
-    expect(await recordsOf(disk, lines, positions)).toEqual(["login bob", "login cy"]);
+    await expect(recordsOf(disk, lines, positions)).rejects.toMatchObject({
+      code: "position-lost",
+    });
+    expect(await recordsOf(disk, { ...lines, lastLine: "read" }, positions)).toEqual([
+      "login bob",
+      "login cy",
+    ]);
+  });
+
+  it.each([
+    ["gets only its line end", "1\n2", "\n3\n", [3]],
+    ["gets only a CRLF", "1\r\n2", "\r\n3\r\n", [3]],
+    ["was invalid", "1\n[2", "]\n3\n", [[2], 3]],
+  ])("continues after a last line that %s", async (_, first, second, expected) => {
+    const disk = await diskWith({ a: first });
+    const options = { directory: "/in", format: jsonLines(), onInvalid() {} };
+    const positions = positionsOf(await batchesOf(filesSource(options, { fileSystem: disk })));
+    await append(disk, "a", second);
+    expect(await recordsOf(disk, options, positions)).toEqual(expected);
   });
 
   it("follows a file that is larger than a read", async () => {
@@ -256,7 +274,10 @@ describe("filesSource", () => {
     const positions = new Map([["a", batches.at(-1)?.position]]);
     expect(await recordsOf(disk, lines, positions)).toEqual([]);
     await append(disk, "a", utf16("b\nlogin cy\n"));
-    expect(await recordsOf(disk, lines, positions)).toEqual(["login bob", "login cy"]);
+    expect(await recordsOf(disk, { ...lines, lastLine: "read" }, positions)).toEqual([
+      "login bob",
+      "login cy",
+    ]);
   });
 
   it("reads a single file with a byte-order mark and CR line ends", async () => {
@@ -387,7 +408,11 @@ describe("filesSource", () => {
       plain: "\ufeffa\nb grown\n",
       utf16: Buffer.from("\ufeff北\r\nc grown\r\n", "utf16le"),
     });
-    const records = await recordsOf(disk, lines, new Map(Object.entries(stored)));
+    const records = await recordsOf(
+      disk,
+      { ...lines, lastLine: "read" },
+      new Map(Object.entries(stored)),
+    );
     expect(records.toSorted()).toEqual(["b grown", "c grown", "e", "first"]);
   });
 
@@ -438,18 +463,21 @@ describe("filesSource selects files:", () => {
     ]);
   });
 
-  it("reads each subdirectory once with recursive, and warns without it", async () => {
+  it("reads each subdirectory once, and by default only partitions", async () => {
     const directory = await directoryWith({
       "day=1/part-00000": "a\n",
       "day=2/hour=3/part-00000": "b\n",
+      "other/part-00000": "c\n",
       "_temporary/part-00000": "no\n",
     });
     await symlink(directory, join(directory, "day=2", "cycle"));
-    expect(await sorted(filesSource({ ...lines, directory, recursive: true }))).toEqual(["a", "b"]);
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    expect(await sorted(filesSource({ ...lines, directory }))).toEqual([]);
-    expect(warn.mock.calls[0]?.[0]).toContain("recursive: true");
+    expect(await sorted(filesSource({ ...lines, directory, recursive: true }))).toEqual([
+      "a",
+      "b",
+      "c",
+    ]);
+    expect(await sorted(filesSource({ ...lines, directory }))).toEqual(["a", "b"]);
+    expect(await sorted(filesSource({ ...lines, directory, recursive: false }))).toEqual([]);
   });
 
   it("fails without a restart if the directory is missing", async () => {

@@ -228,21 +228,6 @@ describe("keys that are spread over the partitions", () => {
     await expect.poll(app.committed, WAIT).toEqual(["north 0 1"]);
   });
 
-  /** Runs 20 times as fast, so that the wait for an empty partition is short. */
-  const fastClock = Object.assign(Object.create(systemClock), {
-    now: () => 20 * systemClock.now(),
-  });
-  const withDefaults = (pipeline: Pipeline, topic: string): DataStream<Order> =>
-    pipeline.from(
-      kafkaSource(
-        { brokers: [broker.address], topics: [topic], decode, maxWaitMs: 20 },
-        { clock: fastClock },
-      ),
-      {
-        watermarks: boundedDisorder(({ atMs = 0 }: Order) => atMs, 0),
-      },
-    );
-  const decode = ({ value }: KafkaRecord): Order => JSON.parse(String(value)) as Order;
   /** Orders of a district whose state is in this task, out of two. */
   const ofTask = (task: number, ...times: number[]): Order[] => {
     const district = ["a", "b", "c", "d", "e"].find((key) => taskOf(key, 2) === task)!;
@@ -251,10 +236,11 @@ describe("keys that are spread over the partitions", () => {
   const withoutKeys = async (app: { committed: () => Promise<string[]> }): Promise<string[]> =>
     (await app.committed()).map((result) => result.slice(2)).toSorted();
 
-  it("skip an empty partition by default, and count its first records after a restart", async () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  it("skip an idle partition that is empty, and count its first records after a restart", async () => {
     const input = await topicOf(ofTask(0, 101, 111), []);
-    const app = await application((pipeline) => countPerTen(withDefaults(pipeline, input)));
+    const app = await application((pipeline) =>
+      countPerTen(pipeline.from(source(input), timed(500))),
+    );
     const first = await app.start();
     await expect.poll(() => withoutKeys(app), WAIT).toEqual(["100 1"]);
     await first.stop();
@@ -264,22 +250,31 @@ describe("keys that are spread over the partitions", () => {
     await append(input, 1, ofTask(1, 1, 2, 11));
     await expect.poll(() => withoutKeys(app), WAIT).toEqual(["0 2", "100 1", "110 1"]);
     expect(second.dropped.total).toBe(0);
-    expect(JSON.stringify(warn.mock.calls)).toMatch(/\/1 got its first record.*idleAfterMs/);
   });
 
   it("close the windows of a task whose own partition is empty", async () => {
     const input = await topicOf(ofTask(1, 1, 11), []);
-    const app = await application((pipeline) => countPerTen(withDefaults(pipeline, input)));
+    const app = await application((pipeline) =>
+      countPerTen(pipeline.from(source(input), timed(500))),
+    );
     await app.start();
     await expect.poll(() => withoutKeys(app), WAIT).toEqual(["0 1"]);
   });
 
-  it("wait for a topic that has no records at all", async () => {
-    const [input, other] = [await topicOf([], []), await topicOf(ofTask(0, 101, 111), [])];
-    const app = await application((pipeline) =>
-      countPerTen(withDefaults(pipeline, input).union(withDefaults(pipeline, other))),
+  it("wait for an empty partition by default, however long it takes", async () => {
+    const input = await topicOf(ofTask(0, 101, 111), []);
+    const fastClock = Object.assign(Object.create(systemClock), {
+      now: () => 100 * systemClock.now(),
+    });
+    const decode = ({ value }: KafkaRecord): Order => JSON.parse(String(value)) as Order;
+    const orders = kafkaSource(
+      { brokers: [broker.address], topics: [input], decode, maxWaitMs: 20 },
+      { clock: fastClock },
     );
-    const witness = await application((pipeline) => countPerTen(withDefaults(pipeline, other)));
+    const app = await application((pipeline) => countPerTen(pipeline.from(orders, timed())));
+    const witness = await application((pipeline) =>
+      countPerTen(pipeline.from(source(input), timed(500))),
+    );
     const program = await app.start();
     await witness.start();
     await expect.poll(() => withoutKeys(witness), WAIT).toEqual(["100 1"]);

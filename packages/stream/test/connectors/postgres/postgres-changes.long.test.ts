@@ -199,7 +199,8 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
         client.setTypeParser(pg.types.builtins.INT8, Number),
       );
       await pool.query(`ALTER TABLE t DROP v, ADD v ${before}`);
-      const reader = await started({ from });
+      // A wider integer rewrites the table.
+      const reader = await started({ from, afterLoss: v === 7 ? "go-on" : "fail" });
       await pool.query(`ALTER TABLE t ALTER v TYPE ${after}; INSERT INTO t VALUES (1, '7')`);
       expect(rowsOf(await reader.all())).toEqual([{ id: 1, v }]);
     });
@@ -330,12 +331,14 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
         "ALTER TABLE t REPLICA IDENTITY DEFAULT; DELETE FROM t; ALTER TABLE t REPLICA IDENTITY FULL",
         "IDENTITY FULL",
       ],
-    ])("follows %s", async (statement, reason) => {
+    ])("follows %s, even with afterLoss", async (statement, reason) => {
       const position = await (await started()).close();
       await released();
       await pool.query(insert(1));
       await pool.query(statement);
-      await expect(open(position).all()).rejects.toMatchObject(lost(reason));
+      await expect(open(position, { afterLoss: "go-on" }).all()).rejects.toMatchObject(
+        lost(reason),
+      );
     });
 
     it("does not follow a truncation together with a table that lacks the full identity", async () => {
@@ -412,7 +415,7 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       ],
       [
         "ALTER TABLE t RENAME v TO w; DELETE FROM t; ALTER TABLE t RENAME w TO v",
-        "no longer have the column v",
+        "column v was renamed or dropped",
       ],
       [`${CREATE}; ${ATTACH}`, ""],
       [`CREATE TABLE t3 PARTITION OF t DEFAULT; ${FULL}; ${insert(3)}`, ""],
@@ -422,17 +425,23 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       ["VACUUM FULL t", ""],
       ["TRUNCATE t", ""],
       ["ALTER TABLE t ALTER v SET NOT NULL, ADD w int", ""],
-    ])("warn once, and only if rows may be affected: %s", async (statement, trace) => {
-      await pool.query(`${PARTITIONED}; CREATE TABLE t2 PARTITION OF t FOR VALUES IN (2);
+    ])(
+      "fail the source, or warn once with afterLoss, only if rows may be affected: %s",
+      async (statement, trace) => {
+        await pool.query(`${PARTITIONED}; CREATE TABLE t2 PARTITION OF t FOR VALUES IN (2);
         ALTER TABLE t1 REPLICA IDENTITY FULL; ALTER TABLE t2 REPLICA IDENTITY FULL;
         ALTER TABLE t ALTER v SET DEFAULT '', ADD n numeric(10, 4); ${insert(1, 2)}; ANALYZE t`);
-      const position = await (await started()).close();
-      await pool.query(statement);
-      const reader = open(position);
-      await reader.all();
-      await open(await reader.close()).all();
-      expect(warnings).toEqual(trace ? [expect.stringContaining(trace)] : []);
-    });
+        const position = await (await started()).close();
+        await pool.query(statement);
+        const isLoss = trace !== "" && !trace.includes("was added");
+        if (isLoss)
+          await expect(open(position).all()).rejects.toMatchObject(failure("position-lost", trace));
+        const reader = open(position, isLoss ? { afterLoss: "go-on" } : {});
+        await reader.all();
+        await open(await reader.close()).all();
+        expect(warnings).toEqual(trace ? [expect.stringContaining(trace)] : []);
+      },
+    );
 
     it("include an added default, which an update of every row then sends", async () => {
       await pool.query(insert(1, 2));
@@ -450,8 +459,21 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       await reader.all();
       await client.query("COMMIT");
       client.release();
-      await reader.all();
-      expect(warnings).toEqual([expect.stringContaining("column v was rewritten")]);
+      await expect(reader.all()).rejects.toMatchObject(
+        failure("position-lost", "column v was rewritten"),
+      );
+    });
+
+    it("include the rows of a table that inherits, unless it is listed", async () => {
+      await pool.query(
+        "CREATE TABLE heir () INHERITS (t); ALTER TABLE heir REPLICA IDENTITY FULL; INSERT INTO heir VALUES (1)",
+      );
+      await expect(open().all()).rejects.toMatchObject(
+        failure("invalid-option", "heir, which inherits from t"),
+      );
+      expect(rowsOf(await open(undefined, { tables: ["t", "heir"] }).all())).toEqual(
+        await select("TABLE t"),
+      );
     });
   });
 

@@ -13,7 +13,7 @@ const SEED = process.env["QUORATE_SEED"] ?? "schema";
 /** In `sql`, `#` is the number of the step, and `@` is a column that a step may have added. */
 interface Command {
   readonly sql: string;
-  /** The report that it justifies. Without one, the source must continue without a warning. */
+  /** Only an added column may warn. Without either report, the source must continue silently. */
   readonly may?: "warn" | "lose";
   /** Undoes it before the tables are read again. */
   readonly repair?: string;
@@ -39,14 +39,17 @@ const COMMANDS: readonly Command[] = [
     repair: "ALTER TABLE t DROP g",
   },
   { sql: "ALTER TABLE t ALTER @ SET DEFAULT #" },
-  { sql: "ALTER TABLE t RENAME @ TO c#", may: "warn" },
-  { sql: "ALTER TABLE t DROP @, ADD c# int", may: "warn" },
-  { sql: "ALTER TABLE t DROP @, ADD @ int DEFAULT #", may: "warn" },
-  { sql: "ALTER TABLE t ALTER n TYPE int USING n + 1", may: "warn" },
+  { sql: "ALTER TABLE t RENAME @ TO c#", may: "lose" },
+  { sql: "ALTER TABLE t DROP @, ADD c# int", may: "lose" },
+  { sql: "ALTER TABLE t DROP @, ADD @ int DEFAULT #", may: "lose" },
+  { sql: "ALTER TABLE t ALTER n TYPE int USING n + 1", may: "lose" },
   { sql: "ALTER TABLE t ALTER @ TYPE numeric", may: "lose" },
   { sql: "CREATE INDEX ON t (n); ANALYZE t" },
-  // It writes the defaults of added columns into the rows, which looks like a rewrite of them.
-  { sql: "VACUUM FULL t", may: "warn" },
+  { sql: "VACUUM FULL t" },
+  {
+    sql: "ALTER TABLE t RENAME n TO m; UPDATE t SET m = 0; ALTER TABLE t RENAME m TO n",
+    may: "lose",
+  },
   { sql: "TRUNCATE t CASCADE" },
   { sql: "TRUNCATE child, t" },
   { sql: "ANALYZE t, child; TRUNCATE t, child" },
@@ -65,23 +68,51 @@ const PARTITION_COMMANDS: readonly Command[] = [
   { sql: `CREATE ${PARTITION}; ${FILL}; DELETE FROM p#`, may: "lose", repair: full("p#") },
   {
     sql: `CREATE UNLOGGED ${PARTITION}; ${full("p#")}; ${FILL}`,
-    may: "warn",
+    may: "lose",
     repair: "ALTER TABLE p# SET LOGGED",
   },
-  { sql: "ALTER TABLE odd SET UNLOGGED", may: "warn", repair: "ALTER TABLE odd SET LOGGED" },
-  { sql: "TRUNCATE odd", may: "warn" },
+  { sql: "ALTER TABLE odd SET UNLOGGED", may: "lose", repair: "ALTER TABLE odd SET LOGGED" },
+  { sql: "TRUNCATE odd", may: "lose" },
   { sql: "VACUUM FULL odd" },
   {
+    sql:
+      "ALTER TABLE t DETACH PARTITION odd; CREATE TABLE p# PARTITION OF t FOR VALUES IN (1); " +
+      full("p#"),
+    may: "lose",
+    repair: "DROP TABLE odd; ALTER TABLE p# RENAME TO odd",
+  },
+  {
     sql: `DROP TABLE odd; CREATE TABLE odd PARTITION OF t FOR VALUES IN (1); ${full("odd")}`,
-    may: "warn",
+    may: "lose",
   },
   {
     sql: `CREATE TABLE p# (LIKE t INCLUDING DEFAULTS); ${full("p#")};
       INSERT INTO p# (id, part, n) VALUES (-#, #, 1); ALTER TABLE t ATTACH PARTITION p# FOR VALUES IN (#)`,
-    may: "warn",
+    may: "lose",
+  },
+];
+const PARENT = "CREATE TABLE parent (LIKE t) PARTITION BY RANGE (id); " + full("parent");
+const ATTACH = "ALTER TABLE parent ATTACH PARTITION t DEFAULT";
+const DETACH = "ALTER TABLE parent DETACH PARTITION t; DROP TABLE parent";
+/** In a publication of all tables or of the schema, these publish the new table too. */
+const PLAIN_COMMANDS: readonly Command[] = [
+  { sql: `${PARENT}; ${ATTACH}`, may: "lose", repair: DETACH },
+  { sql: `${PARENT}; ${ATTACH}; UPDATE t SET n = n + 1; ${DETACH}`, may: "lose" },
+  {
+    sql:
+      "CREATE TABLE heir () INHERITS (t); INSERT INTO heir (id, part, n) VALUES (-1, 0, 1); " +
+      full("heir"),
+    may: "lose",
+    repair: "DROP TABLE heir",
   },
 ];
 const TABLE_LIST_COMMANDS: readonly Command[] = [
+  { sql: `${PARENT}; ${ATTACH}`, repair: DETACH },
+  {
+    sql: `${PARENT}; ${ATTACH}; ALTER PUBLICATION s ADD TABLE parent`,
+    may: "lose",
+    repair: DETACH,
+  },
   { sql: "ALTER PUBLICATION s SET TABLE t, child" },
   { sql: "ALTER PUBLICATION s SET TABLE t WHERE (id > 3)", may: "lose" },
   {
@@ -151,7 +182,7 @@ class Copy {
 
 function isJustified({ may, repair }: Command, outcome: string, hasWarned: boolean): boolean {
   if (outcome === "equal") return !hasWarned || may !== undefined;
-  if (outcome === "different") return hasWarned && may !== undefined;
+  if (outcome === "different") return hasWarned && may === "warn";
   if (outcome === "invalid-option") return repair !== undefined;
   return outcome === "position-lost" && may === "lose";
 }
@@ -206,7 +237,7 @@ describe.skipIf(missing !== "")(`postgresChanges under generated schema changes$
 
       const commands = [
         ...COMMANDS,
-        ...(layout === "partitioned" ? PARTITION_COMMANDS : []),
+        ...(layout === "partitioned" ? PARTITION_COMMANDS : PLAIN_COMMANDS),
         ...(scope === "TABLE t" ? TABLE_LIST_COMMANDS : []),
       ].flatMap((command) => [false, true].map((isStopped) => ({ ...command, isStopped })));
       const faults: string[] = [];
@@ -214,9 +245,6 @@ describe.skipIf(missing !== "")(`postgresChanges under generated schema changes$
         const command = commands.splice(pick(commands.length), 1)[0]!;
         const columns = (await pool.query("TABLE t")).fields.slice(3);
         const { name } = columns[pick(columns.length)]!;
-        const { rows } = await pool.query(`SELECT pg_typeof((NULL::t).${name})::text AS type`);
-        // Replacing a numeric or domain column changes the type that its name stands for.
-        if (command.sql.includes("ADD @ int") && rows[0].type !== "integer") command.may = "lose";
         const run = async (sql = "") => {
           for (const text of sql.replaceAll("#", String(step)).replaceAll("@", name).split(";"))
             await pool.query(text);

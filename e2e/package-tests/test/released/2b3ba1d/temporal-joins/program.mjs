@@ -37,7 +37,7 @@ export async function joinEvents(dir, events, ending) {
     .named("join")
     .to(webSink(new WritableStream({ write: (line) => void joined.push(line) })), "joined");
 
-  const run = runPipeline(pipeline, { checkpoints: fileCheckpoints({ directory: dir }), onDropped() {} });
+  const run = runPipeline(pipeline, { checkpoints: fileCheckpoints({ directory: dir }), closeWindowsAtEnd: true, onDropped() {} });
   if (ending === "stop") await Promise.race([allRead, run.done]).then(() => run.stop());
   await run.done;
   return { joined: joined.toSorted((a, b) => a.localeCompare(b)), late: run.dropped.late };

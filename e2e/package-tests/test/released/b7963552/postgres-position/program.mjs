@@ -11,6 +11,6 @@ export const INSERT = "INSERT INTO t SELECT generate_series(1, 10000)";
 export async function readUntil(pool, position, matches) {
   const { signal } = new AbortController();
   const context = { id: "in", subtask: 0, subtasks: 1, positions: new Map([["", position]]), signal };
-  for await (const batch of postgresChanges(pool, { slot: "s", tables: ["t"] }).open(context))
+  for await (const batch of postgresChanges(pool, { slot: "s", tables: ["t"], afterLoss: "go-on" }).open(context))
     if (matches(batch)) return batch;
 }

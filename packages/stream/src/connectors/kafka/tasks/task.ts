@@ -4,7 +4,6 @@ import type { Sink } from "../../../connector.ts";
 import { type Change, changesOf, layersOf, parseChangeKey } from "../../../core/state/changelog.ts";
 import type { StoredLayer } from "../../../core/state/layer.ts";
 import type { StateBackend } from "../../../core/state/state-backend.ts";
-import { isIdlenessUnset } from "../../../core/time/watermarks.ts";
 import type { Graph } from "../../../graph.ts";
 import type { DroppedByOperator } from "../../../run/dropped-records.ts";
 import { type CheckpointPart, Subtask } from "../../../run/subtask.ts";
@@ -169,7 +168,7 @@ export class Task {
     const allowDropped = stored.filter((id) => this.#isDropped(id));
     this.#hasDropped = allowDropped.length > 0;
     return new Subtask(repartitioned(this.#graph(), plan.edges, this.#link, restored), {
-      allowDropped,
+      allowDropped: [...allowDropped, ...this.#options.allowDropped],
       ...(plan.edges.size > 0 && { alignment: this.#link.alignment }),
       codec: rowCodec,
       keyGroups: KEY_GROUPS,
@@ -242,9 +241,7 @@ export class Task {
     return graph.map((node) => {
       if (node.role === "sink") return { ...node, sink: this.#inTransaction(node.sink) };
       if (node.role === "operator" || plan.sharedSources.has(node.id)) return node;
-      // Only repartitioning lets one task's partition delay the results of the others.
-      const skipsEmpty = plan.edges.size > 0 && isIdlenessUnset(node.watermarks);
-      const share = { task, tasks: plan.partitions, skipsEmpty };
+      const share = { task, tasks: plan.partitions };
       return { ...node, source: (node.source as KafkaSource<never>).restrictedTo(share) };
     });
   }

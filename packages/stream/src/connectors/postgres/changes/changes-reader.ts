@@ -8,7 +8,9 @@ import { blockedProcess } from "./blocked-process.ts";
 import { ChangeLog, type ChangesBatch } from "./change-log.ts";
 import {
   type ChangesPosition,
+  type OnMissed,
   parseLsn,
+  positionLost,
   type TableStorage,
   type TrackedTable,
   withStartOver,
@@ -34,7 +36,14 @@ import { SlotStream } from "./slot-stream.ts";
 import { checkSlot, dropSlot, identifyServer, lockSlot, readSlot } from "./slot.ts";
 import { beginSnapshot, readTable } from "./snapshot.ts";
 import { checkStorage, readStorage } from "./storage.ts";
-import { checkServer, checkTables, readBaseTypes, setupError, type Table } from "./tables.ts";
+import {
+  checkServer,
+  checkTables,
+  readBaseTypes,
+  setupError,
+  type Table,
+  unlistedChild,
+} from "./tables.ts";
 
 export interface ReaderOptions {
   readonly caller: string;
@@ -42,6 +51,7 @@ export interface ReaderOptions {
   readonly tables: readonly string[];
   readonly publication: string;
   readonly failover?: boolean | undefined;
+  readonly afterLoss?: "fail" | "go-on" | undefined;
   readonly warnAtRetainedBytes: number;
   readonly pollMs: number;
   readonly timeoutMs: number;
@@ -64,6 +74,8 @@ export interface CheckedTables {
  * waits for locks.
  */
 const INCONCLUSIVE_STATES: readonly unknown[] = ["53300", LOCK_NOT_AVAILABLE];
+
+const GO_ON = 'To continue without the affected rows, set afterLoss: "go-on"';
 
 type ReaderContext = Pick<SourceContext, "id" | "signal" | "hasDurableCheckpoints">;
 
@@ -92,6 +104,13 @@ export class ChangesReader {
   readonly #replication: Session;
   readonly #isDurable: boolean;
   readonly #parserOf = (oid: number): ValueParser => this.#sql.parserOf(oid);
+  readonly #onMissed: OnMissed = (table, command) => {
+    const problem = `PostgreSQL sent no changes for ${table} when ${command}`;
+    if (this.#options.afterLoss !== "go-on") throw positionLost(this.#slot, `${problem}. ${GO_ON}`);
+    emitWarning("QUORATE_STREAM_MISSED_CHANGES", `${problem}, so the output may be outdated`, {
+      table,
+    });
+  };
   #slot: string;
   /** The position at which streaming starts. It is unset until the snapshot is complete. */
   #start: ChangesPosition | undefined;
@@ -162,6 +181,7 @@ export class ChangesReader {
       if (this.#start) await checkStillPublished(replication, publication, this.#start);
       // The start itself emits the warnings.
       const tables = await checkTables(replication, names, () => {});
+      await this.#checkChildren(replication, tables);
       if (this.#start) return;
       await checkReplaceable(replication, this.#slot);
       await replication.command("BEGIN");
@@ -216,13 +236,26 @@ export class ChangesReader {
     if (isResuming) {
       await unmarkSlot(replication, this.#slot);
       await checkTables(replication, tables);
+      await this.#checkChildren(replication, start.tables);
+      // Before any change is read, so that a restart does not get a little further each time.
+      start.storage = await checkStorage(
+        replication,
+        start.tables,
+        start.storage ?? [],
+        this.#onMissed,
+      );
     }
     if (failover !== undefined && version >= 17 && !start.isTemporary)
       await replication.command(
         `ALTER_REPLICATION_SLOT ${quoteName(this.#slot)} (FAILOVER ${failover})`,
       );
     this.#storage = start.storage ?? [];
-    const types = { oids: await readBaseTypes(replication), parserOf: this.#parserOf, ...checked };
+    const types = {
+      oids: await readBaseTypes(replication),
+      parserOf: this.#parserOf,
+      onMissed: this.#onMissed,
+      ...checked,
+    };
     yield { records: [], position: start, hasMore: true };
     this.#stream = new SlotStream(replication, new ChangeLog(start, slotLsn, types), clock);
     void this.#poll();
@@ -312,8 +345,17 @@ export class ChangesReader {
   /** Decoding uses the catalog as of each change, so the publication must precede the slot. */
   async #publish(version: number): Promise<readonly Table[]> {
     const tables = await checkTables(this.#replication, this.#options.tables);
+    await this.#checkChildren(this.#replication, tables);
     await publish(this.#replication, this.#options.publication, tables, version);
     return tables;
+  }
+
+  /** A query of a table includes the rows of its children, but its changes do not. */
+  async #checkChildren(sql: Session, tables: readonly Pick<Table, "oid">[]): Promise<void> {
+    const child = this.#options.afterLoss !== "go-on" && (await unlistedChild(sql, tables));
+    if (!child) return;
+    if (this.#start) throw positionLost(this.#slot, `it misses the rows of ${child}. ${GO_ON}`);
+    throw setupError(sql, `would miss the rows of ${child}. Add it to tables`);
   }
 
   /** Silence is counted in ticks, so that a blocked event loop is not taken for an outage. */
@@ -342,7 +384,13 @@ export class ChangesReader {
         const atMs = this.#options.clock.wallTime();
         const { lsn } = await this.#sql.command<"lsn">("SELECT pg_current_wal_flush_lsn() AS lsn");
         await checkStillPublished(this.#sql, this.#options.publication, this.#start);
-        this.#storage = await checkStorage(this.#sql, this.#start.tables, this.#storage);
+        await this.#checkChildren(this.#sql, this.#start.tables);
+        this.#storage = await checkStorage(
+          this.#sql,
+          this.#start.tables,
+          this.#storage,
+          this.#onMissed,
+        );
         this.#stream.expect({ lsn: parseLsn(lsn), atMs });
       }
       this.#busyTicks = undefined;

@@ -20,6 +20,10 @@ export interface TableStorage {
   readonly columns: Readonly<Record<string, string>> | null;
   /** The `attnum` of each column, which differs for another column that takes its name. */
   readonly numbers?: Readonly<Record<string, number>> | null;
+  /** The type and modifier of each column. */
+  readonly types?: Readonly<Record<string, string>> | null;
+  /** The columns whose default for older rows is in the catalog, until a rewrite stores it. */
+  readonly filled?: readonly string[];
   /** The partitions that hold rows, or the table itself, by OID. */
   readonly leaves: Readonly<Record<string, Leaf>>;
 }
@@ -69,6 +73,9 @@ export function positionLost(slot: string, reason: string): StreamError {
   const message = `cannot continue from the replication slot ${slot}: ${reason}`;
   return new StreamError("position-lost", message);
 }
+
+/** Called with a command for which PostgreSQL has sent no changes. It may throw. */
+export type OnMissed = (table: string, command: string) => void;
 
 /** Adds the remedy for a pipeline that has lost its position. Views recover by themselves. */
 export function withStartOver(error: StreamError): StreamError {

@@ -33,6 +33,14 @@ export interface PostgresChangesOptions<Table extends string = string> {
    * @default false for a new slot, and unchanged for an existing one
    */
   readonly failover?: boolean;
+  /**
+   * PostgreSQL sends no changes for some commands, such as dropping a partition or a column.
+   * `"fail"` then fails with `position-lost`. `"go-on"` warns with `QUORATE_STREAM_MISSED_CHANGES`
+   * and continues, and also reads a table without the tables that inherit from it.
+   *
+   * @default "fail"
+   */
+  readonly afterLoss?: "fail" | "go-on";
   /** Warns when the slot retains more WAL than this. @default 1073741824 (1 GiB) */
   readonly warnAtRetainedBytes?: number;
   /**
@@ -62,6 +70,7 @@ const RULES: OptionRules<PostgresChangesOptions> = {
   }),
   publication: SLOT_NAME,
   failover: is.boolean,
+  afterLoss: is.oneOf("fail", "go-on"),
   warnAtRetainedBytes: is.number({ min: 0, max: Infinity }),
   pollMs: is.positiveNumber,
   timeoutMs: TIMEOUT,
@@ -86,6 +95,7 @@ export function postgresChanges<Tables = Record<string, Record<string, unknown>>
     tables,
     publication = slot,
     failover,
+    afterLoss,
     warnAtRetainedBytes = 2 ** 30,
     pollMs = 1_000,
     timeoutMs = DEFAULT_TIMEOUT_MS,
@@ -96,12 +106,14 @@ export function postgresChanges<Tables = Record<string, Record<string, unknown>>
     tables,
     publication,
     failover,
+    afterLoss,
     warnAtRetainedBytes,
     pollMs,
     timeoutMs,
     clock,
   };
   const source: Source<unknown> = {
+    isEndless: true,
     checkPositions: (context) => void restoredPosition(context, settings),
     checkSetup: (context) =>
       new ChangesReader(pool, settings, context, restoredPosition(context, settings)).check(),

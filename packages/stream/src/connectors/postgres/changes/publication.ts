@@ -13,6 +13,17 @@ import { setupError, type Table } from "./tables.ts";
 const MARK = "'Created by postgresChanges of @quorate/stream'";
 const ALL_OPERATIONS = "pubinsert AND pubupdate AND pubdelete AND pubtruncate";
 
+/**
+ * SQL for an ancestor under whose name the publication `p` sends the changes of the `pg_class` row
+ * `c`, or null. It avoids `pg_get_publication_tables`, which can lock every published table.
+ */
+export const PUBLISHED_PARENT = `(SELECT min(parent.oid::regclass::text)
+  FROM pg_partition_ancestors(c.oid) JOIN pg_class parent ON parent.oid = relid
+  WHERE p.pubviaroot AND relid <> c.oid AND (p.puballtables
+    OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = relid)
+    OR EXISTS (SELECT FROM pg_publication_namespace
+      WHERE pnpubid = p.oid AND pnnspid = parent.relnamespace)))`;
+
 export interface PublishedTable extends Table, TrackedTable {
   /** The publication's row filter, as SQL. */
   readonly filter: string | null;
@@ -32,6 +43,13 @@ export async function publish(
   if (!found) {
     await create(sql, name, tables, version);
     return publish(sql, name, tables, version);
+  }
+  const [child] = await sql.select<{ name: string; parent: string }[]>(`
+    SELECT c.oid::regclass AS name, parent FROM pg_publication p, pg_class c, LATERAL ${PUBLISHED_PARENT} found (parent)
+    WHERE pubname = ${quoteText(name)} AND c.oid IN (${tables.map(({ oid }) => oid).join()}) AND parent IS NOT NULL`);
+  if (child) {
+    const problem = `cannot read ${child.name}, because the publication ${name} sends its changes as those of ${child.parent}`;
+    throw setupError(sql, `${problem}. Read that table, or use another publication`);
   }
   // Without `pubviaroot`, the publication lists the partitions instead of their table.
   const isHidden = (table: Table): boolean => table.isPartitioned && !found.pubviaroot;
@@ -128,5 +146,6 @@ function membershipOf(name: string): string {
       (SELECT oid FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = c.oid),
       (SELECT oid FROM pg_publication_namespace WHERE pnpubid = p.oid AND pnnspid = c.relnamespace))
     FROM pg_publication p WHERE p.pubname = ${quoteText(name)} AND ${ALL_OPERATIONS}
-      AND c.relpersistence = 'p' AND (pubviaroot OR c.relkind <> 'p'))`;
+      AND c.relpersistence = 'p' AND (pubviaroot OR c.relkind <> 'p')
+      AND ${PUBLISHED_PARENT} IS NULL)`;
 }

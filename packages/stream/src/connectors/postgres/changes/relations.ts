@@ -1,8 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
-import { emitWarning } from "@quorate/runtime/internal";
 import type { PostgresChange } from "./change.ts";
 import type { Relation, RowMessage, Tuple } from "./pgoutput.ts";
-import { type ChangesPosition, positionLost, START_OVER, type TrackedTable } from "./position.ts";
+import {
+  type ChangesPosition,
+  type OnMissed,
+  positionLost,
+  type TrackedTable,
+} from "./position.ts";
 import { type DeclaredColumns, type RowParser, rowParser, type ValueParser } from "./row-parser.ts";
 
 export interface Types {
@@ -11,6 +15,7 @@ export interface Types {
   readonly parserOf: (oid: number) => ValueParser;
   /** For views: the only columns to read, with their parsers, by table. */
   readonly declared?: DeclaredColumns | undefined;
+  readonly onMissed?: OnMissed;
   readonly onPartition?: (table: string, oid: number) => void;
 }
 
@@ -60,6 +65,13 @@ export class Relations {
 
   definePartition(root: number, { oid, columns, hasFullIdentity }: Relation): void {
     const table = this.tables.find((each) => each.oid === root);
+    // Polling the catalog would miss a table that is attached and then detached again.
+    const hidden = !table && this.tables.find((each) => each.oid === oid);
+    if (hidden)
+      throw positionLost(
+        this.#slot,
+        `the publication sends the changes of ${hidden.name} as those of its parent`,
+      );
     if (table) this.#types.onPartition?.(table.name, oid);
     const omitted = columns.filter(({ isIdentity }) => !isIdentity).map(({ name }) => name);
     if (hasFullIdentity || omitted.length === 0) this.#keyOnly.delete(oid);
@@ -134,10 +146,8 @@ export class Relations {
         `a primary key column of ${table.name} was renamed or dropped`,
       );
     // Polling the catalog would miss a column that is renamed and then renamed back.
-    for (const column of Object.keys(table.types).filter((name) => !Object.hasOwn(types, name))) {
-      const message = `the rows of ${table.name} no longer have the column ${column}, so output that uses it is wrong. ${START_OVER}`;
-      emitWarning("QUORATE_STREAM_MISSING_COLUMN", message, { table: table.name, column });
-    }
+    for (const column of Object.keys(table.types).filter((name) => !Object.hasOwn(types, name)))
+      this.#types.onMissed?.(table.name, `the column ${column} was renamed or dropped`);
     const parsers = columns.map(({ name, type }) => ({
       name,
       parse: this.#types.parserOf(this.#baseTypes.get(type) ?? type),

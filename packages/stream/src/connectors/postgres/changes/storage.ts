@@ -1,7 +1,6 @@
 // Finds commands that change rows without a replication message, by their traces in the catalog.
-// The catalog does not show whether any row was affected, so these are warnings.
 import { emitWarning } from "@quorate/runtime/internal";
-import { START_OVER, type TableStorage, type TrackedTable } from "./position.ts";
+import type { OnMissed, TableStorage, TrackedTable } from "./position.ts";
 import { quoteText, type Session } from "./session.ts";
 
 /** Avoids `pg_partition_tree`, whose locks would wait for `VACUUM FULL`. */
@@ -14,22 +13,24 @@ export function readStorage(
       SELECT root, root FROM unnest(ARRAY[${tables.map(({ oid }) => oid).join()}]::oid[]) root
       UNION ALL SELECT root, inhrelid FROM tree JOIN pg_partitioned_table ON partrelid = relid
         JOIN pg_inherits ON inhparent = relid)
-    SELECT root::int8 AS oid,
-      (SELECT json_object_agg(attname, xmin::text) FROM pg_attribute
-        WHERE attrelid = root AND NOT attisdropped AND attnum > 0) AS columns,
-      (SELECT json_object_agg(attname, attnum) FROM pg_attribute
-        WHERE attrelid = root AND NOT attisdropped AND attnum > 0) AS numbers,
+    SELECT * FROM (SELECT root::int8 AS oid,
       coalesce(json_object_agg(relid,
         json_build_object('name', relname, 'file', relfilenode, 'isCounted', reltuples >= 0))
         FILTER (WHERE relkind = 'r'), '{}') AS leaves
-    FROM tree JOIN pg_class c ON c.oid = relid GROUP BY root`);
+    FROM tree JOIN pg_class c ON c.oid = relid GROUP BY root) tables,
+      LATERAL (SELECT json_object_agg(attname, xmin::text) AS columns,
+          json_object_agg(attname, attnum) AS numbers,
+          json_object_agg(attname, concat(atttypid, '/', atttypmod)) AS types,
+          coalesce(json_agg(attname) FILTER (WHERE atthasmissing), '[]') AS filled
+        FROM pg_attribute WHERE attrelid = tables.oid AND NOT attisdropped AND attnum > 0) attributes`);
 }
 
-/** Warns about each trace that has appeared since `earlier`, and returns the current storage. */
+/** Reports each trace that has appeared since `earlier`, and returns the current storage. */
 export async function checkStorage(
   sql: Session,
   tables: readonly TrackedTable[],
   earlier: readonly TableStorage[],
+  onMissed: OnMissed,
 ): Promise<readonly TableStorage[]> {
   const current = await readStorage(sql, tables);
   for (const { oid, name: table } of tables) {
@@ -44,14 +45,15 @@ export async function checkStorage(
       ...(await attachments(sql, added)),
       ...(await unlogged(sql, before, after)),
     ];
-    if (traces.length === 0) continue;
-    const message = `the output for ${table} may be outdated, because PostgreSQL sent no changes when ${traces.join(", and ")}. ${START_OVER}`;
-    emitWarning("QUORATE_STREAM_MISSED_CHANGES", message, { table });
+    if (traces.length > 0) onMissed(table, traces.join(", and "));
   }
   return current;
 }
 
-/** The existing rows get a new column's values from the catalog, or by a rewrite. */
+/**
+ * The existing rows get a new column's values from the catalog, or by a rewrite. That is only a
+ * warning, because the running program was written without the column.
+ */
 async function warnOfFilledColumns(
   sql: Session,
   table: string,
@@ -109,8 +111,13 @@ function* differences(before: TableStorage, after: TableStorage): Generator<stri
     for (const { name, isCounted } of rewritten)
       if (!isCounted) yield `the partition ${name} was truncated`;
   } else if (rewritten.length > 0) {
-    for (const [name, version] of Object.entries(before.columns ?? {}))
-      if ((after.columns?.[name] ?? version) !== version) yield `the column ${name} was rewritten`;
+    for (const [name, version] of Object.entries(before.columns ?? {})) {
+      // `VACUUM FULL` and `TRUNCATE` also alter a filled column, but change no value.
+      const isStored =
+        before.filled?.includes(name) && before.types?.[name] === after.types?.[name];
+      if ((after.columns?.[name] ?? version) !== version && !isStored)
+        yield `the column ${name} was rewritten`;
+    }
   }
 }
 

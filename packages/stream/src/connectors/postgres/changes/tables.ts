@@ -131,6 +131,19 @@ export async function checkTables(
   return tables;
 }
 
+/** Describes a table that inherits from one of `tables` without being among them, if there is one. */
+export async function unlistedChild(
+  sql: Session,
+  tables: readonly Pick<Table, "oid">[],
+): Promise<string | undefined> {
+  const oids = tables.map(({ oid }) => oid).join();
+  const [found] = await sql.select<{ child: string; parent: string }[]>(`
+    SELECT inhrelid::regclass AS child, inhparent::regclass AS parent
+    FROM pg_inherits JOIN pg_class c ON c.oid = inhparent
+    WHERE relkind = 'r' AND inhparent IN (${oids}) AND inhrelid NOT IN (${oids})`);
+  return found && `${found.child}, which inherits from ${found.parent}`;
+}
+
 /** Advises how to name a table that has capital letters, or is not on the search path. */
 export async function otherSpelling(sql: Session, name: string): Promise<string | undefined> {
   const [found] = await sql.select<{ sqlName: string }[]>(`

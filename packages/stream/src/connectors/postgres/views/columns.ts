@@ -1,6 +1,6 @@
 import type { ValueParser } from "../changes/row-parser.ts";
 import { Decimal } from "./core/decimal.ts";
-import { Opaque } from "./core/opaque.ts";
+import { CastOpaque, Opaque, TEXT_CASTS } from "./core/opaque.ts";
 
 /** A date or timestamp in UTC, such as `2030-01-31` or `2030-01-31 09:30:00.000001+00`. */
 export type TimeText = `${number}-${string}` | "infinity" | "-infinity";
@@ -49,7 +49,7 @@ export const KINDS: Readonly<Record<Kind, KindRule>> = {
 /** Returns undefined if the kind cannot hold the type. */
 export function parserOf(declared: string, type: string): ValueParser | undefined {
   const { types, parse } = KINDS[declared.replace("?", "") as Kind];
-  if (!types) return parse;
+  if (!types) return TEXT_CASTS.has(type) ? (text) => new CastOpaque(text, type) : parse;
   if (!types.includes(type)) return undefined;
   // SQL ignores the padding of char(n), and widens a real exactly before it compares it.
   if (type === "bpchar") return (text) => text.replace(/(?<! ) +$/, "");

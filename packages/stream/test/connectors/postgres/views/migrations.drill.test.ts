@@ -89,6 +89,11 @@ const RELEASES: Readonly<Record<string, readonly string[]>> = {
     "CREATE INDEX CONCURRENTLY ON products (price)",
     "CREATE INDEX CONCURRENTLY ON prices (price)",
   ],
+  "column type, then a detached partition": [
+    "ALTER TABLE products ALTER price TYPE bigint USING price * 2",
+    UNTIL_READING,
+    "ALTER TABLE orders DETACH PARTITION orders_0 CONCURRENTLY",
+  ],
   "revenue and prices": alterBoth("revenue", "prices", 1),
   "prices and revenue": alterBoth("prices", "revenue", 1),
   "an output's default and column type": [

@@ -6,7 +6,7 @@ import { missing } from "../server.ts";
 
 const DIFFERENCES = `WITH expected AS (
     SELECT owner, jsonb_agg(jsonb_build_object('at', at, 'local', local, 'doc', doc, 'email', email,
-      'tags', tags::text) ORDER BY id DESC) FROM items GROUP BY owner),
+      'tags', tags::text, 'host', host::text, 'flag', flag::text, 'code', code::text) ORDER BY id DESC) FROM items GROUP BY owner),
   actual AS (SELECT owner, list::jsonb FROM lists),
   items AS (SELECT ROW(id, email, tags, bytes, span)::text FROM items),
   copies AS (SELECT copies::text FROM copies)
@@ -21,7 +21,8 @@ describe.skipIf(missing)(`views of other types${missing}`, () => {
     onTestFinished(() => pool.end().then(() => server.stop()));
     await pool.query(`CREATE EXTENSION citext;
       CREATE TABLE copies (id int PRIMARY KEY, email citext, tags text[], bytes bytea, span interval);
-      CREATE TABLE items (LIKE copies, owner int, at timestamptz, local timestamp, doc json);
+      CREATE TABLE items (LIKE copies, owner int, at timestamptz, local timestamp, doc json,
+        host inet DEFAULT '10.0.0.1', flag bool DEFAULT true, code char(3) DEFAULT 'a');
       ALTER TABLE items REPLICA IDENTITY FULL;
       CREATE TABLE lists (owner int UNIQUE NULLS NOT DISTINCT, list json);
       INSERT INTO items VALUES (1, 'Ann', '{"a,b",NULL,"\\""}', '\\x00ff', '-1 day +2 s', 1,
@@ -37,6 +38,9 @@ describe.skipIf(missing)(`views of other types${missing}`, () => {
       at: "timestamp?",
       local: "timestamp?",
       doc: "text?",
+      host: "opaque?",
+      flag: "opaque?",
+      code: "opaque?",
     });
     const copies = items.select(({ id, email, tags, bytes, span }) => ({
       id,
@@ -47,7 +51,16 @@ describe.skipIf(missing)(`views of other types${missing}`, () => {
     }));
     const lists = items.groupBy(["owner"], (group) => ({
       list: group.collect(
-        { at: "timestamp", local: "timestamp", doc: "jsonb", email: "text", tags: "text" },
+        {
+          at: "timestamp",
+          local: "timestamp",
+          doc: "jsonb",
+          email: "text",
+          tags: "text",
+          host: "text",
+          flag: "text",
+          code: "text",
+        },
         { orderBy: ["id desc"] },
       ),
     }));
@@ -59,6 +72,7 @@ describe.skipIf(missing)(`views of other types${missing}`, () => {
         "SELECT",
         "INSERT INTO items (id, owner, at, tags) VALUES (2, 1, 'infinity', '{{a},{b}}')",
         "UPDATE items SET email = 'ANN', span = '24 hours'",
+        "UPDATE items SET host = CASE id WHEN 1 THEN inet '::1' ELSE '10.0.0.0/8' END",
         "DELETE FROM items WHERE id = 1",
       ]) {
         await pool.query(statement);

@@ -1,7 +1,7 @@
 import { type Accumulator, isLess } from "./accumulators.ts";
 import { addToBag, type Bag } from "./bag.ts";
 import { Decimal } from "./decimal.ts";
-import { JsonText, Opaque } from "./opaque.ts";
+import { CastOpaque, JsonText, Opaque } from "./opaque.ts";
 import {
   comparable,
   isList,
@@ -23,8 +23,10 @@ export const FIELD_TYPES: Readonly<Record<string, (value: Value) => Value | unde
       : undefined,
   float8: (value) => (typeof value === "number" ? value : undefined),
   boolean: (value) => (typeof value === "boolean" ? value : undefined),
-  text: (value) =>
-    typeof value === "string" || value instanceof Opaque ? String(value) : undefined,
+  text(value) {
+    if (value instanceof CastOpaque) return value.cast();
+    return typeof value === "string" || value instanceof Opaque ? String(value) : undefined;
+  },
   date: (value) => (isTime(value) && !value.includes(":") ? value : undefined),
   timestamp: (value) =>
     isTime(value) && /:|infinity/.test(value)

@@ -1,3 +1,4 @@
+import { PUBLISHED_PARENT } from "../../changes/publication.ts";
 import { quoteText, type Session } from "../../changes/session.ts";
 import type { ViewsSettings } from "../views-options.ts";
 
@@ -109,7 +110,7 @@ function factsQuery({ tables, outputs, publication }: ViewsSettings): string {
     WHERE digest <> $1`;
 }
 
-const MEMBERSHIP = `SELECT (p.xmin,
+const MEMBERSHIP = `SELECT (p.xmin, ${PUBLISHED_PARENT},
     (SELECT oid FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = c.oid),
     (SELECT oid FROM pg_publication_namespace WHERE pnpubid = p.oid AND pnnspid = c.relnamespace))
   FROM pg_publication p`;

@@ -1,0 +1,70 @@
+import type { SourceInput } from "../core/source-input.ts";
+import type { Graph } from "../graph.ts";
+import type { Job } from "../job.ts";
+import { warnQuietInput } from "../warnings.ts";
+import { type Alignment, joinedSources } from "./watermark-alignment.ts";
+
+/** An input causes a warning once it has held windows back for this long without a record. */
+const QUIET_MS = 60_000;
+const CHECK_INTERVAL_MS = 1_000;
+
+/**
+ * Compares a subtask's sources with each other and with the other subtasks. It ends a source whose
+ * windows stay open, and names a quiet input that windows wait for.
+ */
+export class SourceProgress {
+  readonly #job: Job;
+  readonly #alignment: Alignment | undefined;
+  /** For each source that has not been named yet, the sources that feed the same windows. */
+  readonly #unreported = new Map<string, readonly string[]>();
+  /** The highest finite watermark of each source in any subtask. */
+  readonly #highestMs = new Map<string, number>();
+  readonly #restoredMs = new Map<string, number>();
+  #checkedAtMs = -Infinity;
+
+  constructor(graph: Graph, job: Job, alignment: Alignment | undefined) {
+    this.#job = job;
+    this.#alignment = alignment;
+    for (const [id, { watermarkMs }] of job.sources) this.#restoredMs.set(id, watermarkMs);
+    for (const group of joinedSources(graph, 1)) {
+      for (const id of group) this.#unreported.set(id, group);
+    }
+    // `followClock` has a warning of its own.
+    for (const node of graph) {
+      if (node.role === "source" && node.watermarks.atClock) this.#unreported.delete(node.id);
+    }
+  }
+
+  /** Returns whether a source has ended. Call it only while the sources may be read. */
+  update(): boolean {
+    let hasEnded = false;
+    for (const [at, [id, input]] of [...this.#job.sources].entries()) {
+      const { isExhausted, watermarkMs } = input;
+      const own = { isExhausted, watermarkMs: watermarkMs < Infinity ? watermarkMs : -Infinity };
+      const all = this.#alignment?.share?.(at, own) ?? own;
+      this.#highestMs.set(id, all.watermarkMs);
+      if (!input.isExhausted || input.isEnded || !input.isReady) continue;
+      this.#job.settle(input, all.isExhausted ? all.watermarkMs : undefined);
+      hasEnded ||= all.isExhausted;
+    }
+    const { nowMs, sources } = this.#job;
+    if (!hasEnded && nowMs - this.#checkedAtMs < CHECK_INTERVAL_MS) return false;
+    this.#checkedAtMs = nowMs;
+    for (const [id, input] of sources) this.#warnIfQuiet(id, input);
+    return hasEnded;
+  }
+
+  #warnIfQuiet(id: string, input: SourceInput<unknown>): void {
+    const group = this.#unreported.get(id);
+    if (!group || !input.isAwaited || input.isIdle || input.hasMore || input.isAhead) return;
+    const slowest = input.slowestSplit;
+    const othersMs = group.map((one) => this.#highestMs.get(one) ?? -Infinity);
+    const aheadMs = Math.max(slowest?.highestWatermarkMs ?? -Infinity, ...othersMs);
+    const quietMs = this.#job.nowMs - (slowest ?? input).lastRecordAtMs;
+    // A short run would end before the warning, and so would each of its successors.
+    const hadNothingNew = input.isEnded && input.watermarkMs === this.#restoredMs.get(id);
+    if (aheadMs <= input.watermarkMs || (quietMs < QUIET_MS && !hadNothingNew)) return;
+    this.#unreported.delete(id);
+    warnQuietInput(id, slowest?.split ?? "");
+  }
+}
