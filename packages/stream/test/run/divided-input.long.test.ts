@@ -151,7 +151,9 @@ async function divided({ operator, sides, runs, readsDirectory, hazard }: Plan) 
         if (rotation && !(readsDirectory && rotation === "other"))
           await logs[side]!.rotate(rotation);
       }
-      await start(next, hazard === "closed early" && operator !== "count windows");
+      // A closing run that is interrupted has passed its ended sources, so their new records are late.
+      const closes = hazard === "closed early" && next.end === "finish";
+      await start(next, closes && operator !== "count windows");
     }
     for (const log of logs) await log.write(Infinity);
     await start(finish, true);
