@@ -5,22 +5,16 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 120,
   mutants: [
     {
-      bug: "replicate() lets an edited follower write the first checkpoint",
-      file: "packages/replication/src/replicate/checkpoints.ts",
-      original: "return this.isConfirming && this.#parts.readiness.isReadable && !this.#isClosed;",
-      planted: "return false;",
+      bug: "replicate() runs a batch that has blocked a leader without a hold",
+      file: "packages/replication/src/replicate/runner.ts",
+      original: "mayBeSlow ? timeoutMs : 0",
+      planted: "mayBeSlow ? 0 : 0",
     },
     {
-      bug: "replicate() stops the only replica in sync without handing its state over",
-      file: "packages/replication/src/replicate/handover.ts",
-      original: "if (isFree()) return sync.sendTrustedState(false);",
-      planted: "if (isFree()) return;",
-    },
-    {
-      bug: "replicate() forgets the calls that were applied during a download",
-      file: "packages/replication/src/replicate/state-stream.ts",
-      original: "replica.apply(applied.filter((entry) => entry.index > index));",
-      planted: "",
+      bug: "replicate() lets a leader skip an action that it does not have",
+      file: "packages/replication/src/replicate/batch-router.ts",
+      original: " || !isKnown) return",
+      planted: " || (!isKnown && false)) return",
     },
   ],
 };

@@ -30,8 +30,8 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() proposes a large batch again while it is in transit",
-      file: "packages/replication/src/replicate/call-queue.ts",
-      original: "entry.length > SMALL_ENTRY_BYTES",
+      file: "packages/replication/src/replicate/entry-writer.ts",
+      original: "command.length > SMALL_ENTRY_BYTES",
       planted: "false",
     },
     {
@@ -43,7 +43,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a client's large batch is proposed again while it is in transit",
       file: "packages/replication/src/replicate/client/client-server.ts",
-      original: "entry.length > SMALL_ENTRY_BYTES",
+      original: "length > SMALL_ENTRY_BYTES",
       planted: "false",
     },
     {

@@ -3,7 +3,7 @@ import { createMemoryNetwork } from "@quorate/transport";
 import { expect, test } from "vitest";
 import { replicate } from "../src/index.ts";
 
-test("a node sends every field of its profile that 0.2.0 reads, which needs hasTimers to schedule", async () => {
+test("a node sends the fields of its profile that 0.2.0 needs to keep serving and scheduling", async () => {
   const network = createMemoryNetwork();
   const createTransport = (address: string) => network.transport(address);
   await using node = await replicate(
@@ -25,9 +25,6 @@ test("a node sends every field of its profile that 0.2.0 reads, which needs hasT
     actions: expect.arrayContaining(["touch"]),
     timeMs: expect.any(Number),
     hasTimers: true,
-    source: expect.any(Number),
-    isServing: expect.any(Boolean),
-    writesFirst: expect.any(Boolean),
     migrationMs: 0,
   });
 });

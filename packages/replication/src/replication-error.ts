@@ -36,8 +36,7 @@ import { messageOf, Validator } from "@quorate/runtime/options/internal";
  *   a query 8 MiB. The call was not applied.
  * - `overloaded`: 100,000 calls or about 64 MiB of arguments are pending on this node or client,
  *   every node has `maxClients` clients, or too many timers are pending. The call was not applied.
- * - `out-of-sync`: this replica's state differs from that of the others, no running replica has a
- *   trusted state, or `repair()` was called on a replica with an older state than another's.
+ * - `out-of-sync`: no node's actions reproduce a call that release 0.2.0 has logged.
  * - `version-mismatch`: the state is newer than this node's code, or its migration failed.
  * - `not-empty`: a backup cannot be restored into a cluster that has been used.
  */

@@ -17,9 +17,10 @@ test("each element has its original index until it is written, through any splic
         const removed = model.splice(start, count, ...Array.from({ length: inserted }));
         origins.replace(start, removed.length, inserted);
         expect(model.map((_, at) => origins.of(at))).toEqual(model);
-        expect(origins.written(model.length)).toEqual(
-          [...model.keys()].filter((at) => model[at] === undefined),
-        );
+        const patched = Array.from({ length }, (_, at) => at);
+        for (const { start: at, end, replaced } of origins.written(model.length))
+          patched.splice(at, replaced, ...Array.from({ length: end - at }));
+        expect(patched).toEqual(model);
       }
     },
   );

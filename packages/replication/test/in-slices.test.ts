@@ -1,8 +1,8 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
-import { runAction } from "../src/replicate/run-action.ts";
 import { FrozenState } from "../src/replicate/state/frozen-state.ts";
 import { copyInSlices } from "../src/replicate/state/in-slices.ts";
+import { applyAction } from "./plain-calls.ts";
 
 test("a copy in slices has none of the changes that are made between them", async () => {
   const clock = new VirtualClock();
@@ -10,7 +10,9 @@ test("a copy in slices has none of the changes that are made between them", asyn
   const frozen = new FrozenState();
   const original = structuredClone(accounts);
   const pay = (view) => view.forEach((account) => account.balance++);
-  clock.setTimer(0, () => runAction(accounts, pay, false, (object) => frozen.preserve(object)));
+  clock.setTimer(0, () =>
+    applyAction(accounts, pay, { onTouch: (object) => frozen.preserve(object) }),
+  );
 
   const copy = await clock.until(copyInSlices(clock, accounts, frozen));
 

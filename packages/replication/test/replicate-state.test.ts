@@ -1,11 +1,12 @@
 // oxlint-disable unicorn/no-array-reverse -- These tests are about changing arrays in place.
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { runAction, runQuery } from "../src/replicate/run-action.ts";
-import { isSameEffect } from "../src/replicate/state/effect.ts";
+import { HashedTransaction } from "../src/replicate/call-log/hashed-transaction.ts";
+import { runQuery } from "../src/replicate/run-action.ts";
 import { FrozenState } from "../src/replicate/state/frozen-state.ts";
 import { encodeState, StateDecoder } from "../src/replicate/state/state-codec.ts";
 import { ValueCopier } from "../src/replicate/state/value-copier.ts";
+import { applyAction } from "./plain-calls.ts";
 
 const initial = () => ({
   object: { a: { n: 1 }, b: { n: 2 }, 7: { n: 3 } },
@@ -88,13 +89,8 @@ function decode(frames) {
 
 /** Unlike `toEqual`, this also compares the order of keys and which references are shared. */
 const fingerprint = (value) => Buffer.concat([...encodeState(value)]).toString("hex");
-const digestOf = (action, state = initial()) => runAction(state, action, false).digest;
-const effectOf = (action, state = initial()) => runAction(state, action, false).effect;
-
-/** Reaches every object, in another order and by other references than the steps do. */
-function readEverything(s) {
-  return [s.bytes, s.date, s.set, JSON.stringify([s.list.toReversed(), [...s.map], s.object])];
-}
+const digestOf = (action, state = initial()) =>
+  applyAction(state, action, { Type: HashedTransaction }).transaction.digest;
 
 describe("an action on tracked state", () => {
   test("behaves as on plain objects, and one that throws changes nothing, not even an order", () => {
@@ -102,15 +98,11 @@ describe("an action on tracked state", () => {
       const state = initial();
       let model = initial();
       for (const [steps, throws] of program) {
-        const outcome = runAction(
-          state,
-          (view) => {
-            const results = run(steps, view);
-            if (throws) throw new Error("planned");
-            return results;
-          },
-          true,
-        );
+        const outcome = applyAction(state, (view) => {
+          const results = run(steps, view);
+          if (throws) throw new Error("planned");
+          return results;
+        });
         const next = structuredClone(model);
         const expected = run(steps, next);
         expect(outcome.value).toEqual(throws ? new Error("planned") : expected);
@@ -130,12 +122,9 @@ describe("an action on tracked state", () => {
       const frozen = new FrozenState();
       const runAll = (program) => {
         for (const [steps] of program) {
-          runAction(
-            state,
-            (view) => run(steps, view),
-            false,
-            (touched) => frozen.preserve(touched),
-          );
+          applyAction(state, (view) => run(steps, view), {
+            onTouch: (touched) => frozen.preserve(touched),
+          });
         }
       };
       runAll(earlier);
@@ -147,7 +136,7 @@ describe("an action on tracked state", () => {
     fc.assert(property, { numRuns: 200 });
   });
 
-  test("has the same digest and effect on a replica that was restored from a snapshot", () => {
+  test("has the same digest on a replica that was restored from a snapshot", () => {
     const property = fc.property(actions, (program) => {
       const state = initial();
       for (const [steps] of program) {
@@ -160,7 +149,7 @@ describe("an action on tracked state", () => {
     fc.assert(property, { numRuns: 200 });
   });
 
-  test("has other hashes if a value, a key, a type or the changed object differs", () => {
+  test("has another digest if a value, a key, a type or the changed object differs", () => {
     const variants = [
       () => {},
       (s) => (s.object.a.n = 9),
@@ -186,70 +175,7 @@ describe("an action on tracked state", () => {
       (s) => s.list.push({ deep: [1] }, { deep: [2] }),
       (s) => s.list.push({ deep: [2] }, { deep: [1] }),
     ];
-    for (const hashOf of [digestOf, effectOf]) {
-      expect(new Set(variants.map((action) => hashOf(action))).size).toBe(variants.length);
-    }
-  });
-
-  test("has the same effect whatever it reads first, also on a restored replica", () => {
-    const property = fc.property(actions, (program) => {
-      const state = initial();
-      for (const [steps] of program) {
-        const edited = effectOf(
-          (s) => [readEverything(s), run(steps, s)],
-          decode(encodeState(state)),
-        );
-        expect(
-          isSameEffect(
-            edited,
-            effectOf((s) => run(steps, s), state),
-          ),
-        ).toBe(true);
-      }
-    });
-    fc.assert(property, { numRuns: 300 });
-  });
-
-  test.each([
-    [
-      "swapped objects",
-      (s) => [s.object.a.n++, s.list[0].n++],
-      (s) => [s.list[0].n++, s.object.a.n++],
-    ],
-    ["swapped properties", (s) => [(s.x = {}), (s.y = [])], (s) => [(s.y = []), (s.x = {})]],
-    [
-      "swapped deletions",
-      (s) => [s.map.delete("a"), s.map.delete(7)],
-      (s) => [s.map.delete(7), s.map.delete("a")],
-    ],
-    [
-      "swapped ends",
-      (s) => [s.list.push(1), s.list.shift()],
-      (s) => [s.list.shift(), s.list.push(1)],
-    ],
-    [
-      "a moved element",
-      (s) => [s.list[1].n++, s.list.shift()],
-      (s) => [s.list.shift(), s.list[0].n++],
-    ],
-    ["merged calls", (s) => [s.list.push(1), s.list.push(2)], (s) => s.list.push(1, 2)],
-    [
-      "writes that change nothing",
-      (s) => [(s.object.a.n = 1), s.set.add(7), s.list.push(s.list.pop())],
-      () => {},
-    ],
-  ])("has the same effect after an edit: %s", (_, before, after) => {
-    expect(effectOf(after)).toBe(effectOf(before));
-  });
-
-  test("has another effect on another of two equal objects, or of two shared ones", () => {
-    const shared = [{ id: 1 }, { id: 2 }];
-    for (const state of [{ list: [{}, {}] }, { list: shared, index: [...shared] }]) {
-      const [first, second] = [0, 1].map((at) =>
-        effectOf((s) => (s.list[at].won = true), decode(encodeState(state))),
-      );
-      expect(isSameEffect(first, second)).toBe(false);
-    }
+    expect(new Set(variants.map((action) => digestOf(action))).size).toBe(variants.length);
   });
 
   // Quadratic work would take minutes at this size.
@@ -261,18 +187,18 @@ describe("an action on tracked state", () => {
   ])("%s 50,000 times in linear time", (_, change) => {
     const list = Array.from({ length: 50_000 }, (_item, n) => n);
     const state = { list: [], set: new Set(list), map: new Map(list.entries()) };
-    expect(runAction(state, (s) => list.forEach((n) => change(s, n)), false).threw).toBe(false);
+    expect(applyAction(state, (s) => list.forEach((n) => change(s, n))).threw).toBe(false);
   });
 
   test("inserts and restores more array items than one splice takes", () => {
     const items = Array.from({ length: 21_000 }, (_item, n) => n);
     const state = { list: ["first", "last"] };
-    runAction(state, (s) => void s.list.splice(1, 0, ...items), false);
+    applyAction(state, (s) => void s.list.splice(1, 0, ...items));
     const failing = (s) => {
       s.list.splice(1, items.length);
       throw new Error("rolled back");
     };
-    expect(runAction(state, failing, false).threw).toBe(true);
+    expect(applyAction(state, failing).threw).toBe(true);
     expect(state.list.join()).toBe(["first", ...items, "last"].join());
   });
 
@@ -283,17 +209,13 @@ describe("an action on tracked state", () => {
         s,
       );
     expect(digestOf(action)).toMatchInlineSnapshot(`-1493442426`);
-    expect(effectOf(action)).toMatchInlineSnapshot(`1269792643956649`);
-    expect(effectOf((s) => s.list.push({ n: s.map.get("a").n++ }))).toMatchInlineSnapshot(
-      `2089891725656953`,
-    );
   });
 
   test("reads only the objects that it uses, however large the state is", () => {
     const untouchable = new Proxy({}, { getPrototypeOf: () => expect.unreachable() });
     const state = { map: new Map([["other", untouchable]]), list: [untouchable], untouchable };
     const action = (s) => [s.map.set("key", { n: 1 }).size, s.list.push({ n: 2 })];
-    expect(runAction(state, action, true).value).toEqual([2, 2]);
+    expect(applyAction(state, action).value).toEqual([2, 2]);
   });
 
   test.each([
@@ -327,56 +249,56 @@ describe("an action on tracked state", () => {
     ["a promise as its result", () => Promise.resolve(), "must not be async"],
   ])("is rolled back with an error that names %s", (_, write, message) => {
     const state = initial();
-    const { threw, value } = runAction(state, (s) => (s.list.shift(), write(s)), true);
+    const { threw, value } = applyAction(state, (s) => (s.list.shift(), write(s)));
     expect([threw, value.message]).toEqual([true, expect.stringContaining(message)]);
     expect(state).toEqual(initial());
   });
 
   test("stores the holes of a new array as undefined, and survives a huge one in its result", () => {
     const state = initial();
-    runAction(state, (s) => void ((s.seats ??= [])[20] = "ada"), true);
+    applyAction(state, (s) => void ((s.seats ??= [])[20] = "ada"));
     expect([state.seats.length, 0 in state.seats]).toEqual([21, true]);
     expect(runQuery(state, () => Array(2e6))).toHaveLength(2e6);
-    expect(runAction(state, () => Array(2e9), true).value.code).toBe("outcome-unknown");
+    expect(applyAction(state, () => Array(2e9)).value.code).toBe("not-storable");
     expect(() => runQuery(state, () => Array(2e9))).toThrow("use a Map");
   });
 
   test("shares no object with the program, through a written value or through its result", () => {
     const state = initial();
     const defaults = Object.freeze({ tags: [] });
-    const { value } = runAction(state, (s) => ((s.object.a = defaults), s.list), true);
-    runAction(state, (s) => s.object.a.tags.push("x"), true);
+    const { value } = applyAction(state, (s) => ((s.object.a = defaults), s.list));
+    applyAction(state, (s) => s.object.a.tags.push("x"));
     value[0].n = 99;
     expect([defaults.tags, state.object.a.tags, state.list[0].n]).toEqual([[], ["x"], 4]);
   });
 
   test("cannot use the state after it has returned", () => {
     let leaked;
-    runAction(initial(), (s) => void (leaked = s.object), true);
+    applyAction(initial(), (s) => void (leaked = s.object));
     expect(() => (leaked.a = 1)).toThrow("after its action or query had returned");
   });
 
   test("keeps an object without a prototype free of inherited names, also in a snapshot", () => {
     const state = initial();
-    runAction(state, (s) => (s.counts = Object.create(null)), true);
+    applyAction(state, (s) => (s.counts = Object.create(null)));
     const count = (s) => [
       "toString" in s.counts,
       (s.counts.constructor = (s.counts.constructor ?? 0) + 1),
     ];
-    expect(runAction(decode(encodeState(state)), count, true).value).toEqual([false, 1]);
+    expect(applyAction(decode(encodeState(state)), count).value).toEqual([false, 1]);
   });
 
   test("can throw an error that carries a part of the state", () => {
     const fail = (s) => {
       throw Object.assign(new Error("taken", { cause: s.map }), { item: s.list[0] });
     };
-    const { value } = runAction(initial(), fail, true);
+    const { value } = applyAction(initial(), fail);
     expect([JSON.stringify(value), value.cause.size]).toEqual(['{"item":{"n":4}}', 3]);
   });
 
   test("stores __proto__ as an ordinary key", () => {
     const state = initial();
-    runAction(state, (s) => ((s.object["__proto__"] ??= {}).n = 1), true);
+    applyAction(state, (s) => ((s.object["__proto__"] ??= {}).n = 1));
     const restored = decode(encodeState(state));
     expect(Object.entries(restored.object).at(-1)).toEqual(["__proto__", { n: 1 }]);
     expect({}.n).toBeUndefined();
@@ -394,7 +316,7 @@ describe("a query", () => {
           fingerprint(query(structuredClone(state))),
         );
         expect(fingerprint(state)).toBe(before);
-        runAction(state, (s) => run(steps, s), false);
+        applyAction(state, (s) => run(steps, s));
       }
     });
     fc.assert(property, { numRuns: 300 });

@@ -1,6 +1,6 @@
 /** The fields of a log line. */
 export interface LogFields {
-  /** The kind of event, such as `QUORATE_OUT_OF_SYNC`. Codes are stable; messages are not. */
+  /** The kind of event, such as `QUORATE_CLOCK_SKEW`. Codes are stable; messages are not. */
   readonly code: string;
   /** The error that caused the event, if any, under the name that pino serializes. */
   readonly err?: unknown;

@@ -5,16 +5,10 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 300,
   mutants: [
     {
-      bug: "replicate() lets the transfer of a crashed sender block a handover",
-      file: "packages/replication/src/replicate/handover.ts",
-      original: "if (!sender.isSending) await sender.abortIfAbandoned(stalledMs);",
-      planted: "",
-    },
-    {
-      bug: "replicate() keeps asking a source that cannot reach the log",
-      file: "packages/replication/src/replicate/state-sync.ts",
-      original: "this.#sources.arrange([...voters, ...learners])",
-      planted: "[...voters, ...learners]",
+      bug: "replicate() ignores the hold of another node",
+      file: "packages/replication/src/replicate/runner.ts",
+      original: "if (this.#heldForMs > 0) await",
+      planted: "if (this.#heldForMs < -Infinity) await",
     },
   ],
 };

@@ -5,16 +5,16 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 120,
   mutants: [
     {
-      bug: "replicate() returns a result that a checkpoint has refuted",
-      file: "packages/replication/src/replicate/call-queue.ts",
-      original: "if (isTrue) return this.#deliver",
-      planted: "if (isTrue || results) return this.#deliver",
-    },
-    {
       bug: "replicate() leaves failed timers out of snapshots and transfers",
       file: "packages/replication/src/replicate/timers.ts",
       original: ", ...this.failed.stored()]",
       planted: "]",
+    },
+    {
+      bug: "replicate() reports a forwarded batch without a reply as refused",
+      file: "packages/replication/src/replicate/batch-router.ts",
+      original: 'wasNotSent(error) ? "unsent" : "unknown"',
+      planted: 'wasNotSent(error) ? "unsent" : "unsent"',
     },
   ],
 };

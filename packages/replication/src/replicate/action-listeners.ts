@@ -4,7 +4,7 @@ import { validate } from "../replication-error.ts";
 import {
   type ActionEvent,
   type ActionHistory,
-  type AppliedBatch,
+  type AppliedRound,
   deliver,
 } from "./action-history.ts";
 import { History } from "./history.ts";
@@ -59,8 +59,8 @@ export class ActionListeners {
     return () => void this.#subscriptions.delete(subscription);
   }
 
-  applied(batch: AppliedBatch): void {
-    this.history.add(batch);
+  applied(round: AppliedRound): void {
+    this.history.add(round);
     this.#schedule();
   }
 

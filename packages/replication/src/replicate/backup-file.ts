@@ -38,9 +38,12 @@ export async function openBackup<D extends { readonly state: unknown }>(
 }
 
 /** Writes a backup to an empty file. */
-export function writeBackup(file: File, { version, ...contents }: FrozenReplica): Promise<void> {
+export function writeBackup(
+  file: File,
+  { version, declared, ...contents }: FrozenReplica,
+): Promise<void> {
   const chunks = async function* (): AsyncIterable<Uint8Array> {
-    yield* encodeImage("backup", { ...contents, header: { version } });
+    yield* encodeImage("backup", { ...contents, header: { version, declared } });
   };
   return SnapshotFile.write(file, chunks());
 }
@@ -52,7 +55,8 @@ export async function readBackup(fileSystem: FileSystem, path: string): Promise<
     const body = await SnapshotFile.open(path, file);
     await body.verify();
     const { header, state, timers } = await decodeImage("backup", body.read());
-    return { state, timers, version: (header as { version: number }).version };
+    const { version, declared } = header as Pick<VersionedState, "version" | "declared">;
+    return { state, timers, version, declared };
   } catch (cause) {
     if (!(cause instanceof ReplicationError)) throw cause;
     const message = `${path} is truncated, corrupt, or not a backup of replicate()`;

@@ -13,12 +13,12 @@ import { isObject, kindOf } from "./state/value-kind.ts";
 import type { TimerSetup } from "./timer-control.ts";
 import type { EventContext } from "./topics/topics.ts";
 
-/** The value of `this` in an action. Every replica gets the same values from it. */
+/** The value of `this` in an action. */
 export interface ActionContext {
   /**
    * The time of the call, in milliseconds since 1970, from the clock of the node that made it,
-   * unless the other nodes disagree. Only `repair()` can decrease it. Use it instead of
-   * `Date.now()`.
+   * unless the other nodes disagree. Only `repair()` can decrease it. Timers and test
+   * clusters follow this time.
    */
   readonly now: number;
   /** Returns a number that is at least 0 and less than 1. Not fit for secrets. */
@@ -44,7 +44,7 @@ export interface TimerContext extends ActionContext {
 
 /**
  * Functions that change the state. Each receives the state and then the caller's arguments. An
- * action must be synchronous, and may depend only on the state, its arguments and `this`.
+ * action must be synchronous and have no other effect, because it may run more than once.
  *
  * The caller receives a deep copy of the result. `Map.set` and `Set.add` return the whole
  * collection, so put braces around such a call: `(state, id) => { state.ids.add(id); }`.
@@ -71,17 +71,17 @@ export type ActionCalls<A> = {
 /** The state and the code that changes it. Every node of a cluster is given the same definition. */
 export interface Definition<State extends object, A extends Actions<State, EventContext<any>>> {
   /**
-   * The state of a new cluster: an object, array, Map or Set. It is copied, and is ignored once the
-   * cluster has a state. A new cluster adopts that of an arbitrary node, and a node with a
+   * The state of a new cluster: an object, array, Map or Set. It is copied. Once the cluster has a
+   * state, only new top-level properties of an object are added to that. A new cluster adopts that of an arbitrary node, and a node with a
    * different one emits the warning `QUORATE_STATE_DIFFERS`.
    */
   readonly state: State;
-  /** The functions that change the state, which must be synchronous and deterministic. */
+  /** The functions that change the state, which must be synchronous and have no other effect. */
   readonly actions: A;
   /** The reads that nodes and clients can make by name. */
   readonly queries?: Queries<NoInfer<State>> | object | undefined;
   /**
-   * The version of the state's shape and of the actions' rules. Increase it when either changes.
+   * The version of the state's shape. Increase it when old and new code cannot share a state.
    *
    * @default 1
    */

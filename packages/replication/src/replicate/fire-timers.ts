@@ -17,12 +17,12 @@ interface Parts {
 }
 
 const MAX_TIMERS_PER_ROUND = 1_000;
-/** A follower fires a timer that has been due for this long, as when the leader is out of sync. */
+/** A follower fires a timer that has been due for this long, as when the leader lacks its action. */
 const FOLLOWER_DELAY_MS = 1_000;
 const WARNING_INTERVAL_MS = 60_000;
 
 /**
- * Proposes the timers that are due. A replica runs a timer only if it is pending and next, so
+ * Proposes the timers that are due. A round runs a timer only if it is pending and next, so
  * several nodes may propose it, and a proposal may fail or be repeated.
  */
 export class TimerFiring {
@@ -61,7 +61,7 @@ export class TimerFiring {
     while (limit > 0 && readiness.isReady) {
       const due = log.machine.timers.due(peers.timeMs, limit);
       await Promise.all(due.map((timer) => this.fire(timer)));
-      // A timer that schedules an earlier one makes replicas skip the rest of the round.
+      // A timer that schedules an earlier one makes the rest of these calls do nothing.
       limit = Math.min(MAX_TIMERS_PER_ROUND, 2 * due.filter(hasRun).length);
     }
     this.#isFiring = false;

@@ -1,6 +1,7 @@
 import type { Clock } from "@quorate/runtime";
-import { describeValue, messageOf } from "@quorate/runtime/options/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../replication-error.ts";
+import { declaredOf, propertiesOf, renamedProperties } from "./declared-properties.ts";
 import { copyState, type Program } from "./definition.ts";
 import { requireSynchronous } from "./run-action.ts";
 import { isStorableState } from "./state/in-slices.ts";
@@ -12,6 +13,8 @@ export interface VersionedState {
   readonly state: object;
   readonly version: number;
   readonly timers: readonly ScheduledCall[];
+  /** The names of the declared properties. Release 0.2.0 recorded none. */
+  readonly declared: readonly string[] | undefined;
 }
 
 /**
@@ -23,16 +26,18 @@ export interface VersionedState {
  */
 export async function migrate(
   program: Program,
-  { state, version, timers: stored }: VersionedState,
+  old: VersionedState,
   nowMs: number,
   clock: Clock,
   took?: (durationMs: number) => void,
 ): Promise<VersionedState> {
-  if (version === program.version) return { state, version, timers: stored };
+  const { version, timers: stored } = old;
+  const declared = declaredOf(old, program);
+  if (version === program.version) return { ...old, declared };
   try {
     if (version > program.version) throw new Error("the state is newer than this node's code");
     const startedMs = clock.now();
-    let result = convert(program, state, version);
+    let result = convert(program, old, declared);
     const convertedMs = clock.now() - startedMs;
     // A result that fails the check is copied, which either throws an error that names the invalid
     // value or yields a plain copy. With `setUpTimers`, a result that has non-extensible objects is
@@ -44,34 +49,32 @@ export async function migrate(
     took?.(convertedMs + clock.now() - checkedMs);
     const orphan = timers.find(({ action, failure }) => !failure && !program.actions.has(action));
     if (orphan) throw new Error(describeOrphan(orphan));
-    return { state: result, version: program.version, timers };
+    return { state: result, version: program.version, timers, declared };
   } catch (cause) {
     const message = `cannot migrate the state from version ${version} to ${program.version}`;
     throw new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause });
   }
 }
 
-function convert(program: Program, state: object, version: number): object {
+function convert(
+  program: Program,
+  { state, version }: VersionedState,
+  declared: readonly string[],
+): object {
   if (program.migrate)
     return requireSynchronous(program.migrate(state, version), "migrate") as object;
   const missing =
-    kindOf(state) === kindOf(program.state) ? missingKeys(program, state) : "the type";
+    kindOf(state) === kindOf(program.state)
+      ? renamedProperties(program, state, declared)
+      : "the type";
   if (!missing) return state;
   throw new Error(
     `the migrate option is missing, and the stored state does not have ${missing} of the state option`,
   );
 }
 
-/** Lists the properties of the `state` option that `state` does not have. Empty if there are none. */
-export function missingKeys(program: Program, state: object): string {
-  const keys = Array.isArray(state) ? [] : Object.keys(program.state);
-  return keys
-    .filter((key) => !Object.hasOwn(state, key))
-    .map(describeValue)
-    .join(", ");
-}
-
 export function initialState(program: Program, nowMs: number): VersionedState {
   const { state, version } = program;
-  return { state, version, timers: setUpTimers(program, state, [], 0, nowMs) };
+  const timers = setUpTimers(program, state, [], 0, nowMs);
+  return { state, version, timers, declared: propertiesOf(program) };
 }

@@ -9,6 +9,9 @@ const MAX_PENDING_BYTES = 64 * 1024 * 1024;
 /** A larger call travels alone, so that only that call can be too large for the log. */
 const MAX_BATCH_BYTES = 128 * 1024;
 
+/** An attempt that ends without a result after this long may have blocked the node that ran it. */
+export const SLOW_ATTEMPT_MS = 500;
+
 export const CALLS: OperationChannel<"replicate:call"> = new OperationChannel("replicate:call");
 
 /** Counters since the node or the client started, and one gauge. */

@@ -13,25 +13,26 @@ export interface StateImage {
 
 type ImageKind = "snapshot" | "backup";
 
-/** Followed by the format's number: 2 with timers, and otherwise 1. */
+/**
+ * Followed by the format's number. 1 has no timers, and 2 has some. 3 is like 2, for a snapshot of
+ * a log of writes, which release 0.2.0 must not open.
+ */
 const MAGIC: Record<ImageKind, string> = {
   snapshot: "quorate-replica-",
   backup: "quorate-replica-backup-",
 };
 
-/**
- * Encodes the header immediately, and the rest as the result is read. An image with timers has
- * another format number, so that a release without timers rejects it instead of losing them.
- */
+/** Encodes the header immediately, and the rest as the result is read. */
 export function encodeImage(
   kind: ImageKind,
   { header, state, timers, frozen }: StateImage & { readonly frozen: FrozenState },
+  format: 2 | 3 = 2,
 ): Iterable<Uint8Array> {
   const encodedHeader = Buffer.concat([...encodeState(header)]);
   return (function* () {
-    yield Buffer.from(`${MAGIC[kind]}${timers.length > 0 ? 2 : 1}`);
+    yield Buffer.from(`${MAGIC[kind]}${format}`);
     yield lengthPrefixed(encodedHeader);
-    for (const root of timers.length > 0 ? [state, timers] : [state]) {
+    for (const root of [state, timers]) {
       for (const frame of encodeState(root, frozen)) yield lengthPrefixed(frame);
       yield lengthPrefixed(new Uint8Array(0));
     }
@@ -45,7 +46,7 @@ export async function decodeImage(
 ): Promise<StateImage> {
   const source = new ChunkSource(chunks);
   const start = Buffer.from(await source.take(MAGIC[kind].length + 1)).toString("latin1");
-  const hasTimers = start === `${MAGIC[kind]}2`;
+  const hasTimers = start === `${MAGIC[kind]}2` || start === `${MAGIC[kind]}3`;
   if (!hasTimers && start !== `${MAGIC[kind]}1`) {
     const message = `the ${kind} was not written by this version of replicate()`;
     throw new ReplicationError("corrupt", message);

@@ -46,7 +46,7 @@ export interface TimerSetup extends Pick<TimerContext, "now" | "schedule" | "can
   discard(name: string): boolean;
 }
 
-type Command = (context: TimerContext, timers: Timers, name: string) => boolean;
+type Command = (changes: TimerChanges, name: string) => boolean;
 
 const FILTER_RULES: OptionRules<TimerFilter> = { prefix: is.string, failed: is.boolean };
 /** Stored in the log, in place of the name of an action. */
@@ -55,21 +55,10 @@ const CANCEL = "quorate:cancelTimer";
 export const DISCARD = "quorate:discardTimer";
 
 export const TIMER_COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
-  [RERUN, rerun],
-  [CANCEL, (context, _timers, name) => context.cancel(name)],
-  [DISCARD, (_context, timers, name) => timers.failed.discard(name)],
+  [RERUN, (changes, name) => changes.rerun(name)],
+  [CANCEL, (changes, name) => changes.cancel(name)],
+  [DISCARD, (changes, name) => changes.discard(name)],
 ]);
-
-function rerun(context: TimerContext, timers: Timers, name: string): boolean {
-  let count = 0;
-  for (const { action, args, failure } of timers.failed.named(name)) {
-    let free: string;
-    do free = ++count === 1 ? name : `${name}#${count}`;
-    while (timers.get(free));
-    context.schedule(free, failure.atMs, action, ...args);
-  }
-  return timers.failed.discard(name);
-}
 
 export function createTimerControl(
   read: () => Promise<readonly ScheduledCall[]>,
@@ -119,12 +108,11 @@ export function setUpTimers(
     list: (filter) => listTimers(stored, filter),
     schedule: (name, at, action, ...args) => changes.schedule(name, at, action, args),
     cancel: (name) => changes.cancel(name),
-    discard: (name) => timers.failed.discard(name),
+    discard: (name) => changes.discard(name),
   };
   runQuery(
     state,
     (view) => void requireSynchronous(setUp(setup, view, fromVersion), "setUpTimers"),
   );
-  const hasChanged = changes.commit() !== 0 || timers.size + timers.failed.size !== stored.length;
-  return hasChanged ? timers.all() : stored;
+  return changes.commit().length > 0 ? timers.all() : stored;
 }

@@ -4,8 +4,7 @@ import { describeValue, is } from "@quorate/runtime/options/internal";
 import { requireThat } from "../driver/node-options.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import type { Program } from "./definition.ts";
-import { FailedTimers, type TimerFailure } from "./failed-timers.ts";
-import { mix } from "./state/digest.ts";
+import { FailedTimers, type Failure, type TimerFailure } from "./failed-timers.ts";
 import { ValueCopier } from "./state/value-copier.ts";
 
 /** A call that runs at or after `atMs`. Neither it nor its arguments are ever changed. */
@@ -18,7 +17,13 @@ export interface ScheduledCall {
   readonly failure?: TimerFailure;
 }
 
-/** Every replica must have the same limit, so it cannot be an option. */
+/** A change to the timers, as the log stores it. */
+export type TimerWrite =
+  | { readonly kind: "schedule"; readonly timer: ScheduledCall }
+  /** `discard` deletes the failed timers of this name. The others remove the pending one. */
+  | { readonly kind: "cancel" | "fire" | "discard"; readonly name: string }
+  | ({ readonly kind: "fail" } & Failure);
+
 const MAX_TIMERS = 1_000_000;
 /** Replaced and cancelled timers that the heaps may hold, beyond one for each pending timer. */
 const HEAP_SLACK = 1_000;
@@ -26,7 +31,7 @@ const TIME = is.number({ min: -8.64e15, max: 8.64e15 });
 
 interface Queued {
   readonly timer: ScheduledCall;
-  /** Orders timers that have the same time. */
+  /** Ascends in the order of scheduling, which decides between timers that have the same time. */
   readonly order: number;
 }
 
@@ -35,21 +40,25 @@ const isBefore = (a: Queued, b: Queued): boolean =>
 
 /** The pending and the failed timers of a replica. */
 export class Timers {
-  readonly failed: FailedTimers;
+  failed: FailedTimers;
   readonly #actions: Program["actions"];
-  /** In the order in which they were scheduled. */
-  readonly #byName = new Map<string, ScheduledCall>();
+  readonly #byName = new Map<string, Queued>();
   /**
    * One heap per action. Replaced and cancelled timers stay until they reach the top or a rebuild.
    */
   readonly #heaps = new Map<string, MinHeap<Queued>>();
   /** The number of timers queued since the heaps were built. */
   #queued = 0;
+  #scheduled = 0;
+  /** During `tentatively`, the earlier value of each name that has changed. */
+  #before: Map<string, Queued | undefined> | undefined;
+  /** During `tentatively`, the failed timers before it. */
+  #failedBefore: FailedTimers | undefined;
 
   constructor({ actions }: Pick<Program, "actions">, timers: readonly ScheduledCall[] = []) {
     this.#actions = actions;
     this.failed = new FailedTimers(timers);
-    for (const timer of timers) if (!timer.failure) this.set(timer.name, timer);
+    for (const timer of timers) if (!timer.failure) this.apply({ kind: "schedule", timer });
   }
 
   get size(): number {
@@ -67,23 +76,51 @@ export class Timers {
   }
 
   get(name: string): ScheduledCall | undefined {
-    return this.#byName.get(name);
+    return this.#byName.get(name)?.timer;
   }
 
   /** Returns the pending and the failed timers, in their stored form. */
   all(): ScheduledCall[] {
-    return [...this.#byName.values(), ...this.failed.stored()];
+    const pending = [...this.#byName.values()].toSorted((a, b) => a.order - b.order);
+    return [...pending.map(({ timer }) => timer), ...this.failed.stored()];
   }
 
-  /** Adds, replaces or, with `undefined`, removes a timer. */
-  set(name: string, timer: ScheduledCall | undefined): void {
-    this.#byName.delete(name);
-    if (timer) this.#byName.set(name, timer);
+  apply(write: TimerWrite): void {
+    if (write.kind === "schedule")
+      this.#set(write.timer.name, { timer: write.timer, order: this.#scheduled++ });
+    else if (write.kind === "fail") this.#failedToChange().add(write);
+    else if (write.kind === "discard") this.#failedToChange().discard(write.name);
+    else this.#set(write.name, undefined);
+  }
+
+  /** Calls `use`, and undoes the writes that it applies. */
+  tentatively<Result>(use: () => Result): Result {
+    const [before, failed] = [new Map<string, Queued | undefined>(), this.failed];
+    [this.#before, this.#failedBefore] = [before, failed];
+    try {
+      return use();
+    } finally {
+      this.#before = this.#failedBefore = undefined;
+      this.failed = failed;
+      // The heap may still hold the original, which must not become valid a second time.
+      for (const [name, queued] of before) this.#set(name, queued && { ...queued });
+    }
+  }
+
+  #failedToChange(): FailedTimers {
+    if (this.failed === this.#failedBefore) this.failed = new FailedTimers(this.failed.stored());
+    return this.failed;
+  }
+
+  #set(name: string, queued: Queued | undefined): void {
+    if (this.#before?.has(name) === false) this.#before.set(name, this.#byName.get(name));
+    if (queued) this.#byName.set(name, queued);
+    else this.#byName.delete(name);
     if (this.#queued > 2 * this.size + HEAP_SLACK) {
       this.#heaps.clear();
       this.#queued = 0;
       for (const pending of this.#byName.values()) this.#queue(pending);
-    } else if (timer) this.#queue(timer);
+    } else if (queued) this.#queue(queued);
   }
 
   /** Whether no pending timer is earlier, apart from those of the `ignored` actions. */
@@ -110,7 +147,7 @@ export class Timers {
     for (const [action, heap] of this.#heaps) {
       if (ignored.includes(action)) continue;
       let first = heap.peek();
-      while (first && this.#byName.get(first.timer.name) !== first.timer) {
+      while (first && this.#byName.get(first.timer.name) !== first) {
         heap.pop();
         first = heap.peek();
       }
@@ -119,10 +156,12 @@ export class Timers {
     return earliest;
   }
 
-  #queue(timer: ScheduledCall): void {
-    const heap = this.#heaps.get(timer.action) ?? new MinHeap(isBefore);
-    this.#heaps.set(timer.action, heap);
-    heap.push({ timer, order: this.#queued++ });
+  #queue(queued: Queued): void {
+    const { action } = queued.timer;
+    const heap = this.#heaps.get(action) ?? new MinHeap(isBefore);
+    this.#heaps.set(action, heap);
+    heap.push(queued);
+    this.#queued++;
   }
 }
 
@@ -130,8 +169,9 @@ export class Timers {
 export class TimerChanges {
   readonly #timers: Timers;
   readonly #actions: Program["actions"];
-  /** The last change of each name, with its hash. */
-  readonly #changes = new Map<string, readonly [timer: ScheduledCall | undefined, hash: number]>();
+  /** The last change of each name. */
+  readonly #changes = new Map<string, TimerWrite>();
+  readonly #discarded = new Set<string>();
   /** The net change in the number of pending timers. */
   #growth = 0;
 
@@ -152,35 +192,50 @@ export class TimerChanges {
     if (isNew && this.#timers.size + this.#growth >= MAX_TIMERS) {
       throw new ReplicationError("overloaded", `${MAX_TIMERS} timers are already pending`);
     }
-    const copier = new ValueCopier({ hashes: true });
-    const args = copier.copy(given, `the arguments of the timer ${describeValue(name)}`);
-    const hash = [name, atMs, action].reduce(mix, copier.digest);
-    this.#changes.set(name, [{ name, atMs, action, args }, hash]);
+    const args = new ValueCopier().copy(given, `the arguments of the timer ${describeValue(name)}`);
+    this.#changes.set(name, { kind: "schedule", timer: { name, atMs, action, args } });
     if (isNew) this.#growth++;
   }
 
   cancel(name: string): boolean {
     validate.argument("the name of a timer", name, is.nonEmptyString);
     if (!this.#isPending(name)) return false;
-    if (this.#timers.get(name)) this.#changes.set(name, [undefined, mix(0, name)]);
+    if (this.#timers.get(name)) this.#changes.set(name, { kind: "cancel", name });
     else this.#changes.delete(name);
     this.#growth--;
     return true;
   }
 
-  /** Applies the changes, and returns their hash, which is 0 if there are none. */
-  commit(): number {
-    let sum = 0;
-    for (const [name, [timer, hash]] of this.#changes) {
-      this.#timers.set(name, timer);
-      sum = (sum + hash) | 0;
+  /** Deletes the failed timers of this name, and returns whether there were any. */
+  discard(name: string): boolean {
+    if (this.#discarded.has(name) || this.#timers.failed.named(name).length === 0) return false;
+    this.#discarded.add(name);
+    return true;
+  }
+
+  /** Makes the failed timers of this name pending again, and returns whether there were any. */
+  rerun(name: string): boolean {
+    let count = 0;
+    for (const { action, args, failure } of this.#timers.failed.named(name)) {
+      let free: string;
+      do free = ++count === 1 ? name : `${name}#${count}`;
+      while (this.#timers.get(free));
+      this.schedule(free, failure.atMs, action, args);
     }
-    return sum;
+    return this.discard(name);
+  }
+
+  /** Applies the changes, and returns them. */
+  commit(): TimerWrite[] {
+    const writes = [...this.#changes.values()];
+    for (const name of this.#discarded) writes.push({ kind: "discard", name });
+    for (const write of writes) this.#timers.apply(write);
+    return writes;
   }
 
   #isPending(name: string): boolean {
     const change = this.#changes.get(name);
-    return (change ? change[0] : this.#timers.get(name)) !== undefined;
+    return change ? change.kind === "schedule" : this.#timers.get(name) !== undefined;
   }
 }
 

@@ -1,9 +1,7 @@
 /**
- * Checks that a connected majority with the same code serves without an operator. A minority is
- * restarted with an edited constant, takes calls, fails, and is rolled back. Disks are briefly full.
- * No run calls `repair()`.
- *
- * An edited leader defines the state, so the majority must serve only once it has been stopped.
+ * Checks that every node serves, and every result is true, while the nodes' code differs or is slow.
+ * A minority is restarted with an edited constant and a new action, takes calls, fails, and is
+ * rolled back. Disks are briefly full. An action blocks its node for several elections.
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
@@ -20,20 +18,20 @@ import {
 } from "@quorate/simulation";
 import { skipPreallocation } from "../skip-preallocation.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
-import { withFixedSource } from "./with-fixed-source.ts";
+import { blockable } from "./blockable.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
 interface State {
   readonly charges: string[];
 }
 
-function charging(fee: number) {
-  return {
-    charge(state: State, id: number): [position: number, charge: string] {
-      const charge = `${id} pays ${fee}`;
-      return [state.charges.push(charge) - 1, charge];
-    },
-  };
+function charging(isEdited: boolean, block: (durationMs: number) => void) {
+  function charge(state: State, id: number, takesMs = 0): [position: number, charge: string] {
+    if (takesMs > 0) block(takesMs);
+    const text = `${id} pays ${isEdited ? 2 : 1}`;
+    return [state.charges.push(text) - 1, text];
+  }
+  return { charge, ...((isEdited ? { newCharge: charge } : {}) as { newCharge: typeof charge }) };
 }
 
 interface Instance {
@@ -49,14 +47,10 @@ const SERVES_WITHIN_MS = 10_000;
 class CanaryRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
   readonly #consensus: Consensus;
-  readonly #alwaysConfirms: boolean;
-  readonly #showsEdit: boolean;
   /** The nodes that start with the edited constant. */
   readonly #edited = new Set<string>();
   /** The nodes that are under load. */
   readonly #loaded = new Set<string>();
-  /** The nodes that must stay in sync. */
-  readonly #protected = new Set<string>();
   readonly #results: [position: number, charge: string][] = [];
   #lastId = 0;
   #isDone = false;
@@ -64,18 +58,17 @@ class CanaryRun implements SwarmRun<Instance> {
   constructor(context: SwarmContext<Instance>, consensus: Consensus) {
     this.#context = context;
     this.#consensus = consensus;
-    this.#showsEdit = context.random.fork("source").next() < 0.5;
-    this.#alwaysConfirms = context.random.next() < 0.3;
   }
 
   async boot(environment: NodeEnvironment): Promise<Instance> {
     const { name, random, fileSystem, transport } = environment;
     const { swarm, world } = this.#context;
-    const clock = withWallTime(environment.clock, () => world.clock.now());
+    const onTime = withWallTime(environment.clock, () => world.clock.now());
+    const { clock, consensus, block } = blockable(this.#context, name, onTime, this.#consensus);
     skipPreallocation(fileSystem);
     let log!: ReturnType<Instance["log"]>;
     const createNode: Consensus["createNode"] = (options, dependencies) =>
-      (log = this.#consensus.createNode(options, dependencies));
+      (log = consensus.createNode(options, dependencies));
     const node = await replicateWith(
       { ...this.#consensus, createNode },
       {
@@ -83,18 +76,12 @@ class CanaryRun implements SwarmRun<Instance> {
         listen: addressOf(name),
         peers: swarm.names.map(addressOf),
         state: { charges: [] },
-        actions: withFixedSource(
-          charging(this.#edited.has(name) ? 2 : 1),
-          this.#edited.has(name) && this.#showsEdit,
-        ),
-        confirmResults: this.#alwaysConfirms ? "always" : undefined,
+        actions: charging(this.#edited.has(name), block),
       },
       { clock, random, fileSystem, createTransport: () => withAddresses(transport) },
     );
     node.onError((error) => {
-      if (error.code === "out-of-sync" && !this.#protected.has(name))
-        this.#context.cover("divergences");
-      else if (error.code !== "storage-failed") world.fail(error);
+      if (error.code !== "storage-failed") world.fail(error);
     });
     this.#load(node, environment).catch((error: unknown) => world.fail(error));
     return { node, log: () => log };
@@ -108,6 +95,8 @@ class CanaryRun implements SwarmRun<Instance> {
     await this.#requireService(nodes);
     await (random.next() < 0.7 ? this.#editFollowers() : this.#editLeader());
     await this.#requireService(nodes);
+    await this.#callSlowly();
+    await this.#requireService(nodes);
     this.#loaded.clear();
     this.#isDone = true;
   }
@@ -117,12 +106,14 @@ class CanaryRun implements SwarmRun<Instance> {
     const count = pick(random, [1, (nodes.length - 1) / 2]);
     const canaries = shuffled(random, this.#followers).slice(0, count);
     const majority = nodes.filter((host) => !canaries.includes(host));
-    for (const { name } of majority) this.#protected.add(name);
     for (const canary of canaries) await this.#deploy(canary, "edited", random.next() < 0.5);
     this.#context.cover("edited followers");
-    await this.#repairWithout(majority[0]!, canaries[0]!);
     for (const { name } of pick(random, [canaries, nodes])) this.#loaded.add(name);
     await world.sleep(1_000 + 3_000 * random.next());
+    for (const { instance } of canaries) {
+      this.#results.push(await instance!.node.actions.newCharge(++this.#lastId));
+      this.#context.cover("overtaken rounds", instance!.node.metrics().overtakenRounds);
+    }
     if (random.next() < 0.3) await this.#fillDisk(canaries[0]!);
     if (random.next() < 0.6) {
       for (const canary of canaries) canary.kill();
@@ -132,19 +123,15 @@ class CanaryRun implements SwarmRun<Instance> {
     for (const canary of canaries) await this.#deploy(canary, "original", true);
   }
 
-  /** The first source of a repair still responds to the canary, but cannot reach the leader. */
-  async #repairWithout(source: Host, canary: Host): Promise<void> {
-    const { nodes, world } = this.#context;
-    const leader = nodes.find(({ instance }) => instance!.node.status().isLeader);
-    if (!leader || leader === source || nodes.length < 5) return;
-    await canary.instance!.node.ready();
-    world.network.partition([
-      [source.name, leader.name],
-      [leader.name, source.name],
-    ]);
-    await this.#call(canary.instance!.node);
-    await canary.instance!.node.ready({ timeoutMs: SERVES_WITHIN_MS });
-    world.network.heal();
+  /** The call must resolve, although the other nodes replace whichever node runs it. */
+  async #callSlowly(): Promise<void> {
+    const { nodes, random } = this.#context;
+    if (random.next() < 0.3) this.#loaded.clear();
+    else for (const { name } of nodes) this.#loaded.add(name);
+    const { node } = pick(random, nodes).instance!;
+    const takesMs = pick(random, [300, 2_000, 4_000, 6_000]);
+    this.#results.push(await node.actions.charge(++this.#lastId, takesMs));
+    this.#context.cover("slow actions");
   }
 
   async #editLeader(): Promise<void> {
@@ -163,14 +150,7 @@ class CanaryRun implements SwarmRun<Instance> {
     this.#context.cover("edited leaders");
     for (const { name } of pick(random, [[canary], nodes])) this.#loaded.add(name);
     await world.sleep(1_000 + 3_000 * random.next());
-    if (random.next() < 0.5) {
-      // A kill during a copy leaves its transfer open.
-      const isCopying = (): boolean => canary.instance!.node.explain().join().includes("suspended");
-      for (let ms = 0; ms < 1_000 && !isCopying(); ms += 2) await world.sleep(2);
-      await this.#deploy(canary, "edited", false);
-      await canary.instance!.node.ready({ timeoutMs: 2 * SERVES_WITHIN_MS });
-    }
-    await canary.instance!.node.stop();
+    if (random.next() < 0.5) await canary.instance!.node.stop();
     canary.kill();
     await this.#requireService(nodes.filter((host) => host !== canary));
     await this.#deploy(canary, "original", false);
@@ -248,6 +228,8 @@ class CanaryRun implements SwarmRun<Instance> {
     for (const { name, instance } of this.#context.nodes) {
       const charges = await instance!.node.read((state) => state.charges);
       const wrong = results.find(([position, charge]) => charges[position] !== charge);
+      if (new Set(charges.map((text) => parseInt(text))).size < charges.length)
+        throw new Error("a call was applied twice");
       if (wrong) throw new Error(`the result "${wrong[1]}" is false on ${name}`);
     }
   }
@@ -261,7 +243,8 @@ export function canaryTarget(name: string, consensus: Consensus): SimulationTarg
       "edited leaders",
       "killed canaries",
       "full disks",
-      "divergences",
+      "overtaken rounds",
+      "slow actions",
     ],
     // The run injects its own faults while it settles, so that no healing interferes with them.
     durationMs: 1,

@@ -119,7 +119,7 @@ export function clientCases(consensus: Consensus): void {
       reason("unavailable", 'the action "missing"'),
       { value: 9 },
       reason("too-large", "maxRequestBytes"),
-      reason("outcome-unknown", "its result cannot be sent"),
+      reason("not-storable", "the result is an instance of URL"),
       reason("unavailable", 'no query "missing"'),
     ]);
   });

@@ -29,7 +29,6 @@ import {
   type View,
 } from "./journal.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
-import { withFixedSource } from "./with-fixed-source.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
 type Client = ReplicatedClient<typeof journal>;
@@ -43,7 +42,6 @@ interface Instance extends Listener {
   readonly node: Replicated<Journal, typeof journal.actions>;
   readonly version: number;
   hasServed: boolean;
-  isStopping: boolean;
 }
 
 const CLIENTS = ["c1", "c2"];
@@ -71,8 +69,6 @@ class ClientsRun implements SwarmRun<Instance> {
   readonly #calls: { readonly client: string; outcome?: number | "rejected" }[] = [];
   readonly #views: [source: string, view: View][] = [];
   readonly #listeners: Listener[] = [];
-  /** The nodes whose last run of the first version has served, and ended with `stop()`. */
-  readonly #stoppedCleanly = new Set<string>();
   /** The nodes that have had a state at some point. */
   readonly #initialized = new Set<string>();
   #needsBackup: boolean;
@@ -89,15 +85,13 @@ class ClientsRun implements SwarmRun<Instance> {
     this.#isLarge = random.next() < 0.25;
     this.#readsEarly = random.next() < 0.5;
     this.#needsBackup = this.#isLarge || random.next() < 0.3;
-    // A log that takes a snapshot within the calls that a stop has left behind needs a repair.
-    this.#snapshotAfterBytes = this.#deployment === "stop-all" ? 1e6 : pick(random, [2_000, 1e6]);
+    this.#snapshotAfterBytes = pick(random, [2_000, 1e6]);
   }
 
   async boot(environment: NodeEnvironment): Promise<Instance> {
     const { name, clock, random, fileSystem, transport } = environment;
     const { world, swarm } = this.#context;
     const version = this.#version;
-    if (version === 1) this.#stoppedCleanly.delete(name);
     skipPreallocation(fileSystem);
     const wallTime = (): number =>
       this.#context.core ? HEALED_TIME_MS + world.clock.now() : clock.wallTime();
@@ -105,7 +99,6 @@ class ClientsRun implements SwarmRun<Instance> {
       this.#isLarge ? this.#checkingSnapshots() : this.#consensus,
       {
         ...journal,
-        actions: withFixedSource(journal.actions),
         state: { count: 0, padding: this.#isLarge ? PADDING : "", steps: [] },
         version,
         migrate: (state: Journal) => state,
@@ -133,10 +126,10 @@ class ClientsRun implements SwarmRun<Instance> {
     node.onError((error) => world.fail(error));
     this.#readEarly(node);
     this.#takeBackup(node, environment).catch((error: unknown) => world.fail(error));
-    return { ...this.#listen(name, node), node, version, hasServed: false, isStopping: false };
+    return { ...this.#listen(name, node), node, version, hasServed: false };
   }
 
-  /** Starts the clients, and then cuts off replies to them, deploys and repairs. */
+  /** Starts the clients, and then cuts off replies to them and deploys. */
   async startUsers(): Promise<never> {
     const { world, random, swarm, nodes } = this.#context;
     const slowDisk = { ...swarm.disk, latencyMs: { min: 5, max: 30 } };
@@ -156,7 +149,6 @@ class ClientsRun implements SwarmRun<Instance> {
         world.clock.setTimer(3_000 * random.next(), () => world.network.unblock(...link));
       }
       if (this.#deployment !== "none" && world.clock.now() >= deployAtMs) await this.#deploy();
-      this.#repairIfAsked();
     }
   }
 
@@ -167,42 +159,17 @@ class ClientsRun implements SwarmRun<Instance> {
     const batch = old.slice(0, this.#deployment === "rolling" ? 1 : undefined);
     const stop = async (simulated: SimulatedNode<Instance>): Promise<void> => {
       await world.sleep(300 * random.next());
-      const { name, state, instance } = simulated;
-      if (state !== "running" || instance!.version > 1) return;
-      const hasServed = instance!.hasServed && !instance!.isStopping;
-      instance!.isStopping = true;
-      await instance!.node.stop();
-      if (hasServed && simulated.instance === instance) this.#stoppedCleanly.add(name);
+      const { state, instance } = simulated;
+      if (state === "running" && instance!.version === 1) await instance!.node.stop();
     };
     // The `stop()` of a node that crashes never settles.
     if (this.#deployment !== "kill-all")
       await Promise.race([Promise.allSettled(batch.map(stop)), world.sleep(5_000)]);
-    if (this.#version === 1 && this.#haveAllStoppedCleanly)
+    if (this.#version === 1 && this.#deployment === "stop-all")
       this.#context.cover("stops of all nodes");
     this.#version = 2;
     for (const { name } of batch) this.#context.replace(name, ({ version }) => version === 1);
     if (batch.length > 0) await world.sleep(1_000);
-  }
-
-  get #haveAllStoppedCleanly(): boolean {
-    const haveAllStopped = this.#stoppedCleanly.size === this.#context.nodes.length;
-    return this.#deployment === "stop-all" && haveAllStopped;
-  }
-
-  #repairIfAsked(): void {
-    const { core, mode, random } = this.#context;
-    const stuck = this.#context
-      .running()
-      .map(({ instance }) => ({ node: instance!.node, advice: instance!.node.explain()[0] ?? "" }))
-      .filter(({ advice }) => advice.includes("call repair() on"));
-    if (stuck.length === 0) return;
-    const { node, advice } = pick(random, stuck);
-    if (this.#version === 1 || (this.#haveAllStoppedCleanly && advice.includes("Start the code")))
-      throw new Error(`a repair is needed: ${advice}`);
-    // The node waits for a member, which returns unless it is outside the core.
-    if (this.#haveAllStoppedCleanly && (!core || mode === "safety")) return;
-    this.#context.cover("manual repairs");
-    node.repair().catch(() => {});
   }
 
   check(): void {
@@ -489,7 +456,6 @@ export function clientsTarget(name: string, consensus: Consensus): SimulationTar
       "timers in backups",
       "migrations",
       "stops of all nodes",
-      "manual repairs",
     ],
     clusterSizes: [3, 3, 3, 3, 3, 5],
     durationMs: DURATION_MS,

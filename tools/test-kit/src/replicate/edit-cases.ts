@@ -1,19 +1,15 @@
 import type { Consensus } from "@quorate/replication/member";
+import { subscribe } from "@quorate/replication/replicate";
 import { pause } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { A, B, C, createLab, type Options, PEERS, second, soupOf } from "./lab.ts";
+import { A, B, buy, C, createLab, type Options, PEERS, second, soupOf } from "./lab.ts";
 
-/** Every `step` gives the same source text, as when a constant or an imported function changes. */
 function auction(step: number): Options {
   const run = (state: any, cents: number): number => {
     if (cents % step === 0) throw new RangeError("refused");
     return state.bids.push(cents);
   };
   return { state: { bids: [] }, actions: { run }, queries: { bidsOf }, serveClients: true };
-}
-
-function charging(fee: number): Options {
-  return { actions: { run: (state: any) => (state.soup += fee) } };
 }
 
 const bidsOf = (state: { bids: number[] }): number[] => state.bids;
@@ -51,211 +47,43 @@ export function editCases(consensus: Consensus): void {
       await lab.done(Promise.all(callers));
       const bids = await lab.done(nodes[0].read(bidsOf));
       for (const [cents, outcome] of outcomes) {
-        if (outcome === "outcome-unknown" && step !== 2) continue;
+        if (outcome === "outcome-unknown" && end === "kill") continue;
         expect(bids.indexOf(cents) + 1).toBe(typeof outcome === "number" ? outcome : 0);
       }
       for (const view of views) expect(view).toEqual(bids.slice(0, view.length));
-      const reports = lab.errors.filter(({ message }) => message.includes("increase version"));
-      expect(reports.length > 0).toBe(step !== 2);
-      expect(reports.length).toBeLessThan(20);
+      expect(lab.errors.filter(({ message }) => !message.includes("is dead"))).toEqual([]);
     },
   );
 
-  test("an edited follower that takes calls leaves the others in sync", async () => {
-    const { startAll, start, done, clock, isolate, errors } = createLab(consensus, charging(1));
-    const nodes = await startAll();
-    const { address } = nodes.find((node) => !node.status().isLeader)!;
-    const canary = await start(address, charging(2));
-    for (let call = 0; call < 3; call++) {
-      await expect(done(canary.actions.run())).rejects.toMatchObject({ code: "outcome-unknown" });
-      await clock.advance(600);
-    }
-    isolate(address);
-    for (const node of nodes.filter((each) => each.address !== address))
-      expect(await done(node.read(soupOf))).toBe(13);
-    expect(errors.filter(({ message }) => !message.startsWith(address))).toEqual([]);
+  test("a node that returns without an action has its effect", async () => {
+    const { startAll, start, done } = createLab(consensus);
+    const [a, b] = await startAll({ actions: { run: (state: any) => (state.soup = 50) } });
+    await done(b.stop());
+    await done(a.actions.run());
+    expect(await done((await start(B)).read(soupOf))).toBe(50);
   });
 
-  test("a follower's results do not wait for the leader's periodic checkpoint", async () => {
-    const { startAll, done, clock, start } = createLab(consensus, charging(1));
+  test("an edit does not rewrite history after a crash", async () => {
+    const { start, kill, done } = createLab(consensus, { peers: [] });
+    await done((await start(A, auction(2))).actions.run(3));
+    await kill(A);
+    expect(await done((await start(A, auction(3))).read(bidsOf))).toEqual([3]);
+  });
+
+  test("a subscriber gets a gap for a change by a leader without events", async () => {
+    const { startAll, start, done, clock } = createLab(consensus);
     const { address } = (await startAll()).find((node) => !node.status().isLeader)!;
-    const follower = await start(address);
-    await clock.advance(1_500);
-    const startMs = clock.now();
-    for (let call = 0; call < 10; call++) await done(follower.actions.run());
-    expect(clock.now() - startMs).toBeLessThan(400);
-  });
-
-  /** Restarts two nodes with another `fee`. Each part of a transfer takes `parts.delayMs`. */
-  async function deployToTwo(keepsLeader: boolean, fee: number) {
-    const parts = { count: 0, delayMs: 0 };
-    const createNode: Consensus["createNode"] = (options, dependencies) => {
-      const node = consensus.createNode(options, dependencies);
-      const propose = node.propose.bind(node);
-      node.propose = async (command, ...rest) => {
-        if (Buffer.from(command).includes("frame")) {
-          parts.count++;
-          await pause(lab.clock, parts.delayMs);
-        }
-        return propose(command, ...rest);
-      };
-      return node;
+    const emitting = function (this: any, state: any, count: number): void {
+      this.emit("soup", buy(state, count));
     };
-    const lab = createLab({ ...consensus, createNode }, charging(1));
-    const nodes = await lab.startAll();
-    const last = nodes.find((node) => node.status().isLeader === keepsLeader)!;
-    const others = [];
-    for (const address of PEERS.filter((peer) => peer !== last.address)) {
-      others.push(await lab.start(address, charging(fee)));
-      await lab.done(others.at(-1)!.ready());
-    }
-    return { ...lab, parts, last, others };
-  }
-
-  test.each([
-    [true, 1, 0],
-    [true, 4, 0],
-    [true, 4, 300],
-    [false, 4, 0],
-  ])(
-    "the only replica in sync hands its state over (leader: %s, %i calls, stop after %i ms)",
-    async (isLeader, calls, ms) => {
-      const { last, others, done, clock } = await deployToTwo(isLeader, 2);
-      for (let call = 0; call < calls; call++) {
-        await done(Promise.all(others.map((node) => node.ready())));
-        await done(Promise.allSettled([last.actions.run()]));
-      }
-      const soup = await done(last.read(soupOf));
-      await clock.advance(ms);
-      await done(last.stop());
-      for (const node of others) expect(await done(node.read(soupOf))).toBe(soup);
-    },
-  );
-
-  test("the only replica in sync hands its state over after it crashed during a copy", async () => {
-    const { last, others, done, clock, parts, isolate, kill, heal, start } = await deployToTwo(
-      true,
-      2,
-    );
-    parts.delayMs = 60_000;
-    await done(last.actions.run());
-    await clock.advance(300);
-    isolate(last.address);
-    await kill(last.address);
-    heal();
-    parts.delayMs = 0;
-    const restarted = await start(last.address);
-    await done(restarted.ready());
-    expect(restarted.explain().join()).toContain("suspended");
-    await done(restarted.stop());
-    for (const node of others) expect(await done(node.read(soupOf))).toBe(11);
+    const node = await start(address, { events: {}, actions: { buy: emitting } } as Options);
+    const kinds: string[] = [];
+    subscribe(node, "soup", ({ kind }) => void kinds.push(kind));
+    await clock.advance(2_000);
+    await done(node.actions.buy(1));
+    await clock.advance(500);
+    expect(kinds).toEqual(["gap", "gap"]);
   });
-
-  test("a stop copies nothing and waits for no silent member if another is in sync", async () => {
-    const { last, others, done, clock, parts, isolate } = await deployToTwo(false, 1);
-    const stopped = [last, ...others].filter((node) => !node.status().isLeader);
-    await done(last.actions.run());
-    isolate(stopped[1]!.address);
-    parts.count = 0;
-    const startMs = clock.now();
-    await done(stopped[0]!.stop());
-    expect(parts.count).toBe(0);
-    expect(clock.now() - startMs).toBeLessThan(50);
-  });
-
-  test.each([
-    [true, 3_000],
-    [false, 3_000],
-    [true, 60_000],
-    [false, 60_000],
-  ])(
-    "a stopping sender leaves no transfer open (leader: %s, %i ms per part)",
-    async (isLeader, ms) => {
-      const { last, others, done, clock, parts } = await deployToTwo(isLeader, 1);
-      parts.delayMs = ms;
-      void Promise.allSettled([last.repair()]);
-      await clock.advance(300);
-      expect(others[0]!.explain().join()).toContain("suspended");
-      const startMs = clock.now();
-      await done(last.stop());
-      await done(others[0]!.actions.run());
-      expect(clock.now() - startMs).toBeLessThan(Math.min(ms, 7_000) + 1_500);
-    },
-  );
-
-  test("an action that calls Math.random neither delays repairs nor prolongs confirming", async () => {
-    const run = (state: any): void => void (state.soup = Math.random());
-    const { startAll, start, done, clock, blockedMs } = createLab(consensus, { actions: { run } });
-    const [a, b] = await startAll();
-    const nodes = [a, b, await start(C)];
-    await done(nodes[2]!.ready());
-    await clock.advance(100);
-    for (const address of PEERS) blockedMs.set(address, 300_000);
-    for (let call = 0; call < 6; call++) {
-      await done(Promise.allSettled([a.actions.run()]));
-      await done(Promise.all(nodes.map((node) => node.ready({ timeoutMs: 2_000 }))));
-    }
-    for (const address of PEERS) blockedMs.set(address, 600_000);
-    expect(nodes.map((node) => node.metrics().isConfirming)).toEqual([0, 0, 0]);
-  });
-
-  test.each([
-    ["once if its confirmation is slow", false],
-    ["again if its node is cut off before the confirmation", true],
-  ])("a client's query runs %s", async (_, isCutOff) => {
-    const createNode: Consensus["createNode"] = (options, dependencies) => {
-      const node = consensus.createNode(options, dependencies);
-      const propose = node.propose.bind(node);
-      node.propose = async (command, ...rest) => {
-        if (Buffer.from(command).includes("checkpoint")) await pause(lab.clock, 6_000);
-        return propose(command, ...rest);
-      };
-      return node;
-    };
-    const lab = createLab(
-      { ...consensus, createNode },
-      { serveClients: true, confirmResults: "always" },
-    );
-    const runs: string[] = [];
-    const start = (address: string) =>
-      lab.start(address, { queries: { run: () => runs.push(address) } });
-    const nodes = [await start(A), await start(B), await start(C)];
-    await lab.done(Promise.all(nodes.map((node) => node.ready())));
-    const client = await lab.connect();
-    const call = Promise.allSettled([nodes[0]!.actions.buy(1)]);
-    await lab.clock.advance(100);
-    const query = client.queries.run();
-    await lab.clock.advance(100);
-    if (isCutOff) lab.isolate(runs[0]!);
-    await lab.done(Promise.all([call, query]));
-    expect(runs.length > 1).toBe(isCutOff);
-  });
-
-  test("confirmResults detects an edit after a crash that directly follows a result", async () => {
-    const lab = createLab(consensus, { peers: [], confirmResults: "always" });
-    await lab.done((await lab.start(A, auction(2))).actions.run(3));
-    await lab.kill(A);
-    await expect(lab.done((await lab.start(A, auction(3))).ready())).rejects.toThrow(
-      "increase version",
-    );
-  });
-
-  test.each([
-    ["the same source", {}, 0],
-    ["another source", { actions: { buy: () => {} } }, 1],
-  ])(
-    "results wait after a restart with %s, for as long as code may differ",
-    async (_, code, later) => {
-      const { startAll, start, done, blockedMs } = createLab(consensus);
-      const [a] = await startAll();
-      expect(a.metrics().isConfirming).toBe(0);
-      await done((await start(B, code)).ready());
-      await done(a.ready());
-      expect(a.metrics().isConfirming).toBe(1);
-      blockedMs.set(A, 600_000);
-      expect(a.metrics().isConfirming).toBe(later);
-    },
-  );
 }
 
 export function newVersionCases(consensus: Consensus): void {

@@ -1,6 +1,5 @@
 import type { Consensus } from "@quorate/replication/member";
 import { replicateInMemoryWith } from "@quorate/replication/replicate/internal";
-import { FileSystemError } from "@quorate/runtime";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { backupCases } from "./backup-cases.ts";
 import { clientCases, listenerCases, localReadCases } from "./client-cases.ts";
@@ -10,8 +9,9 @@ import { deploymentCases } from "./deployment-cases.ts";
 import { inMemoryCases } from "./in-memory-cases.ts";
 import { editCases, newVersionCases } from "./edit-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
+import { propertyCases } from "./property-cases.ts";
 import { restartCases } from "./restart-cases.ts";
-import { sourceCases } from "./source-cases.ts";
+import { roundCases } from "./round-cases.ts";
 import { stopCases } from "./stop-cases.ts";
 import { timerCases } from "./timer-cases.ts";
 import { topicCases } from "./topic-cases.ts";
@@ -22,10 +22,14 @@ export function replicateCases(consensus: Consensus): void {
   describe("calls", () => {
     callCases(consensus);
   });
-  describe("replicas that differ", () => {
-    divergenceCases(consensus);
+  describe("rounds", () => {
+    roundCases(consensus);
+  });
+  describe("edited actions", () => {
     editCases(consensus);
-    sourceCases(consensus);
+  });
+  describe("a new property of the state", () => {
+    propertyCases(consensus);
   });
   describe("versions", () => {
     versionCases(consensus);
@@ -38,7 +42,7 @@ export function replicateCases(consensus: Consensus): void {
     transferCases(consensus);
   });
   stopCases(consensus);
-  describe("a new version after all nodes have stopped", () => {
+  describe("restarts", () => {
     restartCases(consensus);
   });
   describe("clocks", () => {
@@ -207,80 +211,6 @@ function callCases(consensus: Consensus): void {
   });
 }
 
-function divergenceCases(consensus: Consensus): void {
-  test("a nondeterministic action is named, and the replicas agree again", async () => {
-    const run = (state: any): void => void (state.noise = Math.random());
-    const { startAll, done, clock, errors } = createLab(consensus, { actions: { buy, run } });
-    const nodes = await startAll();
-    await done(nodes[1].actions.run());
-    await clock.advance(2_000);
-    const message = expect.stringMatching(/"run" at log index \d+ .* It calls Math\.random\(\)/);
-    expect(errors).toMatchObject([{ code: "out-of-sync", message }, { message }]);
-    expect(new Set(nodes.map((node) => node.readLocal((state) => state.noise))).size).toBe(1);
-    expect(await done(nodes[2].actions.buy(1))).toBe(9);
-  });
-
-  test("a node that returns without an action gets the state from one that has it", async () => {
-    const { startAll, start, done } = createLab(consensus);
-    const [a, b] = await startAll({ actions: { buy, run: (state: any) => (state.soup = 50) } });
-    await done(b.stop());
-    await done(a.actions.run());
-    expect(await done((await start(B)).read(soupOf))).toBe(50);
-  });
-
-  test("edited actions do not rewrite history after a stop, or after a crash when idle", async () => {
-    const { start, kill, done, clock } = createLab(consensus, { peers: [] });
-    const double = { buy: (state: any, count: number) => buy(state, 2 * count) };
-    await done((await start(A)).actions.buy(1));
-    expect(await done((await start(A, { actions: double })).actions.buy(1))).toBe(7);
-    await clock.advance(1_000);
-    await kill(A);
-    expect(await done((await start(A)).read(soupOf))).toBe(7);
-  });
-
-  test("an idle snapshot is retried slowly until the disk has space", async () => {
-    const { start, done, clock, disks } = createLab(consensus, { peers: [] });
-    const node = await start(A);
-    await done(node.actions.buy(1));
-    await clock.advance(120);
-    let failures = 0;
-    disks.get(A)!.onOperation = ({ operation, path }) => {
-      if (operation !== "write") return;
-      failures++;
-      throw new FileSystemError("no-space", path, "ENOSPC");
-    };
-    await clock.advance(5_000);
-    expect([failures, node.explain().join()]).toEqual([1, expect.stringContaining("ENOSPC")]);
-    disks.get(A)!.onOperation = () => {};
-    await clock.advance(6_000);
-    expect(node.explain()).toEqual([]);
-  });
-
-  test("a replay with edited actions is an error, until the old code or repair() settles it", async () => {
-    const { start, kill, done, clock } = createLab(consensus, { peers: [] });
-    const double = { buy: (state: any, count: number) => buy(state, 2 * count) };
-    const crashAfterBuying = async (node: Node): Promise<void> => {
-      await done(node.actions.buy(1));
-      await clock.advance(120);
-      await kill(A);
-    };
-    const failure = { code: "out-of-sync", message: expect.stringContaining('"buy"') };
-    await crashAfterBuying(await start(A));
-    await expect(done((await start(A, { actions: double })).read(soupOf))).rejects.toMatchObject(
-      failure,
-    );
-    const restored = await start(A);
-    expect(await done(restored.read(soupOf))).toBe(9);
-
-    await clock.advance(1_000);
-    await crashAfterBuying(restored);
-    const edited = await start(A, { actions: double });
-    await expect(done(edited.actions.buy(1))).rejects.toMatchObject(failure);
-    await done(edited.repair());
-    expect(await done(edited.read(soupOf))).toBe(7);
-  });
-}
-
 function versionCases(consensus: Consensus): void {
   test("a rolling upgrade migrates once a majority has the new version, even after kills", async () => {
     const { startAll, start, kill, done } = createLab(consensus);
@@ -330,13 +260,6 @@ function versionCases(consensus: Consensus): void {
       expect(await done((await start(A)).actions.buy(1))).toBe(8);
     },
   );
-
-  test("a property that is added without a migration causes a warning", async () => {
-    const { start, done, warn } = createLab(consensus, { peers: [] });
-    await done((await start(A)).ready());
-    await done((await start(A, { state: { soup: 10, bread: 5 } })).ready());
-    expect(warn.mock.calls).toMatchObject([[expect.stringContaining('missing "bread"'), {}]]);
-  });
 }
 
 function lifecycleCases(consensus: Consensus): void {

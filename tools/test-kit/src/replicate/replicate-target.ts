@@ -1,14 +1,15 @@
 /**
- * Simulates `replicate()`. Every node appends unique IDs to a list and reads it. Depending on the
- * seed, one action is nondeterministic, one clock is wrong, nodes restore and take backups, and a
- * deployment adds an action, edits one, or has a new version with or without a migration. That
- * version is rolled out, or started after all nodes have stopped. Some calls set a timer that fails.
+ * Simulates `replicate()`. Every node appends unique IDs to a list and reads it. Each append also
+ * stores a random text. Depending on the seed, some calls are slow or large, one clock is wrong,
+ * nodes restore and take backups, and a deployment adds an action and a property, edits an action,
+ * or has a new version with or without a migration. That version is rolled out, or started after all
+ * nodes have stopped. Some calls set a timer that fails.
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
 import type { Replicated, TimerContext } from "@quorate/replication/replicate";
 import { replicateWith } from "@quorate/replication/replicate/internal";
-import { type Clock, pause, pick } from "@quorate/runtime";
+import { type Clock, pause, pick, type Random } from "@quorate/runtime";
 import {
   type NodeEnvironment,
   type SimulatedNode,
@@ -21,59 +22,77 @@ import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { skipPreallocation } from "../skip-preallocation.ts";
 import { OVERHEAD_BYTES_PER_SECOND } from "../slow-links-target.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
+import { blockable } from "./blockable.ts";
 import { DrainWatch } from "./drain-watch.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
-import { SurveyWatch } from "./survey-watch.ts";
-import { withFixedSource } from "./with-fixed-source.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
 interface State {
   readonly ids: number[];
   /** The version of the code that appended each ID. */
   readonly versions: number[];
-  /** Written from the action's time and random numbers. */
-  stamp: number;
-  /** Written nondeterministically. */
-  noise: string;
+  /** A text that differs between the runs of each append. */
+  readonly noise: string[];
+  /** Too large for one entry. Each byte is the last of the ID that wrote it. */
+  file: Uint8Array;
+  /** Declared by the deployment that adds an action, which counts its calls here. */
+  newCalls?: number;
   migrations: number;
   /** The path of the backup that was restored, if any. */
   readonly origin: string;
 }
 
 function initialState(version: number, origin = ""): State {
-  return { ids: [], versions: [], stamp: 0, noise: "", migrations: version - 1, origin };
+  return {
+    ids: [],
+    versions: [],
+    noise: [],
+    file: new Uint8Array(),
+    migrations: version - 1,
+    origin,
+  };
 }
 
 const hasTimer = (id: number): boolean => id % 16 === 0;
 
-function actionsOn(
-  node: string,
-  version: number,
-  hasNewAction: boolean,
-  refuses: (id: number) => boolean,
-) {
-  const isEdited = node.charCodeAt(node.length - 1) % 2 === 0;
-  function append(this: TimerContext, state: State, id: number) {
-    // Some nodes run edited code with the same effect, which reads the state in another order.
-    if (isEdited && !state.ids) throw new Error("unreachable");
+interface Code {
+  readonly node: string;
+  readonly version: number;
+  readonly hasNewAction: boolean;
+  readonly refuses: (id: number) => boolean;
+  readonly random: Random;
+  readonly block: (durationMs: number) => void;
+}
+
+interface Weight {
+  readonly takesMs?: number;
+  readonly fileBytes?: number;
+}
+
+function actionsOn({ node, version, hasNewAction, refuses, random, block }: Code) {
+  function append(this: TimerContext, state: State, id: number, { takesMs, fileBytes }: Weight) {
+    if (takesMs) block(takesMs);
     if (refuses(id)) throw new RangeError("refused");
     if (hasTimer(id)) this.schedule(`${id}`, 0, "fail");
-    state.stamp = this.now + this.random();
+    if (fileBytes) state.file = new Uint8Array(fileBytes).fill(id);
+    const noise = `${node}/${Math.floor(1e6 * random.next())}`;
+    state.noise.push(noise);
     state.versions.push(version);
-    return { position: state.ids.push(id) - 1, timeMs: this.now };
+    return { position: state.ids.push(id) - 1, timeMs: this.now, noise };
+  }
+  function newAppend(this: TimerContext, state: State, id: number, weight: Weight) {
+    state.newCalls!++;
+    return append.call(this, state, id, weight);
   }
   return {
     append,
-    ...((hasNewAction ? { newAppend: append } : {}) as { newAppend: typeof append }),
+    ...((hasNewAction ? { newAppend } : {}) as { newAppend: typeof append }),
     appendThenThrow(state: State, id: number): number {
       state.ids.push(id);
       throw new RangeError("planned");
     },
     fail(): never {
       throw new RangeError(`planned on ${node}`);
-    },
-    makeNoise(state: State, id: number): void {
-      state.noise = `${node}/${id}`;
     },
   };
 }
@@ -83,34 +102,8 @@ interface Instance {
   readonly version: number;
   /** Whether the node runs the code of the deployment. */
   readonly isDeployed: boolean;
-  /** Whether a call was acknowledged before the node started. */
-  readonly followsCalls: boolean;
   readonly hasRunMigration: () => boolean;
-  /** The members that have reported their code to this node. */
-  readonly knownPeers: ReadonlySet<string>;
-  readonly survey: SurveyWatch;
   readonly drain: DrainWatch;
-}
-
-function notingPeers(
-  transport: Transport,
-  knownPeers: Set<string>,
-  survey: SurveyWatch,
-  onDownload: () => void,
-): Transport {
-  return {
-    ...transport,
-    openStream(to, protocol, ...rest) {
-      if (protocol === "quorate.replicate/state") onDownload();
-      return transport.openStream(to, protocol, ...rest);
-    },
-    async request(to, protocol, ...rest) {
-      const response = await transport.request(to, protocol, ...rest);
-      if (protocol === "quorate.replicate/version") knownPeers.add(to);
-      survey.responded(to, protocol, response);
-      return response;
-    },
-  };
 }
 
 /** Calls `dies` before each installation of a transfer, and drops the entry if it returns true. */
@@ -128,6 +121,7 @@ function dyingBeforeInstall(consensus: Consensus, dies: () => boolean): Consensu
 }
 
 const CALLERS_PER_NODE = 3;
+const MAX_COMMAND_BYTES = 512 * 1024;
 const HOUR_MS = 3_600_000;
 const MAX_TIME_ERROR_MS = 15_000;
 const CLOCK_PHASE_MS = 7_000;
@@ -139,32 +133,21 @@ const FIRST_START_MS = 20_000;
 class ReplicateRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
   readonly #consensus: Consensus;
-  readonly #noiseRate: number;
+  readonly #slowRate: number;
+  /** The number of calls that may still write more than one entry holds. */
+  #largeCalls: number;
   readonly #deployment: "none" | "action" | "edit" | "version";
   readonly #migrates: boolean;
-  readonly #alwaysConfirms: boolean;
-  readonly #showsEdit: boolean;
-  /**
-   * Edited code refuses some IDs above this. By default, only the results that follow the restart
-   * of the first node are confirmed.
-   */
-  #editedFromId: number;
   /** If set, all other clocks are right. Otherwise any clock may jump. */
   readonly #wrongClock: string | undefined;
   readonly #usesBackups: boolean;
   /** Whether the operator stops all nodes before starting the new version. */
   readonly #stopsAll: boolean;
-  /** Whether the operator waits for all members before a repair, even if one has crashed. */
-  readonly #isPatient: boolean;
-  /** The nodes whose last run of the first version has served, and ended with `stop()`. */
-  readonly #stoppedCleanly = new Set<string>();
   /** Whether each restore with a known outcome succeeded, by path. */
   readonly #restores = new Map<string, boolean>();
   readonly #snapshotAfterBytes: number;
-  /** The position that each acknowledged call returned, and the version of the caller's code. */
-  readonly #acknowledged = new Map<number, { position: number; version: number }>();
-  /** A manual repair accepts calls as other code has replayed them. */
-  #wasRepaired = false;
+  /** The result of each acknowledged call, and the version of the caller's code. */
+  readonly #acknowledged = new Map<number, { position: number; noise: string; version: number }>();
   readonly #rejected = new Set<number>();
   /** Whether the next node that is about to install a transfer after a call crashes instead. */
   #killsSender: boolean;
@@ -174,7 +157,6 @@ class ReplicateRun implements SwarmRun<Instance> {
   #agreedSinceMs: number | undefined;
   /** The nodes that have had a state at some point. */
   readonly #initialized = new Set<string>();
-  readonly #haveServed = new Set<Instance>();
   #healedAtMs: number | undefined;
 
   constructor(context: SwarmContext<Instance>, consensus: Consensus) {
@@ -185,30 +167,15 @@ class ReplicateRun implements SwarmRun<Instance> {
     const code = random.fork("code");
     const isEdit = code.next() < 0.25;
     this.#migrates = code.next() < 0.7;
-    this.#alwaysConfirms = isEdit && code.next() < 0.4;
-    this.#showsEdit = random.fork("source").next() < 0.5;
-    this.#editedFromId = this.#alwaysConfirms ? 0 : Infinity;
     this.#stopsAll = !isEdit && deployment !== "action" && random.fork("stops-all").next() < 0.4;
-    this.#isPatient = this.#stopsAll && code.next() < 0.7;
     this.#killsSender = !this.#stopsAll && random.fork("sender").next() < 0.5;
     this.#deployment = this.#stopsAll ? "version" : isEdit ? "edit" : deployment;
-    const noiseRate =
-      isEdit || this.#deployment === "action" ? 0 : pick(random, [0, 0, 0.01, 0.05]);
-    this.#noiseRate = this.#stopsAll ? 0 : noiseRate;
+    this.#slowRate = pick(random, [0, 0, 0.005, 0.02]);
+    this.#largeCalls = pick(random, [0, 0, 0, 2]);
     this.#wrongClock =
       random.next() < 0.6 && swarm.names.length > 1 ? pick(random, swarm.names) : undefined;
     this.#usesBackups = random.next() < 0.5;
-    // A log that takes a snapshot within the calls that a stop has left behind needs a repair.
-    this.#snapshotAfterBytes = pick(random, this.#stopsAll ? [50_000] : [2_000, 50_000]);
-  }
-
-  get #mayDiverge(): boolean {
-    return this.#noiseRate > 0 || (this.#deployment === "edit" && this.#isDeployed);
-  }
-
-  /** A manual repair accepts that edited code has refused calls in its replay. */
-  get #hasAcceptedEdit(): boolean {
-    return this.#deployment === "edit" && this.#wasRepaired;
+    this.#snapshotAfterBytes = pick(random, [2_000, 50_000]);
   }
 
   get #version(): number {
@@ -218,23 +185,15 @@ class ReplicateRun implements SwarmRun<Instance> {
   async boot(environment: NodeEnvironment): Promise<Instance> {
     const { name, random, fileSystem } = environment;
     skipPreallocation(fileSystem);
-    const clock = this.#clockOf(environment);
-    const knownPeers = new Set<string>();
-    const survey = new SurveyWatch();
-    const downloaded = (): void => this.#context.cover("downloads");
-    const transport = notingPeers(
-      withAddresses(environment.transport),
-      knownPeers,
-      survey,
-      downloaded,
-    );
+    const ownClock = this.#clockOf(environment);
+    const { clock, consensus, block } = blockable(this.#context, name, ownClock, this.#consensus);
+    const transport = withAddresses(environment.transport);
     const version = this.#version;
     const isDeployed = this.#isDeployed;
     const isEdited = isDeployed && this.#deployment === "edit";
-    const refuses = (id: number): boolean => isEdited && id > this.#editedFromId && id % 5 === 0;
-    const followsCalls = this.#acknowledged.size > 0;
+    const refuses = (id: number): boolean => isEdited && id % 5 === 0;
+    const hasNewAction = isDeployed && !isEdited;
     let hasRunMigration = !this.#migrates;
-    if (!isDeployed) this.#stoppedCleanly.delete(name);
     const dies = (): boolean => {
       if (!this.#killsSender || this.#acknowledged.size === 0) return false;
       this.#killsSender = false;
@@ -243,19 +202,19 @@ class ReplicateRun implements SwarmRun<Instance> {
       return true;
     };
     const node = await replicateWith(
-      dyingBeforeInstall(this.#consensus, dies),
+      dyingBeforeInstall(consensus, dies),
       {
         directory: "/data",
         listen: addressOf(name),
         peers: this.#context.swarm.names.map(addressOf),
-        log: { snapshotAfterBytes: this.#snapshotAfterBytes, catchUpEntries: 10 },
+        log: {
+          snapshotAfterBytes: this.#snapshotAfterBytes,
+          catchUpEntries: 10,
+          maxCommandBytes: MAX_COMMAND_BYTES,
+        },
         timeoutMs: 4_000,
-        state: initialState(version),
-        actions: withFixedSource(
-          actionsOn(name, version, isDeployed && !isEdited, refuses),
-          isEdited && this.#showsEdit,
-        ),
-        confirmResults: this.#alwaysConfirms ? "always" : undefined,
+        state: { ...initialState(version), ...(hasNewAction && { newCalls: 0 }) },
+        actions: actionsOn({ node: name, version, hasNewAction, refuses, random, block }),
         version,
         migrate: !this.#migrates
           ? undefined
@@ -270,28 +229,22 @@ class ReplicateRun implements SwarmRun<Instance> {
       node,
       version,
       isDeployed,
-      knownPeers,
-      survey,
-      followsCalls,
       drain: new DrainWatch(node, clock, () => this.#context.cover("reads during a stop")),
       hasRunMigration: () => hasRunMigration,
     };
-    node.onError((error) => {
-      if (error.code === "out-of-sync" && this.#mayDiverge) this.#context.cover("divergences");
-      else this.#context.world.fail(error);
-    });
+    node.onError((error) => this.#context.world.fail(error));
     this.#use(instance, environment).catch((error: unknown) => this.#context.world.fail(error));
     return instance;
   }
 
-  /** The operator: deploys new code at some point, and repairs a cluster that asks for it. */
+  /** The operator: deploys new code at some point. */
   async startUsers(): Promise<never> {
     const { world, random } = this.#context;
     const upgradeAtMs = this.#deployment === "none" ? Infinity : 5_000 + 15_000 * random.next();
     const upgradeIntervalMs = pick(random, this.#deployment === "edit" ? [4_000] : [1_000, 4_000]);
     const upgradesAtOnce = pick(random, this.#deployment === "edit" ? [1] : [1, 5]);
     const stopsCleanly = random.next() < 0.5;
-    const isQuiet = this.#deployment === "none" && this.#noiseRate === 0 && !this.#usesBackups;
+    const isQuiet = this.#deployment === "none" && this.#slowRate === 0 && !this.#usesBackups;
     if (isQuiet && this.#wrongClock !== undefined) void this.#cutOff(this.#wrongClock);
     for (let elapsedMs = 0; ; elapsedMs += 1_000) {
       await world.sleep(1_000);
@@ -308,7 +261,6 @@ class ReplicateRun implements SwarmRun<Instance> {
         if (stopsCleanly) instance!.drain.stop().then(replace, replace);
         else replace();
       }
-      this.#repairIfAsked();
     }
   }
 
@@ -334,9 +286,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       const { name, state, instance } = simulated;
       if (state !== "running") return;
       if (name === killed) return simulated.kill();
-      const hasServed = this.#haveServed.has(instance!);
       await instance!.drain.stop();
-      if (hasServed && simulated.instance === instance) this.#stoppedCleanly.add(name);
     };
     // The `stop()` of a node that crashes never settles.
     const waitFor = (stops: Promise<void>[]): Promise<unknown> =>
@@ -345,7 +295,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     await waitFor(others.map((one) => stop(one, spreadMs * random.next())));
     const rest = nodes.filter(({ name }) => name === last);
     await waitFor(rest.map((one) => stop(one, 200 * random.next())));
-    if (this.#haveAllStoppedCleanly) this.#context.cover("stops of all nodes");
+    this.#context.cover("stops of all nodes");
     this.#isDeployed = true;
     for (const { instance, name } of this.#context.running()) {
       const replace = (): void => this.#context.replace(name, (now) => now === instance);
@@ -366,56 +316,10 @@ class ReplicateRun implements SwarmRun<Instance> {
     for (const link of links) world.network.unblock(...link);
   }
 
-  get #haveAllStoppedCleanly(): boolean {
-    return this.#stoppedCleanly.size === this.#context.nodes.length;
-  }
-
-  #repairIfAsked(): void {
-    const { random, mode, core } = this.#context;
-    const stuck = this.#context
-      .running()
-      .map(({ instance }) => ({ node: instance!.node, advice: instance!.node.explain()[0] ?? "" }))
-      .filter(({ advice }) => advice.includes("call repair() on"));
-    if (stuck.length === 0) return;
-    const { node, advice } = pick(random, stuck);
-    if (!this.#mayDiverge && this.#version === 1) throw new Error("a repair is needed");
-    if (advice.includes("Start the code")) {
-      if (this.#haveAllStoppedCleanly) {
-        throw new Error(`all nodes were stopped with stop(), but a repair is needed: ${advice}`);
-      }
-    } else if (this.#haveAllStoppedCleanly || this.#isPatient) {
-      // The node waits for a member, which returns unless it is outside the core.
-      if (!core || mode === "safety") return;
-    }
-    this.#reconnectIfNamed(advice);
-    this.#context.cover("manual repairs");
-    this.#wasRepaired = true;
-    node.repair().catch(() => {});
-  }
-
-  /** Only the node with the newest state can repair, so the operator lets it reach the leader. */
-  #reconnectIfNamed(advice: string): void {
-    const { core, world } = this.#context;
-    const named = core?.find(({ name }) => advice.includes(`call repair() on ${addressOf(name)}`));
-    if (named && this.#context.isBeyondReach(named, this.leader())) world.network.heal();
-  }
-
   check(): void {
     for (const { name, instance } of this.#context.running()) {
-      const { version, isReady } = instance!.node.status();
-      if (version > 0) this.#initialized.add(name);
-      if (isReady) this.#haveServed.add(instance!);
-      if (isReady && instance!.isDeployed && instance!.followsCalls)
-        this.#editedFromId = Math.min(this.#editedFromId, this.#lastId);
-    }
-    if (this.#version === 1) return;
-    for (const { name, instance } of this.#context.running()) {
-      const { node, version, hasRunMigration, survey } = instance!;
-      const mustWait =
-        this.#stopsAll && !this.#wasRepaired && survey.needsOperator(this.#context.nodes.length);
-      if (mustWait && node.status().version === this.#version) {
-        throw new Error(`${name} has migrated without calls that a crashed node may have served`);
-      }
+      const { node, version, hasRunMigration } = instance!;
+      if (node.status().version > 0) this.#initialized.add(name);
       if (!hasRunMigration() && node.status().version < version && node.health().isCaughtUp) {
         throw new Error(`${name} lets the deployment continue without having tried its migration`);
       }
@@ -430,7 +334,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     return `${JSON.stringify(node.status())} ${node.explain().join("; ")}`;
   }
 
-  /** Whether all replicas have been ready and equal for longer than a checkpoint takes. */
+  /** Whether all replicas have been ready and equal for five seconds. */
   isSettled(core: readonly SimulatedNode<Instance>[]): boolean {
     this.#completeFirstStart(core);
     this.#speedUpIfAsked(core);
@@ -438,7 +342,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       instance?.isDeployed === this.#isDeployed &&
       instance.node.health().isCaughtUp &&
       instance.node.status().isReady
-        ? instance.node.readLocal((state) => JSON.stringify(state))
+        ? instance.node.readLocal(({ file, ...rest }) => JSON.stringify([rest, file.at(-1)]))
         : undefined,
     );
     const nowMs = this.#context.world.clock.now();
@@ -449,21 +353,24 @@ class ReplicateRun implements SwarmRun<Instance> {
 
   checkEnd(core: readonly SimulatedNode<Instance>[]): void {
     const [first] = nodesInReach(this.#context, core, this.leader());
-    const { ids, versions, migrations, origin } = first!.instance!.node.readLocal((state) => state);
+    const state = first!.instance!.node.readLocal((all) => all);
+    const { ids, versions, noise, file, newCalls, migrations, origin } = state;
+    if (file.some((byte) => byte !== file[0])) throw new Error("a large write was applied in part");
+    if (Number.isNaN(newCalls)) throw new Error("a new property has no initial value");
     if (new Set(ids).size !== ids.length) throw new Error("a call was applied twice");
     const { timers, failedTimers } = first!.instance!.node.metrics();
     if (timers + failedTimers !== ids.filter(hasTimer).length)
       throw new Error("a timer has vanished or was duplicated");
     this.#context.cover("failed timers", failedTimers);
-    if (this.#hasAcceptedEdit) return;
     if (this.#deployment === "edit" && this.#isDeployed) this.#context.cover("edited actions");
     const rejected = ids.find((id) => this.#rejected.has(id));
     if (rejected) throw new Error(`call ${rejected} was rejected and applied`);
-    for (const [id, { position, version }] of this.#acknowledged) {
-      if (versions[position] !== version && ids[position] === id && !this.#wasRepaired) {
+    for (const [id, { position, version, noise: returned }] of this.#acknowledged) {
+      if (versions[position] !== version && ids[position] === id) {
         throw new Error(`call ${id} of version ${version} has the effect of another version`);
       }
       if (ids[position] !== id) throw new Error(`call ${id} is not at position ${position}`);
+      if (noise[position] !== returned) throw new Error(`call ${id} has the result of another run`);
     }
     for (const [path, isRestored] of this.#restores) {
       if (isRestored !== (path === origin))
@@ -535,15 +442,16 @@ class ReplicateRun implements SwarmRun<Instance> {
       const id = ++this.#lastId;
       const choice = random.next();
       try {
-        if (choice < this.#noiseRate) await node.actions.makeNoise(id);
-        else if (choice < 0.2) await node.actions.appendThenThrow(id);
+        if (choice < 0.2) await node.actions.appendThenThrow(id);
         else if (choice < 0.4) await this.#read(instance);
         else if (choice < 0.42 && this.#usesBackups) await this.#backup(instance, environment);
         else if (choice < 0.44) await this.#rerunTimer(instance);
-        else await this.#append(instance, id, choice > 0.8);
+        else await this.#append(instance, id, choice > 0.8, this.#weight(random));
         this.#context.operations++;
       } catch (error) {
-        if (!(error instanceof ReplicationError || error instanceof RangeError)) throw error;
+        // Another node's code may throw where this node's does not, and the class is then unknown.
+        const isRefusal = (error as Error).name === "RangeError";
+        if (!(error instanceof ReplicationError || isRefusal)) throw error;
         const isUnknown = error instanceof ReplicationError && error.code === "outcome-unknown";
         if (isUnknown) this.#context.cover("unknown outcomes");
         else this.#rejected.add(id);
@@ -551,17 +459,26 @@ class ReplicateRun implements SwarmRun<Instance> {
     }
   }
 
-  async #append(instance: Instance, id: number, prefersNewAction: boolean): Promise<void> {
-    const { node, version, isDeployed, knownPeers } = instance;
-    const { swarm, world } = this.#context;
-    // A member that this node has never reached may go out of sync.
-    const isNew =
-      prefersNewAction &&
-      isDeployed &&
-      this.#deployment !== "edit" &&
-      knownPeers.size === swarm.names.length - 1;
-    const { position, timeMs } = await node.actions[isNew ? "newAppend" : "append"](id);
-    this.#acknowledged.set(id, { position, version });
+  #weight(random: Random): Weight {
+    const choice = random.next();
+    if (choice < this.#slowRate) return { takesMs: pick(random, [200, 1_500, 3_000]) };
+    if (choice < 0.98 || this.#largeCalls-- <= 0) return {};
+    return { fileBytes: MAX_COMMAND_BYTES + 1 };
+  }
+
+  async #append(
+    { node, version, isDeployed }: Instance,
+    id: number,
+    prefersNewAction: boolean,
+    weight: Weight,
+  ): Promise<void> {
+    const { world } = this.#context;
+    const isNew = prefersNewAction && isDeployed && this.#deployment !== "edit";
+    const { timeMs, ...result } = await node.actions[isNew ? "newAppend" : "append"](id, weight);
+    const { position } = result;
+    this.#acknowledged.set(id, { ...result, version });
+    if (weight.takesMs) this.#context.cover("slow actions");
+    if (weight.fileBytes) this.#context.cover("writes in pieces");
     this.#acknowledgedLength = Math.max(this.#acknowledgedLength, position + 1);
     if (isNew) this.#context.cover("new actions");
     if (this.#wrongClock !== undefined && timeMs > world.clock.now() + MAX_TIME_ERROR_MS) {
@@ -597,7 +514,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     await using copy = await this.#startAlone(environment, version);
     await copy.restore(path);
     const length = copy.readLocal((state) => state.ids.length);
-    if (length < expected && !this.#hasAcceptedEdit)
+    if (length < expected)
       throw new Error(`a backup has ${length} of ${expected} acknowledged IDs`);
     this.#context.cover("backups");
   }
@@ -618,8 +535,7 @@ class ReplicateRun implements SwarmRun<Instance> {
   async #read({ node, drain }: Instance): Promise<void> {
     const expected = this.#acknowledgedLength;
     const length = await drain.watch(node.read((state) => state.ids.length));
-    if (length < expected && !this.#hasAcceptedEdit)
-      throw new Error(`a read saw ${length} of ${expected} acknowledged IDs`);
+    if (length < expected) throw new Error(`a read saw ${length} of ${expected} acknowledged IDs`);
   }
 }
 
@@ -628,11 +544,10 @@ export function replicateTarget(name: string, consensus: Consensus): SimulationT
     name,
     coverage: [
       "unknown outcomes",
-      "divergences",
+      "slow actions",
       "migrations",
-      "downloads",
+      "writes in pieces",
       "senders killed before the installation",
-      "manual repairs",
       "stops of all nodes",
       "reads during a stop",
       "new actions",

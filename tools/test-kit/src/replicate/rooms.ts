@@ -22,7 +22,7 @@ const PADDING = "x".repeat(300_000);
 /** Six of these overflow a node's history. */
 const BULK = "x".repeat(1_500_000);
 
-/** @param noise Returns a text that is added to a post, and that may differ between replicas. */
+/** @param noise Returns a text that is added to a post, and that may differ between runs. */
 export function roomsWith(noise: () => string) {
   return defineState({
     state: { rooms: new Map(ROOMS.map((room) => [room, [] as string[]])) },

@@ -242,8 +242,8 @@ export function timerCases(consensus: Consensus): void {
     expect(restored.readLocal(expiredSeats)).toEqual(["seat"]);
   });
 
-  test("replicas that schedule different timers notice, and a repair restores the timers", async () => {
-    const { startAll, start, done, clock, errors } = createBooking();
+  test("a timer runs on every replica although their code would schedule different ones", async () => {
+    const { startAll, start, done, clock } = createBooking();
     const [a] = await startAll();
     const hold = function (this: any, state: any, seat: string, holder: string): void {
       booking.actions.hold.call(this, state, seat, holder, HOLD_MS + 1);
@@ -252,7 +252,6 @@ export function timerCases(consensus: Consensus): void {
     await done(b.ready());
     await done(a.actions.hold("seat", "ada"));
     await clock.advance(3 * HOLD_MS);
-    expect(errors.length).toBeGreaterThan(0);
     for (const node of [a, b]) expect(node.readLocal(expiredSeats)).toEqual(["seat"]);
   });
 

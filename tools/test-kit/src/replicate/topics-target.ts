@@ -1,7 +1,7 @@
 /**
  * Simulates the topics of `replicate()`. Nodes and clients subscribe and unsubscribe while calls and
- * timers emit events. Depending on the seed, a migration is rolled out, replicas diverge and are
- * repaired, events fill pages and overflow the history, and clients lose replies.
+ * timers emit events. Depending on the seed, a migration is rolled out, actions are random,
+ * events fill pages and overflow the history, and clients lose replies.
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
@@ -29,7 +29,6 @@ import {
   Subscriber,
   UNFOLLOWED,
 } from "./rooms.ts";
-import { withFixedSource } from "./with-fixed-source.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
 interface Instance {
@@ -52,8 +51,6 @@ class TopicsRun implements SwarmRun<Instance> {
   readonly #indices = new PostIndices();
   readonly #everSubscribed: Subscriber[] = [];
   readonly #ofClients = new Set<Subscriber>();
-  /** Such a repair accepts the texts of a replica that was out of sync. */
-  #wasRepairedByHand = false;
   #version = 1;
   #lastId = 0;
   #finishedClients = 0;
@@ -64,7 +61,7 @@ class TopicsRun implements SwarmRun<Instance> {
     this.#context = context;
     this.#consensus = consensus;
     this.#migrates = random.next() < 0.4;
-    this.#noiseRate = pick(random, [0, 0, 0.03]);
+    this.#noiseRate = pick(random, [0, 0.03, 0.5]);
     this.#extra = pick(random, ["none", "padding", "bulk"] as const);
   }
 
@@ -78,7 +75,6 @@ class TopicsRun implements SwarmRun<Instance> {
       this.#consensus,
       {
         ...rooms,
-        actions: withFixedSource(rooms.actions),
         version,
         directory: "/data",
         listen: addressOf(name),
@@ -86,7 +82,6 @@ class TopicsRun implements SwarmRun<Instance> {
         log: { snapshotAfterBytes: pick(random, [2_000, 1e6]), catchUpEntries: 5 },
         timeoutMs: 4_000,
         serveClients: true,
-        confirmResults: this.#noiseRate > 0 ? "always" : undefined,
       },
       {
         clock: withWallTime(clock, () => world.clock.now()),
@@ -95,16 +90,13 @@ class TopicsRun implements SwarmRun<Instance> {
         createTransport: () => withAddresses(transport),
       },
     );
-    node.onError((error) => {
-      if (error.code === "out-of-sync" && this.#noiseRate > 0) this.#context.cover("divergences");
-      else world.fail(error);
-    });
+    node.onError((error) => world.fail(error));
     const subscribers = new Set<Subscriber>();
     this.#churn(node, subscribers, environment).catch((error: unknown) => world.fail(error));
     return { node, version, subscribers };
   }
 
-  /** Starts the clients, and then cuts off replies to them, deploys and repairs. */
+  /** Starts the clients, and then cuts off replies to them and deploys. */
   async startUsers(): Promise<never> {
     const { world, random, swarm } = this.#context;
     for (const name of CLIENTS) {
@@ -126,14 +118,6 @@ class TopicsRun implements SwarmRun<Instance> {
       const running = this.#context.running();
       const old = running.find(({ instance }) => instance!.version < this.#version);
       if (old) this.#context.replace(old.name, ({ version }) => version === 1);
-      const asking = running.filter(({ instance }) =>
-        instance!.node.explain()[0]?.includes("call repair() on"),
-      );
-      if (asking.length === 0) continue;
-      this.#wasRepairedByHand = true;
-      pick(random, asking)
-        .instance!.node.repair()
-        .catch(() => {});
     }
   }
 
@@ -176,7 +160,7 @@ class TopicsRun implements SwarmRun<Instance> {
     const { node } = this.#inReach(core)[0]!;
     const rooms = await node.read((state) => state.rooms, { timeoutMs: 60_000 });
     for (const subscriber of this.#everSubscribed) {
-      subscriber.check(this.#wasRepairedByHand ? undefined : rooms.get(subscriber.room));
+      subscriber.check(rooms.get(subscriber.room));
       this.#context.cover("later gaps", Math.max(0, subscriber.gaps - 1));
     }
     this.#context.cover("migrations", this.#version - 1);
@@ -269,7 +253,7 @@ function ignoreExpectedError(error: unknown): undefined {
 export function topicsTarget(name: string, consensus: Consensus): SimulationTarget {
   return swarmTarget<Instance>({
     name,
-    coverage: ["subscriptions", "later gaps", "migrations", "divergences"],
+    coverage: ["subscriptions", "later gaps", "migrations"],
     clusterSizes: [3, 3, 3, 5],
     durationMs: DURATION_MS,
     faults: ["crash", "kill", "pause", "partition", "clog", "slow", "leader-cut-off"],

@@ -1,11 +1,9 @@
 import type { Consensus } from "@quorate/replication/member";
 import { pause } from "@quorate/runtime";
-import type { Transport } from "@quorate/transport";
 import { expect, test } from "vitest";
-import { createLab, type Node, type Options } from "./lab.ts";
+import { createLab, type Node, type Options, PEERS } from "./lab.ts";
 
 const FILE_BYTES = 200_000;
-const STREAM = "quorate.replicate/state";
 
 interface Proposal {
   readonly node: string;
@@ -15,28 +13,6 @@ interface Proposal {
 
 interface Hooks {
   beforePart?: (number: number) => Promise<"lost" | void> | "lost" | void;
-  /** Refuses the download if it throws. */
-  beforeDownload?: () => void;
-  /** Is called on the receiver for each chunk of a download. */
-  beforeChunk?: (node: string, bytes: number) => Promise<void> | void;
-}
-
-function withDownloadHooks<T extends Transport>(transport: T, node: string, hooks: Hooks): T {
-  const openStream = transport.openStream.bind(transport);
-  transport.openStream = async (to, protocol, ...rest) => {
-    if (protocol !== STREAM) return openStream(to, protocol, ...rest);
-    hooks.beforeDownload?.();
-    const stream = await openStream(to, protocol, ...rest);
-    const chunks = stream[Symbol.asyncIterator].bind(stream);
-    stream[Symbol.asyncIterator] = async function* () {
-      for await (const chunk of { [Symbol.asyncIterator]: chunks }) {
-        await hooks.beforeChunk?.(node, chunk.length);
-        yield chunk;
-      }
-    };
-    return stream;
-  };
-  return transport;
 }
 
 function withResolvers(): { promise: Promise<void>; resolve: () => void } {
@@ -52,7 +28,7 @@ function shop(price: number, more: Options = {}): Options {
   };
   return {
     state: { files: new Map(), revenue: 0 },
-    actions: { buy: Object.assign(buy, { toString: () => `buy for ${price}` }), run: store },
+    actions: { buy, run: store },
     timeoutMs: 60_000,
     ...more,
   };
@@ -60,8 +36,14 @@ function shop(price: number, more: Options = {}): Options {
 
 const MIGRATES: Options = { version: 2, migrate: (old: any) => ({ ...old, isMigrated: true }) };
 
-/** Starts three nodes with `files` files, and records the steps of transfers that they propose. */
-async function startShop(consensus: Consensus, files: number) {
+const BACKUP = "/backup";
+
+/**
+ * Starts three nodes with `files` files, and records the steps of transfers that they propose.
+ *
+ * @param place With `BACKUP`, the files are in a backup on each node instead of the state.
+ */
+async function startShop(consensus: Consensus, files: number, place?: typeof BACKUP) {
   const proposals: Proposal[] = [];
   const hooks: Hooks = {};
   let parts = 0;
@@ -79,11 +61,14 @@ async function startShop(consensus: Consensus, files: number) {
     return node;
   };
   const lab = createLab({ ...consensus, createNode });
-  const createTransport = lab.network.transport.bind(lab.network);
-  lab.network.transport = (name) => withDownloadHooks(createTransport(name), name, hooks);
+  for (const address of place ? PEERS : []) {
+    const alone = await lab.start(address, shop(1, { directory: "/alone", peers: [] }));
+    for (let id = 0; id < files; id++) await lab.done(alone.actions.run(id));
+    await lab.done(alone.backup(BACKUP).then(() => alone.stop()));
+  }
   const nodes = await lab.startAll(shop(1));
   const leader = nodes.find((node) => node.status().isLeader)!;
-  for (let id = 0; id < files; id++) await lab.done(leader.actions.run(id));
+  if (!place) for (let id = 0; id < files; id++) await lab.done(leader.actions.run(id));
   await lab.clock.advance(1_000);
   proposals.length = 0;
 
@@ -151,125 +136,44 @@ export function transferCases(consensus: Consensus): void {
     },
   );
 
-  test("a downloaded state survives a crash of all nodes", async () => {
-    const lab = await startShop(consensus, 2);
-    const options = shop(2, { version: 2, snapshotAfterIdleMs: 1e9 });
-    const upgraded: Node[] = [];
-    lab.sell(lab.leader, 1);
-    for (const { address } of lab.followers) {
-      upgraded.push(await lab.start(address, options));
-      await lab.clock.advance(1_000);
-    }
-    await lab.expectState(upgraded);
-    const addresses = [...upgraded, lab.leader].map(({ address }) => address);
-    for (const address of addresses) await lab.kill(address);
-    const restarted: Node[] = [];
-    for (const address of addresses) restarted.push(await lab.start(address, options));
-    await lab.expectState(restarted);
-  });
-
-  test("an edited follower never suspends the others, and catches up with their calls", async () => {
-    const lab = await startShop(consensus, 8);
-    lab.sell(lab.leader, 1);
-    const edited = await lab.start(lab.followers[0]!.address, shop(2));
-    await lab.clock.advance(5_000);
-    await lab.expectState([lab.leader, edited]);
-    expect(edited.metrics().divergences).toBeGreaterThan(1);
-    expect(lab.proposals).toEqual([]);
-  });
-
-  test("a replica that cannot download the state gets it through the log", async () => {
-    const lab = await startShop(consensus, 2);
-    lab.hooks.beforeDownload = () => {
-      throw new Error("refused");
-    };
-    lab.sell(lab.leader, 1);
-    const upgraded: Node[] = [];
-    for (const { address } of lab.followers) {
-      upgraded.push(await lab.start(address, shop(2, MIGRATES)));
-      await lab.clock.advance(2_000);
-    }
-    await lab.expectState(upgraded);
-    expect(lab.copies()).toBeGreaterThan(1);
-  });
-
-  test("occasional failures of downloads never add up to a copy through the log", async () => {
-    const lab = await startShop(consensus, 2);
-    let downloads = 0;
-    lab.hooks.beforeDownload = () => {
-      if (++downloads % 2 === 1) throw new Error("refused");
-    };
-    lab.sell(lab.leader, 1);
-    const edited = await lab.start(lab.followers[0]!.address, shop(2));
-    await lab.clock.advance(8_000);
-    await lab.expectState([lab.leader, edited]);
-    expect(downloads).toBeGreaterThan(4);
-    expect(lab.proposals).toEqual([]);
-  });
-
-  test("a download that the log outruns ends early, and loses no call", async () => {
-    const lab = await startShop(consensus, 8);
-    const edited = await lab.start(lab.followers[0]!.address, shop(2));
-    const chunks: number[] = [];
-    const { promise: isOutrun, resolve: outrun } = withResolvers();
-    lab.hooks.beforeDownload = () => void chunks.push(0);
-    lab.hooks.beforeChunk = async () => {
-      chunks[chunks.length - 1]!++;
-      await isOutrun;
-    };
-    await lab.done(lab.leader.actions.buy());
-    lab.load.revenue++;
-    while (!chunks[0]) await lab.clock.advance(50);
-    for (let call = 0; call < 9; call++)
-      await lab.done(lab.leader.actions.run(0, new Uint8Array(1e6)));
-    await lab.done(lab.leader.actions.buy());
-    lab.load.revenue++;
-    await lab.clock.advance(100);
-    outrun();
-    await lab.expectState([edited, lab.leader]);
-    expect(chunks[0]).toBeLessThan(chunks[1]!);
-  });
-
-  test.for([
-    [0, MIGRATES],
-    [1, MIGRATES],
-    [0, { version: 2 }],
-    [1, { version: 2 }],
-  ] as const)(
-    "a slow link to upgraded follower %i does not prolong the pause",
-    async ([at, options]) => {
-      const lab = await startShop(consensus, 30);
-      lab.sell(lab.leader, 1);
-      const upgraded: Node[] = [];
-      for (const { address } of lab.followers) {
-        upgraded.push(await lab.start(address, shop(2, options)));
-        lab.sell(upgraded.at(-1)!, 2);
-        lab.hooks.beforeChunk = (node, bytes) =>
-          node === lab.followers[at]!.address ? pause(lab.clock, bytes / 1_000) : undefined;
-        await lab.clock.advance(8_000);
-      }
-      await lab.expectState(upgraded);
-      expect(lab.load.longestPauseMs).toBeLessThan(2_000);
+  test.each([
+    [true, 3_000],
+    [false, 3_000],
+    [true, 60_000],
+    [false, 60_000],
+  ])(
+    "a stopping sender leaves no transfer open (leader: %s, %i ms per part)",
+    async (isLeader, ms) => {
+      const lab = await startShop(consensus, 1, BACKUP);
+      const [sender, other] = isLeader ? [lab.leader, lab.followers[0]!] : lab.followers;
+      lab.hooks.beforePart = () => pause(lab.clock, ms);
+      void Promise.allSettled([sender!.restore(BACKUP)]);
+      await lab.clock.advance(300);
+      expect(other!.explain().join()).toContain("suspended");
+      const startMs = lab.clock.now();
+      await lab.done(sender!.stop());
+      await lab.done(other!.actions.buy());
+      expect(lab.clock.now() - startMs).toBeLessThan(Math.min(ms, 7_000) + 1_500);
     },
   );
 
   test("a node that restarts during a copy completes it from its snapshot", async () => {
-    const lab = await startShop(consensus, 8);
+    const lab = await startShop(consensus, 8, BACKUP);
     const { promise: hasRestarted, resolve: restarted } = withResolvers();
     const sent = { parts: 0 };
     lab.hooks.beforePart = (number) => ((sent.parts = number) > 5 ? hasRestarted : undefined);
-    const repair = lab.leader.repair();
+    const restoring = lab.leader.restore(BACKUP);
     while (sent.parts <= 5) await lab.clock.advance(50);
     await lab.clock.advance(100);
     const follower = await lab.start(lab.followers[0]!.address, shop(1));
     restarted();
-    await lab.done(repair);
+    await lab.done(restoring);
     await lab.expectState([follower]);
     expect(lab.errors).toEqual([]);
   });
 
   test("a snapshot that falls due during a copy waits for its end", async () => {
-    const lab = await startShop(consensus, 8);
+    const lab = await startShop(consensus, 8, BACKUP);
     const log = { snapshotAfterBytes: 3 * FILE_BYTES, snapshotAfterPercent: 0 };
     const node = await lab.start(lab.followers[0]!.address, shop(1, { log }));
     const snapshots = (): number => node.metrics().snapshotsTaken;
@@ -278,23 +182,21 @@ export function transferCases(consensus: Consensus): void {
       await pause(lab.clock, 1_000);
       counts.push(snapshots());
     };
-    await lab.done(lab.leader.repair());
+    await lab.done(lab.leader.restore(BACKUP));
     await lab.clock.advance(100);
     expect(new Set(counts.slice(1))).toEqual(new Set([snapshots() - 1]));
   });
 
   test("nothing of an abandoned copy remains in the next", async () => {
-    const lab = await startShop(consensus, 8);
+    const lab = await startShop(consensus, 8, BACKUP);
     const [sender, other] = lab.followers as [Node, Node];
     const sent = { parts: 0 };
     lab.hooks.beforePart = (number) => ((sent.parts = number) > 5 ? "lost" : undefined);
-    sender.repair().catch(() => {});
+    sender.restore(BACKUP).catch(() => {});
     while (sent.parts <= 5) await lab.clock.advance(50);
     await lab.kill(sender.address);
     delete lab.hooks.beforePart;
-    await lab.done(other.actions.buy());
-    lab.load.revenue++;
-    await lab.done(other.repair());
+    await lab.done(other.restore(BACKUP));
     await lab.expectState([lab.leader, other]);
   });
 
@@ -335,53 +237,40 @@ export function transferCases(consensus: Consensus): void {
     expect(await lab.done(node.timers.list())).toMatchObject([{ atMs: 1e15 }]);
   });
 
-  test("a node that is not a member cannot download the state", async () => {
-    const { network, leader, done } = await startShop(consensus, 0);
-    await using client = network.transport("client");
-    await client.start();
-    const download = async (): Promise<void> => {
-      const stream = await client.openStream(leader.address, STREAM);
-      await stream.write(Buffer.from(JSON.stringify({ ...leader.status(), index: 0 })));
-      await stream.end();
-      for await (const _ of stream);
-    };
-    await expect(done(download())).rejects.toThrow("not a member");
-  });
-
   test.each([
     { delayMs: 100, widest: 32 },
     { delayMs: 2_000, widest: 1 },
   ])("up to $widest parts are in flight if each takes $delayMs ms", async ({ delayMs, widest }) => {
-    const lab = await startShop(consensus, widest > 1 ? 60 : 4);
+    const lab = await startShop(consensus, widest > 1 ? 60 : 4, BACKUP);
     const inFlight = { now: 0, most: 0 };
     lab.hooks.beforePart = async () => {
       inFlight.most = Math.max(inFlight.most, ++inFlight.now);
       await pause(lab.clock, delayMs);
       inFlight.now--;
     };
-    await lab.done(lab.followers[0]!.repair());
+    await lab.done(lab.followers[0]!.restore(BACKUP));
     expect([inFlight.most, lab.copies()]).toEqual([widest, 1]);
     await lab.expectState(lab.followers);
   });
 
   test("a copy resumes after parts that were lost or overtaken", async () => {
-    const lab = await startShop(consensus, 20);
+    const lab = await startShop(consensus, 20, BACKUP);
     lab.hooks.beforePart = (number) =>
       number % 7 === 0 ? "lost" : pause(lab.clock, number % 5 === 0 ? 30 : 0);
-    await lab.done(lab.followers[0]!.repair());
+    await lab.done(lab.followers[0]!.restore(BACKUP));
     expect(lab.proposals.filter(({ kind }) => kind === "begin")).toHaveLength(1);
     await lab.expectState([lab.leader, ...lab.followers]);
   });
 
   test("a member that returns during a long copy does not abort it", async () => {
-    const lab = await startShop(consensus, 12);
+    const lab = await startShop(consensus, 12, BACKUP);
     const absent = lab.followers[0]!.address;
     lab.hooks.beforePart = (number) => {
       if (number === 2) lab.isolate(absent);
       if (number === 9) lab.heal();
       return pause(lab.clock, 2_000);
     };
-    await lab.done(lab.leader.repair());
+    await lab.done(lab.leader.restore(BACKUP));
     expect(lab.proposals.filter(({ kind }) => kind === "abort")).toEqual([]);
     await lab.expectState(lab.followers);
   });

@@ -5,7 +5,14 @@ import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing/intern
 import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import { type CallMetrics, CALLS, copyCall, requireRoom, takeBatch } from "../pending-calls.ts";
+import {
+  type CallMetrics,
+  CALLS,
+  copyCall,
+  requireRoom,
+  SLOW_ATTEMPT_MS,
+  takeBatch,
+} from "../pending-calls.ts";
 import type { Call } from "../entry.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import type { NodeLink } from "./node-link.ts";
@@ -217,13 +224,15 @@ export class ClientCalls {
    * Otherwise, retries until it has the results or all its calls have settled.
    */
   async #sendBatch(batch: readonly Pending[], wait: () => Promise<void>): Promise<boolean> {
-    const { caller, link, timeoutMs } = this.#parts;
+    const { caller, link, timeoutMs, clock } = this.#parts;
     const calls = batch.map(({ call }) => call);
-    const request = encode({ kind: "calls", caller, sequence: ++this.#sequence, calls });
+    const message = { kind: "calls", caller, sequence: ++this.#sequence, calls } as const;
+    let request = encode(message);
     const traces = CALLS.hasSubscribers ? endQueueing(batch) : undefined;
     let mayBeApplied = false;
     for (const pending of batch) pending.mayBeApplied = true;
     do {
+      const sentMs = clock.now();
       const reply = await link.send(request, timeoutMs, undefined, traces);
       if (reply.kind === "results") {
         for (const [at, pending] of batch.entries())
@@ -232,6 +241,8 @@ export class ClientCalls {
       }
       mayBeApplied ||= reply.kind === "retry" && reply.mayBeApplied;
       if (!mayBeApplied) for (const pending of batch) pending.mayBeApplied = false;
+      else if (clock.now() - sentMs >= SLOW_ATTEMPT_MS)
+        request = encode({ ...message, mayBeSlow: true });
       // A rejection says nothing about an earlier attempt, which another node may have accepted.
       if (!mayBeApplied && reply.kind === "rejected") {
         const rejected = batch.filter(({ call }) => reply.actions?.includes(call[0]) ?? true);

@@ -36,6 +36,8 @@ export interface CallsRequest {
   /** A retry has the same number and the same calls. */
   readonly sequence: number;
   readonly calls: readonly Call[];
+  /** Same as in `Attempt`. */
+  readonly mayBeSlow?: true;
 }
 
 export interface QueryRequest {

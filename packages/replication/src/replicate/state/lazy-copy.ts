@@ -1,5 +1,5 @@
+import { searchMethod } from "./array-methods.ts";
 import { GuardedHandler } from "./draft.ts";
-import { FastIterator } from "./fast-iterator.ts";
 import { emptyObjectLike, isObject, setProperty } from "./value-kind.ts";
 
 /** The query, as a lazy copy uses it. */
@@ -8,8 +8,6 @@ interface Scope {
   expose(value: unknown): unknown;
   copyEntry(value: unknown): unknown;
 }
-
-type Test = (item: unknown, index: number, array: object) => unknown;
 
 /** Array methods that can cost as much as the whole array. They run natively on the copy. */
 const WHOLE_ARRAY_METHODS: ReadonlySet<unknown> = new Set([
@@ -80,11 +78,8 @@ export class LazyCopy extends GuardedHandler<object> {
     if (key === "__proto__") return undefined;
     const inherited: unknown = Reflect.get(this.#current, key);
     if (!Array.isArray(base)) return inherited;
-    if (key === Symbol.iterator || key === "values") return () => new Elements(this);
-    if (key === "find" || key === "findIndex" || key === "some" || key === "every") {
-      return (test: Test, receiver?: unknown) => this.#search(key, test.bind(receiver), view);
-    }
-    if (!WHOLE_ARRAY_METHODS.has(key)) return inherited;
+    // A search may return early, so it must not start by copying the array.
+    if (!WHOLE_ARRAY_METHODS.has(key)) return searchMethod(key, this, view) ?? inherited;
     return (...args: unknown[]): unknown => {
       const result: unknown = Reflect.apply(inherited as () => unknown, this.fill(), args);
       return result === this.#current ? view : result;
@@ -116,38 +111,11 @@ export class LazyCopy extends GuardedHandler<object> {
     return descriptor;
   }
 
-  /** These methods may return early, so they must not start by copying the array. */
-  #search(method: "find" | "findIndex" | "some" | "every", test: Test, view: object): unknown {
-    for (let index = 0, { length } = this; index < length; index++) {
-      const item = this.at(index);
-      if (Boolean(test(item, index, view)) === (method === "every")) continue;
-      return { find: item, findIndex: index, some: true, every: false }[method];
-    }
-    return { find: undefined, findIndex: -1, some: false, every: true }[method];
-  }
-
   #read(key: PropertyKey): unknown {
     const value = (this.#current as Record<PropertyKey, unknown>)[key];
     if (this.#current !== this.#base || !isObject(value)) return value;
     // Byte arrays do not count, because copying the others could cost far more than the lookups.
     if (ArrayBuffer.isView(value) || this.#lookupsLeft-- > 0) return this.#scope.expose(value);
     return Reflect.get(this.fill(), key);
-  }
-}
-
-/** Iterates over an array without going through its proxy. */
-class Elements extends FastIterator {
-  readonly #array: LazyCopy;
-  #next = 0;
-  #isDone = false;
-
-  constructor(array: LazyCopy) {
-    super();
-    this.#array = array;
-  }
-
-  next(): IteratorResult<unknown> {
-    const done = (this.#isDone ||= this.#next >= this.#array.length);
-    return { done, value: done ? undefined : this.#array.at(this.#next++) };
   }
 }

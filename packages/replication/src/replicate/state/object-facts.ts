@@ -6,7 +6,7 @@
  */
 export const possiblyShared: WeakSet<object> = new WeakSet();
 
-/** Most entries of an object that is cheap enough to be copied or hashed as a whole. */
+/** Most entries of an object that is cheap enough to be copied as a whole. */
 export const MAX_SMALL_ENTRIES = 64;
 
 /** The number of keys of each plain object that was once found to be large. */

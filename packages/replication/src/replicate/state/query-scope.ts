@@ -1,5 +1,5 @@
 import { CollectionDraft } from "./collection-draft.ts";
-import { type Draft, type DraftScope, ROOT, type Scan, usedAfterReturn } from "./draft.ts";
+import { type Draft, type DraftScope, type Scan, usedAfterReturn } from "./draft.ts";
 import { LazyCopy } from "./lazy-copy.ts";
 import { hasFewKeys, MAX_SMALL_ENTRIES, possiblyShared } from "./object-facts.ts";
 import { ValueCopier } from "./value-copier.ts";
@@ -134,7 +134,7 @@ export class QueryScope implements DraftScope {
     let view: object;
     if (kind === "date" || kind === "bytes") view = copyLeaf(value as Date);
     else if (kind === "map" || kind === "set") {
-      ({ view } = new CollectionDraft(value as Set<unknown>, ROOT, this));
+      ({ view } = new CollectionDraft(value as Set<unknown>, this));
     } else {
       const lazy = new LazyCopy(value, this);
       view = new Proxy(value, lazy);

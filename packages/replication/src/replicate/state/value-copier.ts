@@ -1,5 +1,4 @@
 import { ReplicationError } from "../../replication-error.ts";
-import { mix } from "./digest.ts";
 import {
   copyLeaf,
   emptyObjectLike,
@@ -17,8 +16,8 @@ export interface CopyRules {
   readonly contentsOf?: (value: object) => object;
   /** Passes values that cannot be stored through by reference, instead of throwing. */
   readonly lenient?: boolean;
-  /** Computes `digest`. */
-  readonly hashes?: boolean;
+  /** Called with each scalar and key, the kind of each object, and the contents of each leaf. */
+  readonly visit?: (value: unknown) => void;
   /** Stops the copy as soon as its serialized size is certain to exceed this. */
   readonly limit?: SizeLimit | undefined;
 }
@@ -55,8 +54,6 @@ const MAX_HOLES = 16_000_000;
 export class ValueCopier {
   /** Estimated serialized size of everything copied so far. */
   bytes = 0;
-  /** Hash of everything copied so far, if the rules ask for it. */
-  digest = 0;
   readonly #rules: CopyRules;
   #copies: Map<object, object> | undefined;
   readonly #unfilled: Unfilled[] = [];
@@ -160,7 +157,7 @@ export class ValueCopier {
 
   #count(value: unknown): unknown {
     if (this.#rules.lenient) return value;
-    if (this.#rules.hashes) this.digest = mix(this.digest, value);
+    this.#rules.visit?.(value);
     this.bytes += VALUE_OVERHEAD_BYTES;
     if (typeof value === "string") this.bytes += 2 * value.length;
     else if (typeof value === "bigint") this.bytes += value.toString(16).length;

@@ -29,7 +29,7 @@ export function requireTopic(topic: string): void {
   throw new ReplicationError("too-large", message);
 }
 
-/** The events of one call. Every replica checks them, because an error changes the call's effect. */
+/** The events of one call. */
 export class EmittedEvents {
   readonly all: EmittedEvent[] = [];
   #bytes = 0;

@@ -50,7 +50,7 @@ export class TopicHub {
     this.#parts = parts;
   }
 
-  /** Adds the events of one batch. */
+  /** Adds the events of one log entry. */
   emitted(events: readonly TopicEvent[]): void {
     const history = this.#history;
     const { startIndex } = history;
@@ -69,8 +69,8 @@ export class TopicHub {
     }
   }
 
-  /** Reports that the state was replaced as a whole. */
-  replaced(): void {
+  /** Reports a change whose events are unknown, as when the state was replaced as a whole. */
+  missedEvents(): void {
     const index = this.#parts.index();
     this.#history.reset(index);
     for (const session of this.#sessions.values()) {

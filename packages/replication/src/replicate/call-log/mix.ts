@@ -2,7 +2,7 @@ const float = new Float64Array(1);
 const floatWords = new Int32Array(float.buffer);
 
 /** Mixes a 32-bit word into a hash, with the round function of MurmurHash3. */
-export function mixWord(hash: number, word: number): number {
+function mixWord(hash: number, word: number): number {
   let scrambled = Math.imul(word, 0xcc9e2d51);
   scrambled = Math.imul((scrambled << 15) | (scrambled >>> 17), 0x1b873593);
   const mixed = hash ^ scrambled;

@@ -1,0 +1,214 @@
+import type { ByteWriter } from "../../core/byte-writer.ts";
+import { ReplicationError } from "../../replication-error.ts";
+import { ArrayDraft } from "./array-draft.ts";
+import type { Draft, Writes } from "./draft.ts";
+import { NEEDS_UTF16, TAG, writeObjectStart, writeScalar } from "./state-codec.ts";
+import { ValueCopier } from "./value-copier.ts";
+import { isObject, isScalar, kindOf } from "./value-kind.ts";
+import { MAX_COUNT, OP, WRITE_TAG, writeCount } from "./write-format.ts";
+
+/** Where the writes of a batch go. */
+export interface WriteOutput {
+  readonly writer: ByteWriter;
+  /** A call that takes `writer` past this length is rejected. */
+  readonly maxBytes: number;
+}
+
+type Fields = Record<string, unknown>;
+
+/** UTF-8 takes at most three bytes for each, so the length fits in one byte. */
+const MAX_SHORT_CHARACTERS = 85;
+/** A new array stops searching the one that it replaces after this many absent elements. */
+const MAX_MISSES = 16;
+
+/** Encodes the writes of one call, in the format of `write-format.ts`. */
+export class WriteEncoder implements Writes {
+  /** The draft that is being prepared. */
+  target!: Draft;
+  readonly #writer: ByteWriter;
+  readonly #start: number;
+  readonly #maxBytes: number;
+  readonly #draftOf: (object: object) => Draft | undefined;
+  #copier: ValueCopier | undefined;
+  #named = 1;
+  #created: Map<object, number> | undefined;
+  /** New objects whose contents must follow, each with the value that it takes the place of. */
+  readonly #unfilled: [object: object, replaced: unknown][] = [];
+
+  constructor({ writer, maxBytes }: WriteOutput, draftOf: (object: object) => Draft | undefined) {
+    this.#writer = writer;
+    this.#start = writer.length;
+    this.#maxBytes = maxBytes;
+    this.#draftOf = draftOf;
+  }
+
+  adopt(value: unknown, key: unknown): unknown {
+    if (isScalar(value)) return value;
+    this.#copier ??= new ValueCopier({ keep: (object) => this.#draftOf(object)?.base });
+    return this.#copier.copy(value, () => `the value written to ${JSON.stringify(String(key))}`);
+  }
+
+  delete(key: unknown): void {
+    this.#begin(OP.delete);
+    this.#value(key);
+  }
+
+  set(key: unknown, copy: unknown, replaced: unknown): void {
+    this.#begin(OP.set);
+    this.#value(key);
+    if (!(this.target.base instanceof Set)) this.#value(copy, replaced);
+    this.#fill();
+  }
+
+  splice(start: number, count: number, copies: readonly unknown[]): void {
+    this.#begin(OP.splice);
+    for (const number of [start, count, copies.length]) writeCount(this.#writer, number);
+    for (const copy of copies) this.#value(copy);
+    this.#fill();
+  }
+
+  overwrite(contents: Date | Uint8Array): void {
+    if (!ArrayBuffer.isView(contents)) return void this.#begin(OP.time).number(contents.getTime());
+    const before = this.target.base as Uint8Array;
+    let [start, end] = [0, contents.length];
+    while (contents[start] === before[start]) start++;
+    while (contents[end - 1] === before[end - 1]) end--;
+    this.#requireRoom(end - start);
+    writeCount(this.#begin(OP.bytes), start);
+    this.#writer.bytes(contents.subarray(start, end));
+  }
+
+  /** Returns whether the call has any writes. */
+  finish(): boolean {
+    if (this.#writer.length === this.#start) return false;
+    this.#requireRoom(1);
+    this.#writer.byte(OP.end);
+    return true;
+  }
+
+  #begin(op: number): ByteWriter {
+    this.#writer.byte(op);
+    this.#name(this.target);
+    return this.#writer;
+  }
+
+  #name(draft: Draft): void {
+    const unnamed: Draft[] = [];
+    let named = draft;
+    for (; named.parent && named.number === undefined; named = named.parent) unnamed.push(named);
+    writeCount(this.#writer, named.number ?? 0);
+    writeCount(this.#writer, unnamed.length);
+    for (let next = unnamed.pop(); next; next = unnamed.pop()) {
+      next.number = this.#named++;
+      this.#value(next.key);
+    }
+  }
+
+  #value(value: unknown, replaced?: unknown): void {
+    const writer = this.#writer;
+    this.#requireRoom(typeof value === "string" ? value.length : 0);
+    if (isObject(value)) this.#object(value, replaced);
+    else if (typeof value === "number" && Object.is(value & MAX_COUNT, value))
+      writeCount(writer.byte(WRITE_TAG.count), value);
+    else if (typeof value === "string" && isShort(value))
+      writer.byte(WRITE_TAG.shortText).name(value);
+    else writeScalar(writer, value);
+  }
+
+  #object(object: object, replaced: unknown): void {
+    const writer = this.#writer;
+    const draft = this.#draftOf(object);
+    if (draft) {
+      writer.byte(WRITE_TAG.existing);
+      return this.#name(draft);
+    }
+    const created = (this.#created ??= new Map<object, number>());
+    const number = created.get(object);
+    if (number !== undefined) return writeCount(writer.byte(TAG.reference), number);
+    created.set(object, created.size);
+    if (ArrayBuffer.isView(object)) this.#requireRoom(object.byteLength);
+    if (writeObjectStart(writer, object)) this.#unfilled.push([object, replaced]);
+  }
+
+  #fill(): void {
+    for (let next = this.#unfilled.pop(); next; next = this.#unfilled.pop()) {
+      const [object, replaced] = next;
+      if (Array.isArray(object)) this.#fillArray(object, replaced);
+      else if (object instanceof Map || object instanceof Set) this.#fillCollection(object);
+      else this.#fillObject(object as Fields, replaced);
+    }
+  }
+
+  #fillObject(object: Fields, replaced: unknown): void {
+    const before = isObject(replaced) && kindOf(replaced) === "object" ? replaced : undefined;
+    const keys = Object.keys(object);
+    writeCount(this.#writer, keys.length);
+    for (const key of keys) {
+      this.#value(key);
+      this.#value(object[key], (before as Fields | undefined)?.[key]);
+    }
+  }
+
+  #fillCollection(collection: Map<unknown, unknown> | Set<unknown>): void {
+    writeCount(this.#writer, collection.size);
+    collection.forEach((value, key) => {
+      if (collection instanceof Map) this.#value(key);
+      this.#value(value);
+    });
+  }
+
+  /**
+   * An array from `filter`, `slice` or a spread has most elements of the one that it replaces, in
+   * the same order. Those are written as ranges.
+   */
+  #fillArray(items: readonly unknown[], replaced: unknown): void {
+    writeCount(this.#writer, items.length);
+    const draft = Array.isArray(replaced) ? this.#draftOf(replaced) : undefined;
+    const source = draft instanceof ArrayDraft ? draft : undefined;
+    let misses = source ? 0 : MAX_MISSES;
+    for (let at = 0, from = 0; at < items.length;) {
+      const found = misses < MAX_MISSES ? source!.base.indexOf(items[at], from) : -1;
+      const count = found === -1 ? 0 : this.#range(source!, found, items, at);
+      if (count > 0) from = found + count;
+      else {
+        misses++;
+        this.#value(items[at]);
+      }
+      at += count || 1;
+    }
+  }
+
+  /** Writes the longest range of `source` that equals `items` from `at`, and returns its length. */
+  #range(source: ArrayDraft, index: number, items: readonly unknown[], at: number): number {
+    const origin = source.originOf(index);
+    if (origin === undefined) return 0;
+    const most = Math.min(items.length - at, source.base.length - index);
+    let count = 0;
+    while (
+      count < most &&
+      Object.is(items[at + count], source.base[index + count]) &&
+      source.originOf(index + count) === origin + count
+    )
+      count++;
+    if (count === 0) return 0;
+    this.#writer.byte(WRITE_TAG.range);
+    this.#name(source);
+    writeCount(this.#writer, origin);
+    writeCount(this.#writer, count);
+    return count;
+  }
+
+  #requireRoom(bytes: number): void {
+    if (this.#writer.length + bytes <= this.#maxBytes) return;
+    const [subject, remedy] =
+      this.#start > 0
+        ? ["this call and those that were sent with it", "await the other calls first"]
+        : ["this call", "divide the work among several calls"];
+    const message = `the writes of ${subject} exceed ${this.#maxBytes} bytes; ${remedy}`;
+    throw new ReplicationError("too-large", message);
+  }
+}
+
+function isShort(text: string): boolean {
+  return text.length <= MAX_SHORT_CHARACTERS && !NEEDS_UTF16.test(text);
+}
