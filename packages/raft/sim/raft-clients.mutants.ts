@@ -39,20 +39,20 @@ const mutants: MutantsOfTarget = {
     {
       bug: "an action that throws still schedules its timers",
       file: `${SOURCE}/run-call.ts`,
-      original: "result.isRolledBack ? 0 : (changes?.commit() ?? 0)",
-      planted: "changes?.commit() ?? 0",
+      original: "threw ? undefined : effects.changes?.commit()",
+      planted: "effects.changes?.commit()",
     },
     {
       bug: "a migration drops the timers",
       file: `${SOURCE}/migration.ts`,
-      original: "version: program.version, timers };",
-      planted: "version: program.version, timers: [] };",
+      original: "version: program.version, timers, declared };",
+      planted: "version: program.version, timers: [], declared };",
     },
     {
       bug: "a backup leaves out the timers",
       file: `${SOURCE}/backup-file.ts`,
-      original: "{ ...contents, header: { version } }",
-      planted: "{ ...contents, timers: [], header: { version } }",
+      original: "{ ...contents, header: { version, declared } }",
+      planted: "{ ...contents, timers: [], header: { version, declared } }",
     },
     {
       bug: "the action history reports no gap for the actions that a snapshot covered",
