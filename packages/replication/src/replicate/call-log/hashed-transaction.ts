@@ -9,6 +9,7 @@ import { mix } from "./mix.ts";
 
 /** A transaction that also hashes each write in order, with the keys by which it was reached. */
 export class HashedTransaction extends Transaction {
+  readonly hashesEachWrite = true;
   /** 0 unless the transaction has committed a change. */
   digest = 0;
   /** The hash of the keys by which the action first reached each object but the root. */
