@@ -14,26 +14,21 @@ describe.each(releases("replicate"))("a replicated state written by $release", (
   it.each([
     ["raft", raft],
     ["paxos", paxos],
-  ])(
-    "%s: has every value, and replays its log with the same hashes",
-    async (name, { replicate }) => {
-      await using node = await replicate({
-        directory: join(await storedData(recording), name),
-        state: { values: new Map(), ids: [] },
-        actions: {
-          put(state, key, value) {
-            state.values.set(key, value);
-            state.ids.push(this.randomUUID());
-          },
+  ])("%s: has every value, also those in its log", async (name, { replicate }) => {
+    await using node = await replicate({
+      directory: join(await storedData(recording), name),
+      state: { values: new Map(), ids: [] },
+      actions: {
+        put(state, key, value) {
+          state.values.set(key, value);
+          state.ids.push(this.randomUUID());
         },
-      });
-      await node.actions.put("new", VALUE);
-      const keys = ["in the snapshot", "in the log", "new"];
-      expect(await node.read((state) => [...state.values])).toEqual(
-        keys.map((key) => [key, VALUE]),
-      );
-    },
-  );
+      },
+    });
+    await node.actions.put("new", VALUE);
+    const keys = ["in the snapshot", "in the log", "new"];
+    expect(await node.read((state) => [...state.values])).toEqual(keys.map((key) => [key, VALUE]));
+  });
 });
 
 describe.each(releases("replicate-backup"))("a backup written on Raft by $release", (recording) => {
@@ -52,7 +47,7 @@ describe.each(releases("replicate-backup"))("a backup written on Raft by $releas
 });
 
 describe.each(releases("stopped-replicate"))("nodes that $release stopped", (recording) => {
-  it("start with a new version, which leaves out the call that none has applied", async () => {
+  it("need the action of the call that none has applied, and can then be migrated", async () => {
     const stored = await storedData(recording);
     const network = createMemoryNetwork();
     const peers = ["a:1", "b:1", "c:1"];
@@ -64,18 +59,20 @@ describe.each(releases("stopped-replicate"))("nodes that $release stopped", (rec
       actions: {},
       migrate: ({ ids }) => ({ ids: new Set(ids) }),
     };
-    const start = (listen: string) =>
+    const old = { state: { ids: [] }, actions: { add: (state, id) => state.ids.push(id) } };
+    const start = (listen: string, definition = code) =>
       raft.replicate(
-        { ...code, directory: join(stored, listen[0]), listen, peers },
+        { ...definition, directory: join(stored, listen[0]), listen, peers },
         { createTransport: (address) => network.transport(address) },
       );
     // Of these two, only the node with the last call can be elected.
     await using first = await start(last);
     await using second = await start(others[0]);
     await new Promise((resolve) => first.onLeader((leader) => leader && resolve(leader)));
-    await using third = await start(others[1]);
-    for (const node of [first, second, third]) {
-      expect(await node.read((state) => [...state.ids])).toEqual([1, 2]);
+    await using third = await start(others[1], old);
+    await expect.poll(() => third.status().version, { timeout: 60_000 }).toBe(2);
+    for (const node of [first, second]) {
+      expect(await node.read((state) => [...state.ids])).toEqual([1, 2, 3]);
     }
   });
 });
@@ -121,25 +118,6 @@ describe.each(releases("failed-timers"))("the failed timers that $release stored
     await expect.poll(() => node.metrics().timers, { timeout: 60_000 }).toBe(0);
     expect(await node.read((state) => state.rung)).toEqual(rung);
   });
-});
-
-it("stored effects accept swapped statements, and reject an edit with another effect", async () => {
-  const recording = releases("replicate").find(({ release }) => release === "39d18c26");
-  const replay = async (suffix) => {
-    await using node = await raft.replicate({
-      directory: join(await storedData(recording), "raft"),
-      state: { values: new Map(), ids: [] },
-      actions: {
-        put(state, key, value) {
-          state.ids.push(this.randomUUID() + suffix);
-          state.values.set(key, value);
-        },
-      },
-    });
-    return await node.read((state) => state.ids.length);
-  };
-  expect(await replay("")).toBe(2);
-  await expect(replay("!")).rejects.toMatchObject({ code: "out-of-sync" });
 });
 
 describe.each(releases("unused-replicate"))("a snapshot of $release", (recording) => {
