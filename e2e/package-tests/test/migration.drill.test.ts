@@ -4,12 +4,10 @@ import { join } from "node:path";
 import { ROOT } from "@quorate/packaging/workspace";
 import { freePort } from "@quorate/servers";
 import { expect, onTestFinished, test } from "vitest";
-import { bundleBoth, startProcess } from "./two-releases.ts";
+import { startProcess } from "./two-releases.ts";
 
 /** At least 100, the number of rooms that the client posts to. */
 const ROOMS = Number(process.env["QUORATE_ROOMS"] ?? 200_000);
-/** A state that takes over a dozen entries of the log. */
-const FEW_ROOMS = 5_000;
 const ALL = [0, 1, 2];
 const EVENTUALLY = { timeout: 300_000, interval: 100 };
 const CALLS_PER_STEP = 100;

@@ -143,7 +143,6 @@ async function startNode() {
         }
         return { rooms: rooms.size, migratedRooms, posts, hash: hash.digest("hex") };
       }),
-    repair: () => node.repair(),
     stop: () => node.stop(),
   };
 }
