@@ -2,6 +2,7 @@ import { ByteReader } from "./core/byte-reader.ts";
 import { ByteWriter } from "./core/byte-writer.ts";
 import { ReplicationError } from "./replication-error.ts";
 import type { SessionCommand } from "./session.ts";
+import { readLimits, type SessionLimits, writeLimits } from "./session-options.ts";
 
 /**
  * The payload of a command entry in the log. `timeMs` is log time (see `LogClock`), stamped by the
@@ -10,7 +11,8 @@ import type { SessionCommand } from "./session.ts";
  * - `plain`: a user's command.
  * - `session`: a user's command that is applied at most once.
  * - `open-session`: opens a session. Its ID is derived from `seed`; without a seed it is the
- *   entry's index. A `nonce` takes effect only together with a seed.
+ *   entry's index. A `nonce` takes effect only together with a seed. The `limits` apply to
+ *   all sessions from this entry on. They are encoded only after a nonce, where 0.2.0 ignores them.
  * - `identify`: assigns the cluster ID. Only the first such entry takes effect.
  *
  * Releases without cluster IDs cannot apply `identify` or a `seed`.
@@ -28,12 +30,13 @@ export type LogCommand =
       readonly timeMs: number;
       readonly seed?: number | undefined;
       readonly nonce?: number | undefined;
+      readonly limits?: SessionLimits;
     }
   | { readonly kind: "identify"; readonly clusterId: number };
 
 const KIND = { plain: 0, session: 1, "open-session": 2, "open-seeded": 3, identify: 4 } as const;
 /** Maximum size of an encoded entry without the user's command. */
-const HEAD_BYTES = { plain: 1, session: 1 + 4 * 8, "open-session": 1 + 3 * 8, identify: 1 + 8 };
+const HEAD_BYTES = { plain: 1, session: 1 + 4 * 8, "open-session": 1 + 6 * 8, identify: 1 + 8 };
 
 /** Encodes the payload of a log entry. */
 export function encodeLogCommand(command: LogCommand): Uint8Array {
@@ -56,10 +59,12 @@ export function writeLogCommand(writer: ByteWriter, command: LogCommand): void {
       return;
     }
     case "open-session": {
-      const { timeMs, seed, nonce } = command;
+      const { timeMs, seed, nonce, limits } = command;
       if (seed === undefined) writer.byte(KIND["open-session"]).number(timeMs);
       else writer.byte(KIND["open-seeded"]).number(timeMs).number(seed);
-      if (nonce !== undefined) writer.number(nonce);
+      if (nonce === undefined) return;
+      writer.number(nonce);
+      if (limits) writeLimits(writer, limits);
       return;
     }
     case "identify":
@@ -99,6 +104,7 @@ export function decodeLogCommandAt(bytes: Uint8Array, start: number): LogCommand
         timeMs: reader.float(),
         ...(kind === KIND["open-seeded"] && { seed: reader.number() }),
         ...(!reader.isAtEnd && { nonce: reader.number() }),
+        ...(!reader.isAtEnd && { limits: readLimits(reader) }),
       };
     case KIND.identify:
       return { kind: "identify", clusterId: reader.number() };

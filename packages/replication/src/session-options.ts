@@ -1,7 +1,12 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import type { ByteReader } from "./core/byte-reader.ts";
+import type { ByteWriter } from "./core/byte-writer.ts";
 import { validate } from "./replication-error.ts";
 
-/** Limits on the session table. They must be the same on every node, or the replicas diverge. */
+/**
+ * Limits on the session table. A leader writes its limits to the log whenever it opens a session,
+ * and every node uses them from that entry on.
+ */
 export interface SessionOptions {
   /**
    * A session expires after this much log time without a command, in ms. Greater than 0.
@@ -25,6 +30,8 @@ export interface SessionOptions {
   readonly maxResultsPerSession?: number;
 }
 
+export type SessionLimits = Required<SessionOptions>;
+
 export const SESSION_OPTION_RULES: OptionRules<SessionOptions> = {
   sessionTtlMs: {
     expected: "a number greater than 0",
@@ -37,6 +44,19 @@ export const SESSION_OPTION_RULES: OptionRules<SessionOptions> = {
 const DEFAULTS = { sessionTtlMs: 3_600_000, maxSessions: 10_000, maxResultsPerSession: 10_000 };
 
 /** @throws {ReplicationError} `invalid-option`. */
-export function validatedSessionOptions(options?: SessionOptions): Required<SessionOptions> {
+export function validatedSessionOptions(options?: SessionOptions): SessionLimits {
   return { ...DEFAULTS, ...validate.options("sessions", options, SESSION_OPTION_RULES) };
+}
+
+export function writeLimits(writer: ByteWriter, limits: SessionLimits): ByteWriter {
+  const { sessionTtlMs, maxSessions, maxResultsPerSession } = limits;
+  return writer.number(sessionTtlMs).number(maxSessions).number(maxResultsPerSession);
+}
+
+export function readLimits(reader: ByteReader): SessionLimits {
+  return {
+    sessionTtlMs: reader.float(),
+    maxSessions: reader.float(),
+    maxResultsPerSession: reader.float(),
+  };
 }

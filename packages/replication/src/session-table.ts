@@ -2,7 +2,7 @@ import { LruMap } from "@quorate/runtime/internal";
 import { ByteReader } from "./core/byte-reader.ts";
 import { ByteWriter } from "./core/byte-writer.ts";
 import type { SessionCommand } from "./session.ts";
-import type { SessionOptions } from "./session-options.ts";
+import { readLimits, type SessionLimits, writeLimits } from "./session-options.ts";
 
 interface Session {
   lastUsedMs: number;
@@ -31,7 +31,9 @@ const FIRST_RANDOM_ID = 2 ** 52;
  * Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), §6.3.
  */
 export class SessionTable {
-  readonly #options: Required<SessionOptions>;
+  /** The latest limits in the log. Undefined if it has none, as in a log of 0.2.0. */
+  recordedLimits: SessionLimits | undefined;
+  readonly #ownLimits: SessionLimits;
   readonly #sessions = new LruMap<number, Session>();
   readonly #idsByNonce = new Map<number, number>();
   #timeMs = 0;
@@ -40,8 +42,8 @@ export class SessionTable {
   /** Sessions used, opened or expired since the last call of `changes`, if changes are tracked. */
   readonly #changed: Set<number> | undefined;
 
-  constructor(options: Required<SessionOptions>, tracksChanges: boolean = false) {
-    this.#options = options;
+  constructor(ownLimits: SessionLimits, tracksChanges: boolean = false) {
+    this.#ownLimits = ownLimits;
     this.#changed = tracksChanges ? new Set() : undefined;
   }
 
@@ -59,7 +61,7 @@ export class SessionTable {
     this.#timeMs = Math.max(this.#timeMs, timeMs);
     while (this.#sessions.oldest) {
       const { key: id, value: session } = this.#sessions.oldest;
-      if (session.lastUsedMs + this.#options.sessionTtlMs > this.#timeMs) break;
+      if (session.lastUsedMs + this.#limits.sessionTtlMs > this.#timeMs) break;
       this.#delete(id);
     }
   }
@@ -68,7 +70,7 @@ export class SessionTable {
    * Opens a session with the given ID, expiring the least recently used one if the table is full.
    */
   open(id: number, nonce?: number): void {
-    if (this.#sessions.size >= this.#options.maxSessions) {
+    if (this.#sessions.size >= this.#limits.maxSessions) {
       this.#delete(this.#sessions.oldest!.key);
     }
     if (nonce !== undefined) this.#idsByNonce.set(nonce, id);
@@ -121,24 +123,26 @@ export class SessionTable {
     // A later command in the same batch may already have acknowledged this one.
     if (!session || sequence < session.discardedBelow) return;
     session.results.set(sequence, result);
-    if (session.results.size > this.#options.maxResultsPerSession) {
+    if (session.results.size > this.#limits.maxResultsPerSession) {
       discardBelow(session, smallest(session.results.keys()) + 1);
     }
   }
 
   /**
-   * Encodes the table for a snapshot. The cluster ID and the nonces follow the sessions, and are
-   * omitted if there are none, so the format of a cluster that has not been upgraded is unchanged.
+   * Encodes the table for a snapshot. The cluster ID, the nonces and the limits follow the sessions,
+   * and are omitted if there are none. A release that does not know them ignores them.
    */
   encode(clusterId?: number): Uint8Array {
     const sessions = [...this.#sessions];
     const nonces = this.#idsByNonce;
-    const length = sessions.reduce((sum, [, session]) => sum + 8 + bytesOf(session), 32);
+    const limits = this.recordedLimits;
+    const length = sessions.reduce((sum, [, session]) => sum + 8 + bytesOf(session), 56);
     const writer = new ByteWriter(length).number(this.#timeMs).number(sessions.length);
     for (const [id, session] of sessions) write(writer.number(id), session);
-    if (clusterId === undefined && nonces.size === 0) return writer.finish();
+    if (clusterId === undefined && nonces.size === 0 && !limits) return writer.finish();
     writer.number(clusterId ?? 0).number(nonces.size);
     for (const [id, { nonce }] of sessions) if (nonce) writer.number(id).number(nonce);
+    if (limits) writeLimits(writer, limits);
     return writer.finish();
   }
 
@@ -158,6 +162,7 @@ export class SessionTable {
       const nonce = reader.number();
       if (session) session.nonce = nonce;
     }
+    this.recordedLimits = reader.isAtEnd ? undefined : readLimits(reader);
     this.#replace(timeMs, sessions);
     return clusterId || undefined;
   }
@@ -181,6 +186,10 @@ export class SessionTable {
     sessions.sort(([, a], [, b]) => a.lastUse - b.lastUse);
     this.#replace(timeMs, new Map(sessions));
     this.#uses = sessions.at(-1)?.[1].lastUse ?? 0;
+  }
+
+  get #limits(): SessionLimits {
+    return this.recordedLimits ?? this.#ownLimits;
   }
 
   #replace(timeMs: number, sessions: Map<number, Session>): void {

@@ -10,7 +10,13 @@ import { decodeLogCommandAt, type LogCommand } from "./log-command.ts";
 import { restoreInto, snapshotOf } from "./machine-snapshots.ts";
 import { describeThrown, ReplicationError } from "./replication-error.ts";
 import type { SessionCommand } from "./session.ts";
-import { type SessionOptions, validatedSessionOptions } from "./session-options.ts";
+import {
+  readLimits,
+  type SessionLimits,
+  type SessionOptions,
+  validatedSessionOptions,
+  writeLimits,
+} from "./session-options.ts";
 import { SessionTable } from "./session-table.ts";
 import type { Committed, StateMachine } from "./state-machine.ts";
 
@@ -25,6 +31,7 @@ export type Applied =
 const POSITION = "log/position";
 const SESSION = "log/session/";
 const OWNER = "log/owner";
+const LIMITS = "log/session-limits";
 
 /** A command that is waiting for its result from the state machine. */
 interface Fresh {
@@ -43,17 +50,21 @@ const SIZE_BYTES = 8;
  */
 export class SessionedStateMachine<S extends StateMachine = StateMachine> {
   readonly machine: S;
+  /** The limits that this node writes to the log when it opens a session. */
+  readonly ownLimits: SessionLimits;
   readonly #sessions: SessionTable;
   #position: LogPosition | undefined;
   #clusterId: number | undefined;
   #owner: number | undefined;
   #nextOwner: number | undefined;
+  #savedLimits: SessionLimits | undefined;
 
   /** @throws {ReplicationError} `invalid-option`. */
   constructor(machine: S, options?: SessionOptions) {
     this.machine = machine;
     const { durable } = machine;
-    this.#sessions = new SessionTable(validatedSessionOptions(options), durable !== undefined);
+    this.ownLimits = validatedSessionOptions(options);
+    this.#sessions = new SessionTable(this.ownLimits, durable !== undefined);
     const record = durable?.get(POSITION);
     if (durable && record) this.#load(durable, record);
   }
@@ -166,6 +177,11 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
       if (session) durable.set(SESSION + id, session);
       else durable.delete(SESSION + id);
     }
+    const limits = this.#sessions.recordedLimits;
+    if (limits && limits !== this.#savedLimits) {
+      durable.set(LIMITS, writeLimits(new ByteWriter(24), limits).finish());
+      this.#savedLimits = limits;
+    }
     const writer = new ByteWriter(32).number(index).number(term).number(this.#sessions.timeMs);
     if (this.#clusterId !== undefined) writer.number(this.#clusterId);
     durable.set(POSITION, writer.finish());
@@ -185,6 +201,8 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
     );
     this.#sessions.load(reader.float(), sessions);
     if (!reader.isAtEnd) this.#clusterId = reader.number();
+    const limits = durable.get(LIMITS);
+    if (limits) this.#sessions.recordedLimits = readLimits(new ByteReader(limits));
     const owner = durable.get(OWNER);
     this.#owner = owner ? new ByteReader(owner).number() : undefined;
   }
@@ -265,6 +283,7 @@ class Batch {
       case "open-session": {
         // Opening may evict a session whose queued commands have no results yet.
         this.#flush();
+        if (entry.limits) this.#sessions.recordedLimits = entry.limits;
         this.#sessions.advanceTo(entry.timeMs);
         let sessionId = index;
         if (entry.seed === undefined) this.#sessions.open(index);

@@ -136,6 +136,27 @@ describe("a state machine that keeps its state on disk", () => {
     expect(again.timeMs).toBe(5);
   });
 
+  it.each(["log", "snapshot"])("retains the session limits that it got from a %s", async (from) => {
+    const open = (index: number, limits?: typeof sessions): Committed => ({
+      index,
+      command: encodeLogCommand({
+        kind: "open-session",
+        timeMs: 0,
+        nonce: index,
+        ...(limits && { limits }),
+      }),
+    });
+    const upTo = { index: 1, term: 1 };
+    const first = new SessionedStateMachine(new DiskMachine(empty()));
+    first.apply([open(1, sessions)], upTo);
+    const second = new SessionedStateMachine(new DiskMachine(empty()));
+    await second.restore(first.snapshot(), upTo);
+    const { disk } = (from === "log" ? first : second).machine;
+    const restarted = new SessionedStateMachine(new DiskMachine(disk), { maxSessions: 1 });
+    restarted.apply([open(2), open(3)], { index: 3, term: 1 });
+    expect(restarted.sessionCount).toBe(sessions.maxSessions);
+  });
+
   it("is the only kind of machine that has a position", () => {
     const plain = { apply: () => [], async *snapshot() {}, restore: async () => {} };
     const node = new SessionedStateMachine(plain);

@@ -141,13 +141,19 @@ export class Proposer {
     const node = running();
     if (!node) return rejected("stopped");
     // Only the leader uses its table: a follower may still list a session that has expired.
-    const { id, leader } = node.engine.core.server;
+    const { id, leader, term } = node.engine.core.server;
     const sessionId = nonce !== undefined && leader === id ? machine.sessionIdOf(nonce) : undefined;
     if (sessionId) return { kind: "committed", index: node.applier.last.index, result: sessionId };
-    const timeMs = logClock.now();
-    const entry: LogCommand = node.upgrade.allowsNewEntries
-      ? { kind: "open-session", timeMs, seed: randomId(random), nonce }
-      : { kind: "open-session", timeMs };
+    const seed = node.upgrade.allowsNewEntries ? randomId(random) : undefined;
+    const entry: LogCommand = {
+      kind: "open-session",
+      timeMs: logClock.now(),
+      seed,
+      // The limits need a nonce before them, and an equal one would return an existing session.
+      // Adding the term keeps it unique if a seeded generator repeats itself after a restart.
+      nonce: nonce ?? (seed ?? 0) + (term % 2 ** 52),
+      limits: machine.ownLimits,
+    };
     const leftMs = Math.max(0, deadlineMs - clock.now());
     return this.#append(entry, nonce, { ...options, timeoutMs: leftMs }, sessionOf);
   }
