@@ -29,10 +29,10 @@ export async function makeDirectories(path: string, mode?: number): Promise<stri
 }
 
 /** Synchronous version of `makeDirectories`. */
-export function makeDirectoriesSync(path: string): void {
+export function makeDirectoriesSync(path: string, mode?: number): void {
   const make = (): void => {
     try {
-      mkdirSync(path);
+      mkdirSync(path, mode);
     } catch (error) {
       if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) throw error;
     }
@@ -40,7 +40,7 @@ export function makeDirectoriesSync(path: string): void {
   try {
     make();
   } catch (error) {
-    makeDirectoriesSync(missingParent(path, error));
+    makeDirectoriesSync(missingParent(path, error), mode);
     make();
   }
 }

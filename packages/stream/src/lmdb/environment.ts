@@ -2,6 +2,7 @@ import { makeDirectoriesSync } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import {
+  chmodSync,
   closeSync,
   existsSync,
   openSync,
@@ -35,11 +36,13 @@ const HEADER_BYTES = 64;
  */
 export function openEnvironment(path: string): Environment {
   try {
-    makeDirectoriesSync(dirname(path));
+    makeDirectoriesSync(dirname(path), 0o700);
     const boot = bootId();
     if (boot === undefined || read(path + BOOT) !== boot) removeEnvironment(path);
     writeFileSync(path + BOOT, boot ?? "");
-    return openExisting(path) ?? openNew(path);
+    const environment = openExisting(path) ?? openNew(path);
+    for (const kind of [BOOT, "", LOCK]) makePrivate(path + kind);
+    return environment;
   } catch (cause) {
     if (cause instanceof StreamError) throw cause;
     throw stateFailed(path, "cannot be opened", cause);
@@ -120,6 +123,16 @@ function lmdb(): typeof import("lmdb") {
   } catch (cause) {
     const message = "lmdbState needs the package lmdb; install it with: npm install lmdb@3";
     throw new StreamError("invalid-option", message, { cause });
+  }
+}
+
+/** Also covers the files of earlier versions, which were readable by everyone. */
+function makePrivate(file: string): void {
+  try {
+    chmodSync(file, 0o600);
+  } catch (error) {
+    // The file belongs to another user, or its volume has no modes.
+    if (!["EPERM", "ENOTSUP"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
   }
 }
 

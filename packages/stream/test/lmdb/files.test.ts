@@ -1,4 +1,5 @@
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -65,6 +66,17 @@ describe("a state file", () => {
     const dir = fileOf(directory, subtask);
     return join(dir, readdirSync(dir).find((name) => name.endsWith(".mdb")) as string);
   };
+
+  it.skipIf(process.platform === "win32")("is accessible only to its owner", async () => {
+    await filled();
+    const modeOf = (path: string): number => statSync(path).mode & 0o777;
+    const files = [file(), `${file()}-lock`, `${file()}-boot`];
+    expect(modeOf(fileOf(directory))).toBe(0o700);
+    expect(files.map(modeOf)).toEqual([0o600, 0o600, 0o600]);
+    chmodSync(file(), 0o644);
+    open();
+    expect(modeOf(file())).toBe(0o600);
+  });
 
   it("that matches the newest checkpoint is reused without reading the layers' rows", async () => {
     const contents = await filled();
