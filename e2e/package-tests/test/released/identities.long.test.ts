@@ -17,7 +17,10 @@ describe.each(releases("identities"))("a log with identities written by $release
     const transport = createMemoryNetwork().transport("ada");
     await transport.start();
     const create = kind === "raft" ? createRaftNode : createPaxosLog;
-    await using node = create({ voters: ["ada"], directory }, { transport, machine: new Ledger() });
+    // Recorded limits override the node's own, which would evict the first session.
+    const sessions = recording.release === "c2232d9" ? {} : { maxSessions: 1 };
+    const options = { voters: ["ada"], directory, sessions };
+    await using node = create(options, { transport, machine: new Ledger() });
     await node.start();
     for (const [at, sessionId] of sessionIds.entries()) {
       const opened = await node.openSession({ nonce: at + 1, forward: true });
