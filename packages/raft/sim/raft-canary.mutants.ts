@@ -7,7 +7,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "replicate() runs a batch that has blocked a leader without a hold",
       file: "packages/replication/src/replicate/runner.ts",
-      original: "mayBeSlow ? timeoutMs : 0",
+      original: "mayBeSlow ? this.#holdForUnknownMs : 0",
       planted: "mayBeSlow ? 0 : 0",
     },
     {

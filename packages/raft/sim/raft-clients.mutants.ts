@@ -15,8 +15,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a client retries a batch after its later calls",
       file: `${SOURCE}/client/client-calls.ts`,
-      original: "[...batch, ...this.#waiting]",
-      planted: "[...this.#waiting, ...batch]",
+      original: "[...unsent, ...this.#waiting]",
+      planted: "[...this.#waiting, ...unsent]",
     },
     {
       bug: "a client's query reads a replica that lags",
@@ -45,8 +45,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a migration drops the timers",
       file: `${SOURCE}/migration.ts`,
-      original: "version: program.version, timers, declared };",
-      planted: "version: program.version, timers: [], declared };",
+      original: "version: program.version, timers, declared: kept };",
+      planted: "version: program.version, timers: [], declared: kept };",
     },
     {
       bug: "a backup leaves out the timers",

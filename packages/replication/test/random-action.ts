@@ -87,7 +87,7 @@ export function changeRandomly(state, seed) {
       some,
       () => new Map(some().map((item) => [pick(SCALARS), item])),
       () => new Set(some().map(() => pick(SCALARS))),
-      () => pick([new Date(below(99)), Buffer.from([below(9), 2, 3]), Uint8Array.of(1, 2, 3)]),
+      () => pick([new Date(below(99)), Buffer.from([below(9), 2, 3]), new Uint8Array(80)]),
     ]);
     return hold(create());
   }
@@ -141,6 +141,7 @@ export function changeRandomly(state, seed) {
       () => seen.push(collection.delete(key)),
       () => [collection.delete(key), put(key)],
       changeWhileIterating,
+      () => collection.forEach((item, each) => seen.push(each, isObject(item) || item)),
       () => below(4) === 0 && collection.clear(),
     ])();
     seen.push(collection.size, collection.has(key));
@@ -152,7 +153,8 @@ export function changeRandomly(state, seed) {
     if (Array.isArray(old) && below(2)) {
       if (below(2)) changeArray(old);
       object[key] = derive(old);
-    } else if (below(2)) object[key] = value();
+    } else if (typeof old === "string" && below(3)) object[key] = old + pick(["b", "\udc00"]);
+    else if (below(2)) object[key] = value();
     else {
       delete object[key];
       if (object === state || below(2)) object[key] = old;
@@ -163,7 +165,8 @@ export function changeRandomly(state, seed) {
   for (let steps = 1 + below(8); steps > 0; steps--) {
     const object = find();
     if (object instanceof Date) object.setTime(below(1_000));
-    else if (object instanceof Uint8Array) object[below(3)] = below(256);
+    else if (object instanceof Uint8Array)
+      for (let count = below(4); count >= 0; count--) object[below(object.length)] = below(3);
     else if (object instanceof Map || object instanceof Set) changeCollection(object);
     else if (Array.isArray(object)) changeArray(object);
     else changeObject(object);

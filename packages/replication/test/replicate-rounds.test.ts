@@ -176,6 +176,19 @@ describe("a round", () => {
     expect(replicas[0].hold).toBeUndefined();
   });
 
+  test("removes a timer that one call replaces and then cancels", () => {
+    function plan(_state, cancels) {
+      this.schedule("timer", 5, "plan");
+      if (cancels) this.cancel("timer");
+    }
+    const { replicas, commit, submit, run } = createReplicas({ state: {}, actions: { plan } });
+    const sizes = [true, false, true].map((cancels) => {
+      commit(run([submit([["plan", [cancels]]])]));
+      return replicas[0].timers.size;
+    });
+    expect(sizes).toEqual([0, 1, 0]);
+  });
+
   test("changes timers only when it is applied, and as if each call had been committed alone", () => {
     const actions = {
       plan(_state, name, atMs, action) {
@@ -220,11 +233,17 @@ test.each([
   ["a spread", (s) => (s.rows = ["first", ...s.rows, "last"])],
   ["slice in a new object", (s) => (s.page = { ...s.page, rows: s.page.rows.slice(1) })],
   ["shift and push", (s) => s.rows.push(s.rows.shift())],
-  ["a change of one byte", (s) => s.bytes[5_000]++],
+  ["a change of three bytes", (s) => [0, 5_000, 9_999].map((at) => s.bytes[at]++)],
+  ["appending to a string", (s) => (s.text += "more")],
 ])("%s logs only the difference", (_, change) => {
   const rows = () => Array.from({ length: 10_000 }, (_row, n) => (n % 2 ? { n } : `row ${n}`));
   const [state, model] = [0, 1].map(() => {
-    return { rows: rows(), page: { rows: rows() }, bytes: new Uint8Array(10_000) };
+    return {
+      rows: rows(),
+      page: { rows: rows() },
+      bytes: new Uint8Array(10_000),
+      text: "x".repeat(999),
+    };
   });
   expect(applyAction(state, (s) => void change(s)).writes.length).toBeLessThan(100);
   change(model);

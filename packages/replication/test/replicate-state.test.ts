@@ -209,6 +209,7 @@ describe("an action on tracked state", () => {
         s,
       );
     expect(digestOf(action)).toMatchInlineSnapshot(`-1493442426`);
+    expect(digestOf((s) => [s.list.shift(), s.list[0].n++])).toBe(-1082799904);
   });
 
   test("reads only the objects that it uses, however large the state is", () => {

@@ -21,7 +21,9 @@ interface Parts {
 
 /** The request is `mayBeSlow` as a byte, and a batch. The response is an index into `OUTCOMES`. */
 const PROTOCOL = "quorate.replicate/run";
-const OUTCOMES: readonly RunOutcome[] = ["applied", "refused", "unknown"];
+const OUTCOMES: readonly RunOutcome[] = ["applied", "refused", "declined", "unknown"];
+/** After the leader has declined one of its batches, a node runs its own for this long. */
+const DECLINED_MS = 1_000;
 
 /**
  * Sends batches to the leader, so that rounds do not overtake each other. If the leader cannot run
@@ -32,6 +34,7 @@ export class BatchRouter {
   readonly #subscriptions: Unsubscribe[];
   /** The open requests, and the nodes that they went to. */
   readonly #requests = new Map<AbortController, string>();
+  #declinedUntilMs = -Infinity;
 
   constructor(parts: Parts) {
     const { transport, log, readiness } = parts;
@@ -64,10 +67,12 @@ export class BatchRouter {
     if (!hasLeader()) await readiness.until(hasLeader, deadlineMs, signal);
     const { role, leader } = log.status();
     if (leader === undefined || readiness.isStopped) return "refused";
-    if (role === "leader") return runner.run(submission, rest());
+    const isDeclined = submission.runs !== undefined && clock.now() < this.#declinedUntilMs;
+    if (role === "leader" || isDeclined) return runner.run(submission, rest());
     const outcome = await this.#forward(leader, submission, rest());
     if (outcome === "unsent") return "refused";
-    if (outcome === "refused") return runner.run(submission, rest());
+    if (outcome === "declined") this.#declinedUntilMs = clock.now() + DECLINED_MS;
+    if (outcome === "refused" || outcome === "declined") return runner.run(submission, rest());
     const { caller, sequence } = submission;
     const isApplied = (): boolean => log.machine.lastSequenceOf(caller) >= sequence;
     if (outcome === "applied") await readiness.until(isApplied, deadlineMs, signal);

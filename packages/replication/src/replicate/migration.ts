@@ -49,7 +49,11 @@ export async function migrate(
     took?.(convertedMs + clock.now() - checkedMs);
     const orphan = timers.find(({ action, failure }) => !failure && !program.actions.has(action));
     if (orphan) throw new Error(describeOrphan(orphan));
-    return { state: result, version: program.version, timers, declared };
+    // A later version may declare a property again that this one has dropped.
+    const kept = declared.filter((name) =>
+      [program.state, result].some((one) => Object.hasOwn(one, name)),
+    );
+    return { state: result, version: program.version, timers, declared: kept };
   } catch (cause) {
     const message = `cannot migrate the state from version ${version} to ${program.version}`;
     throw new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause });

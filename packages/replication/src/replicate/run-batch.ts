@@ -24,12 +24,17 @@ export interface RoundScope {
 }
 
 interface BatchRules extends Partial<Pick<BatchScope, "begin" | "keepResult">> {
-  readonly maxWriteBytes?: number;
+  /** Runs all calls, whatever they write. */
+  readonly isUnlimited?: true;
+  /** Asked after each call. */
+  readonly endsEarly?: () => boolean;
   readonly onResult?: (call: Call, result: CallResult) => void;
 }
 
-/** Encoded size of the writes of one batch. Every replica decodes them in one step. */
+/** Encoded size of the writes of one call. Every replica decodes them in one step. */
 const MAX_WRITE_BYTES = 64 * 1024 * 1024;
+/** Once a batch's writes and events exceed this, its remaining calls are left for another. */
+const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
 /** Lets `use` run batches, and then undoes what they did to the state and the timers. */
 export function tentatively<Result>(
@@ -42,7 +47,7 @@ export function tentatively<Result>(
   );
 }
 
-/** Returns what the batch did, in the form for the log, and how each of its calls ended. */
+/** Returns what the batch did, in the form for the log, and how the calls ended that it has run. */
 export function runBatch(
   round: RoundScope,
   batch: Batch,
@@ -50,15 +55,24 @@ export function runBatch(
 ): [ran: Omit<RanBatch, "calls">, results: CallResult[]] {
   const { program, pending, timers } = round;
   const { caller, sequence, calls } = batch;
-  const { begin = () => new Transaction(pending), keepResult, onResult } = rules;
+  const {
+    begin = () => new Transaction(pending),
+    keepResult,
+    onResult,
+    isUnlimited,
+    endsEarly,
+  } = rules;
   const timeMs = (round.timeMs = Math.max(round.timeMs, batch.timeMs));
-  const output = { writer: new ByteWriter(), maxBytes: rules.maxWriteBytes ?? MAX_WRITE_BYTES };
+  const output = { writer: new ByteWriter(), maxBytes: isUnlimited ? Infinity : MAX_WRITE_BYTES };
   const scope: BatchScope = { program, batch, timers, timeMs, output, begin, keepResult };
   const outcomes = new Uint8Array(calls.length);
   const changedBy = new Set<string>();
   const timerWrites: RanBatch["timers"][number][] = [];
   const events: EmittedEvent[] = [];
-  const results = calls.map((call, position) => {
+  const results: CallResult[] = [];
+  let eventBytes = 0;
+  for (const call of calls) {
+    const position = results.length;
     const result = runCall(scope, position);
     onResult?.(call, result);
     const isListed = result.hasRun && !result.threw && program.actions.has(call[0]);
@@ -70,14 +84,19 @@ export function runBatch(
       (isListed ? OUTCOME.isListed : 0);
     if (hasChanged) changedBy.add(call[0]);
     if (result.timers) for (const write of result.timers) timerWrites.push([position, write]);
-    if (result.events) for (const event of result.events) events.push(event);
-    return result;
-  });
+    for (const event of result.events ?? []) {
+      events.push(event);
+      eventBytes += event.bytes;
+    }
+    results.push(result);
+    const isFull = !isUnlimited && output.writer.length + eventBytes > MAX_BATCH_BYTES;
+    if (isFull || endsEarly?.()) break;
+  }
   const ran = {
     caller,
     sequence,
     timeMs,
-    outcomes,
+    outcomes: outcomes.subarray(0, results.length),
     writes: output.writer.finish(),
     timers: timerWrites,
     events,

@@ -21,7 +21,7 @@ export function splitResults({ joined, ends }: SentResults): Uint8Array[] {
 export class ResultEncoder {
   /** Whether `encode` has thrown. */
   hasRejected = false;
-  #bytes = 0;
+  bytes = 0;
 
   /** Call it before the action is committed. @throws {ReplicationError} `not-storable`, `too-large`. */
   readonly encode = (value: unknown): Uint8Array => {
@@ -41,11 +41,11 @@ export class ResultEncoder {
     });
     // The details of errors get only the space that the results leave.
     for (const [at, { threw, value }] of results.entries()) {
-      const otherBytes = this.#bytes - encoded[at]!.length;
+      const otherBytes = this.bytes - encoded[at]!.length;
       const detailed = threw && encodeDetailed(value, MAX_RESULT_BYTES - otherBytes);
       if (!detailed) continue;
       encoded[at] = detailed;
-      this.#bytes = otherBytes + detailed.length;
+      this.bytes = otherBytes + detailed.length;
     }
     let end = 0;
     return { joined: Buffer.concat(encoded), ends: encoded.map(({ length }) => (end += length)) };
@@ -60,13 +60,13 @@ export class ResultEncoder {
   }
 
   #count(result: Uint8Array): Uint8Array {
-    const bytes = this.#bytes + result.length;
+    const bytes = this.bytes + result.length;
     if (bytes > MAX_RESULT_BYTES) {
-      const subject = this.#bytes > 0 ? "the results of its batch take" : "its result takes";
+      const subject = this.bytes > 0 ? "the results of its batch take" : "its result takes";
       const message = `the action was not applied, because ${subject} ${bytes} bytes, and the limit is ${MAX_RESULT_BYTES}`;
       throw new ReplicationError("too-large", message);
     }
-    this.#bytes = bytes;
+    this.bytes = bytes;
     return result;
   }
 }

@@ -87,7 +87,7 @@ class LmdbState implements OpenState {
     const { directory } = this.#options;
     const { subtask, subtasks } = this.#place;
     try {
-      makeDirectoriesSync(this.#directory);
+      makeDirectoriesSync(this.#directory, 0o700);
       removeStateFiles(this.#directory, new Set(this.#files.keys()));
       if (subtask > 0) return;
       for (const entry of readdirSync(directory, { withFileTypes: true })) {

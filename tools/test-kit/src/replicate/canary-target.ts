@@ -5,7 +5,7 @@
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import type { Replicated } from "@quorate/replication/replicate";
+import type { Replicated, TimerContext } from "@quorate/replication/replicate";
 import { replicateWith } from "@quorate/replication/replicate/internal";
 import { pause, pick, shuffled } from "@quorate/runtime";
 import {
@@ -31,7 +31,14 @@ function charging(isEdited: boolean, block: (durationMs: number) => void) {
     const text = `${id} pays ${isEdited ? 2 : 1}`;
     return [state.charges.push(text) - 1, text];
   }
-  return { charge, ...((isEdited ? { newCharge: charge } : {}) as { newCharge: typeof charge }) };
+  function chargeLater(this: TimerContext, _state: State, id: number, takesMs: number): void {
+    this.schedule("slow", this.now, "charge", id, takesMs);
+  }
+  return {
+    charge,
+    chargeLater,
+    ...((isEdited ? { newCharge: charge } : {}) as { newCharge: typeof charge }),
+  };
 }
 
 interface Instance {
@@ -43,6 +50,7 @@ interface Instance {
 type Host = SimulatedNode<Instance>;
 
 const SERVES_WITHIN_MS = 10_000;
+const SLOW_TIMER_MS = 14_000;
 
 class CanaryRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
@@ -129,9 +137,22 @@ class CanaryRun implements SwarmRun<Instance> {
     if (random.next() < 0.3) this.#loaded.clear();
     else for (const { name } of nodes) this.#loaded.add(name);
     const { node } = pick(random, nodes).instance!;
+    if (random.next() < 0.2) return this.#fireSlowly(node);
     const takesMs = pick(random, [300, 2_000, 4_000, 6_000]);
     this.#results.push(await node.actions.charge(++this.#lastId, takesMs));
     this.#context.cover("slow actions");
+  }
+
+  /** A timer has no timeout, so even an action that outlasts that of calls must be applied. */
+  async #fireSlowly(node: Instance["node"]): Promise<void> {
+    const { world } = this.#context;
+    await node.actions.chargeLater(++this.#lastId, SLOW_TIMER_MS);
+    const deadlineMs = world.clock.now() + 6 * SLOW_TIMER_MS;
+    while (this.#context.nodes.some(({ instance }) => instance!.node.metrics().timers > 0)) {
+      if (world.clock.now() > deadlineMs) throw new Error("a slow timer keeps being overtaken");
+      await world.sleep(500);
+    }
+    this.#context.cover("slow timers");
   }
 
   async #editLeader(): Promise<void> {
@@ -245,6 +266,7 @@ export function canaryTarget(name: string, consensus: Consensus): SimulationTarg
       "full disks",
       "overtaken rounds",
       "slow actions",
+      "slow timers",
     ],
     // The run injects its own faults while it settles, so that no healing interferes with them.
     durationMs: 1,

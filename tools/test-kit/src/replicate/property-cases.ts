@@ -30,6 +30,13 @@ export function propertyCases(consensus: Consensus): void {
     expect(await done(extended.read(whole))).toEqual({ soup: 9, tipCents: 0 });
   });
 
+  test("is added again after a migration has dropped it", async () => {
+    const { start, done } = createLab(consensus, { peers: [] });
+    await done((await start(A, WITH_TIPS)).actions.run(5));
+    await done((await start(A, { version: 2, migrate: ({ soup }) => ({ soup }) })).ready());
+    expect(await done((await start(A, { ...WITH_TIPS, version: 3 })).actions.run(1))).toBe(1);
+  });
+
   test("keeps the value that an action has already given it", async () => {
     const run = (state: any): void => void (state.tipCents = 5);
     const { start, done } = createLab(consensus, { peers: [] });

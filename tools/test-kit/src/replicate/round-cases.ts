@@ -147,6 +147,29 @@ export function roundCases(consensus: Consensus): void {
     expect(await done((await start(A)).read((state) => state))).toEqual({ soup: 9 });
   });
 
+  test("calls that together write more than a batch holds are all applied, once and in order", async () => {
+    const run = (state: any, order: number[]): number => {
+      state.file = new Uint8Array(1.5e6);
+      return state.ids.push(order.pop());
+    };
+    const options = { state: { ids: [] }, actions: { run }, serveClients: true };
+    const { leader, followers, sizes, connect, done } = await startMeasured(consensus, options);
+    const ids = Array.from({ length: 21 }, (_, at) => at + 1);
+    for (const [at, { actions }] of [leader, followers[0]!, await connect()].entries()) {
+      const own = ids.slice(7 * at, 7 * at + 7);
+      expect(await done(Promise.all(own.map((id) => actions.run([id]))))).toEqual(own);
+    }
+    expect(await done(leader.read((state) => state.ids))).toEqual(ids);
+    expect(Math.max(...sizes)).toBeLessThan(5e6);
+  });
+
+  test("a follower's large results stay out of the log", async () => {
+    const run = (state: any): Uint8Array => new Uint8Array(1e6).fill(buy(state, 1));
+    const { followers, sizes, done } = await startMeasured(consensus, { actions: { run } });
+    for (const left of [9, 8]) expect((await done(followers[0]!.actions.run()))[0]).toBe(left);
+    expect(Math.max(...sizes)).toBeLessThan(1_000);
+  });
+
   test("a new action on a follower is not starved by a busy leader", async () => {
     const lab = createLab(consensus, { state: { soup: 1e6 } });
     const { leader, followers } = roles(await lab.startAll());

@@ -32,7 +32,7 @@ export function replayBatch(
   const { actions, version } = scope.program;
   let transaction!: HashedTransaction;
   const [ran] = runBatch(scope, batch, {
-    maxWriteBytes: Infinity,
+    isUnlimited: true,
     begin: () => (transaction = new HashedTransaction(scope.pending)),
     onResult([action, args], { hasRun, timers = [] }) {
       const discarded = action === DISCARD ? args[0] : undefined;

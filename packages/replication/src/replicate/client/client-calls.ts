@@ -212,18 +212,21 @@ export class ClientCalls {
       const batch = takeBatch(this.#waiting, MAX_BATCH_CALLS).filter((pending) =>
         this.#pending.has(pending),
       );
-      const isDone = batch.length === 0 || (await this.#sendBatch(batch, wait));
-      if (isDone) wait = this.#parts.link.retries();
-      else this.#waiting = [...batch, ...this.#waiting];
+      const unsent = batch.length === 0 ? [] : await this.#sendBatch(batch, wait);
+      if (unsent !== batch) wait = this.#parts.link.retries();
+      if (unsent.length > 0) this.#waiting = [...unsent, ...this.#waiting];
     }
     this.#isSending = false;
   }
 
   /**
-   * Resolves to false if the batch was definitely not applied, so that its calls can form another.
-   * Otherwise, retries until it has the results or all its calls have settled.
+   * Retries until it has the results or all calls have settled. Resolves to the calls that were
+   * definitely not applied, which can form another batch.
    */
-  async #sendBatch(batch: readonly Pending[], wait: () => Promise<void>): Promise<boolean> {
+  async #sendBatch(
+    batch: readonly Pending[],
+    wait: () => Promise<void>,
+  ): Promise<readonly Pending[]> {
     const { caller, link, timeoutMs, clock } = this.#parts;
     const calls = batch.map(({ call }) => call);
     const message = { kind: "calls", caller, sequence: ++this.#sequence, calls } as const;
@@ -235,9 +238,12 @@ export class ClientCalls {
       const sentMs = clock.now();
       const reply = await link.send(request, timeoutMs, undefined, traces);
       if (reply.kind === "results") {
-        for (const [at, pending] of batch.entries())
-          this.#deliver(pending, "action", reply.results[at]!);
-        return true;
+        const { ran = batch.length, results } = reply;
+        for (const [at, pending] of batch.entries()) {
+          if (at < ran) this.#deliver(pending, "action", results[at]!);
+          else pending.mayBeApplied = false;
+        }
+        return batch.slice(ran);
       }
       mayBeApplied ||= reply.kind === "retry" && reply.mayBeApplied;
       if (!mayBeApplied) for (const pending of batch) pending.mayBeApplied = false;
@@ -249,7 +255,7 @@ export class ClientCalls {
         for (const pending of rejected) this.#fail(pending, reply.problem);
       } else await wait();
     } while (mayBeApplied && batch.some((pending) => this.#pending.has(pending)));
-    return mayBeApplied;
+    return mayBeApplied ? [] : batch;
   }
 
   #deliver(pending: Pending, kind: "action" | "query", result: Uint8Array): void {

@@ -95,8 +95,14 @@ export interface EventsPage {
 export type EventsReply = EventsPage | { readonly kind: "no-session" };
 
 export type Reply =
-  /** One encoded `SentResult` for each call, or for the query. */
-  | { readonly kind: "results"; readonly results: readonly Uint8Array[]; readonly index?: number }
+  | {
+      readonly kind: "results";
+      /** One encoded `SentResult` for each call, or for the query. */
+      readonly results: readonly Uint8Array[];
+      /** The number of calls that have run, if the others can be sent again in a new batch. */
+      readonly ran?: number;
+      readonly index?: number;
+    }
   | EventsReply
   | { readonly kind: "changes"; readonly events: readonly ActionEvent[]; readonly upTo: Cursor }
   /** Another attempt, on any node, may succeed. */

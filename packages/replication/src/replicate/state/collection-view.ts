@@ -65,7 +65,8 @@ function defineView(Native: MapConstructor | SetConstructor): (contents: Content
     }
 
     add(member: unknown): this {
-      this.#contents.set(member, member);
+      // A Set has no negative zero.
+      this.#contents.set(member, member === 0 ? 0 : member);
       return this;
     }
 

@@ -39,6 +39,10 @@ export function applyWrites(
   gained?.forEach((count, object) => count > 0 && possiblyShared.add(object as object));
 }
 
+function valueAt(container: object, key: unknown): unknown {
+  return container instanceof Map ? container.get(key) : Reflect.get(container, key as string);
+}
+
 function countReference(gained: Map<unknown, number>, value: unknown, change: 1 | -1): void {
   const count = gained.get(value);
   if (count !== undefined || change === 1) gained.set(value, (count ?? 0) + change);
@@ -101,6 +105,10 @@ class WriteDecoder {
       return { op, target, key, count, value: this.#readItems([]) };
     }
     const key = this.#value();
+    if (op === OP.append) {
+      const value = (valueAt(target, key) as string) + (this.#value() as string);
+      return { op: OP.set, target, key, count: 0, value };
+    }
     const hasValue = op === OP.set && !(target instanceof Set);
     return { op, target, key, count: 0, value: hasValue ? this.#value() : undefined };
   }
@@ -108,8 +116,7 @@ class WriteDecoder {
   #find(): object {
     let object: unknown = this.#named[readCount(this.#reader)];
     for (let left = readCount(this.#reader); left > 0 && isObject(object); left--) {
-      const key = this.#value();
-      object = object instanceof Map ? object.get(key) : Reflect.get(object, key as string);
+      object = valueAt(object, this.#value());
       this.#named.push(object as object);
     }
     if (isObject(object)) return object;

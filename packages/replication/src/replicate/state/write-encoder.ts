@@ -10,7 +10,7 @@ import { MAX_COUNT, OP, WRITE_TAG, writeCount } from "./write-format.ts";
 /** Where the writes of a batch go. */
 export interface WriteOutput {
   readonly writer: ByteWriter;
-  /** A call that takes `writer` past this length is rejected. */
+  /** The limit for one call. */
   readonly maxBytes: number;
 }
 
@@ -20,6 +20,8 @@ type Fields = Record<string, unknown>;
 const MAX_SHORT_CHARACTERS = 85;
 /** A new array stops searching the one that it replaces after this many absent elements. */
 const MAX_MISSES = 16;
+/** This many unchanged bytes in a row divide the write to a byte array. */
+const MAX_EQUAL_BYTES = 32;
 
 /** Encodes the writes of one call, in the format of `write-format.ts`. */
 export class WriteEncoder implements Writes {
@@ -54,9 +56,10 @@ export class WriteEncoder implements Writes {
   }
 
   set(key: unknown, copy: unknown, replaced: unknown): void {
-    this.#begin(OP.set);
+    const suffix = suffixOf(copy, replaced);
+    this.#begin(suffix === undefined ? OP.set : OP.append);
     this.#value(key);
-    if (!(this.target.base instanceof Set)) this.#value(copy, replaced);
+    if (!(this.target.base instanceof Set)) this.#value(suffix ?? copy, replaced);
     this.#fill();
   }
 
@@ -70,12 +73,15 @@ export class WriteEncoder implements Writes {
   overwrite(contents: Date | Uint8Array): void {
     if (!ArrayBuffer.isView(contents)) return void this.#begin(OP.time).number(contents.getTime());
     const before = this.target.base as Uint8Array;
-    let [start, end] = [0, contents.length];
-    while (contents[start] === before[start]) start++;
-    while (contents[end - 1] === before[end - 1]) end--;
-    this.#requireRoom(end - start);
-    writeCount(this.#begin(OP.bytes), start);
-    this.#writer.bytes(contents.subarray(start, end));
+    for (let start = 0, end = 0; start < contents.length; start = end) {
+      end = start + 1;
+      if (contents[start] === before[start]) continue;
+      for (let at = end; at < contents.length && at < end + MAX_EQUAL_BYTES; at++)
+        if (contents[at] !== before[at]) end = at + 1;
+      this.#requireRoom(end - start);
+      writeCount(this.#begin(OP.bytes), start);
+      this.#writer.bytes(contents.subarray(start, end));
+    }
   }
 
   /** Returns whether the call has any writes. */
@@ -199,14 +205,19 @@ export class WriteEncoder implements Writes {
   }
 
   #requireRoom(bytes: number): void {
-    if (this.#writer.length + bytes <= this.#maxBytes) return;
-    const [subject, remedy] =
-      this.#start > 0
-        ? ["this call and those that were sent with it", "await the other calls first"]
-        : ["this call", "divide the work among several calls"];
-    const message = `the writes of ${subject} exceed ${this.#maxBytes} bytes; ${remedy}`;
+    if (this.#writer.length - this.#start + bytes <= this.#maxBytes) return;
+    const message = `the writes of this call exceed ${this.#maxBytes} bytes; divide the work among several calls`;
     throw new ReplicationError("too-large", message);
   }
+}
+
+/** Returns what `text` adds to a long string that it replaces, as after `+=`. */
+function suffixOf(text: unknown, replaced: unknown): string | undefined {
+  if (typeof text !== "string" || typeof replaced !== "string") return undefined;
+  const isLonger = replaced.length > MAX_SHORT_CHARACTERS && text.length > replaced.length;
+  return isLonger && text.slice(0, replaced.length) === replaced
+    ? text.slice(replaced.length)
+    : undefined;
 }
 
 function isShort(text: string): boolean {

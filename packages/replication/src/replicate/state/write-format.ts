@@ -24,6 +24,8 @@ export const OP = {
   time: 4,
   /** An offset in a byte array, and the bytes from there. */
   bytes: 5,
+  /** A key, and the text to add to the string that it had before the call. */
+  append: 6,
 } as const;
 
 export const WRITE_TAG = {

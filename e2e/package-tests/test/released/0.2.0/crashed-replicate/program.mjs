@@ -16,6 +16,7 @@ export const first = {
     pay(state, id) {
       state.byId.get(id).paidAt.setTime(this.now);
       state.photo[1]++;
+      state.menu += "bread";
       this.cancel(id);
     },
     remove(state, id) {

@@ -1,0 +1,71 @@
+import { VirtualClock } from "@quorate/runtime/testing";
+import { expect, test } from "vitest";
+import { toProgram } from "../src/replicate/definition.ts";
+import { EntryWriter } from "../src/replicate/entry-writer.ts";
+import { encodeEntry } from "../src/replicate/entry.ts";
+import { Replica } from "../src/replicate/replica.ts";
+import { Runner } from "../src/replicate/runner.ts";
+import { encodeValue } from "../src/replicate/state/state-codec.ts";
+import { Submission } from "../src/replicate/submission.ts";
+import { Waiters } from "../src/waiters.ts";
+
+const MAX_COMMAND_BYTES = 4_096;
+
+/** One replica, on a log whose proposals end with the given outcomes, and are committed after those. */
+function createRunner(outcomes = []) {
+  const clock = new VirtualClock();
+  const program = toProgram({
+    state: {},
+    actions: { store: (state, length) => void (state.text = "x".repeat(length)) },
+  });
+  const machine = new Replica(program, new Proxy({}, { get: () => () => false }));
+  const apply = (command) => machine.apply([{ index: machine.index + 1, command }]);
+  apply(encodeEntry({ kind: "begin", id: "t" }));
+  apply(encodeEntry({ kind: "part", id: "t", part: 0, frame: 0, bytes: encodeValue({}) }));
+  apply(encodeEntry({ kind: "install", id: "t", parts: 1, version: 1, declared: [] }));
+  const propose = async (command) => {
+    if (command.length > MAX_COMMAND_BYTES) return { kind: "rejected", reason: "too-large" };
+    if (outcomes.length > 0) return { kind: outcomes.shift() };
+    apply(command);
+    return { kind: "committed", index: machine.index };
+  };
+  const waiters = new Waiters(clock);
+  const stop = (error) => expect.unreachable(error.message);
+  const parts = {
+    program,
+    clock,
+    caller: "me",
+    timeoutMs: 10_000,
+    maxCommandBytes: MAX_COMMAND_BYTES,
+    log: { machine, propose, status: () => ({ nodeId: "me" }) },
+    readiness: { isReady: true, until: (...given) => waiters.until(...given), stop },
+  };
+  const runner = new Runner({ ...parts, writer: new EntryWriter(parts) });
+  let sequence = 0;
+  const store = (length, timeoutMs = 10_000) => {
+    const header = { caller: "other", sequence: ++sequence, version: 1, timeMs: 0 };
+    const submission = new Submission({ kind: "batch", ...header, calls: [["store", [length]]] });
+    return clock.until(runner.run(submission, { timeoutMs, mayBeSlow: false }));
+  };
+  return { machine, store };
+}
+
+test("a round of any size is applied whole", async () => {
+  const { machine, store } = createRunner();
+  for (let length = 3_000; length < 4 * MAX_COMMAND_BYTES; length += 97)
+    expect([await store(length), machine.state.text.length]).toEqual(["applied", length]);
+});
+
+test.each([
+  [["rejected", "rejected", "rejected"], "refused"],
+  [["unknown", "rejected", "rejected"], "unknown"],
+  [["rejected", "unknown", "rejected"], "unknown"],
+  [["rejected", "rejected", "unknown"], "unknown"],
+  [["unknown", "rejected"], "applied"],
+])("after the proposals %j, a batch is %s", async (outcomes, expected) => {
+  expect(await createRunner([...outcomes]).store(1)).toBe(expected);
+});
+
+test("a batch whose time ends between two proposals is unknown", async () => {
+  expect(await createRunner(["unknown"]).store(1, 5)).toBe("unknown");
+});
