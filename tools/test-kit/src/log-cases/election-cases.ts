@@ -1,5 +1,5 @@
 import type { Ledger } from "@quorate/replication/compliance";
-import type { ConsensusNode } from "@quorate/replication/driver";
+import type { ConsensusNode, ReconfigurableNode } from "@quorate/replication/driver";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -80,7 +80,9 @@ export function electionCases(
     it("as a majority gives an absent voter an election timeout to report that the others had data", async () => {
       const cluster = unstarted(3);
       for (const name of ["n1", "n2"])
-        await cluster.boot(name, undefined, (log) => log.trustBlankMajority!());
+        await cluster.boot(name, undefined, (log) =>
+          (log as ReconfigurableNode<Ledger>).trustBlankMajority!(),
+        );
       expect(await timeToLeader(cluster)).toBeGreaterThanOrEqual(TIMEOUT_MS);
     });
 
