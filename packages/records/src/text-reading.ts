@@ -57,6 +57,8 @@ interface Opened {
 }
 
 const SHOWN_CHARACTERS = 80;
+const CR = 13;
+const LF = 10;
 
 /** Reads the records of one input, starting at any position that an earlier reading returned. */
 export class TextReading<T> {
@@ -198,6 +200,22 @@ export class TextReading<T> {
     }
     this.#decodeBatch(cutter.last(), records);
     return records;
+  }
+
+  /**
+   * Returns the size of the line end at the opening position, or 0 if other text is there. Returns
+   * undefined if that has not arrived completely. No record can be read afterwards.
+   */
+  async lineEndBytes(): Promise<number | undefined> {
+    if (this.#bytesToSkip > 0) return undefined;
+    const next = Buffer.alloc(2);
+    for (let filled = 0; filled < next.length;) {
+      const count = await this.#source.read(next.subarray(filled));
+      if (count === 0) return undefined;
+      filled += count;
+      if (next[0] !== CR) return Number(next[0] === LF);
+    }
+    return next[1] === LF ? 2 : Number(this.#lineEnd === "\r");
   }
 
   close(): void {

@@ -31,11 +31,16 @@ export function checkingFirstResult<Arguments extends readonly unknown[], Out>(
   };
 }
 
-const KEY_TYPES: ReadonlySet<string> = new Set(["string", "number", "bigint", "boolean"]);
+/** Whether a key could be meant to match one of another type. An invalid key fails when it is used. */
+function isConfusable(key: unknown): boolean {
+  if (typeof key === "string") return /^(-?\d+(\.\d+)?|true|false)$/.test(key);
+  return typeof key === "number" || typeof key === "bigint" || typeof key === "boolean";
+}
 
 /**
  * Returns a wrapper for key functions, whose keys must then all have one type. The string "7" from
- * a CSV file never matches the number 7 from a JSON file.
+ * a CSV file never matches the number 7 from a JSON file. A word, such as the placeholder in
+ * `userId ?? "anonymous"`, is allowed next to any type.
  *
  * @param keys Describes the keys in the error.
  */
@@ -46,8 +51,7 @@ export function sameKeyType(
   let firstType: string | undefined;
   return (keyOf) => (value) => {
     const key = keyOf(value);
-    // An invalid key fails only its own record, when it is used.
-    if (typeof key === firstType || !KEY_TYPES.has(typeof key)) return key;
+    if (typeof key === firstType || !isConfusable(key)) return key;
     if (firstType === undefined) firstType = typeof key;
     else
       throw programError(

@@ -7,7 +7,7 @@ import type { ExchangeOutput } from "./core/exchange/exchange-output.ts";
 import type { OperatorCounts } from "./core/operator-counts.ts";
 import type { ErrorPolicy } from "./core/record-location.ts";
 import type { SinkBuffer } from "./core/sink-buffer.ts";
-import type { SourceInput } from "./core/source-input.ts";
+import type { Settling, SourceInput } from "./core/source-input.ts";
 import type {
   CheckpointLayer,
   LayerPieces,
@@ -224,8 +224,8 @@ export class Job {
    *
    * @throws {StreamError} `record-failed`
    */
-  settle(source: SourceInput<unknown>, finalMs: number | undefined): void {
-    this.#guarded(source, () => source.settle(finalMs));
+  settle(source: SourceInput<unknown>, settling: Settling): void {
+    this.#guarded(source, () => source.settle(settling));
   }
 
   /**

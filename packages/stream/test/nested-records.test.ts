@@ -79,3 +79,12 @@ it("a deep copy equals the value, shares nothing with it, and retains its cycles
   expect(copy.parts.map.get("key")).not.toBe(parts.map.get("key"));
   expect(copy.parts.list[0]).not.toBe(parts.list[0]);
 });
+
+it.each([{ id: 1 }, [1], new Date(1)])(
+  "a copy has one object where the value has one: %o",
+  (one) => {
+    const { items, scores } = deepCopy({ items: [one], scores: new Map([[one, 1]]) });
+    expect(items[0]).not.toBe(one);
+    expect(scores.get(items[0]!)).toBe(1);
+  },
+);

@@ -75,6 +75,12 @@ describe("keys", () => {
       message: expect.stringContaining("string and number keys"),
     });
   });
+
+  it("of a join may be numbers with a word as a placeholder", async () => {
+    const times = createPipeline().from(fromArray([1, 2, 3]), { watermarks });
+    const keyed = times.keyBy((ms) => (ms === 2 ? ms : "anonymous"));
+    expect(await run(keyed.intervalJoin(keyed, { fromMs: 0, toMs: 0 }, sum))).toEqual([2, 4, 6]);
+  });
 });
 
 describe("a function that returns a promise without being async", () => {

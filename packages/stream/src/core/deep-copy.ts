@@ -1,36 +1,30 @@
 import { isTypedArray } from "node:util/types";
 
-/**
- * Most values are small trees, which are faster to copy without tracking their objects. Tracking
- * starts beyond this many, so that the copy of a cyclic value terminates.
- */
-const MAX_UNTRACKED_OBJECTS = 64;
-let untrackedLeft = 0;
-
+/** The copy of each object so far. Most values are flat, so only a nested object creates the map. */
 type Copies = Map<object, object> | undefined;
 
 /**
  * Copies plain objects, arrays, maps, sets, dates and typed arrays at any depth, so that modifying
- * `value` does not change the result. Instances of other classes cannot be copied, and are shared.
+ * `value` does not change the result. An object that occurs twice is copied once. Instances of
+ * other classes cannot be copied, and are shared.
  */
 export function deepCopy<T>(value: T): T {
-  untrackedLeft = MAX_UNTRACKED_OBJECTS;
-  const copy = copyOf(value, undefined);
-  return (untrackedLeft >= 0 ? copy : copyOf(value, new Map())) as T;
+  return copyOf(value, undefined) as T;
 }
 
 function copyOf(value: unknown, copies: Copies): unknown {
   if (typeof value !== "object" || value === null) return value;
-  if (!copies && --untrackedLeft < 0) return value;
   const known = copies?.get(value);
   if (known) return known;
   // Reading `constructor` is faster than `Object.getPrototypeOf`.
   if (value.constructor === Object) return withCopiedFields(value, { ...value }, copies);
-  if (!Array.isArray(value)) return copyOfOther(value, copies);
+  if (!Array.isArray(value)) return copyOfOther(value, copies ?? new Map());
   const copy: unknown[] = value.slice();
   copies?.set(value, copy);
   for (let at = 0; at < copy.length; at++) {
-    if (typeof copy[at] === "object") copy[at] = copyOf(copy[at], copies);
+    if (typeof copy[at] !== "object") continue;
+    copies ??= new Map<object, object>().set(value, copy);
+    copy[at] = copyOf(copy[at], copies);
   }
   return copy;
 }
@@ -39,29 +33,36 @@ function withCopiedFields(value: object, copy: Record<string, unknown>, copies: 
   copies?.set(value, copy);
   for (const name in copy) {
     const field = copy[name];
-    if (typeof field === "object") copy[name] = copyOf(field, copies);
+    if (typeof field !== "object") continue;
+    copies ??= new Map<object, object>().set(value, copy);
+    copy[name] = copyOf(field, copies);
   }
   return copy;
 }
 
-function copyOfOther(value: object, copies: Copies): object {
+function copyOfOther(value: object, copies: Map<object, object>): object {
   const prototype = Object.getPrototypeOf(value) as object | null;
   if (prototype === null || prototype === Object.prototype)
     return withCopiedFields(value, Object.setPrototypeOf({ ...value }, prototype), copies);
   if (prototype === Map.prototype) {
     const copy = new Map<unknown, unknown>();
-    copies?.set(value, copy);
+    copies.set(value, copy);
     for (const [key, one] of value as typeof copy)
       copy.set(copyOf(key, copies), copyOf(one, copies));
     return copy;
   }
   if (prototype === Set.prototype) {
     const copy = new Set<unknown>();
-    copies?.set(value, copy);
+    copies.set(value, copy);
     for (const one of value as typeof copy) copy.add(copyOf(one, copies));
     return copy;
   }
-  if (prototype === Date.prototype) return new Date(value as Date);
+  const copy = prototype === Date.prototype ? new Date(value as Date) : copyOfBytes(value);
+  copies.set(value, copy);
+  return copy;
+}
+
+function copyOfBytes(value: object): object {
   if (Buffer.isBuffer(value)) return Buffer.from(value);
   return isTypedArray(value) ? value.slice() : value;
 }

@@ -28,6 +28,12 @@ const LEAD_RECORDS = 4_096;
 const UNREPORTED_WARNING_MS = 60_000;
 
 /**
+ * The next step of an exhausted input. The final watermark is the source's highest in any subtask,
+ * once all are exhausted. Event time stays there for the next run.
+ */
+export type Settling = "idle" | { readonly watermarkMs: number; readonly isFinal: boolean };
+
+/**
  * The start of an operator chain. It assigns timestamps to records, generates watermarks, and
  * stores the positions of the source's splits in each checkpoint.
  */
@@ -243,24 +249,24 @@ export class SourceInput<T> {
     else this.isExhausted = true;
   }
 
-  /**
-   * Continues the end of an exhausted input. Call it only while `isReady`, until `isEnded`.
-   *
-   * @param finalMs The source's highest watermark in any subtask, once all are exhausted. Event
-   *   time stays there for the next run. Before that, the subtasks that still read decide alone.
-   */
-  settle(finalMs: number | undefined): void {
-    if (finalMs !== undefined) this.#endAt(finalMs);
-    else if (!this.#isIdle) this.#goIdle();
+  /** Continues the end of an exhausted input. Call it only while `isReady`, until `isEnded`. */
+  settle(settling: Settling): void {
+    if (settling === "idle") {
+      if (!this.#isIdle) this.#goIdle();
+    } else if (settling.isFinal) this.#endAt(settling.watermarkMs);
+    else this.#raiseTo(settling.watermarkMs);
+  }
+
+  #raiseTo(watermarkMs: number): void {
+    this.#wake();
+    if (watermarkMs <= this.#splits.watermarkMs) return;
+    this.#splits.watermarkMs = watermarkMs;
+    this.#next.watermark(watermarkMs);
   }
 
   #endAt(watermarkMs: number): void {
-    this.#wake();
+    this.#raiseTo(watermarkMs);
     this.#isEnding = true;
-    if (watermarkMs > this.#splits.watermarkMs) {
-      this.#splits.watermarkMs = watermarkMs;
-      this.#next.watermark(watermarkMs);
-    }
     if (watermarkMs < Infinity && !this.isAwaited) this.#goIdle();
     this.resume();
   }

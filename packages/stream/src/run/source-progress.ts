@@ -1,8 +1,13 @@
-import type { SourceInput } from "../core/source-input.ts";
+import type { Settling, SourceInput } from "../core/source-input.ts";
 import type { Graph } from "../graph.ts";
 import type { Job } from "../job.ts";
 import { warnQuietInput } from "../warnings.ts";
-import { type Alignment, joinedSources } from "./watermark-alignment.ts";
+import {
+  type Alignment,
+  ALL_IDLE,
+  joinedSources,
+  type SharedProgress,
+} from "./watermark-alignment.ts";
 
 /** An input causes a warning once it has held windows back for this long without a record. */
 const QUIET_MS = 60_000;
@@ -20,6 +25,7 @@ export class SourceProgress {
   /** The highest finite watermark of each source in any subtask. */
   readonly #highestMs = new Map<string, number>();
   readonly #restoredMs = new Map<string, number>();
+  readonly #endless = new Set<string>();
   #checkedAtMs = -Infinity;
 
   constructor(graph: Graph, job: Job, alignment: Alignment | undefined) {
@@ -29,9 +35,11 @@ export class SourceProgress {
     for (const group of joinedSources(graph, 1)) {
       for (const id of group) this.#unreported.set(id, group);
     }
-    // `followClock` has a warning of its own.
     for (const node of graph) {
-      if (node.role === "source" && node.watermarks.atClock) this.#unreported.delete(node.id);
+      if (node.role !== "source") continue;
+      if (node.source.isEndless) this.#endless.add(node.id);
+      // `followClock` has a warning of its own.
+      if (node.watermarks.atClock) this.#unreported.delete(node.id);
     }
   }
 
@@ -39,13 +47,14 @@ export class SourceProgress {
   update(): boolean {
     let hasEnded = false;
     for (const [at, [id, input]] of [...this.#job.sources].entries()) {
-      const { isExhausted, watermarkMs } = input;
-      const own = { isExhausted, watermarkMs: watermarkMs < Infinity ? watermarkMs : -Infinity };
+      const watermarkMs = input.watermarkMs < Infinity ? input.watermarkMs : -Infinity;
+      const readingMs = input.isExhausted ? Infinity : input.isIdle ? ALL_IDLE : watermarkMs;
+      const own = { watermarkMs, readingMs };
       const all = this.#alignment?.share?.(at, own) ?? own;
       this.#highestMs.set(id, all.watermarkMs);
       if (!input.isExhausted || input.isEnded || !input.isReady) continue;
-      this.#job.settle(input, all.isExhausted ? all.watermarkMs : undefined);
-      hasEnded ||= all.isExhausted;
+      hasEnded ||= all.readingMs === Infinity;
+      this.#job.settle(input, this.#settlingOf(id, input, all));
     }
     const { nowMs, sources } = this.#job;
     if (!hasEnded && nowMs - this.#checkedAtMs < CHECK_INTERVAL_MS) return false;
@@ -54,9 +63,21 @@ export class SourceProgress {
     return hasEnded;
   }
 
+  /**
+   * An awaited input follows the subtasks that still read. If it went idle, a union in this subtask
+   * would pass it permanently, although the next run may have records for it.
+   */
+  #settlingOf(id: string, input: SourceInput<unknown>, all: SharedProgress): Settling {
+    if (all.readingMs === Infinity) return { watermarkMs: all.watermarkMs, isFinal: true };
+    const follows = input.isAwaited && all.readingMs !== ALL_IDLE && !this.#endless.has(id);
+    return follows ? { watermarkMs: all.readingMs, isFinal: false } : "idle";
+  }
+
   #warnIfQuiet(id: string, input: SourceInput<unknown>): void {
     const group = this.#unreported.get(id);
     if (!group || !input.isAwaited || input.isIdle || input.hasMore || input.isAhead) return;
+    // The subtasks that still read report for it.
+    if (input.isExhausted && !input.isEnded) return;
     const slowest = input.slowestSplit;
     const othersMs = group.map((one) => this.#highestMs.get(one) ?? -Infinity);
     const aheadMs = Math.max(slowest?.highestWatermarkMs ?? -Infinity, ...othersMs);

@@ -7,9 +7,11 @@ const MAX_GROUPS = 16;
 export interface SharedProgress {
   /** The highest watermark. */
   readonly watermarkMs: number;
-  /** Whether every reader has ended. */
-  readonly isExhausted: boolean;
+  /** The lowest watermark of the readers. Otherwise `ALL_IDLE`, or `Infinity` if all have ended. */
+  readonly readingMs: number;
 }
+
+export const ALL_IDLE: number = Number.MAX_VALUE;
 
 /** Extends the pacing of a subtask's sources to those of other subtasks or tasks. */
 export interface Alignment {
@@ -62,8 +64,8 @@ export class WatermarkAlignment implements Alignment {
     const slot = MAX_GROUPS + 2 * source;
     // A watermark is written before its end, and read after it, so that the final one is not missed.
     this.#combine(slot, own.watermarkMs, Math.max);
-    const isExhausted = this.#combine(slot + 1, Number(own.isExhausted), Math.min) === 1;
-    return { watermarkMs: this.#combine(slot, own.watermarkMs, Math.max), isExhausted };
+    const readingMs = this.#combine(slot + 1, own.readingMs, Math.min);
+    return { watermarkMs: this.#combine(slot, own.watermarkMs, Math.max), readingMs };
   }
 
   /** Publishes this subtask's value of a slot, and combines it with those of the others. */

@@ -180,6 +180,7 @@ it("commits the same output however the input is divided into runs, files and ro
       const output = await divided(planned);
       if (output !== "refused") expect(output).toEqual(whole.committed.toSorted());
     }),
-    { numRuns: Number(process.env["QUORATE_RUNS"] ?? 200) },
+    // A failure may depend on how the subtasks interleave, so shrinking it can take very long.
+    { numRuns: Number(process.env["QUORATE_RUNS"] ?? 200), endOnFailure: true },
   );
 }, 900_000);

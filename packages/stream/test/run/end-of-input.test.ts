@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
@@ -10,6 +11,7 @@ import {
   MemorySink,
   type Pipeline,
   type RunOptions,
+  type Source,
   tumbling,
   type WatermarkOptions,
 } from "../../src/index.ts";
@@ -60,6 +62,25 @@ describe.each([1, 3])(
       expect(await run(both([1]))).toEqual([]);
       expect(String(warn.mock.lastCall?.[0])).toMatch(/wait for source slow.*idleAfterMs/);
       expect(await run(both([1, 3, 20]))).toEqual([6, 15]);
+    });
+
+    it("waits for such a source in whichever order its subtasks end", async () => {
+      const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+      onTestFinished(() => warn.mockRestore());
+      const run = runs();
+      const both = (records: number[], lateSubtask: number) => (p: Pipeline) => {
+        const slow: Source<number> = {
+          async *open({ subtask }) {
+            for (let turns = 0; subtask === lateSubtask && turns < 2_000; turns++)
+              await setImmediate();
+            if (subtask === 0) yield { records, position: 0 };
+          },
+        };
+        const watermarks = boundedDisorder((ms: number) => ms, 0);
+        return sums(p.from(slow, { watermarks }).union(timed(p, [2, 15, 25])));
+      };
+      for (const lateSubtask of [0, 1, 2]) expect(await run(both([], lateSubtask))).toEqual([]);
+      expect(await run(both([3, 20], 0))).toEqual([5, 15]);
     });
 
     it("does not wait for a source with idleAfterMs, or for a table without event time", async () => {

@@ -172,28 +172,41 @@ export class FileReading<T> {
 
   /** Returns where to resume, or `undefined` if an unterminated last line has not grown. */
   async #start(): Promise<TextPosition | undefined> {
-    const { at, head, last, inside, decodedBytes } = this.#position;
+    const { at, last, inside, decodedBytes } = this.#position;
     if (last && !inside) {
       const bytes = decodedBytes ?? at;
-      const isSameSize = (await this.#file.size()) === bytes;
-      if (isSameSize || !(await isLongerThan(this.#file, bytes))) return undefined;
+      if ((await this.#file.size()) === bytes) return undefined;
       if (!last.isEmpty && this.#settings.lastLine !== "read") return this.#afterLastLine();
+      if (!(await isLongerThan(this.#file, bytes))) return undefined;
     }
-    const start = inside?.from ?? last ?? this.#position;
+    return this.#inText(inside?.from ?? last ?? this.#position);
+  }
+
+  #inText(start: TextPosition): TextPosition {
+    const { head, decodedBytes } = this.#position;
     // Offsets in a plain file include the byte-order mark, but those in decompressed text do not.
     const hadMark = decodedBytes === undefined && head.startsWith("efbbbf");
     const shift = hadMark && this.#fingerprint.isCompressed ? 3 : 0;
     return { at: Math.max(0, start.at - shift), line: start.line, anchor: start.anchor };
   }
 
-  /** @throws {StreamError} `position-lost`, unless the line that was read has only got its end. */
-  async #afterLastLine(): Promise<TextPosition> {
-    const { at, line, decodedBytes } = this.#position;
-    const next = Buffer.alloc(2);
-    if (decodedBytes === undefined && !this.#fingerprint.isCompressed)
-      await this.#file.read(next, at);
-    const [lineEnd] = /^\r?\n/.exec(next.toString("latin1")) ?? [];
-    if (lineEnd) return { at: at + lineEnd.length, line: line === undefined ? line : line + 1 };
+  /**
+   * Returns `undefined` while the end of the line that was read is incomplete.
+   *
+   * @throws {StreamError} `position-lost`, unless that line has only got its end.
+   */
+  async #afterLastLine(): Promise<TextPosition | undefined> {
+    const start = this.#inText(this.#position);
+    const bytesFrom = (at: number): ByteSource => fileSource(this.#file, at);
+    const { format, readBytes, maxRecordBytes } = this.#settings;
+    const options = { format, readBytes, maxRecordBytes };
+    const text = await (this.#fingerprint.isCompressed
+      ? TextReading.open(bytesFrom, start, options)
+      : TextReading.openGrowing(bytesFrom, start, options, true));
+    const bytes = await text?.lineEndBytes().finally(() => text.close());
+    if (bytes === undefined) return undefined;
+    const { at, line, anchor } = start;
+    if (bytes > 0) return { at: at + bytes, line: line === undefined ? line : line + 1, anchor };
     throw new StreamError(
       "position-lost",
       `the last line of ${this.#input.name} has grown after it was read, so its record was incomplete. ` +

@@ -191,6 +191,35 @@ describe("filesSource", () => {
   });
 
   it.each([
+    ["UTF-8", (text: string) => Buffer.from(text)],
+    ["UTF-16", (text: string) => Buffer.from(text, "utf16le")],
+    ["gzip", (text: string) => gzipSync(text)],
+  ])("accepts only a line end after a last line that was read, in %s", async (_, encode) => {
+    const read = async (...pieces: string[]): Promise<string[]> => {
+      const disk = await diskWith({});
+      const batches: Batch<string>[] = [];
+      for (const piece of pieces) {
+        await append(disk, "a", encode(piece));
+        const source = filesSource(lines, { fileSystem: disk });
+        batches.push(...(await batchesOf(source, positionsOf(batches))));
+      }
+      return batches.flatMap(({ records }) => records);
+    };
+    expect(await read("\ufeffa\nb", "\nc\n")).toEqual(["a", "b", "c"]);
+    expect(await read("\ufeffa\r\nb", "\r", "\n", "c")).toEqual(["a", "b", "c"]);
+    expect(await read("\ufeffa\rb", "\rc\r")).toEqual(["a", "b", "c"]);
+    await expect(read("\ufeffa\nb", "c\n")).rejects.toMatchObject({ code: "position-lost" });
+  });
+
+  it("continues after a last line that got its line end before the log was compressed", async () => {
+    const disk = await diskWith({ "app.log": "\ufeffa\nb" });
+    const positions = positionsOf(await batchesOf(filesSource(lines, { fileSystem: disk })));
+    await disk.remove("/in/app.log");
+    await append(disk, "app.log.1.gz", gzipSync("\ufeffa\nb\nc\n"));
+    expect(await recordsOf(disk, lines, positions)).toEqual(["c"]);
+  });
+
+  it.each([
     ["gets only its line end", "1\n2", "\n3\n", [3]],
     ["gets only a CRLF", "1\r\n2", "\r\n3\r\n", [3]],
     ["was invalid", "1\n[2", "]\n3\n", [[2], 3]],

@@ -443,6 +443,24 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       },
     );
 
+    it.each([
+      ["ALTER TABLE t ALTER c TYPE int USING c * 100", "column c was rewritten"],
+      ["ALTER TABLE t ALTER d TYPE numeric(10, 0)", "column d was rewritten"],
+      ["VACUUM FULL t", ""],
+      ["TRUNCATE t", ""],
+    ])(
+      "include a rewrite of a column that was added with a default: %s",
+      async (statement, trace) => {
+        await pool.query(`${insert(1, 2)}; ALTER TABLE t ADD c int DEFAULT 1, ADD d numeric DEFAULT 1.5;
+        ALTER TABLE t ALTER d DROP DEFAULT`);
+        const position = await (await started()).close();
+        await pool.query(statement);
+        const reading = open(position).all();
+        if (trace) await expect(reading).rejects.toMatchObject(lost(trace));
+        else await expect(reading).resolves.toBeInstanceOf(Array);
+      },
+    );
+
     it("include an added default, which an update of every row then sends", async () => {
       await pool.query(insert(1, 2));
       const reader = await started();

@@ -20,7 +20,7 @@ export interface TableStorage {
   readonly columns: Readonly<Record<string, string>> | null;
   /** The `attnum` of each column, which differs for another column that takes its name. */
   readonly numbers?: Readonly<Record<string, number>> | null;
-  /** The type and modifier of each column. */
+  /** The type, modifier and default's OID of each column. `ALTER TYPE` replaces the default. */
   readonly types?: Readonly<Record<string, string>> | null;
   /** The columns whose default for older rows is in the catalog, until a rewrite stores it. */
   readonly filled?: readonly string[];

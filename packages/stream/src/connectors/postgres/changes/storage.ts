@@ -18,11 +18,12 @@ export function readStorage(
         json_build_object('name', relname, 'file', relfilenode, 'isCounted', reltuples >= 0))
         FILTER (WHERE relkind = 'r'), '{}') AS leaves
     FROM tree JOIN pg_class c ON c.oid = relid GROUP BY root) tables,
-      LATERAL (SELECT json_object_agg(attname, xmin::text) AS columns,
+      LATERAL (SELECT json_object_agg(attname, pg_attribute.xmin::text) AS columns,
           json_object_agg(attname, attnum) AS numbers,
-          json_object_agg(attname, concat(atttypid, '/', atttypmod)) AS types,
+          json_object_agg(attname, concat(atttypid, '/', atttypmod, '/', d.oid)) AS types,
           coalesce(json_agg(attname) FILTER (WHERE atthasmissing), '[]') AS filled
-        FROM pg_attribute WHERE attrelid = tables.oid AND NOT attisdropped AND attnum > 0) attributes`);
+        FROM pg_attribute LEFT JOIN pg_attrdef d ON adrelid = attrelid AND adnum = attnum
+        WHERE attrelid = tables.oid AND NOT attisdropped AND attnum > 0) attributes`);
 }
 
 /** Reports each trace that has appeared since `earlier`, and returns the current storage. */
