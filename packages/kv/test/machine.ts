@@ -36,6 +36,7 @@ export function inText(result: CommandResult): CommandResult<string> {
     case "advance-revision":
     case "grant-lease":
     case "revoke-lease":
+    case "configure":
     case "disarm":
     case "load":
     case "refused":

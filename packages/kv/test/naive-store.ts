@@ -80,6 +80,8 @@ export class NaiveStore {
       }
       case "disarm":
         return { kind: "disarm", revision, disarmed: false };
+      case "configure":
+        throw new Error("the model has fixed settings");
       case "advance-revision":
       case "load":
         throw new Error("what is restored is compared with the store that it was");

@@ -16,7 +16,7 @@ function createRunner(outcomes = []) {
   const clock = new VirtualClock();
   const program = toProgram({
     state: {},
-    actions: { store: (state, length) => void (state.text = "x".repeat(length)) },
+    actions: { store: (state, length) => void (state.bytes = new Uint8Array(length)) },
   });
   const machine = new Replica(program, new Proxy({}, { get: () => () => false }));
   const apply = (command) => machine.apply([{ index: machine.index + 1, command }]);
@@ -53,7 +53,7 @@ function createRunner(outcomes = []) {
 test("a round of any size is applied whole", async () => {
   const { machine, store } = createRunner();
   for (let length = 3_000; length < 4 * MAX_COMMAND_BYTES; length += 97)
-    expect([await store(length), machine.state.text.length]).toEqual(["applied", length]);
+    expect([await store(length), machine.state.bytes.length]).toEqual(["applied", length]);
 });
 
 test.each([

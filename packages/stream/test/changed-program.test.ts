@@ -192,9 +192,11 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
       (ttl?: { ttlMs: number }): Version =>
       (stream) =>
         stream
-          .process<number>(({ state, emit }) => {
-            const count = state.value<number>("count", ttl);
-            return { onRecord: () => (count.set((count.get() ?? 0) + 1), emit(count.get()!)) };
+          .process<number>((context) => {
+            const count = context.state.value<number>("count", ttl);
+            return {
+              onRecord: () => (count.set((count.get() ?? 0) + 1), context.emit(count.get()!)),
+            };
           })
           .named("sums");
     expect(

@@ -13,8 +13,11 @@ describe.each(releases("kv-settings"))("a store's settings written by $release",
     const engine = name === "lmdb" ? LmdbEngine.open(join(stored, "state")) : undefined;
     onTestFinished(() => engine?.close());
     const options = { directory: join(stored, name), listen: "a:1" };
-    await using _node = await startKvNode(options, { engine, createTransport });
-    await using kv = await connectKv({ nodes: ["a:1"], timeoutMs: 30_000 }, { createTransport });
+    await using node = await startKvNode(options, { engine, createTransport });
+    await using kv = await connectKv(
+      { nodes: [node.address], timeoutMs: 30_000 },
+      { createTransport },
+    );
     expect([...(await kv.getStrings("")).keys()]).toEqual(["accepted"]);
     expect(await kv.configure({})).toMatchObject({
       result: { quotaBytes: 5_000, keepRevisions: 7, minLeaseTtlSeconds: 2 },

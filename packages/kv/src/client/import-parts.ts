@@ -122,6 +122,7 @@ function restoreError(outcome: Exclude<WriteOutcome<unknown>, CommittedOutcome<u
     );
   }
   const { reason } = outcome;
-  const advice = reason === "not-empty" ? "the store has been written to" : startOver;
+  const remedy = reason === "no-space" ? `${startOver} whose quotaBytes is larger` : startOver;
+  const advice = reason === "not-empty" ? "the store has been written to" : remedy;
   return new KvError(reason, `the backup was not restored (${reason}): ${advice}`);
 }

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { jsonLines } from "@quorate/records";
@@ -21,9 +21,6 @@ interface Row {
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
-const TODAY_MS = Math.floor(Date.now() / DAY_MS) * DAY_MS;
-/** The timeout catches hangs only. */
-const WAIT = { timeout: 30_000, interval: 10 };
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), "quorate-programs-"));

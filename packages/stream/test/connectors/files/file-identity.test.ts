@@ -15,7 +15,6 @@ import { append, batchesOf, diskWith, Follower, lines, positionsOf, recordsOf } 
 const rows = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, at) => `${prefix} ${at} with some padding`);
 const text = (all: readonly string[]): string => all.map((row) => `${row}\n`).join("");
-const onlyLog = { ...lines, matches: (name: string) => name === "app.log" };
 
 let warnings: unknown[] = [];
 beforeEach(() => {
