@@ -20,7 +20,6 @@ interface Row {
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), "quorate-programs-"));
