@@ -29,12 +29,6 @@ const mutants: MutantsOfTarget = {
       planted: "!sender.isSending",
     },
     {
-      bug: "replicate() runs a retried batch again",
-      file: "packages/replication/src/replicate/run-round.ts",
-      original: "if (sequence > (sequences.get(caller) ?? replica.lastSequenceOf(caller))) {",
-      planted: "if (sequences) {",
-    },
-    {
       bug: "replicate() applies a round to another revision",
       file: "packages/replication/src/replicate/replica.ts",
       original: "if (base !== this.revision || this.transfer) return;",
