@@ -185,6 +185,23 @@ export class KvStateMachine implements StateMachine {
     return this.#store.isUnused;
   }
 
+  /**
+   * Whether a command has a key that the store may accept but this engine cannot hold, as after a
+   * move from memory to LMDB. Such a command must stay out of the log.
+   *
+   * @internal
+   */
+  exceedsEngine(command: Uint8Array): boolean {
+    const { maxKeyBytes } = this.#ownSettings;
+    const allowedBytes = this.#store.settings?.maxKeyBytes ?? Infinity;
+    if (allowedBytes <= maxKeyBytes || command.length <= maxKeyBytes) return false;
+    try {
+      return hasLongerKey(decodeCommand(command), maxKeyBytes);
+    } catch {
+      return false; // Every replica rejects a malformed command.
+    }
+  }
+
   /** Reports a full store. @internal */
   explain(): string[] {
     if (!this.isFull) return [];
@@ -295,8 +312,13 @@ export class KvStateMachine implements StateMachine {
     if (recorded) return this.#record(recorded);
     const { settings } = this;
     const command = decodeAndCheck(bytes, settings.maxKeyBytes, false);
-    if (this.#ownSettings.maxKeyBytes < settings.maxKeyBytes) {
-      requireStorable(command, this.#ownSettings.maxKeyBytes);
+    const { maxKeyBytes } = this.#ownSettings;
+    if (maxKeyBytes < settings.maxKeyBytes && hasLongerKey(command, maxKeyBytes)) {
+      // This stops the node. Rejecting a valid command would make it diverge.
+      const message =
+        `the log has a key above this engine's limit of ${maxKeyBytes} bytes; ` +
+        "give this node the kind of engine on which the store was created";
+      throw new KvError("invalid-option", message);
     }
     const store = this.#store;
     try {
@@ -381,16 +403,13 @@ function decodeAndCheck(
   return decoded;
 }
 
-/** Stops a node whose engine cannot apply a valid command. Rejecting it would make it diverge. */
-function requireStorable(command: DecodedCommand, maxKeyBytes: number): void {
+function hasLongerKey(command: DecodedCommand, maxKeyBytes: number): boolean {
   try {
     if (isOperation(command)) checkOperation(command, maxKeyBytes, false);
     if (command.kind === "load") for (const { key } of command.kvs) checkKey(key, maxKeyBytes);
-  } catch (cause) {
-    const message =
-      `the log has a key above this engine's limit of ${maxKeyBytes} bytes; ` +
-      "give this node the kind of engine on which the store was created";
-    throw new KvError("invalid-option", message, { cause });
+    return false;
+  } catch (error) {
+    return commandErrorCode(error) === "key-too-large";
   }
 }
 

@@ -40,6 +40,7 @@ const STUCK_AFTER_MS = 100;
 /** A client of 0.2.0 sends this to a node whose stream is silent, and needs only some reply. */
 const FIRST_VERSION_PROBE = Buffer.from(trivialRead()).fill(FIRST_VERSION, 0, 1);
 const UNSUPPORTED: Reply = { kind: "refused", code: "unsupported-version" };
+const KEY_TOO_LARGE: Reply = { kind: "refused", code: "key-too-large" };
 
 /** Options for `serveKv`. */
 export interface ServeKvOptions {
@@ -271,6 +272,7 @@ function handleRequest(
       const write = (): Promise<Reply> =>
         (gate.opened?.then(propose) ?? propose()).then(proposalReply);
       if (isFromNewerClient(command)) return Promise.resolve(UNSUPPORTED);
+      if (log.machine.exceedsEngine(command)) return Promise.resolve(KEY_TOO_LARGE);
       if (log.machine.hasRecordedSettings) return write();
       const name = versionedNameOf(command);
       if (name === undefined && !log.machine.isUnused) return write();

@@ -14,8 +14,11 @@ export async function startCluster(options, optionsOf = () => ({})) {
   const network = createMemoryNetwork({ latencyMs: { min: 1, max: 5 } }, { clock, random });
   const createTransport = (address = "client") => network.transport(address);
   const shared = { clock, random, fileSystem: new MemoryFileSystem(), createTransport };
-  const start = (listen, at, own = {}) =>
-    startKvNode({ directory: `/${at}`, listen, peers, quotaBytes, ...options, ...own }, shared);
+  const start = (listen, at, own = {}, engine = undefined) =>
+    startKvNode(
+      { directory: `/${at}`, listen, peers, quotaBytes, ...options, ...own },
+      { ...shared, engine },
+    );
   const nodes = await clock.until(
     Promise.all(peers.map((listen, at) => start(listen, at, optionsOf(at)))),
   );
@@ -38,12 +41,14 @@ export async function startCluster(options, optionsOf = () => ({})) {
       await clock.advance(1_000);
       return [...outcomes];
     },
-    restartAll: async (changed) => {
+    restartAll: async (changed, createEngine = () => undefined) => {
       for (const node of nodes) await clock.until(node.stop());
       nodes.splice(
         0,
         3,
-        ...(await clock.until(Promise.all(peers.map((listen, at) => start(listen, at, changed))))),
+        ...(await clock.until(
+          Promise.all(peers.map((listen, at) => start(listen, at, changed, createEngine()))),
+        )),
       );
     },
   };

@@ -60,4 +60,12 @@ describe("a store's settings", () => {
     expect(joining(new KvStateMachine(), limited())()).toMatchObject({ code: "key-too-large" });
     expect(joining(limited(), new KvStateMachine())).toThrow(/above this engine's limit of 3/);
   });
+
+  it("do not let a long key stop a store that has moved to a more limited engine", async () => {
+    const { put: write, restartAll } = await startCluster({});
+    expect(await write(1, () => "old", "value")).toEqual(["committed"]);
+    await restartAll({}, () => Object.assign(new MemoryEngine(), { maxKeyBytes: 3 }));
+    expect(await write(1, () => "long", "value")).toEqual(["key-too-large"]);
+    expect(await write(1, () => "new", "value")).toEqual(["committed"]);
+  });
 });
