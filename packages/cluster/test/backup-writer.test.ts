@@ -86,6 +86,24 @@ describe("a backup writer", () => {
     expect(restorePoints.slice(1).map(({ isBroken }) => isBroken)).toEqual([false, false]);
   });
 
+  it("backs up a cluster that was restored to before a store was added, but no empty one", async () => {
+    const atMs = await addChange();
+    const shards = ["stock", "prices"];
+    const add = async ({ backup }: BackedUpCluster) => {
+      nowMs += HOUR_MS;
+      await using writer = new BackupWriter(backup, place, {}, clock);
+      return await writer.add();
+    };
+    await using extended = await BackedUpCluster.start({ shards });
+    for (const store of extended.stores.values()) await store.put("tea", "3");
+    await add(extended);
+
+    await using replacement = await BackedUpCluster.start({ shards });
+    await expect(add(replacement)).rejects.toThrow(/would displace it/);
+    await (await Restore.open(place.name, { atMs })).into(replacement.backup);
+    expect((await add(replacement)).point.stores).toMatchObject({ prices: { revision: 1 } });
+  });
+
   it("includes a section that the cluster gains while it follows", async () => {
     const layout = await cluster.backup.layout();
     const cut = await cluster.backup.cut();

@@ -100,6 +100,8 @@ interface ArchiveEnd {
   lastFull: ArchivedPart | undefined;
   /** The creation time of the newest part of any history. */
   newestMs: number;
+  /** Set by a refusal, so that its retries do not list the archive again. */
+  isOfAnotherStore?: boolean;
   readonly listedAtMs: number;
 }
 
@@ -177,6 +179,7 @@ export class PartWriter implements ArchiveWriter {
       this.#end = undefined;
       part = await this.#storage.put(exported.part, placement, onProgress);
       end.last = part;
+      end.isOfAnotherStore = false;
       if (isFull(part)) end.lastFull = part;
       end.newestMs = madeAtMs;
       this.#end = end;
@@ -188,14 +191,16 @@ export class PartWriter implements ArchiveWriter {
 
   /** Exports the next part, and decides which part and history it continues. */
   async #export(
-    { last, lastFull }: ArchiveEnd,
+    end: ArchiveEnd,
     kind: BackupKind,
     newHistory = false,
   ): Promise<{ exported: Export; history: string; base?: ArchivedPart; fullSince?: FullReason }> {
+    const { last, lastFull } = end;
     // Every kind is checked against the last part, so that a history never branches.
     const next = last ? await this.#exportAfter(last) : "first";
-    if (last && next === "another-store" && !newHistory && !(await this.#hasPassed(lastFull))) {
-      throw anotherStore(last);
+    if (last && next === "another-store" && !newHistory) {
+      end.isOfAnotherStore ||= !(await this.#hasPassed(lastFull));
+      if (end.isOfAnotherStore) throw anotherStore(last);
     }
     if (!last || typeof next === "string") {
       const fullSince = typeof next === "string" ? next : "first";
@@ -210,14 +215,27 @@ export class PartWriter implements ArchiveWriter {
     return { exported: await this.#exportFrom(0), history, fullSince: changes };
   }
 
-  /** Whether the store once had the state of `full`, as after a restore of a later revision. */
+  /**
+   * Whether the store once had the state of `full` or of a later part, as after a restore, or after
+   * a recovery that lost the last writes. Earlier parts do not count: an application may write the
+   * same first keys to every empty store.
+   */
   async #hasPassed(full: ArchivedPart | undefined): Promise<boolean> {
+    if (!full) return false;
     // Every store starts at revision 1.
-    if (!full || full.revision === 1) return false;
-    const exported = await this.#exportAfter(full);
-    if (typeof exported === "string") return false;
-    await discard(exported.part);
-    return true;
+    const fromRevision = Math.max(2, full.revision);
+    const parts = (await this.#storage.list())
+      .filter(({ history, revision }) => history === full.history && revision >= fromRevision)
+      .sort((one, other) => one.revision - other.revision);
+    // The shared parts lie between those that the store has compacted and those that it lacks.
+    for (let low = 0, high = parts.length; low < high;) {
+      const middle = (low + high) >> 1;
+      const exported = await this.#exportAfter(parts[middle]!);
+      if (typeof exported !== "string") return discard(exported.part).then(() => true);
+      if (exported === "another-store") high = middle;
+      else low = middle + 1;
+    }
+    return false;
   }
 
   /** Exports the changes after `base`, or returns the reason why the store does not continue it. */

@@ -80,6 +80,30 @@ describe("histories", () => {
     expect(await valueAt()).toBe("a");
   });
 
+  it.each([1, 2, 3, 4])(
+    "a survivor that lacks the last %i parts and has compacted the full one is backed up",
+    async (lost) => {
+      const [store, survivor] = [0, 1].map(() => new KvStateMachine({ keepRevisions: 3 }));
+      for (let round = 0; round < 20; round++) {
+        await archive.create(write(store, `${round}`));
+        if (round < 20 - lost) write(survivor, `${round}`);
+      }
+      await archive.create(write(survivor, "recovered"));
+      expect(await valueAt()).toBe("recovered");
+    },
+  );
+
+  it("a store that repeats only the writes before the last full part is refused", async () => {
+    const store = storeWith("seed");
+    await archive.create(store);
+    await archive.create(write(store, "order"), { kind: "full" });
+    await using writer = archive.writer(storeWith("seed"));
+    await expect(writer.add()).rejects.toThrow(/Restore the store first/);
+    const { listings } = objects;
+    await expect(writer.add()).rejects.toThrow(/Restore the store first/);
+    expect(objects.listings).toBe(listings);
+  });
+
   it("each restored store continues above every revision in the archive, and is backed up", async () => {
     await archive.create(storeWith("a", "b"));
     const { history } = await archive.locate();

@@ -23,6 +23,7 @@ import {
 import { isoTime } from "./output.ts";
 import { describeRotation, findOtherKey, type Place, requireKeys } from "./place.ts";
 import { GRACE_MS } from "./prune-backups.ts";
+import { TOKEN_MARGIN } from "./restore-coordination.ts";
 import {
   readManifest,
   type RestorePoint,
@@ -335,7 +336,7 @@ export class BackupWriter implements AsyncDisposable {
   async #addStore(
     name: string,
     revision: number,
-    { identity }: Cut,
+    { identity, revisions }: Cut,
   ): Promise<CreatedBackup & { atCut: Position }> {
     const { isFollowing, onProgress, onFailure } = this.#options;
     const archive = new Archive(
@@ -349,10 +350,12 @@ export class BackupWriter implements AsyncDisposable {
         ...(onFailure && { onFailure }),
       });
     this.#writers.set(name, writer);
+    // A restore skips revisions, but leaves a store empty that was added after its restore point.
+    const wasRestored = Math.max(...Object.values(revisions)) > TOKEN_MARGIN;
     const created = await writer.add({
       kind: this.#kind,
       // A restored cluster may be behind the archive. An empty one must not displace its backups.
-      newHistory: revision > 1,
+      newHistory: revision > 1 || wasRestored,
       onProgress: (bytes, about) => onProgress?.(name, bytes, about),
     });
     if (created.position.revision < revision) {

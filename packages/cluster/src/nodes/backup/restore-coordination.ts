@@ -22,7 +22,7 @@ const OWN_PREFIXES = [FILES_KEY_PREFIX, "keys/", "quorate/members", RESTORE_MARK
 const BATCH_BYTES = MAX_REQUEST_BYTES / 2;
 const WRITE = { timeoutMs: 60_000 };
 /** More revisions than the original can have used since its backup: 11 days at 1,000 per second. */
-const TOKEN_MARGIN = 1_000_000_000;
+export const TOKEN_MARGIN: number = 1_000_000_000;
 
 /**
  * Copies the keys of a backup into a running coordination store, which is never empty. Leased keys
