@@ -33,8 +33,8 @@ const bookingsByGuest = (file: string) =>
 
 async function* bookingLines(stores: Stores) {
   for (const shard of SHARDS) {
-    for await (const { value } of scan(stores[shard], withPrefix("booking/")))
-      yield `${utf8(value)}\n`;
+    const bookings = scan(stores[shard], withPrefix("booking/"), { revision: "latest" });
+    for await (const { value } of bookings) yield `${utf8(value)}\n`;
   }
 }
 

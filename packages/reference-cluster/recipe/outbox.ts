@@ -15,7 +15,7 @@ export type Send = (event: BookingEvent, name: string, signal: AbortSignal) => P
 /** Sends each due mail. After a crash between sending and deleting one, it is sent again. */
 export async function drainOutbox(kv: KvClient, send: Send, signal: AbortSignal) {
   const due = { key: "outbox/", rangeEnd: `outbox/${Date.now()}` };
-  for await (const { key, value } of scan(kv, due, { signal })) {
+  for await (const { key, value } of scan(kv, due, { revision: "latest", signal })) {
     signal.throwIfAborted();
     const name = utf8(key).replace(/^outbox\/\d+\//, "");
     const requeue = [];
