@@ -14,7 +14,7 @@ export async function startCluster(options, optionsOf = () => ({})) {
   const network = createMemoryNetwork({ latencyMs: { min: 1, max: 5 } }, { clock, random });
   const createTransport = (address = "client") => network.transport(address);
   const shared = { clock, random, fileSystem: new MemoryFileSystem(), createTransport };
-  const start = (listen, at, own = {}, engine = undefined) =>
+  const start = (listen, at, own, engine?) =>
     startKvNode(
       { directory: `/${at}`, listen, peers, quotaBytes, ...options, ...own },
       { ...shared, engine },
