@@ -1,7 +1,9 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
+import { promises } from "node:fs";
 import { cp, mkdir, mkdtemp, readdir, realpath, rm, symlink } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -172,6 +174,25 @@ describe.runIf(hasNamespaces).each([
     const other = await startContainer(image === WITH_FLOCK ? WITHOUT_FLOCK : WITH_FLOCK);
     expect(await (await startContainer(image)).send("lock")).toBe("locked");
     expect(await other.send("lock")).toMatch(/^in-use: .* is in use by process 1\b/);
+  });
+
+  it("lock a full disk against their own processes, with a warning", async () => {
+    const mount = `mount -t tmpfs -o nr_inodes=1 none "${directory}"`;
+    const { send } = await startContainer(`${image} && ${mount}`);
+    expect(await send("lock")).toBe("locked QUORATE_DATA_NOT_LOCKED");
+    expect(await send("lock")).toMatch(/^in-use/);
+  });
+
+  it("retain their lock when the disk fills up", async () => {
+    expect(await (await startContainer(image)).send("lock")).toBe("locked");
+    const full = Object.assign(new Error("no space"), { code: "ENOSPC" });
+    const spy = vi.spyOn(promises, "mkdir").mockRejectedValue(full);
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      spy.mockRestore();
+      syncBuiltinESMExports();
+    });
+    await expect(lockDirectory(directory)).rejects.toMatchObject({ code: "in-use" });
   });
 
   it("lock a read-only directory against their own processes", async () => {

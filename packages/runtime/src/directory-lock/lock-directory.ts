@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { access, constants, realpath, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { CleanupStack } from "../cleanup-stack.ts";
+import { emitWarning } from "../emit-warning.ts";
 import { FileSystemError } from "../file-system-error.ts";
 import type { FileSystem } from "../file-system.ts";
 import { usesSystemPaths } from "../layered-files.ts";
@@ -11,7 +12,7 @@ import { addressHolder, tryAddressLock } from "./address-lock.ts";
 import { tryFileLock } from "./file-lock.ts";
 import type { Attempt } from "./holder.ts";
 import { LOCK_PREFIX } from "./lock-name.ts";
-import { trySocketLock } from "./socket-lock.ts";
+import { removeIfStale, trySocketLock } from "./socket-lock.ts";
 
 /** A lock that is held until it is disposed of or its process exits, however that happens. */
 export type DirectoryLock = AsyncDisposable;
@@ -28,6 +29,7 @@ const TRANSIENT_ERRORS = new Set([
   "ENOMEM",
   "ESTALE",
 ]);
+const FULL_DISK_ERRORS = new Set(["ENOSPC", "EDQUOT"]);
 /** The type that `statfs` reports for NFS. */
 const NFS = 0x6969;
 /** An environment variable, because the volume belongs to the deployment and not to the program. */
@@ -38,8 +40,9 @@ const OPT_OUT = "QUORATE_ALLOW_UNLOCKED";
  * process, through a symbolic link or from another container. The lock is the entry `.quorate-lock`
  * in the directory, and the kernel releases it even after SIGKILL.
  *
- * The lock on a read-only directory excludes only processes in the same network namespace. So does
- * the lock on one that cannot hold a lock, which needs `QUORATE_ALLOW_UNLOCKED=1` in the environment.
+ * The lock on a read-only directory, or on one that is too full for that entry, excludes only
+ * processes in the same network namespace. So does the lock on one that cannot hold a lock, which
+ * needs `QUORATE_ALLOW_UNLOCKED=1` in the environment.
  *
  * @param scope Locks with different scopes do not exclude each other. A library passes its own
  * scope so that its caller can lock the same directory.
@@ -79,6 +82,7 @@ async function tryLock(directory: string, scope: string): Promise<Attempt> {
   } catch (error) {
     const { code = "", message } = error as NodeJS.ErrnoException;
     if (TRANSIENT_ERRORS.has(code)) throw error;
+    if (FULL_DISK_ERRORS.has(code)) return lockOnFullDisk(directory, scope, path);
     if (isUnlockedAllowed() || (await isReadOnly(directory)))
       return tryAddressLock(directory, scope);
     throw new Error(
@@ -87,6 +91,17 @@ async function tryLock(directory: string, scope: string): Promise<Attempt> {
       { cause: error },
     );
   }
+}
+
+/** A node must start on a full disk, because it may be needed to delete data. */
+async function lockOnFullDisk(directory: string, scope: string, path: string): Promise<Attempt> {
+  const found = await removeIfStale(path);
+  if (found !== "retry") return found;
+  emitWarning(
+    "QUORATE_DATA_NOT_LOCKED",
+    `${directory} has no space for a lock, so other containers are not excluded until a restart`,
+  );
+  return tryAddressLock(directory, scope);
 }
 
 function isUnlockedAllowed(): boolean {

@@ -39,7 +39,7 @@ export async function trySocketLock(path: string): Promise<Attempt> {
 }
 
 /** No socket name is used twice, so a slow caller cannot remove the socket of a later holder. */
-async function removeIfStale(path: string): Promise<Attempt> {
+export async function removeIfStale(path: string): Promise<Attempt> {
   let descriptor: number | undefined;
   try {
     descriptor = openSync(path, "r");
