@@ -14,7 +14,7 @@ export interface Committed {
   readonly timeMs: number;
 }
 
-/** What the batches of one round run on. */
+/** The values that the batches of one round share. */
 export interface RoundScope {
   readonly program: Program;
   readonly pending: PendingState;

@@ -95,8 +95,10 @@ export class Timers {
 
   /** Calls `use`, and undoes the writes that it applies. */
   tentatively<Result>(use: () => Result): Result {
-    const [before, failed] = [new Map<string, Queued | undefined>(), this.failed];
-    [this.#before, this.#failedBefore] = [before, failed];
+    const before = new Map<string, Queued | undefined>();
+    const { failed } = this;
+    this.#before = before;
+    this.#failedBefore = failed;
     try {
       return use();
     } finally {

@@ -33,7 +33,9 @@ export class HashedTransaction extends Transaction {
   }
 
   #hashWrites(): number {
-    let [digest, path, copied] = [0, 0, 0];
+    let digest = 0;
+    let path = 0;
+    let copied = 0;
     const record = (value: unknown): void => void (digest = mix(mix(digest, path), value));
     const copier = new ValueCopier({
       visit: (value) => (copied = mix(copied, value)),
@@ -78,7 +80,8 @@ export function withTimers(
   writes: readonly TimerWrite[],
   discarded: unknown,
 ): number {
-  let [sum, removed] = [0, discarded];
+  let sum = 0;
+  let removed = discarded;
   for (const write of writes) {
     if (write.kind === "fire") removed = write.name;
     if (write.kind === "cancel") sum = (sum + mix(0, write.name)) | 0;

@@ -101,7 +101,8 @@ class WriteDecoder {
     if (op === OP.bytes)
       return { op, target, key: readCount(reader), count: 0, value: reader.bytes() };
     if (op === OP.splice) {
-      const [key, count] = [readCount(reader), readCount(reader)];
+      const key = readCount(reader);
+      const count = readCount(reader);
       return { op, target, key, count, value: this.#readItems([]) };
     }
     const key = this.#value();
