@@ -48,6 +48,8 @@ export interface JobHooks {
   /** Called when `resume` has work to do. */
   readonly wake: () => void;
   readonly place: () => RecordLocation | undefined;
+  /** See `SourceInput.checkMayBeLate`. */
+  readonly checkMayBeLate: () => void;
 }
 
 /** Creates one instance of each operator of a graph and connects them. */
@@ -272,8 +274,11 @@ export class JobParts {
         counter.onBarrier();
         this.#hooks.keepPieces(id, made, rows);
       },
-      countLate: (watermarkMs, tag) =>
-        counter.countLate(watermarkMs, tag !== undefined && context.isRead(tag)),
+      countLate: (watermarkMs, tag) => {
+        const isDelivered = tag !== undefined && context.isRead(tag);
+        if (!isDelivered) this.#hooks.checkMayBeLate();
+        counter.countLate(watermarkMs, isDelivered);
+      },
       isRead: ({ name }) => outputs.isRead(name),
       observe: (measure) => void (counter.look = measure),
       stop: (resume) => {

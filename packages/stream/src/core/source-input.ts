@@ -1,6 +1,7 @@
 import type { Batch, DroppedInput } from "../connector.ts";
 import { checkTime, invalidTime } from "../check-values.ts";
-import { warnNotCaughtUp } from "../warnings.ts";
+import { StreamError } from "../stream-error.ts";
+import { describeTime, warnNotCaughtUp } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import { NO_GROUPS } from "./state/layer.ts";
@@ -65,6 +66,7 @@ export class SourceInput<T> {
   readonly #onError: OnRecordError;
   readonly #onDropped: (dropped: DroppedInput) => void;
   readonly #splits: SourceSplits;
+  readonly #restoredWatermarkMs: number;
   /** Set for one of `tableSources`, which is idle whenever it has no unread records. */
   readonly #table: TableLoad | undefined;
   readonly #idleness: Idleness;
@@ -101,6 +103,7 @@ export class SourceInput<T> {
     this.#onDropped = onDropped;
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
+    this.#restoredWatermarkMs = this.#splits.watermarkMs;
     this.#table = table && new TableLoad(table);
     const idleAfterMs = table?.loadedAfterMs ?? strategy.idleAfterMs;
     this.#idleness = new Idleness(this.#splits, idleAfterMs, processingTime.nowMs);
@@ -206,6 +209,8 @@ export class SourceInput<T> {
       split.isIdle = false;
     }
     split.hasMore = hasMore;
+    if (batch.continuesSplit !== undefined)
+      split.continuedFromMs ??= this.#splits.restored(batch.continuesSplit).watermarkMs;
     if (isActive || (!split.isKnown && !isLast)) this.#wake();
     if (batch.isUnsorted) split.deferred ??= { watermarkMs: split.watermarkMs };
     else if (split.deferred) {
@@ -214,6 +219,30 @@ export class SourceInput<T> {
       this.#advance();
     }
     this.resume();
+  }
+
+  /**
+   * Call it before the current record is dropped as late. A record that is in order within its
+   * split is late only because an earlier run ended before it was written.
+   *
+   * @throws {StreamError} `invalid-record` for such a record, unless the source has an idle timeout
+   */
+  checkMayBeLate(): void {
+    const split = this.#split;
+    const { records } = this.#batch;
+    if (split?.continuedFromMs === undefined || this.hasIdleTimeout) return;
+    const ownMs = Math.max(split.continuedFromMs, split.watermarkMs);
+    if (ownMs >= this.#restoredWatermarkMs || this.#at >= records.length) return;
+    const timestampMs = this.#strategy.timestampOf(records[this.#at] as T);
+    if (timestampMs <= ownMs || timestampMs > this.#restoredWatermarkMs) return;
+    throw new StreamError(
+      "invalid-record",
+      `the record's time is ${describeTime(timestampMs)}, but an earlier run found no more ` +
+        `records in ${split.name}, and other files moved the watermark to ` +
+        `${describeTime(this.#restoredWatermarkMs)}. Process all input again, with a source for ` +
+        "each log or a bound that covers the delay between them. To drop such records as late, " +
+        `set idleAfterMs on the source ${this.#context.id}`,
+    );
   }
 
   /** See `SourceContext.watermarkBefore`. */

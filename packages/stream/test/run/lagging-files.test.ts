@@ -1,0 +1,80 @@
+import { describe, expect, it } from "vitest";
+import { filesSource } from "../../src/connectors/files/index.ts";
+import {
+  boundedDisorder,
+  createPipeline,
+  fileCheckpoints,
+  MemorySink,
+  runPipeline,
+  tumbling,
+  type WatermarkOptions,
+} from "../../src/index.ts";
+import { append, diskWith, lines } from "../connectors/files/reading.ts";
+
+/** `run` appends to the files, counts their lines in windows of 10 ms, and returns the new output. */
+async function directory(options?: WatermarkOptions) {
+  const fileSystem = await diskWith({});
+  const run = async (added: Record<string, number[]>): Promise<readonly number[]> => {
+    for (const [name, times] of Object.entries(added))
+      await append(fileSystem, name, times.map((ms) => `${ms}\n`).join(""));
+    const sink = new MemorySink<number>();
+    const pipeline = createPipeline()
+      .from(filesSource(lines, { fileSystem }), {
+        watermarks: boundedDisorder((line: string) => Number(line), 0, options),
+      })
+      .map(() => 1)
+      .keyBy(() => 0)
+      .window(tumbling(10))
+      .reduce((a, b) => a + b)
+      .to(sink, "out");
+    const checkpoints = fileCheckpoints({ directory: "/checkpoints", fileSystem });
+    await runPipeline(pipeline, { checkpoints, onDropped() {} }).done;
+    return sink.committed;
+  };
+  return { run, rotate: (name: string) => fileSystem.rename(`/in/${name}`, `/in/${name}.1`) };
+}
+
+const refusal = {
+  code: "invalid-record",
+  message: expect.stringMatching(/earlier run.*\.log.*a source for each log.*idleAfterMs/),
+};
+
+describe("a file that lags behind another at the end of a run", () => {
+  it.each([
+    ["had nothing new", {}, "b.log"],
+    ["had grown", { "b.log": [5] }, "b.log"],
+    ["did not exist", {}, "c.log"],
+  ])("fails with a record for a closed window if it %s", async (_, grown, name) => {
+    const { run } = await directory();
+    await run({ "a.log": [1], "b.log": [1] });
+    await run({ "a.log": [11], ...grown });
+    await expect(run({ [name]: [9, 11] })).rejects.toMatchObject(refusal);
+  });
+
+  it("fails with such a record after its rotation", async () => {
+    const { run, rotate } = await directory();
+    await run({ "a.log": [1, 11], "b.log": [2] });
+    await rotate("b.log");
+    await expect(run({ "b.log.1": [9], "b.log": [12] })).rejects.toMatchObject(refusal);
+  });
+
+  it("continues a window that is still open", async () => {
+    const { run } = await directory();
+    expect(await run({ "a.log": [8], "b.log": [1] })).toEqual([]);
+    expect(await run({ "a.log": [11], "b.log": [2, 12] })).toEqual([3]);
+  });
+
+  it("drops a record that is late within the file, also after its rotation", async () => {
+    const { run, rotate } = await directory();
+    expect(await run({ "a.log": [1, 18], "b.log": [2, 12] })).toEqual([2]);
+    expect(await run({ "b.log": [3] })).toEqual([]);
+    await rotate("b.log");
+    expect(await run({ "b.log.1": [4], "b.log": [21] })).toEqual([2]);
+  });
+
+  it("drops the record if the source has idleAfterMs", async () => {
+    const { run } = await directory({ idleAfterMs: 60_000 });
+    expect(await run({ "a.log": [1, 11], "b.log": [2] })).toEqual([2]);
+    expect(await run({ "b.log": [9, 21] })).toEqual([1]);
+  });
+});
