@@ -286,13 +286,14 @@ export class FileChanges {
   ): Promise<boolean> {
     const original = name.replace(/\.(gz|zst)$/, "");
     if (original === name) return false;
-    if (isWanted) {
-      const isRead = isTracked(original) || (await this.#listing.isWanted(original));
-      if (!this.#isFollowing || !isRead) return false;
-    }
+    if (isWanted && !isTracked(original) && !(await this.#listing.isWanted(original))) return false;
     const plain = await this.#fingerprint(original);
     // If the original was removed during this scan, the next scan continues its position here.
-    return plain ? plain.matchesStart(fingerprint.start) : isTracked(original);
+    if (!plain) return isTracked(original);
+    const isCopy = plain.matchesStart(fingerprint.start);
+    // A following source sees such a copy during every rotation.
+    if (isCopy && isWanted && !this.#isFollowing) this.#warnOfCopy(name, original);
+    return isCopy;
   }
 
   /** Returns the file's fingerprint if `position` belongs to the file. */

@@ -1,0 +1,36 @@
+import { gzipSync } from "node:zlib";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { filesSource } from "../../../src/connectors/files/index.ts";
+import { append, batchesOf, diskWith, lines, positionsOf, recordsOf } from "./reading.ts";
+
+it.each([0, 1, 2])(
+  "a rotated log and its compressed copy are read once, after %i earlier runs",
+  async (earlierRuns) => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const fileSystem = await diskWith({ "app.log": "a\n" });
+    const records: string[] = [];
+    let positions = positionsOf([]);
+    const run = async (): Promise<void> => {
+      const batches = await batchesOf(filesSource(lines, { fileSystem }), positions);
+      positions = positionsOf(batches, positions);
+      records.push(...batches.flatMap((batch) => batch.records));
+    };
+    if (earlierRuns > 0) await run();
+    await append(fileSystem, "app.log", "b\n");
+    await fileSystem.rename("/in/app.log", "/in/app.log.1");
+    await append(fileSystem, "app.log", "c\n");
+    if (earlierRuns > 1) await run();
+    await append(fileSystem, "app.log.1.gz", gzipSync("a\nb\n"));
+    await run();
+    expect(String(warn.mock.lastCall?.[0])).toMatch(/app\.log\.1\.gz is a copy of app\.log\.1/);
+    await fileSystem.remove("/in/app.log.1");
+    await run();
+    expect(records.toSorted()).toEqual(["a", "b", "c"]);
+  },
+);
+
+it("a compressed file with other content than its plain namesake is read", async () => {
+  const disk = await diskWith({ "app.log": "a\n", "app.log.gz": gzipSync("b\n") });
+  expect(await recordsOf(disk, lines)).toEqual(["a", "b"]);
+});
