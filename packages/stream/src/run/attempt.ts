@@ -3,6 +3,7 @@ import { messageOf } from "@quorate/runtime/options/internal";
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { Sink } from "../connector.ts";
 import type { StoredLayer } from "../core/state/layer.ts";
+import { withoutDropped } from "../core/state/restored-layers.ts";
 import type { Graph } from "../graph.ts";
 import { StreamError } from "../stream-error.ts";
 import { Checkpointing, type CheckpointLedger, type CheckpointRequest } from "./checkpointing.ts";
@@ -55,7 +56,8 @@ export class Attempt {
     });
     // The caller awaits `ended` only after `start`, but the attempt can fail before that.
     this.ended.catch(() => {});
-    this.#subtasks = createSubtasks(from?.layers ?? savepoint, (at) => ({
+    const restored = from?.layers ?? savepoint;
+    this.#subtasks = createSubtasks(restored, (at) => ({
       onPart: (part) => this.#checkpointing.onPart(at, part),
       onDeferring: (isDeferring) => {
         this.#checkpointing.onDeferring(at, isDeferring);
@@ -64,12 +66,15 @@ export class Attempt {
       onEnded: () => this.#onEnded(at),
       onFailed: (error) => this.#fail(error),
     }));
+    // Layers with a dropped operator are stored again without it, or a later run would restore it.
+    const kept = withoutDropped(graph, restored);
+    const base = kept === restored ? from?.id : undefined;
     this.#checkpointing = new Checkpointing(
       options,
       ledger,
       this.#subtasks,
-      from?.id,
-      from ? [] : savepoint,
+      base,
+      base === undefined ? kept : [],
       (error) => this.#fail(error),
     );
   }

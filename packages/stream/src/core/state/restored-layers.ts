@@ -27,7 +27,7 @@ export function checkFits(
   }
   for (const { operators } of restored) {
     for (const id of operators.keys()) {
-      const [name] = id.split(GATE_MARK) as [string];
+      const name = nameOf(id);
       if (ids.has(id) || ids.has(name) || allowDropped.includes(name)) continue;
       throw new StreamError(
         "incompatible-state",
@@ -35,6 +35,24 @@ export function checkFits(
       );
     }
   }
+}
+
+/** Removes the operators that are not in the graph. Returns `layers` itself if there are none. */
+export function withoutDropped(
+  graph: Graph,
+  layers: readonly StoredLayer[],
+): readonly StoredLayer[] {
+  const ids = new Set(graph.map(({ id }) => id));
+  const isKept = (id: string): boolean => ids.has(id) || ids.has(nameOf(id));
+  if (layers.every(({ operators }) => [...operators.keys()].every(isKept))) return layers;
+  return layers.map((layer) => {
+    return { ...layer, operators: new Map([...layer.operators].filter(([id]) => isKept(id))) };
+  });
+}
+
+/** Returns the ID of the operator that a stored operator or gate belongs to. */
+function nameOf(id: string): string {
+  return id.split(GATE_MARK)[0] as string;
 }
 
 /** Returns one operator's layers, restricted to the key groups of one subtask. */
