@@ -46,4 +46,13 @@ describe.each([
     expect(await run("old", ["new"])).toEqual([1, 4]);
     expect(await run("old")).toEqual([2, 5]);
   });
+
+  it("the refusal of a renamed source warns that allowDropped repeats its input", async () => {
+    const run = runs();
+    await run("sum");
+    await expect(run("sum", [], "logs")).rejects.toMatchObject({
+      code: "incompatible-state",
+      message: expect.stringMatching(/now named logs, keep its old name.*a second time/),
+    });
+  });
 });

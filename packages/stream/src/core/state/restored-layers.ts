@@ -29,9 +29,14 @@ export function checkFits(
     for (const id of operators.keys()) {
       const name = nameOf(id);
       if (ids.has(id) || ids.has(name) || allowDropped.includes(name)) continue;
+      const added = graph.find((node) => node.role === "source" && !operators.has(node.id));
+      const ofSource = added
+        ? `. If it is the source that is now named ${added.id}, keep its old name: with allowDropped, ` +
+          "the source starts over, and adds its input to the other operators' state a second time"
+        : "";
       throw new StreamError(
         "incompatible-state",
-        `the checkpoint has an operator ${name} that is not in the pipeline; give an operator that name, or discard its state with allowDropped`,
+        `the checkpoint has an operator ${name} that is not in the pipeline; give an operator that name, or discard its state with allowDropped${ofSource}`,
       );
     }
   }
