@@ -269,9 +269,9 @@ describe("accumulators", () => {
     [
       "a process function",
       (keyed) =>
-        keyed.process(({ state, emit }) => {
-          const all = state.aggregating("all", tally);
-          return { onRecord: (ms) => (all.add(ms), emit(all.get())) };
+        keyed.process((context) => {
+          const all = context.state.aggregating("all", tally);
+          return { onRecord: (ms) => (all.add(ms), context.emit(all.get())) };
         }),
     ],
   ])("with nested objects do not change the earlier results of %s", async (_, build) => {

@@ -1,4 +1,4 @@
-import { isTypedArray } from "node:util/types";
+import { isDate, isTypedArray } from "node:util/types";
 
 /** The copy of each object so far. Most values are flat, so only a nested object creates the map. */
 type Copies = Map<object, object> | undefined;
@@ -57,12 +57,15 @@ function copyOfOther(value: object, copies: Map<object, object>): object {
     for (const one of value as typeof copy) copy.add(copyOf(one, copies));
     return copy;
   }
-  const copy = prototype === Date.prototype ? new Date(value as Date) : copyOfBytes(value);
+  const copy = copyOfLeaf(value, prototype);
   copies.set(value, copy);
   return copy;
 }
 
-function copyOfBytes(value: object): object {
+function copyOfLeaf(value: object, prototype: object): object {
+  // A subclass of `Date` has a longer prototype chain, and is shared.
+  if (isDate(value) && Object.getPrototypeOf(prototype) === Object.prototype)
+    return new (value.constructor as DateConstructor)(value);
   if (Buffer.isBuffer(value)) return Buffer.from(value);
   return isTypedArray(value) ? value.slice() : value;
 }

@@ -164,7 +164,7 @@ async function divided({ operator, sides, runs, readsDirectory, hazard }: Plan) 
     return "refused";
   }
   expect(dropped).toBe(0);
-  return sink.committed.toSorted();
+  return sink.committed.map(String).toSorted();
 }
 
 const CRASH = new Error("crash");
@@ -178,7 +178,7 @@ it("commits the same output however the input is divided into runs, files and ro
       const sources = planned.sides.map((all) => fromArray(all));
       await runPipeline(pipelineOf(planned.operator, sources, whole)).done;
       const output = await divided(planned);
-      if (output !== "refused") expect(output).toEqual(whole.committed.toSorted());
+      if (output !== "refused") expect(output).toEqual(whole.committed.map(String).toSorted());
     }),
     // A failure may depend on how the subtasks interleave, so shrinking it can take very long.
     { numRuns: Number(process.env["QUORATE_RUNS"] ?? 200), endOnFailure: true },

@@ -71,7 +71,7 @@ describe.each([1, 3])(
       const both = (records: number[], lateSubtask: number) => (p: Pipeline) => {
         const slow: Source<number> = {
           async *open({ subtask }) {
-            for (let turns = 0; subtask === lateSubtask && turns < 2_000; turns++)
+            for (let turns = subtask === lateSubtask ? 2_000 : 0; turns > 0; turns--)
               await setImmediate();
             if (subtask === 0) yield { records, position: 0 };
           },

@@ -155,14 +155,14 @@ const PROGRAMS: Record<string, (a: DataStream<Order>, b: DataStream<Order>) => D
   };
 
 describe("keys that are spread over the partitions", () => {
-  const spread = Array.from({ length: 300 }, (_, atMs) => {
+  const orders = Array.from({ length: 300 }, (_, atMs) => {
     return { id: `${atMs * 7}`, district: `d${atMs % 11}`, atMs };
   });
   const end: Order = { id: "end", district: "end", atMs: 10_000 };
   /** Each partition has its own period of event time, so a fast task is far ahead of the others. */
   const spread = (count: number): Order[][] =>
     Array.from({ length: count }, (_, at) => [
-      ...spread.slice((at * 300) / count, ((at + 1) * 300) / count),
+      ...orders.slice((at * 300) / count, ((at + 1) * 300) / count),
       end,
     ]);
 
@@ -171,7 +171,7 @@ describe("keys that are spread over the partitions", () => {
     async (_, build) => {
       const local = createPipeline();
       const expected = new MemorySink<string>();
-      build(local.from(fromArray(spread), timed()), local.from(fromArray(spread), timed())).to(
+      build(local.from(fromArray(orders), timed()), local.from(fromArray(orders), timed())).to(
         expected,
         "out",
       );
@@ -267,11 +267,11 @@ describe("keys that are spread over the partitions", () => {
       now: () => 100 * systemClock.now(),
     });
     const decode = ({ value }: KafkaRecord): Order => JSON.parse(String(value)) as Order;
-    const orders = kafkaSource(
+    const hurried = kafkaSource(
       { brokers: [broker.address], topics: [input], decode, maxWaitMs: 20 },
       { clock: fastClock },
     );
-    const app = await application((pipeline) => countPerTen(pipeline.from(orders, timed())));
+    const app = await application((pipeline) => countPerTen(pipeline.from(hurried, timed())));
     const witness = await application((pipeline) =>
       countPerTen(pipeline.from(source(input), timed(500))),
     );
