@@ -3,6 +3,7 @@ import { emitWarning } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { type BackupPart, discard } from "../backup/export-backup.ts";
 import { hashOfKeys, type StateHashes } from "../backup/live-hash.ts";
+import { SKIPPED_REVISIONS } from "../client/import-parts.ts";
 import { KvError, validate } from "../kv-error.ts";
 import { CREATE_RULES } from "./archive-rules.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
@@ -204,7 +205,12 @@ export class PartWriter implements ArchiveWriter {
     }
     if (!last || typeof next === "string") {
       const fullSince = typeof next === "string" ? next : "first";
-      return { exported: await this.#exportFrom(0), history: this.#newHistory(), fullSince };
+      const exported = await this.#exportFrom(0);
+      if (last && last.revision > 1 && !newHistory && isRestoredBlank(exported.part)) {
+        await discard(exported.part);
+        throw anotherStore(last);
+      }
+      return { exported, history: this.#newHistory(), fullSince };
     }
     const { history } = last;
     if (kind === "incremental") return { exported: next, history, base: last };
@@ -337,6 +343,11 @@ function mismatch(base: ArchivedPart, { part, hashes }: Export): FullReason | un
 function hasNothingNew(part: BackupPart, last: ArchivedPart | undefined): boolean {
   if (part.revision < part.fromRevision) return true;
   return part.fromRevision === last?.fromRevision && part.revision === last.revision;
+}
+
+/** Whether a store has only restored the backup of one that was never written, and so looks compacted. */
+function isRestoredBlank({ revision, aboutBytes }: BackupPart): boolean {
+  return aboutBytes === 0 && revision === SKIPPED_REVISIONS + 2;
 }
 
 function anotherStore(last: ArchivedPart): KvError {

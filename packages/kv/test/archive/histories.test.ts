@@ -80,6 +80,15 @@ describe("histories", () => {
     expect(await valueAt()).toBe("a");
   });
 
+  it("a store that has restored the backup of an empty one does not displace the backups", async () => {
+    await archive.create(storeWith("a"));
+    await using store = await startLocalKv();
+    const kv = await store.client();
+    await kv.importFrom([await kv.exportFrom(0)]);
+    await expect(archive.create(kv)).rejects.toThrow(/Restore the store first/);
+    expect(await valueAt()).toBe("a");
+  });
+
   it.each([1, 2, 3, 4])(
     "a survivor that lacks the last %i parts and has compacted the full one is backed up",
     async (lost) => {
