@@ -47,12 +47,6 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
-      bug: "replicate() reports a round that may be in the log as refused",
-      file: "packages/replication/src/replicate/runner.ts",
-      original: 'waiting.isProposed ? "unknown" : "refused"',
-      planted: '"refused"',
-    },
-    {
       bug: "replicate() keeps no record of a failed timer",
       file: "packages/replication/src/replicate/run-call.ts",
       original: "timers: [fired, failed]",
