@@ -1,4 +1,5 @@
 import { type Batch, decodeEntry, encodeEntry } from "./entry.ts";
+import { SLOW_ATTEMPT_MS } from "./pending-calls.ts";
 import type { CallResult } from "./run-call.ts";
 
 /** A batch on its way into a round. It runs again whenever its round is not applied. */
@@ -22,6 +23,11 @@ export class Submission {
     this.bytes = bytes ?? encodeEntry(batch);
     this.runs = isOwn && [];
     this.#unused = batch;
+  }
+
+  /** Whether a run has blocked this node. The next needs a hold, wherever it is. */
+  get wasSlow(): boolean {
+    return (this.firstRunMs ?? 0) >= SLOW_ATTEMPT_MS;
   }
 
   /** Returns the batch for one run. Each needs its own, because an action may change its arguments. */

@@ -32,7 +32,7 @@ function charging(isEdited: boolean, block: (durationMs: number) => void) {
     return [state.charges.push(text) - 1, text];
   }
   function chargeLater(this: TimerContext, _state: State, id: number, takesMs: number): void {
-    this.schedule("slow", this.now, "charge", id, takesMs);
+    this.schedule("slow", this.now + 1_000, "charge", id, takesMs);
   }
   return {
     charge,
