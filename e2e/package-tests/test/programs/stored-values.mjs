@@ -1,14 +1,14 @@
-// Prints a line of JSON for each seed, with all that replicas must compute alike from generated
-// values. stored-values.long.test.ts bundles it with the sources of two releases.
+// Prints a line of JSON for each seed, with all that two releases must compute alike from
+// generated values. stored-values.long.test.ts bundles it with the sources of two releases.
 import { createHash } from "node:crypto";
 import { inspect } from "node:util";
 import { encodeResult } from "@quorate/replication/src/replicate/client/protocol.ts";
-import { decodeEntry, encodeEntry } from "@quorate/replication/src/replicate/entry.ts";
+import { decodeEntry } from "@quorate/replication/src/replicate/entry.ts";
 import { copyCall } from "@quorate/replication/src/replicate/pending-calls.ts";
+import { Replica } from "@quorate/replication/src/replicate/replica.ts";
 import { runQuery } from "@quorate/replication/src/replicate/run-action.ts";
-import { runCall } from "@quorate/replication/src/replicate/run-call.ts";
-import { encodeState } from "@quorate/replication/src/replicate/state/state-codec.ts";
-import { Timers } from "@quorate/replication/src/replicate/timers.ts";
+import { decodeImage } from "@quorate/replication/src/replicate/state-image.ts";
+import { encodeState, encodeValue } from "@quorate/replication/src/replicate/state/state-codec.ts";
 import { seededRandom } from "@quorate/runtime";
 
 const CALLS_PER_SEED = 8;
@@ -91,7 +91,11 @@ const actions = {
     throw value;
   },
 };
-const program = { actions: new Map(Object.entries(actions)) };
+const initial = { map: new Map(), fields: {}, list: [] };
+const program = { actions: new Map(Object.entries(actions)), state: initial, version: 1 };
+const UNOBSERVED = new Proxy({}, { get: () => () => false });
+/** The first byte of an entry in a log of calls. */
+const CALL_LOG = 0xa1;
 
 function fingerprint(...parts) {
   const hash = createHash("sha256");
@@ -107,26 +111,40 @@ function sent(threw, value) {
   }
 }
 
-function observe(seed) {
+async function observe(seed) {
   const { below, pick, value } = generator(`values/${seed}`);
-  const state = { map: new Map(), fields: {}, list: [] };
-  const timers = new Timers(program);
-  const scope = { program, state, timers, timeMs: 0, seed: "seed", wantsResults: true };
+  const replica = new Replica(program, UNOBSERVED);
+  const commit = (entry) => {
+    const command = encodeValue(entry, CALL_LOG);
+    replica.apply([{ index: replica.index + 1, command }]);
+    return command;
+  };
+  commit({ kind: "begin", id: "t" });
+  commit({ kind: "part", id: "t", part: 0, frame: 0, bytes: encodeValue(initial) });
+  commit({ kind: "install", id: "t", parts: 1, version: 1 });
   const calls = Array.from({ length: CALLS_PER_SEED }, (_, position) => {
     const action = pick(Object.keys(actions));
     const { call, bytes } = copyCall(action, [pick(["a", "b", 1]), value()]);
-    const entry = encodeEntry({ kind: "batch", calls: [call] });
+    const entry = commit({
+      kind: "batch",
+      caller: "c",
+      sequence: position + 1,
+      version: 1,
+      timeMs: 0,
+      calls: [call],
+    });
     const [decoded] = decodeEntry(entry).calls;
     const all = { depth: null, maxArrayLength: null, maxStringLength: null, breakLength: Infinity };
     const shown = fingerprint(Buffer.from(inspect(decoded, all), "utf16le"));
-    const { digest, effect, threw, value: result } = runCall(scope, decoded, position);
-    const outcome = { digest, effect, result: sent(threw, result) };
-    return { action, bytes, entry: fingerprint(entry), decoded: shown, ...outcome };
+    const result = sent(action === "fail", decoded[1][1]);
+    return { action, bytes, entry: fingerprint(entry), decoded: shown, result };
   });
+  const { header, state, timers } = await decodeImage("snapshot", replica.snapshot());
+  const digests = header[1].calls.map(({ digest }) => digest);
   const query = (view) => [view.map, below(4) === 0 ? { bad: pick(UNSTORABLE)() } : view.list];
   const queried = sent(false, runQuery(state, query));
-  return { seed, calls, queried, frames: fingerprint(...encodeState(state)) };
+  return { seed, calls, digests, queried, frames: fingerprint(...encodeState([state, timers])) };
 }
 
 for (let seed = 0; seed < Number(process.argv[2]); seed++)
-  console.log(JSON.stringify(observe(seed)));
+  console.log(JSON.stringify(await observe(seed)));
