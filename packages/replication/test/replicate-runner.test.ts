@@ -37,7 +37,7 @@ function createRunner(outcomes = []) {
     caller: "me",
     timeoutMs: 10_000,
     maxCommandBytes: MAX_COMMAND_BYTES,
-    log: { machine, propose, status: () => ({ nodeId: "me" }) },
+    log: { machine, propose, status: () => ({ nodeId: "me", leader: "me" }) },
     readiness: { isReady: true, until: (...given) => waiters.until(...given), stop },
   };
   const runner = new Runner({ ...parts, writer: new EntryWriter(parts) });

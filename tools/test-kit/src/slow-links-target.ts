@@ -16,7 +16,7 @@ import {
   type SimulationTarget,
   type TargetFailure,
 } from "@quorate/simulation";
-import { type Transport, TransportError } from "@quorate/transport";
+import { createMemoryNetwork, type Transport, TransportError } from "@quorate/transport";
 import { addressOf, withAddresses } from "./replicate/address-transport.ts";
 import { skipPreallocation } from "./skip-preallocation.ts";
 
@@ -60,6 +60,7 @@ const OTHER_PROTOCOL = "other";
 const PATIENCE_MS = 30 * TIMEOUT_MS;
 
 const STATE_BYTES = 600_000;
+const BACKUP = "/backup";
 
 interface State {
   uploads: number;
@@ -68,11 +69,12 @@ interface State {
 
 const actions = {
   upload: (state: State, _bytes: Uint8Array) => ++state.uploads,
-  grow: (state: State) => void (state.content = new Uint8Array(STATE_BYTES)),
 };
 
 interface Instance {
   readonly node: Replicated<State, typeof actions>;
+  /** Writes `BACKUP`, with a state of `STATE_BYTES`. */
+  readonly writeBackup: () => Promise<void>;
   readonly transport: Transport;
 }
 type Host = SimulatedNode<Instance>;
@@ -110,7 +112,9 @@ class SlowLinksRun {
       this.#timing = { electionTimeoutMs: SHORT_TIMEOUT_MS, heartbeatMs: SHORT_TIMEOUT_MS / 10 };
     for (const host of this.#hosts) await host.start();
     await world.run((3 + world.random.next()) * TIMEOUT_MS);
-    await this.#serve(this.#hosts, 0, 3);
+    // A transfer restores a backup, which needs a cluster without calls.
+    if (scenario.startsWith("state transfer")) await this.#pass(1);
+    else await this.#serve(this.#hosts, 0, 3);
     const leader = this.#leaders[0]!;
     const followers = this.#hosts.filter((host) => host !== leader);
     this.#elections = 0;
@@ -329,10 +333,10 @@ class SlowLinksRun {
 
   /** The state must cross each link once, in little more than the time that its bytes take. */
   async #transferState(sender: Host, transitMs: number): Promise<void> {
-    const { node } = sender.instance!;
-    await this.#finish([node.actions.grow()], TIMEOUT_MS);
+    const { node, writeBackup } = sender.instance!;
+    await this.#finish([writeBackup()], TIMEOUT_MS);
     this.#bytes.clear();
-    await this.#finish([node.repair()], transitMs + 3 * TIMEOUT_MS);
+    await this.#finish([node.restore(BACKUP)], transitMs + 3 * TIMEOUT_MS);
     await this.#serve(this.#hosts, 0, 1);
     if (this.#elections > 0) throw new Error(`${this.#elections} leader changes`);
     for (const [link, bytes] of this.#bytes) {
@@ -393,7 +397,17 @@ class SlowLinksRun {
       },
       { clock, random, fileSystem, createTransport: () => ({ ...transport, send }) },
     );
-    return { node, transport };
+    const writeBackup = async (): Promise<void> => {
+      const state = { uploads: 0, content: new Uint8Array(STATE_BYTES) };
+      const network = createMemoryNetwork({}, { clock, random });
+      await using alone = await replicateWith(
+        consensus,
+        { directory: "/alone", state, actions: {} },
+        { clock, random, fileSystem, createTransport: (address) => network.transport(address) },
+      );
+      await alone.backup(BACKUP);
+    };
+    return { node, writeBackup, transport };
   }
 
   #sendOther(from: Host, to: readonly Host[], payload: Uint8Array = this.#payload): void {
