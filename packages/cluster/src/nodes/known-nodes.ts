@@ -54,7 +54,9 @@ export class KnownNodes<T extends PeerList = TcpTransport> {
       const message = `${options.nodeId} must not listen at ${host} without TLS: any client could impersonate a node`;
       throw new ClusterError("invalid-option", message);
     }
-    return new KnownNodes(createTransport(options), options.peers ?? {});
+    // Each process stops its own parts first. A drain would wait for the watches of the others.
+    const transport = createTransport({ drainTimeoutMs: 0, ...options });
+    return new KnownNodes(transport, options.peers ?? {});
   }
 
   /** Returns the current node names. Store clients take this function as their `nodes` option. */
