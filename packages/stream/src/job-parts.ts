@@ -48,8 +48,6 @@ export interface JobHooks {
   /** Called when `resume` has work to do. */
   readonly wake: () => void;
   readonly place: () => RecordLocation | undefined;
-  /** See `SourceInput.checkMayBeLate`. */
-  readonly checkMayBeLate: () => void;
 }
 
 /** Creates one instance of each operator of a graph and connects them. */
@@ -257,6 +255,7 @@ export class JobParts {
     const flow = this.#wiring.flows[at] as Flow;
     const backpressure = this.#wiring.backpressureOn(at);
     const state = this.#state;
+    let upstream: readonly SourceInput<unknown>[] | undefined;
     const context: OperatorContext = {
       ...this.#checkpointContextOf(id),
       isNamed: id !== `${this.#graph[at]?.kind}-${at}`,
@@ -274,10 +273,12 @@ export class JobParts {
         counter.onBarrier();
         this.#hooks.keepPieces(id, made, rows);
       },
-      countLate: (watermarkMs, tag) => {
+      countLate: (timestampMs, watermarkMs, tag) => {
         const isDelivered = tag !== undefined && context.isRead(tag);
-        if (!isDelivered) this.#hooks.checkMayBeLate();
         counter.countLate(watermarkMs, isDelivered);
+        if (isDelivered) return;
+        for (const source of (upstream ??= this.#sourcesOf(at)))
+          source.noteDropped(timestampMs, watermarkMs);
       },
       isRead: ({ name }) => outputs.isRead(name),
       observe: (measure) => void (counter.look = measure),
@@ -297,6 +298,14 @@ export class JobParts {
       sideOutput: ({ name }) => outputs.side(name),
     };
     return context;
+  }
+
+  /** Returns the sources whose records can reach a node. */
+  #sourcesOf(at: number): readonly SourceInput<unknown>[] {
+    const nodes = new Set([this.#graph[at] as GraphNode]);
+    for (const { inputs } of nodes)
+      for (const { from } of inputs) nodes.add(this.#graph[from] as GraphNode);
+    return [...nodes].flatMap(({ id }) => this.sources.get(id) ?? []);
   }
 
   #checkpointContextOf(id: string): GateContext {

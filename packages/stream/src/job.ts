@@ -111,7 +111,6 @@ export class Job {
       stop: (stopped) => void this.#stopped.push(stopped),
       wake: options.onReady ?? (() => {}),
       place: () => this.#pushing?.place,
-      checkMayBeLate: () => this.#pushing?.checkMayBeLate(),
     });
     const { sources, sinks, outputs, gates } = this.#parts;
     this.sources = sources;

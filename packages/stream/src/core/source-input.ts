@@ -1,7 +1,6 @@
 import type { Batch, DroppedInput } from "../connector.ts";
 import { checkTime, invalidTime } from "../check-values.ts";
-import { StreamError } from "../stream-error.ts";
-import { describeTime, warnNotCaughtUp } from "../warnings.ts";
+import { warnNotCaughtUp } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import { NO_GROUPS } from "./state/layer.ts";
@@ -17,6 +16,7 @@ import {
 import { TableLoad, type TableLoadOptions } from "./table-load.ts";
 import type { Horizon } from "./time/horizon.ts";
 import { Idleness } from "./time/idleness.ts";
+import type { Lag } from "./time/lagging-splits.ts";
 import { hasEventTime, type WatermarkStrategy } from "./time/watermarks.ts";
 
 /**
@@ -57,6 +57,7 @@ export class SourceInput<T> {
   pausedMs = 0;
   /** The watermark as it was at least `LEAD_RECORDS` records ago. */
   earlierWatermarkMs: number = -Infinity;
+  readonly lag: Lag;
   /** The next value of `earlierWatermarkMs`, and the number of records when it was taken. */
   #sample = { watermarkMs: -Infinity, records: 0 };
   readonly #horizon: Horizon;
@@ -66,7 +67,6 @@ export class SourceInput<T> {
   readonly #onError: OnRecordError;
   readonly #onDropped: (dropped: DroppedInput) => void;
   readonly #splits: SourceSplits;
-  readonly #restoredWatermarkMs: number;
   /** Set for one of `tableSources`, which is idle whenever it has no unread records. */
   readonly #table: TableLoad | undefined;
   readonly #idleness: Idleness;
@@ -103,7 +103,8 @@ export class SourceInput<T> {
     this.#onDropped = onDropped;
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
-    this.#restoredWatermarkMs = this.#splits.watermarkMs;
+    const { watermarkMs } = this.#splits;
+    this.lag = { source: context.id, watermarkMs, oldest: undefined, droppedMs: -Infinity };
     this.#table = table && new TableLoad(table);
     const idleAfterMs = table?.loadedAfterMs ?? strategy.idleAfterMs;
     this.#idleness = new Idleness(this.#splits, idleAfterMs, processingTime.nowMs);
@@ -221,28 +222,19 @@ export class SourceInput<T> {
     this.resume();
   }
 
-  /**
-   * Call it before the current record is dropped as late. A record that is in order within its
-   * split is late only because an earlier run ended before it was written.
-   *
-   * @throws {StreamError} `invalid-record` for such a record, unless the source has an idle timeout
-   */
-  checkMayBeLate(): void {
+  /** Call it when an operator downstream drops a record as late, with that operator's watermark. */
+  noteDropped(timestampMs: number, watermarkMs: number): void {
+    const { lag } = this;
+    if (watermarkMs <= lag.watermarkMs) lag.droppedMs = Math.max(lag.droppedMs, timestampMs);
+  }
+
+  /** Call it for a record that is behind the watermark of the earlier run. */
+  #noteBehind(timestampMs: number): void {
     const split = this.#split;
-    const { records } = this.#batch;
     if (split?.continuedFromMs === undefined || this.hasIdleTimeout) return;
-    const ownMs = Math.max(split.continuedFromMs, split.watermarkMs);
-    if (ownMs >= this.#restoredWatermarkMs || this.#at >= records.length) return;
-    const timestampMs = this.#strategy.timestampOf(records[this.#at] as T);
-    if (timestampMs <= ownMs || timestampMs > this.#restoredWatermarkMs) return;
-    throw new StreamError(
-      "invalid-record",
-      `the record's time is ${describeTime(timestampMs)}, but an earlier run found no more ` +
-        `records in ${split.name}, and other files moved the watermark to ` +
-        `${describeTime(this.#restoredWatermarkMs)}. Process all input again, with a source for ` +
-        "each log or a bound that covers the delay between them. To drop such records as late, " +
-        `set idleAfterMs on the source ${this.#context.id}`,
-    );
+    const isInOrder = timestampMs > Math.max(split.continuedFromMs, split.watermarkMs);
+    if (isInOrder && timestampMs < (this.lag.oldest?.timestampMs ?? Infinity))
+      this.lag.oldest = { split: split.name, timestampMs };
   }
 
   /** See `SourceContext.watermarkBefore`. */
@@ -396,6 +388,7 @@ export class SourceInput<T> {
     const { flow } = this.#context;
     const next = this.#next;
     const { limitMs } = this.#horizon;
+    const resumedAtMs = this.lag.watermarkMs;
     let splitMs = split.watermarkMs;
     let { watermarkMs } = this.#splits;
     for (let at = this.#at; at < end; at++) {
@@ -413,6 +406,7 @@ export class SourceInput<T> {
         this.#onError(error, value, 0);
         continue;
       }
+      if (timestampMs <= resumedAtMs) this.#noteBehind(timestampMs);
       next.record(value, timestampMs);
       if (aheadMs <= splitMs) continue;
       if (aheadMs > limitMs) {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "@quorate/runtime";
 import type { CheckpointLayer } from "../core/state/layer.ts";
+import type { Lag } from "../core/time/lagging-splits.ts";
 import type { Graph } from "../graph.ts";
 import { Job, type JobOptions } from "../job.ts";
 import type { DroppedByOperator } from "./dropped-records.ts";
@@ -18,6 +19,7 @@ export interface CheckpointPart {
   readonly transactions: ReadonlyMap<string, unknown>;
   /** The records that the subtask dropped between its start and the barrier. */
   readonly dropped: DroppedByOperator;
+  readonly lags: readonly Lag[];
 }
 
 /** Time that a barrier waits for records before the checkpoint stores them unprocessed. */
@@ -282,7 +284,8 @@ export class Subtask {
       const transaction = writing.prepared(id);
       if (transaction !== undefined) transactions.set(writing.id, transaction);
     }
-    return { id, layer, transactions, dropped: this.job.dropped() };
+    const lags = [...this.job.sources.values()].map(({ lag }) => lag);
+    return { id, layer, transactions, dropped: this.job.dropped(), lags };
   }
 
   /**

@@ -5,30 +5,29 @@ import {
   createPipeline,
   fileCheckpoints,
   MemorySink,
-  runPipeline,
   tumbling,
   type WatermarkOptions,
 } from "../../src/index.ts";
 import { append, diskWith, lines } from "../connectors/files/reading.ts";
+import { runSubtasks } from "./in-one-thread.ts";
 
 /** `run` appends to the files, counts their lines in windows of 10 ms, and returns the new output. */
-async function directory(options?: WatermarkOptions) {
+async function logs({ subtasks = 1, isAsync = false }, options?: WatermarkOptions) {
   const fileSystem = await diskWith({});
   const run = async (added: Record<string, number[]>): Promise<readonly number[]> => {
     for (const [name, times] of Object.entries(added))
       await append(fileSystem, name, times.map((ms) => `${ms}\n`).join(""));
     const sink = new MemorySink<number>();
-    const pipeline = createPipeline()
-      .from(filesSource(lines, { fileSystem }), {
-        watermarks: boundedDisorder((line: string) => Number(line), 0, options),
-      })
-      .map(() => 1)
+    const read = createPipeline().from(filesSource(lines, { fileSystem }), {
+      watermarks: boundedDisorder((line: string) => Number(line), 0, options),
+    });
+    const pipeline = (isAsync ? read.asyncMap(async () => 1) : read.map(() => 1))
       .keyBy(() => 0)
       .window(tumbling(10))
       .reduce((a, b) => a + b)
       .to(sink, "out");
     const checkpoints = fileCheckpoints({ directory: "/checkpoints", fileSystem });
-    await runPipeline(pipeline, { checkpoints, onDropped() {} }).done;
+    await runSubtasks(pipeline, subtasks, { checkpoints, onDropped() {} }).done;
     return sink.committed;
   };
   return { run, rotate: (name: string) => fileSystem.rename(`/in/${name}`, `/in/${name}.1`) };
@@ -39,7 +38,13 @@ const refusal = {
   message: expect.stringMatching(/earlier run.*\.log.*a source for each log.*idleAfterMs/),
 };
 
-describe("a file that lags behind another at the end of a run", () => {
+describe.each([
+  ["in one thread", {}],
+  ["in three threads", { subtasks: 3 }],
+  ["before an asynchronous operator", { isAsync: true }],
+])("a file that lags behind another at the end of a run %s", (_title, shape) => {
+  const directory = (options?: WatermarkOptions) => logs(shape, options);
+
   it.each([
     ["had nothing new", {}, "b.log"],
     ["had grown", { "b.log": [5] }, "b.log"],
@@ -70,6 +75,13 @@ describe("a file that lags behind another at the end of a run", () => {
     expect(await run({ "b.log": [3] })).toEqual([]);
     await rotate("b.log");
     expect(await run({ "b.log.1": [4], "b.log": [21] })).toEqual([2]);
+  });
+
+  it("drops a straggler, although another record is behind the other file", async () => {
+    const { run } = await directory();
+    expect(await run({ "a.log": [1, 18], "b.log": [2, 12] })).toEqual([2]);
+    expect(await run({ "a.log": [3], "b.log": [14] })).toEqual([]);
+    expect(await run({ "a.log": [21], "b.log": [22] })).toEqual([3]);
   });
 
   it("drops the record if the source has idleAfterMs", async () => {

@@ -100,6 +100,7 @@ export class FileChanges {
       const fingerprint = await this.#fingerprint(name);
       if (!fingerprint) continue;
       if (await this.#isCompressedCopy(name, fingerprint, isWanted, isTracked)) continue;
+      if (this.#isExtractedCopy(name, fingerprint, known, isTracked)) continue;
       if (!isWanted && !archives.isMissedRotation(name, fingerprint.checksum)) continue;
       const file = await this.#asNew(
         { name, entry, position: fingerprint.start },
@@ -294,6 +295,22 @@ export class FileChanges {
     // A following source sees such a copy during every rotation.
     if (isCopy && isWanted && !this.#isFollowing) this.#warnOfCopy(name, original);
     return isCopy;
+  }
+
+  /** `gunzip -k` leaves the text of a known archive beside it. */
+  #isExtractedCopy(
+    name: string,
+    fingerprint: Fingerprint,
+    known: ReadonlyMap<string, KnownFile>,
+    isTracked: (name: string) => boolean,
+  ): boolean {
+    const archive = known.get(`${name}.gz`) ?? known.get(`${name}.zst`);
+    if (!archive || !isTracked(archive.name) || archive.position.head === "") return false;
+    const { position } = archive;
+    const isLonger = position.isEnd && fingerprint.size > position.at;
+    if (isLonger || !fingerprint.matchesStart({ ...position, decodedBytes: 0 })) return false;
+    this.#warnOfCopy(name, archive.name);
+    return true;
   }
 
   /** Returns the file's fingerprint if `position` belongs to the file. */

@@ -34,3 +34,19 @@ it("a compressed file with other content than its plain namesake is read", async
   const disk = await diskWith({ "app.log": "a\n", "app.log.gz": gzipSync("b\n") });
   expect(await recordsOf(disk, lines)).toEqual(["a", "b"]);
 });
+
+it.each([
+  ["its text is not read again", "a\nb\n".repeat(100), []],
+  ["other text under its name is read", "c\nd\n", ["c", "d"]],
+])("next to an archive that was read, %s", async (_, text, expected) => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const fileSystem = await diskWith({ "app.log.1.gz": gzipSync("a\nb\n".repeat(100)) });
+  const positions = positionsOf(await batchesOf(filesSource(lines, { fileSystem })));
+  await append(fileSystem, "app.log.1", text);
+  const batches = await batchesOf(filesSource(lines, { fileSystem }), positions);
+  expect(batches.flatMap((batch) => batch.records)).toEqual(expected);
+  await fileSystem.remove("/in/app.log.1.gz");
+  const last = await batchesOf(filesSource(lines, { fileSystem }), positionsOf(batches, positions));
+  expect(last.flatMap((batch) => batch.records)).toEqual([]);
+});
