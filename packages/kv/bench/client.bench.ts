@@ -21,6 +21,12 @@ const OUTSTANDING = 1_000;
 /** A single-node log that commits immediately, to measure only client, codec, server and store. */
 function instantLog(): ReplicatedLog<KvStateMachine> {
   const machine = new SessionedStateMachine(new KvStateMachine());
+  const status: Partial<ReplicationStatus> = {
+    nodeId: "node",
+    role: "leader",
+    leader: "node",
+    voters: ["node"],
+  };
   let index = 0;
   const append = (command: Uint8Array): ReturnType<typeof machine.apply>[number] =>
     machine.apply([{ index: ++index, command }])[0]!;
@@ -41,7 +47,7 @@ function instantLog(): ReplicatedLog<KvStateMachine> {
       return { kind: "committed", index, result: index };
     },
     read: async (query) => ({ index, value: query(machine.machine) }),
-    status: () => ({ nodeId: "node", role: "leader", leader: "node" }) as ReplicationStatus,
+    status: () => status as ReplicationStatus,
     explain: () => [],
     onLeader: () => () => {},
   };
