@@ -73,6 +73,16 @@ describe("lockDirectory", () => {
     await expect(lockDirectory(directory)).rejects.toMatchObject({ code: "in-use" });
   });
 
+  it("refuses a socket as the lock on NFS, where it excludes no other machine", async () => {
+    await mkdir(join(directory, ".quorate-lock"));
+    const statfs = vi.spyOn(promises, "statfs").mockResolvedValue({ type: 0x6969 });
+    syncBuiltinESMExports();
+    onTestFinished(() => (statfs.mockRestore(), syncBuiltinESMExports()));
+    await expect(lockDirectory(directory)).rejects.toThrow(/NFS needs .*QUORATE_ALLOW_UNLOCKED=1/);
+    statfs.mockResolvedValue({ type: 0xef53 });
+    await hold(directory);
+  });
+
   it("keeps any two scopes independent", async () => {
     const scopes = ["", "wal", "WAL", "../a/b", "x".repeat(300)];
     const locks = await Promise.all(scopes.map((scope) => lockDirectory(directory, scope)));
