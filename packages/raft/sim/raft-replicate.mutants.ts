@@ -35,6 +35,18 @@ const mutants: MutantsOfTarget = {
       planted: "if (base < 0 || this.transfer) return;",
     },
     {
+      bug: "replicate() decodes a transfer on top of the frames of an aborted one",
+      file: "packages/replication/src/replicate/transfer.ts",
+      original: "    this.#decoder = new TransferDecoder();",
+      planted: "",
+    },
+    {
+      bug: "replicate() reports a round that may be in the log as refused",
+      file: "packages/replication/src/replicate/runner.ts",
+      original: 'mayBeApplied ? "unknown" : "refused"',
+      planted: 'mayBeApplied ? "refused" : "refused"',
+    },
+    {
       bug: "replicate() runs a migration's trial on the live state",
       file: "packages/replication/src/replicate/state-sync.ts",
       original: "if (!program.migrate) return current;",
