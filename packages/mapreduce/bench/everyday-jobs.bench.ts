@@ -14,7 +14,7 @@ import {
 import { measureSide, type Side } from "./processes.ts";
 import { checkSameRows, type ResultRow } from "./same-rows.ts";
 import { type Tables, tablesAt } from "./tables.ts";
-import { inputScale, type Workload, WORKLOADS } from "./workloads.ts";
+import { inputScale, SHAPE_WORKLOADS, type Workload, WORKLOADS } from "./workloads.ts";
 
 const SCRIPT = "plain script";
 /** The goals for the geometric means, as multiples of the script's time. */
@@ -25,19 +25,20 @@ const bench: Bench = defineBench(async (options) => {
   const scale = inputScale(options.quick);
   let tables: Promise<Tables> | undefined;
   const results: WorkloadRows[] = [];
-  for (const workload of WORKLOADS) {
+  for (const workload of [...WORKLOADS, ...SHAPE_WORKLOADS]) {
     results.push(await measureWorkload(options, workload, () => (tables ??= tablesAt(scale))));
   }
+  const queries = results.slice(0, WORKLOADS.length);
   return [
     ...results.flatMap(({ cpu, wall, memory }) => [cpu, wall, memory]),
     meanRatio(
       "CPU time on 1 thread",
-      results.map(({ cpu }) => cpu),
+      queries.map(({ cpu }) => cpu),
       MAX_CPU_RATIO,
     ),
     meanRatio(
       "wall time on 2 threads",
-      results.map(({ wall }) => wall),
+      queries.map(({ wall }) => wall),
       MAX_WALL_RATIO,
     ),
   ];

@@ -48,7 +48,7 @@ async function storeTables(scale: number): Promise<Stored> {
   const tables = await tablesAt(scale);
   const server = await startSeaweedfs();
   const bucket = await createBucket(server, "tables");
-  for (const key of readdirSync(tables.directory)) {
+  for (const key of readdirSync(tables.directory).filter((name) => /\.(csv|parquet)$/.test(name))) {
     await putBytes(bucket, { key, body: payloadOf(readFileSync(join(tables.directory, key))) });
   }
   return { server, tables };

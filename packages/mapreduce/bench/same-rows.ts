@@ -6,10 +6,12 @@ export type ResultRow = Readonly<Record<string, unknown>>;
 /** Sums of floats depend on the order of their terms. */
 const RELATIVE_TOLERANCE = 1e-9;
 
-/** Reads the JSON lines of a file, or of the parts in a job's output directory. */
+/** Reads the JSON lines of a file, or of the JSON files below a directory. */
 export function readRows(output: string): ResultRow[] {
   const files = statSync(output).isDirectory()
-    ? readdirSync(output).filter((name) => name.startsWith("part-"))
+    ? readdirSync(output, { encoding: "utf8", recursive: true }).filter((name) =>
+        /\.jsonl?$/.test(name),
+      )
     : [""];
   const lines = files.flatMap((name) => readFileSync(join(output, name), "utf8").split("\n"));
   return lines.filter((line) => line !== "").map((line) => JSON.parse(line) as ResultRow);

@@ -1,9 +1,10 @@
-import { existsSync, mkdirSync, renameSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { CORPUS_DIRECTORY } from "./corpus.ts";
 
-/** The input files of the everyday jobs, each as `NAME.csv` and `NAME.parquet`. */
+/** The input files of the everyday jobs. Most tables exist as `NAME.csv` and `NAME.parquet`. */
 export interface Tables {
   readonly directory: string;
   /** The number of pages in `links`. */
@@ -16,6 +17,10 @@ const DOCUMENTS = 20_000;
 const PAGES = 50_000;
 const WORDS = 50_000;
 const WORDS_PER_DOCUMENT = 100;
+const ORDERS_PER_SMALL_FILE = 50;
+/** Each wide row stands for this many orders, so that the table scales with the others. */
+const ORDERS_PER_WIDE_ROW = 25;
+const WIDE_COLUMNS = 500;
 
 /** A row's values depend only on its number, so the files are the same on every machine. */
 const MACROS = `
@@ -27,7 +32,7 @@ const MACROS = `
 
 /** Returns the tables at a multiple of their usual size. The files are cached. */
 export async function tablesAt(scale: number): Promise<Tables> {
-  const directory = join(CORPUS_DIRECTORY, `tables-${scale}`);
+  const directory = join(CORPUS_DIRECTORY, `everyday-${scale}`);
   const scaled = (count: number): number => Math.ceil(count * scale);
   const pages = scaled(PAGES);
   if (!existsSync(directory)) {
@@ -92,5 +97,31 @@ async function write(directory: string, queries: Readonly<Record<string, string>
   }
   connection.closeSync();
   instance.closeSync();
+  const [header, ...orders] = readFileSync(join(partial, "orders.csv"), "utf8")
+    .trimEnd()
+    .split("\n");
+  writeSmallFiles(join(partial, "batches"), header!, orders);
+  writeWideRows(join(partial, "readings.jsonl"), Math.ceil(orders.length / ORDERS_PER_WIDE_ROW));
   renameSync(partial, directory);
+}
+
+/** Writes each batch of rows as `N.csv` and `N.csv.gz`. */
+function writeSmallFiles(directory: string, header: string, rows: readonly string[]): void {
+  mkdirSync(directory);
+  for (let start = 0; start < rows.length; start += ORDERS_PER_SMALL_FILE) {
+    const text = `${[header, ...rows.slice(start, start + ORDERS_PER_SMALL_FILE)].join("\n")}\n`;
+    writeFileSync(join(directory, `${start}.csv`), text);
+    writeFileSync(join(directory, `${start}.csv.gz`), gzipSync(text));
+  }
+}
+
+function writeWideRows(path: string, count: number): void {
+  const lines = Array.from({ length: count }, (_, row) => {
+    const columns = Array.from(
+      { length: WIDE_COLUMNS },
+      (__, column) => `"c${column}":${((row * 7_919 + column * 104_729) % 10_000) / 100}`,
+    );
+    return `{"sensor":"s${row % 100}",${columns.join(",")}}\n`;
+  });
+  writeFileSync(path, lines.join(""));
 }

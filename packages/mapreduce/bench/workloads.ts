@@ -3,7 +3,7 @@ export interface Workload {
   readonly title: string;
   /** The name of the job, the script and the query in `programs`. */
   readonly program: string;
-  readonly format: "csv" | "parquet";
+  readonly format: "csv" | "csv.gz" | "jsonl" | "parquet";
   readonly combines?: boolean;
   /** The columns that identify a row of the result. */
   readonly key: readonly string[];
@@ -20,6 +20,14 @@ export const WORKLOADS: readonly Workload[] = [
   { title: "inverted index without combine", ...INDEX },
   { title: "inverted index with combine", ...INDEX, combines: true },
   { title: "PageRank", program: "page-rank", format: "csv", key: ["page"] },
+];
+
+/** Jobs that test the cost per file, per field and per partition. They read only local files. */
+export const SHAPE_WORKLOADS: readonly Workload[] = [
+  { title: "many small CSV files", program: "small-files", format: "csv", key: ["clerk"] },
+  { title: "many small gzip files", program: "small-files", format: "csv.gz", key: ["clerk"] },
+  { title: "wide JSON rows", program: "wide-rows", format: "jsonl", key: ["sensor"] },
+  { title: "many partitions", program: "by-day", format: "csv", key: ["id"] },
 ];
 
 const QUICK_SCALE = 0.01;

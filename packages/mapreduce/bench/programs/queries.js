@@ -1,4 +1,4 @@
-import { DAMPING, pages, pathOf, ROUNDS } from "./workload.js";
+import { DAMPING, pages, pathOf, READ_COLUMNS, ROUNDS } from "./workload.js";
 
 const table = (name) => `'${pathOf(name)}'`;
 
@@ -42,4 +42,17 @@ export const QUERIES = {
       ranks0 as (select page, 1 / ${pages} as rank from degrees),
       ${Array.from({ length: ROUNDS }, (_, round) => rankRound(round)).join(",")}
     from ranks${ROUNDS}`,
+  "small-files": `
+    select o_clerk as clerk, sum(o_totalprice) as total from ${table("batches/*")} group by all`,
+  "wide-rows": `
+    select sensor, sum(${READ_COLUMNS.join(" + ")}) as total
+    from read_json(${table("readings")}, map_inference_threshold = -1) group by all`,
+  "by-day": `
+    select o_orderkey as id, o_orderdate as day, o_totalprice as price
+    from ${table("orders")} where year(o_orderdate) = 1995`,
+};
+
+/** Further options of `copy`. */
+export const COPY_OPTIONS = {
+  "by-day": ", partition_by (day), write_partition_columns",
 };

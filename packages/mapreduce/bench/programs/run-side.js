@@ -10,14 +10,16 @@ const SIDES = {
     await runJob(new URL(`jobs/${name}.js`, import.meta.url), { output, workers: Number(threads) });
   },
   async script() {
-    const { default: rows } = await import(`./scripts/${name}.js`);
+    const { default: rows, write } = await import(`./scripts/${name}.js`);
+    if (write) return write(output);
     writeFileSync(output, rows.map((row) => `${JSON.stringify(row)}\n`).join(""));
   },
   async duckdb() {
     const { DuckDBInstance } = await import("@duckdb/node-api");
-    const { QUERIES } = await import("./queries.js");
+    const { COPY_OPTIONS, QUERIES } = await import("./queries.js");
     const connection = await (await DuckDBInstance.create(":memory:", { threads })).connect();
-    await connection.run(`copy (${QUERIES[name]}) to '${output}' (format json)`);
+    const options = `format json${COPY_OPTIONS[name] ?? ""}`;
+    await connection.run(`copy (${QUERIES[name]}) to '${output}' (${options})`);
   },
 };
 

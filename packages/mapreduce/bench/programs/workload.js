@@ -9,6 +9,8 @@ export const {
 
 export const DAMPING = 0.85;
 export const ROUNDS = 5;
+/** The columns of `readings` that are summed: every fifth. */
+export const READ_COLUMNS = Array.from({ length: 100 }, (_, index) => `c${5 * index}`);
 
 export function pathOf(table) {
   return `${directory}/${table}.${format}`;
