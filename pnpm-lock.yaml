@@ -107,6 +107,9 @@ importers:
       log-update:
         specifier: ^6.1.0
         version: 6.1.0
+      minimatch:
+        specifier: ^10.2.6
+        version: 10.2.6
       node-zookeeper-client:
         specifier: '*'
         version: 1.1.3
@@ -116,9 +119,6 @@ importers:
       picocolors:
         specifier: ^1.1.1
         version: 1.1.1
-      picomatch:
-        specifier: ^4.0.7
-        version: 4.0.7
       pino:
         specifier: ^10.4.0
         version: 10.4.0
@@ -1322,12 +1322,12 @@ importers:
       jiti:
         specifier: ^2.7.0
         version: 2.7.0
+      minimatch:
+        specifier: ^10.2.6
+        version: 10.2.6
       picocolors:
         specifier: ^1.1.1
         version: 1.1.1
-      picomatch:
-        specifier: ^4.0.7
-        version: 4.0.7
     devDependencies:
       '@aws-sdk/credential-provider-node':
         specifier: 3.973.2
@@ -1359,9 +1359,6 @@ importers:
       '@types/cli-progress':
         specifier: ^3.11.6
         version: 3.11.6
-      '@types/picomatch':
-        specifier: ^4.0.3
-        version: 4.0.3
       esbuild:
         specifier: ^0.27.7
         version: 0.27.7
@@ -5188,9 +5185,6 @@ packages:
 
   '@types/pg@8.23.1':
     resolution: {integrity: sha512-fKVHpikPdg4GKks3JuLEhvwSyvwzF23hnabPy6DD8ljVbC7+6J5dQzdv4arV6jqq57djnMgs1HKBxX4P8aBI3A==}
-
-  '@types/picomatch@4.0.3':
-    resolution: {integrity: sha512-iG0T6+nYJ9FAPmx9SsUlnwcq1ZVRuCXcVEvWnntoPlrOpwtSTKNDC9uVAxTsC3PUvJ+99n4RpAcNgBbHX3JSnQ==}
 
   '@types/qs@6.15.1':
     resolution: {integrity: sha512-GZHUBZR9hckSUhrxmp1nG6NwdpM9fCunJwyThLW1X3AyHgd9IlHb6VANpQQqDr2o/qQp6McZ3y/IA2rVzKzSbw==}
@@ -11691,8 +11685,6 @@ snapshots:
       '@types/node': 20.19.43
       pg-protocol: 1.16.1
       pg-types: 2.2.0
-
-  '@types/picomatch@4.0.3': {}
 
   '@types/qs@6.15.1': {}
 

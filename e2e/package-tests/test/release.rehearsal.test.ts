@@ -54,6 +54,8 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
   const FOR_RECORDS = ["fzstd", "hyparquet", "hyparquet-compressors", "hysnappy"];
   const FOR_MAPREDUCE = [
     "ansi-regex",
+    "balanced-match",
+    "brace-expansion",
     "bytes",
     "cli-progress",
     "commander",
@@ -61,8 +63,8 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
     ...FOR_RECORDS,
     "is-fullwidth-code-point",
     "jiti",
+    "minimatch",
     "picocolors",
-    "picomatch",
     "string-width",
     "strip-ansi",
   ];

@@ -12,6 +12,17 @@ it("an encoding in place of options is rejected", async () => {
   await expect(fs.writeFile("/f", "x", "utf8")).rejects.toThrow("takes an options object");
 });
 
+it("an encoding or a flag of node:fs is rejected before the file is replaced", async () => {
+  const { fs } = await inMemory();
+  await fs.writeFile("/f", "kept");
+  for (const options of ["base64", { encoding: "base64" }, { flag: "a" }]) {
+    await expect(fs.writeFile("/f", "eA==", options)).rejects.toMatchObject({
+      code: "invalid-option",
+    });
+  }
+  expect(String(await fs.readFile("/f"))).toBe("kept");
+});
+
 it("a block's location is accepted as a range", async () => {
   const { fs } = await inMemory();
   await fs.writeFile("/f", "abc");

@@ -5,7 +5,8 @@ import { Validator } from "@quorate/runtime/options/internal";
 /**
  * The reason why a job failed:
  *
- * - `invalid-job`: the job definition or an option is invalid.
+ * - `invalid-job`: the job definition or an option is invalid, the job's code has changed during
+ *   the run, or it misuses `write` or `values`.
  * - `invalid-input`: an input is missing, unreadable or not in the expected format, such as a
  *   truncated gzip file or a header without the requested column. `place` has the location.
  * - `bad-record`: a record cannot be parsed (invalid UTF-8, malformed JSON), produced a value that
@@ -15,7 +16,7 @@ import { Validator } from "@quorate/runtime/options/internal";
  *   memory.
  * - `no-space`: the disk is full. Nothing was committed.
  * - `output-exists`: the output directory exists, and `overwrite` is not set or does not apply.
- * - `output-failed`: the output could not be written or committed.
+ * - `output-failed`: the output could not be written or committed, or cannot represent a record.
  * - `task-failed`: a task failed on every allowed attempt, or once in a way that is not retried.
  *   `cause` has its last error.
  * - `worker-lost`: no workers of the cluster remain.

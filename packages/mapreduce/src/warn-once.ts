@@ -1,10 +1,6 @@
 import { emitWarning } from "@quorate/runtime/internal";
 
-type WarningCode =
-  | "QUORATE_CSV_TITLE"
-  | "QUORATE_INPUT_REPLACED"
-  | "QUORATE_JOB_MISTAKE"
-  | "QUORATE_LOSSY_VALUE";
+type WarningCode = "QUORATE_CSV_TITLE";
 
 const warned = new WeakMap<object, Set<string>>();
 

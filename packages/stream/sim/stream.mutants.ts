@@ -267,8 +267,8 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a checkpoint's bytes may be lost: files are not synced",
-      file: `${SRC}/checkpoint/durable-files.ts`,
-      original: "    await file.sync();\n",
+      file: "packages/runtime/src/replace-file.ts",
+      original: "      await file.sync();\n",
       planted: "",
     },
     {

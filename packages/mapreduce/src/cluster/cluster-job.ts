@@ -2,7 +2,6 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { isDeepStrictEqual } from "node:util";
-import { emitWarning } from "@quorate/runtime/internal";
 import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { inDfs } from "../disk/dfs-disk.ts";
 import { planned } from "../executors/job-plan.ts";
@@ -16,7 +15,7 @@ import {
   currentVersion,
   type JobVersion,
   releaseUrl,
-  warnIfOtherVersion,
+  requireVersion,
 } from "../executors/job-version.ts";
 import { nextStep, stepsAfter } from "../executors/next-step.ts";
 import { RUN_RULES, type RunOptions, validated } from "../executors/run-options.ts";
@@ -168,12 +167,15 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
     onResume: (plan) => {
       const first = referenceOf(plan);
       version = first.version;
-      warnIfOtherVersion(releaseUrl(moduleUrl(module), version), version);
-      if (isSameJson([first.args ?? {}, first.step.input], [args ?? {}, input])) return;
-      const message =
-        `job "${job}" resumes from a journal with other args or input, so its result is not ` +
-        "that of the current ones; give each run its own job ID and journal";
-      emitWarning("QUORATE_JOB_RESUMED", message, { job });
+      if (!isSameJson([first.args ?? {}, first.step.input], [args ?? {}, input])) {
+        // The values may be secret.
+        throw new MapReduceError(
+          "invalid-job",
+          `the journal of job "${job}" belongs to a run with other args or input; pass the same ` +
+            "ones to resume that run, or give the new run its own job ID and journal",
+        );
+      }
+      requireVersion(releaseUrl(moduleUrl(module), version), version);
     },
   };
 }

@@ -3,6 +3,7 @@ import { emitFailure } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { type JobMetrics, jobMetrics } from "../metrics.ts";
+import { absentColumnError } from "../output/absent-columns.ts";
 import { warnOfBadRecords } from "../task/bad-records.ts";
 import { plainError, taskError } from "../task/task-error.ts";
 import type { BadRecord } from "../task/task.ts";
@@ -133,6 +134,8 @@ export class ClusterMaster implements Master {
 
   async #finishStep(outcome: JobOutcome): Promise<void> {
     if (outcome.kind === "failed") return this.#fail(outcome.error, outcome.cause);
+    const absent = absentColumnError(this.state);
+    if (absent) return this.#fail(plainError(absent));
     const { output, plan, step } = this.#step;
     const isLast = step + 1 >= (plan.steps ?? 1);
     if (isLast) this.#step.markEnded();

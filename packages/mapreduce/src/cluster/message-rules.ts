@@ -56,6 +56,7 @@ const REPORT = shape("a task report", {
   counters: COUNTERS,
   ...STATISTICS,
   badRecords: is.optional(list(OBJECT)),
+  absentColumns: is.optional(list(is.string)),
 });
 const SEGMENTS = list(
   shape("a segment", {

@@ -1,3 +1,4 @@
+import { PRIVATE_MODE } from "../disk/disk.ts";
 import { type MapReduceErrorCode, validate } from "../mapreduce-error.ts";
 import { isPermanentFailure, plainError, taskError } from "../task/task-error.ts";
 import { FetchError, type FetchDependencies, fetchSegments } from "./fetch-segments.ts";
@@ -62,7 +63,7 @@ async function resultOf(
   const { attempt, spec } = assignment;
   const { directory, signal } = place;
   const { disk, runTask, settings } = dependencies;
-  disk.makeDirectory(directory);
+  disk.makeDirectory(directory, PRIVATE_MODE);
   const environment = { ...place, disk, memoryBytes: settings.memoryBytes };
   if (assignment.kind === "map") {
     const { source, split, partitions, ranges } = assignment;

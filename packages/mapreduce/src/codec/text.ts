@@ -1,9 +1,8 @@
 import { isUtf8 } from "node:buffer";
-import { warnOnce } from "../warn-once.ts";
 import type { ByteSink } from "./bytes.ts";
 import { type Codec, type OrderedCodec, refuse } from "./codec.ts";
 import { readIdList, wroteIdList } from "./id-lists.ts";
-import { JsonWriter } from "./json-writer.ts";
+import { jsonText } from "./json-text.ts";
 import { copyJson, copyString, NOT_COPIED, withCopy } from "./value-copy.ts";
 
 /** Buffer's internal decoders, which accept any Uint8Array and need no view per call. */
@@ -50,9 +49,7 @@ const SHORT_CHARACTERS = 64;
 
 /**
  * Strings, ordered by code point. JavaScript's `<` compares UTF-16 code units, which differs above
- * U+FFFF. As on the web platform, a lone surrogate is written as U+FFFD, so strings that differ
- * only in a lone surrogate are the same key. A lone surrogate causes a warning if its string has at
- * most 64 code units.
+ * U+FFFF. A string with half of a surrogate pair is a bad record, because UTF-8 cannot encode it.
  */
 export const utf8: OrderedCodec<string> = {
   name: "utf8",
@@ -65,11 +62,9 @@ export const utf8: OrderedCodec<string> = {
     } else {
       into.reserve(Buffer.byteLength(value));
     }
+    // The encoder would write U+FFFD, which can merge different keys.
+    if (!(value as string & WellFormed).isWellFormed()) refuse(WHOLE_CHARACTERS, value);
     into.length += encoder.encodeInto(value, into.bytes.subarray(into.length)).written;
-    // For long text, this check would slow encoding by a quarter.
-    if (value.length <= SHORT_CHARACTERS && !(value as string & WellFormed).isWellFormed()) {
-      warnOnce(utf8, "QUORATE_LOSSY_VALUE", LONE_SURROGATE);
-    }
   },
   read(bytes, start, end) {
     const text = utf8Text(bytes, start, end);
@@ -90,9 +85,9 @@ interface WellFormed {
   isWellFormed(): boolean;
 }
 
-const LONE_SURROGATE =
-  "utf8 wrote half of a surrogate pair as U+FFFD, which can merge different keys; " +
-  "cut strings by code point, as in [...text][0]";
+const WHOLE_CHARACTERS =
+  "cut strings by code point, as in [...text][0], or call toWellFormed(): " +
+  "utf8 takes strings without half of a surrogate pair";
 
 const REPLACEMENT_CHARACTER = "\ufffd";
 
@@ -112,15 +107,14 @@ function wroteAscii(value: string, into: ByteSink): boolean {
 /**
  * Any value that `JSON.stringify` accepts. The decoded value is not checked against `T`. This codec
  * is not ordered, so keys need another one, such as `utf8`, `int`, `float64` or `tuple`. A
- * value that loses data in JSON, such as a `Set` or `NaN`, causes a warning.
+ * value that loses data in JSON, such as a `Set` or `NaN`, is a bad record.
  */
 export function json<T>(): Codec<T> {
-  const writer = new JsonWriter("the json() codec");
   const codec: Codec<T> = {
     name: "json",
     write(value: T, into: ByteSink): void {
       if (wroteIdList(value, into)) return;
-      const text = writer.text(value);
+      const text = jsonText(value, "bad-record");
       if (text === undefined)
         throw new TypeError(`JSON cannot represent a value of type ${typeof value}`);
       utf8.write(text, into);

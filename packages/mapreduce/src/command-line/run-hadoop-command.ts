@@ -4,7 +4,7 @@ import { dirname, parse, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { planned } from "../executors/job-plan.ts";
-import { currentVersion, releaseUrl, warnIfOtherVersion } from "../executors/job-version.ts";
+import { currentVersion, releaseUrl, requireVersion } from "../executors/job-version.ts";
 import { validated } from "../executors/run-options.ts";
 import { checkCsvLayouts } from "../input/csv-layouts.ts";
 import type { Job } from "../job/job.ts";
@@ -54,7 +54,7 @@ export async function runHadoopCommand(path: string, given: HadoopArguments): Pr
   const ranges = await sampleRanges(job, inputs, given);
   const release = releaseUrl(module, version);
   const source = await packageJob(fileURLToPath(release), ranges);
-  warnIfOtherVersion(release, version);
+  requireVersion(release, version);
   const flags = hadoopArguments(job, { ...given, bundle, source, inputs, files: given.file });
   writeBundle(bundle, source);
   process.stderr.write(`packaged job "${job.name}" as ${bundle}\n`);

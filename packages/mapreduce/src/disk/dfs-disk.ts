@@ -141,7 +141,7 @@ function open(path: string): DiskReader {
     }
     return at - position;
   };
-  return { size, identity, read, close: () => {} };
+  return { size, identity, currentStatus: () => open(path), read, close: () => {} };
 }
 
 function statusOf(path: string): Status | undefined {

@@ -15,8 +15,12 @@ export interface Disk {
   rename(from: string, to: string): void;
   /** Removes a file, or a directory recursively. A missing path is not an error. */
   remove(path: string): void;
-  /** Creates a directory and any missing parents. An existing directory is not an error. */
-  makeDirectory(path: string): void;
+  /**
+   * Creates a directory and any missing parents. An existing directory is not an error.
+   *
+   * @param mode The permissions of the new directories, which the umask reduces.
+   */
+  makeDirectory(path: string, mode?: number): void;
   /** Returns the sorted entry names of a directory. Fails with `not-found` if it is missing. */
   list(directory: string): string[];
   exists(path: string): boolean;
@@ -30,6 +34,9 @@ export interface Disk {
   syncDirectory(path: string): void;
 }
 
+/** The mode of a directory for temporary files, which hold records: only its owner has access. */
+export const PRIVATE_MODE = 0o700;
+
 /** The operations that find input files. */
 export type FileTree = Pick<Disk, "list" | "exists" | "isDirectory" | "realPath">;
 
@@ -38,6 +45,8 @@ export interface DiskWriter {
   append(bytes: Uint8Array): void;
   /** Makes the appended bytes durable. After a failure, treat them as lost and do not retry. */
   sync(): void;
+  /** Closes the file's descriptor until the next call needs it. @internal */
+  suspend?(): void;
   close(): void;
 }
 
@@ -46,11 +55,18 @@ export interface DiskReader {
   readonly size: number;
   /** @internal */
   readonly identity?: FileIdentity | undefined;
+  /** Fetches the metadata again. The properties describe the file when it was opened. @internal */
+  readonly currentStatus?: (() => FileStatus) | undefined;
   /**
    * Fills `into` from `position` and returns the byte count, which is short only at end of file.
    */
   read(into: Uint8Array, position: number): number;
   close(): void;
+}
+
+export interface FileStatus {
+  readonly size: number;
+  readonly identity?: FileIdentity | undefined;
 }
 
 /** Distinguishes a file from another one that takes its path. */

@@ -13,6 +13,7 @@ import {
   realpathSync,
   renameSync,
   rmSync,
+  type Stats,
   statSync,
   writeSync,
 } from "node:fs";
@@ -20,7 +21,7 @@ import { devNull, hostname } from "node:os";
 import { dirname, join } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
 import { fileSystemError, makeDirectoriesSync } from "@quorate/runtime/internal";
-import type { Disk, DiskReader, DiskWriter, FileIdentity } from "./disk.ts";
+import type { Disk, DiskReader, DiskWriter, FileIdentity, FileStatus } from "./disk.ts";
 
 /** By device number. A plan holds a volume's name for each of its files, so they share the string. */
 const volumes = new Map<number, string>();
@@ -31,7 +32,8 @@ export const systemDisk: Disk = {
   open: (path) => new SystemReader(path),
   rename: (from, to) => attempt("rename", from, () => renameSync(from, to)),
   remove: (path) => attempt("remove", path, () => rmSync(path, { recursive: true, force: true })),
-  makeDirectory: (path) => attempt("create directory", path, () => makeDirectoriesSync(path)),
+  makeDirectory: (path, mode) =>
+    attempt("create directory", path, () => makeDirectoriesSync(path, mode)),
   list: (directory) => attempt("list", directory, () => readdirSync(directory).sort()),
   exists: (path) => existsSync(path),
   isDirectory: (path) =>
@@ -45,6 +47,7 @@ export const systemDisk: Disk = {
 class SystemHandle {
   protected readonly path: string;
   #descriptor: number | undefined;
+  #isClosed = false;
 
   constructor(path: string, flags: "wx" | number) {
     this.path = path;
@@ -52,6 +55,11 @@ class SystemHandle {
   }
 
   close(): void {
+    this.#isClosed = true;
+    this.suspend();
+  }
+
+  suspend(): void {
     const descriptor = this.#descriptor;
     if (descriptor === undefined) return;
     this.#descriptor = undefined;
@@ -59,11 +67,14 @@ class SystemHandle {
   }
 
   protected call<T>(name: string, run: (descriptor: number) => T): T {
-    const descriptor = this.#descriptor;
-    if (descriptor === undefined) {
+    if (this.#isClosed) {
       throw new FileSystemError("closed", this.path, `cannot ${name} ${this.path}: it is closed`);
     }
-    return attempt(name, this.path, () => run(descriptor));
+    return attempt(name, this.path, () => {
+      // Only a writer is suspended. Without O_CREAT, a file that was removed is an error.
+      this.#descriptor ??= openSync(this.path, constants.O_WRONLY | constants.O_APPEND);
+      return run(this.#descriptor);
+    });
   }
 }
 
@@ -94,12 +105,7 @@ class SystemReader extends SystemHandle implements DiskReader {
     super(path, constants.O_RDONLY | constants.O_NONBLOCK);
     const stat = this.call("stat", (descriptor) => fstatSync(descriptor));
     this.size = stat.size;
-    if (!volumes.has(stat.dev)) volumes.set(stat.dev, `${hostname()}:${stat.dev}`);
-    this.identity = {
-      volume: volumes.get(stat.dev)!,
-      number: stat.ino,
-      modifiedAtMs: stat.mtimeMs,
-    };
+    this.identity = identityOf(stat);
     if (stat.isFile() || path === devNull) return;
     this.close();
     // A pipe or a device reports a size of 0, so it would be read as an empty file.
@@ -108,6 +114,11 @@ class SystemReader extends SystemHandle implements DiskReader {
       : 'it is a pipe or a device, not a file; use the path "-" to read standard input';
     throw new FileSystemError("io-error", path, `cannot open ${path}: ${reason}`);
   }
+
+  readonly currentStatus = (): FileStatus => {
+    const stat = this.call("stat", (descriptor) => fstatSync(descriptor));
+    return { size: stat.size, identity: identityOf(stat) };
+  };
 
   read(into: Uint8Array, position: number): number {
     return this.call("read", (descriptor) => {
@@ -121,6 +132,11 @@ class SystemReader extends SystemHandle implements DiskReader {
       return filled;
     });
   }
+}
+
+function identityOf({ dev, ino, mtimeMs }: Stats): FileIdentity {
+  if (!volumes.has(dev)) volumes.set(dev, `${hostname()}:${dev}`);
+  return { volume: volumes.get(dev)!, number: ino, modifiedAtMs: mtimeMs };
 }
 
 function isMountPoint(path: string): boolean {

@@ -3,8 +3,8 @@ import { KEEP_EXTERNAL } from "@quorate/runtime/package-files/internal";
 import { isChain, type Chain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { warnIfEdited } from "./edited-modules.ts";
-import { type JobVersion, loadRelease, warnIfOtherVersion } from "./job-version.ts";
+import { rejectEditedModules } from "./edited-modules.ts";
+import { type JobVersion, loadRelease, requireVersion } from "./job-version.ts";
 import { loadModule } from "./load-module.ts";
 
 /** Identifies a job as plain data. Code cannot be sent, so each worker loads the module. */
@@ -36,16 +36,16 @@ export async function loadReferenced({ module, args, step }: JobReference): Prom
   return jobOfStep(await loadJobModule(module, args), step);
 }
 
-/** Loads a job in the thread that plans it, and warns if that thread has other code than the run. */
+/** Loads a job in the thread that plans it, and throws if that thread has other code than the run. */
 export function loadToPlan(
   module: string,
   version: JobVersion | undefined,
   args: object | undefined,
 ): Promise<Job | Chain> {
   return loadRelease(module, version, async (url) => {
-    warnIfEdited(url);
+    rejectEditedModules(url);
     const loaded = await loadJobModule(url, args);
-    warnIfOtherVersion(url, version);
+    requireVersion(url, version);
     return loaded;
   });
 }

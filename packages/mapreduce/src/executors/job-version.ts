@@ -1,6 +1,6 @@
-/** Keeps a run on the code that it started with, and reports where that is no longer possible. */
+/** Keeps a run on the code that it started with, and fails it where that is not possible. */
 import { fileURLToPath } from "node:url";
-import { emitWarning } from "@quorate/runtime/internal";
+import { MapReduceError } from "../mapreduce-error.ts";
 import { jobFiles, realUrl } from "./job-files.ts";
 
 /** The code with which a run started. It is journaled, and sent with each task. */
@@ -50,18 +50,19 @@ export async function loadRelease<T>(
   return load(module);
 }
 
-/** Call this after loading `url`, so that it also notices an edit during the load. */
-export function warnIfOtherVersion(
-  url: string,
-  version: JobVersion | undefined,
-  warn: (code: string, message: string, details: { path: string }) => void = emitWarning,
-): void {
+/**
+ * Call this after loading `url`, so that it also notices an edit during the load.
+ *
+ * @throws {MapReduceError} `invalid-job` if the code at `url` is not `version`.
+ */
+export function requireVersion(url: string, version: JobVersion | undefined): void {
   const path = version && changedFile(url, version);
   if (path === undefined) return;
-  const message =
-    `${path} is not the version with which this run started, so the result may mix old and new ` +
-    "code; run the job again, on a cluster with a new job ID and journal";
-  warn("QUORATE_JOB_EDITED", message, { path });
+  throw new MapReduceError(
+    "invalid-job",
+    `${path} is not the version with which this run started; run the job again (on a cluster, ` +
+      "with a new job ID and journal), and deploy each release to its own directory",
+  );
 }
 
 /** Returns the path of the first file that differs. */

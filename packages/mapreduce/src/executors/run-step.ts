@@ -4,6 +4,7 @@ import { checkAborted } from "../check-aborted.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
+import { absentColumnError } from "../output/absent-columns.ts";
 import { OutputCommitter } from "../output/committer.ts";
 import { outputNames } from "../output/output-names.ts";
 import { commitBadRecords } from "../task/bad-records.ts";
@@ -61,6 +62,8 @@ export async function runStep(
   const committer = beginOutput(settings);
   try {
     const { driver, plannedAtMs } = await runTasks(step, settings, committer, clock);
+    const absent = absentColumnError(driver.tracker.state);
+    if (absent) throw absent;
     const doneAtMs = clock.now();
     const parts = driver.plan.reduces || driver.plan.maps.length;
     const badRecords = [...step.earlierBadRecords, ...driver.tracker.badRecords()];

@@ -12,7 +12,7 @@ import type { TaskProgress } from "../task/task.ts";
 import { assignmentRunner, type RunAssignment } from "./assignment-runner.ts";
 import { JobModules } from "./job-modules.ts";
 import { type JobReference, loadReferenced } from "./job-reference.ts";
-import { loadRelease, warnIfOtherVersion } from "./job-version.ts";
+import { loadRelease, requireVersion } from "./job-version.ts";
 import {
   sentError,
   type ThreadData,
@@ -35,9 +35,7 @@ function serve(port: MessagePort, data: ThreadData): void {
   let release: string | undefined;
   const load = async (reference: JobReference): Promise<RunAssignment> => {
     const loaded = await loadReferenced(reference);
-    warnIfOtherVersion(release!, job.version, (code, message, details) =>
-      send({ kind: "log", line: { level: "warn", fields: { code, ...details }, message } }),
-    );
+    requireVersion(release!, job.version);
     return assignmentRunner(loaded, memory);
   };
   /** Loads a chain's next step under a new URL, so that it gets fresh module-level state. */

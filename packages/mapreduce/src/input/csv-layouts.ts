@@ -1,5 +1,5 @@
+import { isDeepStrictEqual } from "node:util";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { warnOnce } from "../warn-once.ts";
 import type { Input, Split } from "./input.ts";
 
 interface Reading {
@@ -16,10 +16,9 @@ interface Layout {
 }
 
 /**
- * Checks that the rows of all CSV files can be copied to one output. Columns that are only renamed,
- * added or removed cause a warning, because the rows may still line up.
+ * Checks that the rows of all CSV files can be copied to one output.
  *
- * @throws {MapReduceError} `invalid-input` if two files differ in delimiter or column order.
+ * @throws {MapReduceError} `invalid-input` if two files differ in delimiter or columns.
  */
 export async function checkCsvLayouts(
   input: Input,
@@ -29,7 +28,6 @@ export async function checkCsvLayouts(
   if (!input.csv || !input.paths || splits.every(({ file }) => file === splits[0]!.file)) return;
   let first: Layout | undefined;
   let lastFile: string | undefined;
-  let hasWarned = false;
   for (const split of splits) {
     if (split.once || split.file === lastFile) continue;
     const layout = await readLayout(input, split, reading);
@@ -41,12 +39,9 @@ export async function checkCsvLayouts(
     if (delimiter && layout.delimiter && delimiter !== layout.delimiter) {
       reject(`${files} have the delimiters ${both(delimiter, layout.delimiter)}`);
     }
-    const changed = layout.columns.filter((name, index) => name !== columns[index]);
-    if (changed.length === 0 && layout.columns.length === columns.length) continue;
-    const problem = `${files} have the columns ${both(columns, layout.columns)}`;
-    if (changed.some((name) => name !== "" && columns.includes(name))) reject(problem);
-    if (!hasWarned) warnOnce(input, "QUORATE_JOB_MISTAKE", `${problem}; the job mixes their rows`);
-    hasWarned = true;
+    if (!isDeepStrictEqual(columns, layout.columns)) {
+      reject(`${files} have the columns ${both(columns, layout.columns)}`);
+    }
   }
 }
 
@@ -77,7 +72,7 @@ function both(one: unknown, other: unknown): string {
 function reject(problem: string): never {
   throw new MapReduceError(
     "invalid-input",
-    `${problem}, and the job would mix their rows; convert them to one layout with defineMapJob ` +
-      "and csvOutput, or read them with textLines",
+    `${problem}, and the job would mix their rows; if only the names differ, set columns and ` +
+      "header: true, and otherwise convert the files to one layout with defineMapJob and csvOutput",
   );
 }

@@ -3,7 +3,7 @@
  * the planned bytes. Reading all of them would double the work, so the checksum covers both ends.
  */
 import { crc32c } from "@quorate/runtime/crc32c/internal";
-import type { DiskReader } from "../disk/disk.ts";
+import type { DiskReader, FileStatus } from "../disk/disk.ts";
 import { replacedInput, truncatedInput } from "./input-error.ts";
 import type { FileVersion } from "./input.ts";
 
@@ -26,20 +26,28 @@ export function isUntouched(
   return identity.number === now.number && identity.modifiedAtMs === now.modifiedAtMs;
 }
 
-/** @throws Error unless both ends of the planned bytes are unchanged. */
-export function checkVersion(reader: DiskReader, { bytes, checksum }: FileVersion): void {
-  if (reader.size < bytes) throw truncatedInput(reader.size);
-  if (checksumOf(reader, bytes) !== checksum) throw replacedInput();
-}
-
 /**
- * Whether another file has taken the path. It may have the same bytes, as after `rsync`. File
- * numbers from different volumes are not comparable. FUSE and FAT can renumber an unchanged file,
- * so the modification time must differ too.
+ * @param status The file's metadata, if they are more recent than those of `reader`.
+ * @throws Error unless the file is the planned one, possibly with appended bytes.
  */
-export function isAnotherFile({ identity: now }: DiskReader, { identity }: FileVersion): boolean {
-  if (identity.volume !== now?.volume) return false;
-  return identity.number !== now.number && identity.modifiedAtMs !== now.modifiedAtMs;
+export function checkVersion(
+  reader: DiskReader,
+  planned: FileVersion,
+  status: FileStatus = reader,
+): void {
+  if (status.size < planned.bytes) throw truncatedInput(status.size);
+  if (checksumOf(reader, planned.bytes) !== planned.checksum) throw replacedInput();
+  const { identity } = planned;
+  // Another machine may have its own copy of the file. FUSE and FAT can renumber an unchanged file.
+  const now = status.identity;
+  if (identity.volume !== now?.volume || identity.modifiedAtMs === now.modifiedAtMs) return;
+  if (identity.number !== now.number) throw replacedInput();
+  if (status.size === planned.bytes) {
+    throw new Error(
+      "the file was modified while it was being read: it has the same size and a new " +
+        "modification time; run the job again (with a new journal, if it has one)",
+    );
+  }
 }
 
 /** Covers the first and last `SAMPLE_BYTES` of the first `bytes` bytes, without overlap. */

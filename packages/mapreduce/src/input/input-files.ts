@@ -2,12 +2,13 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { sep } from "node:path";
 import { isHiddenFileName } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
-import picomatch from "picomatch";
+import { GLOBSTAR, Minimatch } from "minimatch";
 import type { Disk, FileTree } from "../disk/disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { SUCCESS_NAME } from "../output/output-names.ts";
+import { replacedOutputName, SUCCESS_NAME } from "../output/output-names.ts";
 import type { S3Disk } from "../s3/s3-disk.ts";
 import { invalidInput } from "./input-error.ts";
+import type { ResultMarkers } from "./result-markers.ts";
 import { type Storage, storageOf } from "./storage.ts";
 
 /** The path that means standard input. */
@@ -38,10 +39,16 @@ export function leavingOut<T>(directories: readonly string[], find: () => T): T 
  * once per path. An interrupted replacement of an output is completed first; see `recoverOutput`.
  *
  * @param s3 The listing of the `s3://` paths.
+ * @param results Watches the results of other jobs that the paths reach.
  * @throws {MapReduceError} `invalid-input` if a path is an unsupported URL, is missing or
  *   unreadable, or matches no file.
  */
-export function inputFiles(local: Disk, paths: readonly string[], s3?: S3Disk): string[] {
+export function inputFiles(
+  local: Disk,
+  paths: readonly string[],
+  s3?: S3Disk,
+  results?: ResultMarkers,
+): string[] {
   const disks = { local, s3 };
   return paths.flatMap((path) => {
     if (path === STANDARD_INPUT) return [path];
@@ -51,7 +58,7 @@ export function inputFiles(local: Disk, paths: readonly string[], s3?: S3Disk): 
       .map((directory) => storage.resolve(directory));
     try {
       storage.prepare?.(path);
-      return filesOf(storage, path, own);
+      return filesOf(path, { storage, own, results });
     } catch (error) {
       const isDenied = error instanceof FileSystemError && error.code === "not-permitted";
       throw invalidInput(isDenied ? error.path : path, error);
@@ -59,36 +66,46 @@ export function inputFiles(local: Disk, paths: readonly string[], s3?: S3Disk): 
   });
 }
 
-/** @param own The absolute paths of the job's own directories. */
-function filesOf(storage: Storage, path: string, own: readonly string[]): string[] {
+interface SearchScope {
+  readonly storage: Storage;
+  /** The absolute paths of the job's own directories. */
+  readonly own: readonly string[];
+  readonly results: ResultMarkers | undefined;
+}
+
+function filesOf(path: string, scope: SearchScope): string[] {
+  const { storage, results } = scope;
   const disk = storage.tree;
   const absolute = storage.resolve(path);
+  results?.watchAbove(storage, absolute);
   // An existing path is taken literally, even if it contains glob characters.
   if (disk.isDirectory(absolute)) {
-    const search = new FileSearch(disk, absolute, own);
+    const search = new FileSearch(scope, absolute);
     if (search.files.length > 0) return search.files;
     // A job that wrote no records may leave only the marker. Its result is empty, not missing.
     if (disk.exists(`${absolute}/${SUCCESS_NAME}`)) return [];
     throw nothingFound(`the directory ${path} has no files to read`, search);
   }
   if (disk.exists(absolute)) return [absolute];
-  const { base, glob, negated } = picomatch.scan(path.replaceAll(storage.sep, "/"));
-  if (glob === "") {
+  const segments = path.replaceAll(storage.sep, "/").split("/");
+  const firstPattern = segments.findIndex((segment) => GLOB_CHARACTER.test(segment));
+  if (firstPattern < 0) {
     // The path is not a pattern and was not found. Opening it throws the storage's own error.
     storage.open(absolute).close();
     return [absolute];
   }
-  if (negated) {
+  if (/^!(?!\()/.test(path)) {
     const message = `cannot use the negated pattern ${path}; exclude files within one glob, such as !(old*).csv`;
     throw new MapReduceError("invalid-input", message);
   }
   // Existing leading directories, such as `orders (1)`, are taken literally too.
-  const segments = glob.split("/");
-  let directory = storage.resolve(base && `${base}/`); // `C:` alone is not the root of the drive
+  const base = segments.splice(0, firstPattern).map((segment) => `${segment}/`);
+  let directory = storage.resolve(base.join("")); // `C:` alone is not the root of the drive
   while (segments.length > 1 && disk.isDirectory(storage.resolve(`${directory}/${segments[0]}`))) {
     directory = storage.resolve(`${directory}/${segments.shift()}`);
   }
-  const search = new FileSearch(disk, directory, own, new Glob(segments.join("/")));
+  const glob = new Minimatch(segments.join("/"), { nocomment: true, nonegate: true });
+  const search = new FileSearch(scope, directory, glob);
   if (search.files.length > 0) return search.files;
   const where = storage.scheme === "local" ? ", which is relative to the working directory" : "";
   throw nothingFound(`no file matches ${path}; check the pattern${where}`, search);
@@ -100,6 +117,8 @@ function nothingFound(message: string, { skippedOwnFiles }: FileSearch): MapRedu
   return new MapReduceError("invalid-input", `${message} ${note}`);
 }
 
+const GLOB_CHARACTER = /[*?[{(\\]|^!/;
+
 /** The directories whose paths end with their separator. In S3, a last slash is part of the name. */
 const ROOT = /^(dfs:)?\/$/;
 
@@ -108,51 +127,68 @@ class FileSearch {
   readonly files: string[] = [];
   /** Whether a path was skipped because the job itself writes it. */
   skippedOwnFiles = false;
+  readonly #scope: SearchScope;
   readonly #disk: FileTree;
-  readonly #glob: Glob | undefined;
+  readonly #glob: Minimatch | undefined;
   /** Length of the prefix to remove to make a path relative to the directory. */
   readonly #start: number;
   /** Real paths of the job's own directories, except those that contain the searched directory. */
   readonly #own: readonly string[];
-  /** Visited pairs of real path and glob state. Symbolic links can reach a directory repeatedly. */
+  /**
+   * The real paths of the directories to skip, which symbolic links can reach repeatedly. A glob may
+   * match under only one of a directory's names, so it skips only those that it is inside of.
+   */
   readonly #entered = new Set<string>();
   /** The entries of `files`, each as its directory's real path and its name, to omit duplicates. */
   readonly #found = new Set<string>();
 
-  constructor(disk: FileTree, directory: string, own: readonly string[], glob?: Glob) {
+  constructor(scope: SearchScope, directory: string, glob?: Minimatch) {
+    const disk = scope.storage.tree;
+    this.#scope = scope;
     this.#disk = disk;
     this.#glob = glob;
     this.#start = directory.endsWith("/") ? directory.length : directory.length + 1;
     const real = this.#realPath(directory);
-    this.#own = own
+    this.#own = scope.own
       .filter((path) => disk.exists(path))
       .map((path) => this.#realPath(path))
       .filter((path) => !isWithin(real, path));
-    this.#enter(directory, glob?.first ?? []);
+    this.#enter(directory);
   }
 
-  #enter(directory: string, steps: readonly number[]): void {
+  #enter(directory: string): void {
     const real = this.#realPath(directory);
-    const entry = `${real}\n${steps.join()}`;
-    if (this.#entered.has(entry) || this.#isOwn(real)) return;
-    this.#entered.add(entry);
-    for (const name of this.#disk.list(directory)) {
+    if (this.#entered.has(real) || this.#isOwn(real)) return;
+    this.#entered.add(real);
+    for (const name of this.#list(directory)) {
       if (isHiddenFileName(name)) continue;
-      this.#visit(`${directory.replace(ROOT, "$1")}/${name}`, name, real, steps);
+      this.#visit(`${directory.replace(ROOT, "$1")}/${name}`, name, real);
     }
+    if (this.#glob) this.#entered.delete(real);
   }
 
-  /**
-   * @param directory The real path of the entry's parent.
-   * @param steps The glob's state in that parent; see `Glob`.
-   */
-  #visit(path: string, name: string, directory: string, steps: readonly number[]): void {
-    const next = this.#glob?.after(steps, name);
-    const isWanted = this.#glob?.matches(path.slice(this.#start)) ?? true;
+  /** Lists a directory without missing a result that another job is replacing. */
+  #list(directory: string): readonly string[] {
+    const { storage, results } = this.#scope;
+    const names = this.#disk.list(directory);
+    // A result is absent between the two renames that replace it.
+    const absent = names
+      .flatMap((name) => replacedOutputName(name) ?? [])
+      .filter((name) => !names.includes(name));
+    for (const name of absent) storage.prepare?.(`${directory}/${name}`);
+    const isNewResult = names.includes(SUCCESS_NAME) && results?.watch(storage, directory);
+    return isNewResult || absent.length > 0 ? this.#disk.list(directory) : names;
+  }
+
+  /** @param directory The real path of the entry's parent. */
+  #visit(path: string, name: string, directory: string): void {
+    const relative = path.slice(this.#start);
+    const isWanted = this.#glob?.match(relative) ?? true;
+    const mayContainMatches = !this.#glob || mayMatchBelow(this.#glob, relative.split("/"));
     // Do not access entries that the pattern cannot match.
-    if (!isWanted && next?.length === 0) return;
+    if (!isWanted && !mayContainMatches) return;
     if (this.#disk.isDirectory(path)) {
-      if (next?.length !== 0) this.#enter(path, next ?? []);
+      if (mayContainMatches) this.#enter(path);
       return;
     }
     const real = `${directory}/${name}`;
@@ -183,74 +219,11 @@ function isWithin(path: string, directory: string): boolean {
   );
 }
 
-/**
- * Matches one path segment. `deep` is `**`, `any` is a group that contains a slash and so can match
- * at any depth, and `end` follows the last segment.
- */
-type Step = ((name: string) => boolean) | "deep" | "any" | "end";
-
-/**
- * A glob that also determines which directories can contain matches. The state of a search is the
- * list of steps that the next path segment may match.
- */
-class Glob {
-  readonly matches: (path: string) => boolean;
-  /** The steps of all brace alternatives, each ending with `end`. A state holds indexes into it. */
-  readonly #steps: readonly Step[];
-  /** The state in the base directory. */
-  readonly first: readonly number[];
-
-  constructor(pattern: string) {
-    const matches = picomatch(pattern);
-    this.matches = (path) => matches(path);
-    const alternatives = expandBraces(pattern).map(stepsOf);
-    this.#steps = alternatives.flat();
-    const first = new Set<number>();
-    let start = 0;
-    for (const alternative of alternatives) {
-      this.#add(start, first);
-      start += alternative.length;
-    }
-    this.first = [...first];
-  }
-
-  /**
-   * Returns the state inside the subdirectory `name`, which is empty if nothing there can match.
-   */
-  after(state: readonly number[], name: string): readonly number[] {
-    const next = new Set<number>();
-    for (const at of state) {
-      const step = this.#steps[at]!;
-      if (step === "deep" || step === "any") this.#add(at, next);
-      else if (step !== "end" && step(name)) this.#add(at + 1, next);
-    }
-    return [...next].sort((left, right) => left - right);
-  }
-
-  /** Adds a step to a state. `**` also matches zero directories, so the next step is added too. */
-  #add(at: number, to: Set<number>): void {
-    if (this.#steps[at] === "end") return;
-    to.add(at);
-    if (this.#steps[at] === "deep") this.#add(at + 1, to);
-  }
-}
-
-function stepsOf(pattern: string): readonly Step[] {
-  const { parts = [] } = picomatch.scan(pattern, { parts: true }) as { readonly parts?: string[] };
-  const steps = (parts.length > 0 ? parts : [pattern]).map((part): Step => {
-    if (part === "**") return "deep";
-    if (part.includes("/")) return "any";
-    const matches = picomatch(part);
-    return (name) => matches(name);
-  });
-  return [...steps, "end"];
-}
-
-/** Expands braces that contain slashes, such as `{2024/12,2025/01}`, into separate patterns. */
-function expandBraces(pattern: string): readonly string[] {
-  const [braces, inner] = /\{([^{}]*\/[^{}]*)\}/.exec(pattern) ?? [];
-  if (braces === undefined || !inner!.includes(",") || /[\\[\]()]/.test(pattern)) return [pattern];
-  return inner!
-    .split(",")
-    .flatMap((alternative) => expandBraces(pattern.replace(braces, () => alternative)));
+/** `glob.set` has the segments of each alternative in braces. */
+function mayMatchBelow(glob: Minimatch, directory: string[]): boolean {
+  return glob.set.some(
+    (segments) =>
+      (segments.length > directory.length || segments.includes(GLOBSTAR)) &&
+      glob.matchOne(directory, segments, true),
+  );
 }

@@ -19,6 +19,7 @@ export function openedFile(reader: DiskReader): ClosableFile {
   return {
     size: reader.size,
     identity: reader.identity,
+    currentStatus: reader.currentStatus,
     read: (into, position) => reader.read(into, position),
     from(start, end = reader.size) {
       let at = start;

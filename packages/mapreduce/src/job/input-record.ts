@@ -20,8 +20,9 @@ export interface InputRecord {
   /**
    * Parses the record as JSON.
    *
-   * @throws {MapReduceError} `bad-record` if the JSON is malformed, or contains an integer that a
-   *   number cannot hold exactly and the input does not set `largeIntegers`.
+   * @throws {MapReduceError} `bad-record` if the JSON is malformed, is nested more than 500
+   *   levels deep, or contains an integer that a number cannot hold exactly and the input does not
+   *   set `largeIntegers`.
    */
   json(): unknown;
   /**

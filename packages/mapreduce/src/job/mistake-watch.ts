@@ -1,57 +1,59 @@
-import { warnOnce } from "../warn-once.ts";
+import { MapReduceError } from "../mapreduce-error.ts";
 import type { Job } from "./job.ts";
 
-/**
- * Warns if a task's `map` or `reduce` appears to lose data by misusing the API. These are warnings
- * and not errors, because a correct job can look the same: `Array.from(values, write)` also passes
- * two arguments.
- */
+/** Throws `invalid-job` if a task's `map` or `reduce` would lose data by misusing the API. */
 export class MistakeWatch {
   readonly #job: Job;
   readonly #role: "map" | "reduce";
-  #hasReturned = false;
-  #hasExtraArgument = false;
+  #hasReturnedData = false;
 
   constructor(job: Job, role: "map" | "reduce") {
     this.#job = job;
     this.#role = role;
   }
 
-  /**
-   * Detects a call such as `write(key, value)`, given the second and third arguments of `write`. A
-   * call with both is not a mistake, because `array.forEach(write)` passes both.
-   */
-  checkWrite(second: unknown, third: unknown): void {
-    if (second !== undefined && third === undefined) this.#hasExtraArgument = true;
+  /** Rejects a call such as `write(key, value)`, given the arguments of `write`. */
+  checkWrite(record: unknown, second: unknown, third: unknown): void {
+    if (second === undefined || isCallOfForEach(record, second, third)) return;
+    this.#reject("passed write a second argument; pass one record, as in write({ key, value })");
   }
 
-  /**
-   * Detects data that the job's function returned instead of writing it. Booleans and empty arrays,
-   * as from `isWanted && write(x)` and `[].map(write)`, do not count as data.
-   */
+  /** Called with each result of the job's function. */
   checkResult(result: unknown): void {
-    if (!result || result === true) return;
-    this.#hasReturned ||= !Array.isArray(result) || result.length > 0;
+    this.#hasReturnedData ||= isData(result);
   }
 
   /** Called when `values` is iterated again after its end. */
-  readonly onSecondIteration = (): void => {
-    this.#warn("iterated values again after their end; to read them twice, copy them: [...values]");
-  };
+  readonly onSecondIteration = (): never =>
+    this.#reject(
+      "iterated values again after their end; to read them twice, copy them: [...values]",
+    );
 
-  /** Called when the task has succeeded. */
+  /**
+   * Called after the task's last record. A result is only a mistake if the task has no output,
+   * because an arrow function such as `(x) => (isWanted(x) ? write(x) : skipped++)` has one too.
+   */
   finish(hasOutput: boolean): void {
-    if (this.#hasExtraArgument) {
-      this.#warn("passed write a second argument, which is ignored; write one record instead");
-    }
-    if (!this.#hasReturned || hasOutput) return;
+    if (!this.#hasReturnedData || hasOutput) return;
     const emits = this.#role === "map" && this.#job.kind === "reduce";
     const call = emits ? "pairs.emit(key, value)" : "write(record)";
-    this.#warn(`returned a value, which is ignored, and produced nothing; call ${call}`);
+    this.#reject(`returned a value and produced nothing; call ${call}, or return nothing`);
   }
 
-  #warn(problem: string): void {
-    const message = `${this.#role} of job "${this.#job.name}" ${problem}`;
-    warnOnce(this.#job, "QUORATE_JOB_MISTAKE", message, { job: this.#job.name });
+  #reject(problem: string): never {
+    throw new MapReduceError("invalid-job", `${this.#role} of job "${this.#job.name}" ${problem}`);
   }
+}
+
+/** `collection.forEach(write)` passes each element with its key and the collection. */
+function isCallOfForEach(element: unknown, key: unknown, collection: unknown): boolean {
+  if (typeof collection !== "object" || collection === null) return false;
+  if (typeof Reflect.get(collection, "has") === "function") return true;
+  return typeof key !== "object" && Object.is(Reflect.get(collection, key as string), element);
+}
+
+/** False for the results of `isWanted && write(x)` and `list.map((x) => isWanted && write(x))`. */
+function isData(result: unknown): boolean {
+  if (!result || result === true) return false;
+  return !Array.isArray(result) || result.some(isData);
 }

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join as joinPath } from "node:path";
 import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options/internal";
-import { JsonWriter } from "../codec/json-writer.ts";
+import { jsonText } from "../codec/json-text.ts";
 import { uint } from "../codec/numbers.ts";
 import { utf8, utf8Text } from "../codec/text.ts";
 import { systemDisk } from "../disk/system-disk.ts";
@@ -117,12 +117,12 @@ export function join<L, R>(options: JoinOptions<L, R>): Job {
 }
 
 function source<T>({ input, key, value }: JoinSide<T>, side: number): Source<string, string> {
-  const writer = new JsonWriter("join");
   return {
     input,
     map: (record, pairs) => {
       const joinKey = key(record);
-      if (joinKey !== undefined) pairs.emit(joinKey, writer.text([side, value(record)])!);
+      if (joinKey === undefined) return;
+      pairs.emit(joinKey, jsonText([side, value(record)], "bad-record")!);
     },
   };
 }

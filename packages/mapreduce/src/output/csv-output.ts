@@ -3,7 +3,7 @@ import { checkDelimiter } from "@quorate/records/internal";
 import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkJob } from "../input/input-error.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
-import { warnOnce } from "../warn-once.ts";
+import type { ColumnUse } from "./absent-columns.ts";
 import type { Output } from "./output.ts";
 import { PART_FILE_RULES, type PartFileOptions } from "./part-file.ts";
 import { lineOutput, unwritable } from "./text-files.ts";
@@ -36,7 +36,7 @@ export interface CsvOutputOptions extends PartFileOptions {
    * Negative numbers are unchanged, but `+39 06 1234` is escaped. Programs other than spreadsheets
    * read the apostrophe as part of the cell.
    *
-   * @default false
+   * @default the value of `byteOrderMark`
    */
   readonly escapeFormulas?: boolean;
 }
@@ -58,6 +58,7 @@ const RULES: OptionRules<CsvOutputOptions> = {
  * Writes records as CSV rows (RFC 4180, with LF line ends). A record is an object, whose properties
  * are looked up by column name, or an array with one element per column. Nested objects and arrays
  * are written as JSON, dates in ISO 8601 format, and `null` and `undefined` as empty cells.
+ * The job fails if a column is a property of none of its records.
  */
 export function csvOutput<R extends object>(options: CsvOutputOptions): Output<R> {
   const {
@@ -65,7 +66,7 @@ export function csvOutput<R extends object>(options: CsvOutputOptions): Output<R
     header = true,
     delimiter = ",",
     byteOrderMark = false,
-    escapeFormulas = false,
+    escapeFormulas = byteOrderMark,
   } = validate.options("csvOutput", options, RULES);
   checkJob(() => checkDelimiter(delimiter));
   const rowOptions = { escapeFormulas };
@@ -77,11 +78,28 @@ export function csvOutput<R extends object>(options: CsvOutputOptions): Output<R
       throw new MapReduceError("output-failed", message, { cause });
     }
   };
-  return lineOutput<R>(options, {
-    extension: ".csv",
-    preamble: (byteOrderMark ? BYTE_ORDER_MARK : "") + (header ? `${row(columns)}\n` : ""),
-    write: (record, file) => file.writeText(row(cellsOf(record, columns))),
-  });
+  const preamble = (byteOrderMark ? BYTE_ORDER_MARK : "") + (header ? `${row(columns)}\n` : "");
+  return {
+    open(target) {
+      let absent = columns;
+      return lineOutput<R>(options, {
+        extension: ".csv",
+        preamble,
+        write(record, file) {
+          file.writeText(row(cellsOf(record, columns)));
+          if (absent.length > 0 && target.columns) absent = track(record, absent, target.columns);
+        },
+      }).open(target);
+    },
+  };
+}
+
+/** Records in `use` which of the columns the record has, and returns those that are still absent. */
+function track(record: object, columns: readonly string[], use: ColumnUse): readonly string[] {
+  for (const name of columns) {
+    if (!use.get(name)) use.set(name, Array.isArray(record) || name in record);
+  }
+  return columns.filter((name) => !use.get(name));
 }
 
 function cellsOf(record: object, columns: readonly string[]): readonly CsvValue[] {
@@ -95,9 +113,9 @@ function cellsOf(record: object, columns: readonly string[]): readonly CsvValue[
     throw unwritable("csvOutput takes plain objects or arrays", record);
   }
   const cells = columns.map((column) => (record as Readonly<Record<string, CsvValue>>)[column]);
-  if (cells[0] === undefined && !columns.some((column) => column in record)) {
-    const reason = `a record has none of its columns (${columns.join(", ")})`;
-    warnOnce(columns, "QUORATE_JOB_MISTAKE", `csvOutput wrote an empty row, because ${reason}`);
+  const hasNoColumn = cells[0] === undefined && !columns.some((column) => column in record);
+  if (hasNoColumn && Object.keys(record).length > 0) {
+    throw unwritable(`csvOutput takes records with its columns (${columns.join(", ")})`, record);
   }
   return cells;
 }

@@ -32,6 +32,11 @@ export function outputNames(output: string): OutputNames {
   };
 }
 
+/** Returns the output's name if `name` is that of `OutputNames.replaced`. */
+export function replacedOutputName(name: string): string | undefined {
+  return /^\.(.+)\.[\w-]+\.old$/.exec(name)?.[1];
+}
+
 /** Returns `part-00007`, or `part-00007-0001` for piece 1. Names sort numerically up to 99,999. */
 export function partName(part: number, piece = 0): string {
   const name = `part-${String(part).padStart(5, "0")}`;

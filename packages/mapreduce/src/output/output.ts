@@ -1,4 +1,5 @@
 import type { Disk } from "../disk/disk.ts";
+import type { ColumnUse } from "./absent-columns.ts";
 
 /** Writes result records to files. Like an input, it holds only options and no open files. */
 export interface Output<R> {
@@ -24,14 +25,28 @@ export interface PartTarget {
    * @default 0
    */
   readonly piece?: number;
+  /** Where an output with named columns records those that it has found. @internal */
+  readonly columns?: ColumnUse;
+  /** Set if the task may have more files than descriptors. @internal */
+  readonly closesBetweenWrites?: boolean;
 }
 
 export interface RecordWriter<R> {
   write(record: R): void;
   /** Bytes written so far. */
   readonly bytes: number;
+  /** Present if the writer can free its memory and honors `closesBetweenWrites`. @internal */
+  readonly releasable?: WriteBuffer;
   /** Flushes buffered records, syncs the file to disk and closes it. */
   close(): void;
   /** Closes without flushing. The file is later removed with the attempt's directory. */
   abandon(): void;
+}
+
+/** The memory in which a writer collects records. */
+export interface WriteBuffer {
+  /** The approximate size of the memory. */
+  readonly heldBytes: number;
+  /** Writes the collected records to the file, and frees the memory. */
+  release(): void;
 }

@@ -4,7 +4,7 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { DiskWriter } from "../disk/disk.ts";
 import { writing } from "./output-error.ts";
 import { partName } from "./output-names.ts";
-import type { PartTarget } from "./output.ts";
+import type { PartTarget, WriteBuffer } from "./output.ts";
 
 export interface PartFileOptions {
   /**
@@ -17,6 +17,8 @@ export interface PartFileOptions {
 
 export const PART_FILE_RULES: OptionRules<PartFileOptions> = { gzip: is.boolean };
 
+const NO_BUFFER = Buffer.alloc(0);
+const MIN_BUFFER_BYTES = 256;
 const BUFFER_BYTES = 256 * 1_024;
 /** Each block of this size is compressed as a separate gzip member, which the format allows. */
 const MEMBER_BYTES = 1_024 * 1_024;
@@ -27,23 +29,28 @@ const SHORT_TEXT = 48;
  * Buffers writes to one part file. Disk errors are thrown as `no-space` or `output-failed`. Do not
  * use it after `close` or `abandon`.
  */
-export class PartFile {
+export class PartFile implements WriteBuffer {
   readonly #path: string;
   readonly #gzip: boolean;
   readonly #file: DiskWriter;
-  readonly #buffer: Buffer;
+  readonly #closesBetweenWrites: boolean;
+  readonly #maxBufferBytes: number;
+  /** Grows on demand, because a task may write a few records to each of thousands of files. */
+  #buffer = NO_BUFFER;
   #filled = 0;
   #written = 0;
 
   constructor(
-    { disk, folder, part, piece }: PartTarget,
+    { disk, folder, part, piece, closesBetweenWrites = false }: PartTarget,
     extension: string,
     { gzip = false }: PartFileOptions,
   ) {
     this.#path = join(folder, `${partName(part, piece)}${extension}${gzip ? ".gz" : ""}`);
     this.#gzip = gzip;
     this.#file = this.#try(() => disk.create(this.#path));
-    this.#buffer = Buffer.allocUnsafe(gzip ? MEMBER_BYTES : BUFFER_BYTES);
+    this.#closesBetweenWrites = closesBetweenWrites;
+    this.#maxBufferBytes = gzip ? MEMBER_BYTES : BUFFER_BYTES;
+    this.#suspend();
   }
 
   /** Bytes written so far, before compression. */
@@ -51,12 +58,18 @@ export class PartFile {
     return this.#written + this.#filled;
   }
 
+  get heldBytes(): number {
+    return this.#buffer.length;
+  }
+
+  release(): void {
+    this.#flush();
+    this.#buffer = NO_BUFFER;
+  }
+
   /** Appends a copy of the bytes. */
   write(bytes: Uint8Array): void {
-    if (bytes.length > this.#buffer.length - this.#filled) {
-      this.#flush();
-      if (bytes.length >= this.#buffer.length) return this.#append(bytes);
-    }
+    if (!this.#reserve(bytes.length)) return this.#append(bytes);
     this.#buffer.set(bytes, this.#filled);
     this.#filled += bytes.length;
   }
@@ -64,24 +77,21 @@ export class PartFile {
   /** Appends the string as UTF-8. */
   writeText(text: string): void {
     // No UTF-16 code unit takes more than three bytes.
-    if (3 * text.length > this.#buffer.length - this.#filled) {
-      this.#flush();
-      if (3 * text.length > this.#buffer.length) return this.write(Buffer.from(text));
-    }
+    if (!this.#reserve(3 * text.length)) return this.write(Buffer.from(text));
     if (text.length > SHORT_TEXT || !this.#writeAscii(text)) {
       this.#filled += this.#buffer.write(text, this.#filled);
     }
   }
 
   writeByte(byte: number): void {
-    if (this.#filled === this.#buffer.length) this.#flush();
+    this.#reserve(1);
     this.#buffer[this.#filled] = byte;
     this.#filled += 1;
   }
 
   /** Flushes the buffer, syncs the file to disk and closes it. */
   close(): void {
-    this.#flush();
+    this.release();
     // A file of zero bytes is not valid gzip, so an empty part needs one empty member.
     if (this.#gzip && this.#written === 0) this.#append(new Uint8Array(0));
     this.#try(() => {
@@ -92,6 +102,20 @@ export class PartFile {
 
   abandon(): void {
     this.#try(() => this.#file.close());
+  }
+
+  /** Makes room in the buffer. Returns false, with an empty buffer, if the bytes can never fit. */
+  #reserve(bytes: number): boolean {
+    if (bytes <= this.#buffer.length - this.#filled) return true;
+    if (this.#filled + bytes > this.#maxBufferBytes) this.#flush();
+    if (bytes > this.#maxBufferBytes) return false;
+    const needed = this.#filled + bytes;
+    if (needed <= this.#buffer.length) return true;
+    const size = Math.max(needed, MIN_BUFFER_BYTES, 2 * this.#buffer.length);
+    const larger = Buffer.allocUnsafe(Math.min(size, this.#maxBufferBytes));
+    this.#buffer.copy(larger, 0, 0, this.#filled);
+    this.#buffer = larger;
+    return true;
   }
 
   /** Returns false, and leaves the buffer's length unchanged, if the string is not ASCII. */
@@ -115,6 +139,11 @@ export class PartFile {
   #append(bytes: Uint8Array): void {
     this.#written += bytes.length;
     this.#try(() => this.#file.append(this.#gzip ? gzipSync(bytes) : bytes));
+    this.#suspend();
+  }
+
+  #suspend(): void {
+    if (this.#closesBetweenWrites) this.#try(() => this.#file.suspend?.());
   }
 
   #try<T>(operation: () => T): T {

@@ -11,9 +11,10 @@ export type PartitionFields = Readonly<Record<string, string | number | boolean 
 
 export interface PartitionedOptions {
   /**
-   * Maximum number of files that one task holds open, at least 1. At the limit, the least recently
-   * used file is closed, and later records for its directory go to a new file such as
-   * `part-00000-0001`.
+   * Maximum number of files per task that have their own descriptor and a full buffer, at least 1.
+   * Beyond it, the files of a built-in output share 16 MiB of buffers. A custom output's least
+   * recently used file is closed instead, and later records for its directory go to a new file such
+   * as `part-00000-0001`.
    *
    * @default 64
    */
@@ -24,6 +25,11 @@ export interface PartitionedOptions {
 const NO_VALUE = "__HIVE_DEFAULT_PARTITION__";
 const ESCAPED =
   process.platform === "win32" ? /[\p{Cc}"#%'*/:=?\\{[\]^<>|]/gu : /[\p{Cc}"#%'*/:=?\\{[\]^]/gu;
+
+/** The memory that a task's files share if there are more than `maxOpenFiles`. */
+const SHARED_BUFFER_BYTES = 16 * 2 ** 20;
+/** Limits the unfinished files of a task, each of which has some state besides its buffer. */
+const MAX_UNFINISHED_FILES = 16_384;
 
 const RULES: OptionRules<PartitionedOptions> = { maxOpenFiles: is.integer({ min: 1 }) };
 
@@ -59,6 +65,8 @@ class PartitionsWriter<R> implements RecordWriter<R> {
   readonly #pieces = new Map<string, number>();
   readonly #directories: Set<string>;
   #closedBytes = 0;
+  /** The total `heldBytes` of the open writers. */
+  #heldBytes = 0;
   #lastName = "";
   #last: RecordWriter<R> | undefined;
 
@@ -87,7 +95,13 @@ class PartitionsWriter<R> implements RecordWriter<R> {
       this.#last = this.#writerOf(name);
       this.#lastName = name;
     }
+    const buffer = this.#last.releasable;
+    const before = buffer?.heldBytes ?? 0;
     this.#last.write(record);
+    this.#heldBytes += (buffer?.heldBytes ?? 0) - before;
+    if (this.#heldBytes > SHARED_BUFFER_BYTES && this.#open.size > this.#maxOpenFiles) {
+      this.#releaseLargestBuffers();
+    }
   }
 
   close(): void {
@@ -104,12 +118,24 @@ class PartitionsWriter<R> implements RecordWriter<R> {
     if (writer) {
       this.#open.delete(name);
     } else {
-      const [oldest] = this.#open.keys();
-      if (oldest !== undefined && this.#open.size >= this.#maxOpenFiles) this.#close(oldest);
+      const [oldest] = this.#open;
+      const limit = Math.max(this.#maxOpenFiles, oldest?.[1].releasable ? MAX_UNFINISHED_FILES : 0);
+      if (oldest && this.#open.size >= limit) this.#close(oldest[0]);
       writer = this.#openFile(name);
+      this.#heldBytes += writer.releasable?.heldBytes ?? 0;
     }
     this.#open.set(name, writer);
     return writer;
+  }
+
+  /** Frees half of the shared memory, in as few and as large writes as possible. */
+  #releaseLargestBuffers(): void {
+    const buffers = [...this.#open.values()].flatMap(({ releasable }) => releasable ?? []);
+    for (const buffer of buffers.sort((left, right) => right.heldBytes - left.heldBytes)) {
+      if (this.#heldBytes <= SHARED_BUFFER_BYTES / 2) return;
+      this.#heldBytes -= buffer.heldBytes;
+      buffer.release();
+    }
   }
 
   #openFile(name: string): RecordWriter<R> {
@@ -123,12 +149,14 @@ class PartitionsWriter<R> implements RecordWriter<R> {
       });
     }
     this.#pieces.set(name, piece + 1);
-    return this.#output.open({ ...this.#target, folder: directory, piece });
+    const closesBetweenWrites = this.#open.size >= this.#maxOpenFiles;
+    return this.#output.open({ ...this.#target, folder: directory, piece, closesBetweenWrites });
   }
 
   /** Removes the writer only after it has closed, so that `abandon` still finds one that failed. */
   #close(name: string): void {
     const writer = this.#open.get(name);
+    this.#heldBytes -= writer?.releasable?.heldBytes ?? 0;
     writer?.close();
     this.#closedBytes += writer?.bytes ?? 0;
     this.#open.delete(name);

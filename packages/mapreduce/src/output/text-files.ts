@@ -1,6 +1,6 @@
 import { is } from "@quorate/runtime/options/internal";
 import { shown } from "../codec/codec.ts";
-import { JsonWriter } from "../codec/json-writer.ts";
+import { jsonText } from "../codec/json-text.ts";
 import { utf8 } from "../codec/text.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { Output, RecordWriter } from "./output.ts";
@@ -39,15 +39,14 @@ export function textFiles(options: PartFileOptions = {}): Output<string | Uint8A
 
 /**
  * Writes each record as one line, formatted by `JSON.stringify`. `undefined` becomes `null`. A
- * value that loses data in JSON, such as a `Set` or `NaN`, causes a warning.
+ * value that loses data in JSON, such as a `Set` or `NaN`, fails the job with `output-failed`.
  */
 export function jsonLinesFiles<R>(options: PartFileOptions = {}): Output<R> {
   const checked = validate.options("jsonLinesFiles", options, PART_FILE_RULES);
-  const writer = new JsonWriter("jsonLinesFiles");
   const output = <T>(write: LineFormat<T>["write"]): Output<T> =>
     lineOutput(checked, { extension: ".jsonl", write });
   return {
-    ...output<R>((record, file) => file.writeText(writer.text(record) ?? "null")),
+    ...output<R>((record, file) => file.writeText(jsonText(record, "output-failed") ?? "null")),
     forInputRecords: (areJson) =>
       output<Uint8Array>((record, file) => {
         if (areJson) file.write(record);
@@ -74,6 +73,7 @@ export function lineOutput<R>(options: PartFileOptions, format: LineFormat<R>): 
         get bytes() {
           return file.bytes;
         },
+        releasable: file,
         close: () => file.close(),
         abandon: () => file.abandon(),
       };

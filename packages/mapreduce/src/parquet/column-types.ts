@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { ParquetWriter } from "hyparquet-writer";
-import { findLoss } from "../codec/json-writer.ts";
+import { findLoss } from "../codec/json-text.ts";
 import { toDays, toTicks, toUnscaled } from "./stored-integers.ts";
 
 /**

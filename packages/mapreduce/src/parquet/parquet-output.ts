@@ -7,7 +7,7 @@ import {
 } from "@quorate/runtime/options/internal";
 import { ByteWriter, ParquetWriter } from "hyparquet-writer";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
-import type { Output, RecordWriter } from "../output/output.ts";
+import type { Output, RecordWriter, WriteBuffer } from "../output/output.ts";
 import { PartFile } from "../output/part-file.ts";
 import {
   COLUMN_TYPES,
@@ -76,11 +76,12 @@ export function parquetOutput<R extends object>(options: ParquetOutputOptions): 
   };
 }
 
-class RowWriter implements RecordWriter<object> {
+class RowWriter implements RecordWriter<object>, WriteBuffer {
+  readonly releasable: WriteBuffer = this;
   readonly #file: PartFile;
   readonly #columns: readonly Column[];
   readonly #rowGroupBytes: number;
-  readonly #buffer = new ByteWriter();
+  readonly #encoded = new ByteWriter(0);
   readonly #schema: ParquetWriter["schema"];
   readonly #parquet: ParquetWriter;
   #rows: (StoredValue | null)[][] = [];
@@ -102,11 +103,24 @@ class RowWriter implements RecordWriter<object> {
       const { converted_type: annotation, ...bytes } = field;
       return annotation === "JSON" ? bytes : field;
     });
-    this.#parquet = new ParquetWriter({ writer: this.#buffer, schema });
+    this.#parquet = new ParquetWriter({ writer: this.#encoded, schema });
   }
 
   get bytes(): number {
     return this.#file.bytes;
+  }
+
+  get heldBytes(): number {
+    return this.#pendingBytes + this.#encoded.buffer.byteLength + this.#file.heldBytes;
+  }
+
+  /** Ends the row group early. */
+  release(): void {
+    if (this.#rows.length > 0) this.#writeRowGroup();
+    this.#file.release();
+    // The library keeps its writer, which counts the file's offsets, so only the memory is replaced.
+    this.#encoded.buffer = new ArrayBuffer(0);
+    this.#encoded.view = new DataView(this.#encoded.buffer);
   }
 
   write(record: object): void {
@@ -151,8 +165,8 @@ class RowWriter implements RecordWriter<object> {
   }
 
   #drain(): void {
-    this.#file.write(this.#buffer.getBytes());
-    this.#buffer.index = 0;
+    this.#file.write(this.#encoded.getBytes());
+    this.#encoded.index = 0;
   }
 }
 

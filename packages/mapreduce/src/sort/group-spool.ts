@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { ByteSink } from "../codec/bytes.ts";
-import type { Disk, DiskWriter } from "../disk/disk.ts";
+import { type Disk, type DiskWriter, PRIVATE_MODE } from "../disk/disk.ts";
 
 /** Bytes of one key's values that stay in memory. The rest is spilled to a file. */
 const SPOOL_BYTES = 32 * 1_024 * 1_024;
@@ -65,7 +65,7 @@ export class GroupSpool {
 
   #spill(): void {
     if (!this.#writer) {
-      this.#disk.makeDirectory(this.#directory);
+      this.#disk.makeDirectory(this.#directory, PRIVATE_MODE);
       this.#writer = this.#disk.create(this.#file);
     }
     this.#writer.append(this.#memory.bytes.subarray(0, this.#memory.length));

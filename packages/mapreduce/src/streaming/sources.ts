@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import picomatch from "picomatch";
+import { minimatch } from "minimatch";
 import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { type JobConf, parseHadoopPath } from "./job-conf.ts";
@@ -63,5 +63,6 @@ function contains(pattern: string, file: string): boolean {
     .replace(/[()|+@!"]/g, "\\$&");
   // A relative path starts in a working directory that only the submitter knows.
   const rooted = glob.startsWith("/") ? glob : `/**/${glob}`;
-  return picomatch.isMatch(parseHadoopPath(file).path, [rooted, `${rooted}/**`], { dot: true });
+  const { path } = parseHadoopPath(file);
+  return [rooted, `${rooted}/**`].some((each) => minimatch(path, each, { dot: true }));
 }

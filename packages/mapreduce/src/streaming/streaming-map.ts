@@ -65,7 +65,7 @@ async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Pr
   const watch = new MistakeWatch(job, "map");
   let hasOutput = false;
   const write = (record: unknown, second?: unknown, third?: unknown): void => {
-    watch.checkWrite(second, third);
+    watch.checkWrite(record, second, third);
     hasOutput = true;
     // If bad records may be skipped, output waits for `commit`, so that they write nothing.
     if (conf.maxBadRecords > 0) staged.push(record);

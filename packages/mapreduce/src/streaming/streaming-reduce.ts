@@ -58,7 +58,7 @@ class LineReducer {
     this.#writer = outputToLines(job.output, conf, output.lines);
     this.#watch = new MistakeWatch(job, "reduce");
     this.#write = (record, second?: unknown, third?: unknown) => {
-      this.#watch.checkWrite(second, third);
+      this.#watch.checkWrite(record, second, third);
       this.#hasOutput = true;
       this.#writer.write(record);
     };

@@ -5,12 +5,14 @@ import { endOfEscaped, readEscaped } from "../codec/tuple.ts";
 import type { TaskContext } from "../job/define-job.ts";
 import type { ReduceJob } from "../job/job.ts";
 import { MistakeWatch } from "../job/mistake-watch.ts";
+import { MapReduceError } from "../mapreduce-error.ts";
+import { type ColumnUse, reportOfColumns } from "../output/absent-columns.ts";
 import type { RecordWriter } from "../output/output.ts";
 import { GroupFold } from "../sort/group-fold.ts";
 import { GroupedMerge } from "../sort/grouped-merge.ts";
 import type { Merge } from "../sort/merge.ts";
 import { type MergeOptions, mergeRuns } from "../sort/merge-runs.ts";
-import { describeKey, reduceFailure, taskError } from "./task-error.ts";
+import { describeKey, isUnwritableRecord, reduceFailure, taskError } from "./task-error.ts";
 import { memoryShares, TaskMemory } from "./task-memory.ts";
 import {
   type LoadedJob,
@@ -42,12 +44,13 @@ export async function runReduceTask(
   let out: RecordWriter<unknown> | undefined;
   try {
     merge = mergeRuns(work.segments, mergeOptions(job, environment));
-    out = job.output.open({ disk, folder: outputDirectory, part: work.task });
+    const columns: ColumnUse = new Map();
+    out = job.output.open({ disk, folder: outputDirectory, part: work.task, columns });
     const context = { side, count: counters.count, scratch: { disk, directory } };
     const reducer = new Reducer(job, merge, out, context, environment);
     await reduceAll(reducer, environment);
-    out.close();
     reducer.watch.finish(reducer.recordsOut > 0);
+    out.close();
     return {
       counters: counters.toJSON(),
       recordsIn: reducer.pairs,
@@ -56,6 +59,7 @@ export async function runReduceTask(
       bytesOut: out.bytes,
       spills: 0,
       skipped: 0,
+      ...reportOfColumns(columns),
     };
   } catch (error) {
     out?.abandon();
@@ -131,11 +135,11 @@ class Reducer {
     this.#values = new GroupValues(this.#groups, codec, this.watch.onSecondIteration);
     this.#context = context;
     this.#write = (record, second?: unknown, third?: unknown) => {
-      this.watch.checkWrite(second, third);
+      this.watch.checkWrite(record, second, third);
       try {
         out.write(record);
       } catch (error) {
-        this.#failure ??= { error };
+        this.#failure ??= { error: isUnwritableRecord(error) ? withKey(error, this.#key) : error };
         throw error;
       }
       this.recordsOut++;
@@ -175,6 +179,11 @@ class Reducer {
     }
     return true;
   }
+}
+
+function withKey(error: MapReduceError, key: unknown): MapReduceError {
+  const message = `${error.message} (key ${describeKey(key)})`;
+  return new MapReduceError(error.code, message, { cause: error });
 }
 
 /** Iterates over the values of the current group, and decodes each on demand. */

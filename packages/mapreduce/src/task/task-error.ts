@@ -46,6 +46,12 @@ export function mapFailure(error: unknown, place: RecordLocation): MapReduceErro
   return new MapReduceError("bad-record", message, { cause: error, place });
 }
 
+/** Whether an output has rejected a record, as opposed to a failure of the disk. */
+export function isUnwritableRecord(error: unknown): error is MapReduceError {
+  if (!(error instanceof MapReduceError)) return false;
+  return error.code === "output-failed" && !(error.cause instanceof FileSystemError);
+}
+
 /** Adds the key to an error that the job's `reduce` threw. */
 export function reduceFailure(error: unknown, key: unknown): MapReduceError {
   if (error instanceof MapReduceError) return error;

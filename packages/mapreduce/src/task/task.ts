@@ -103,6 +103,8 @@ export interface TaskReport {
   readonly skipped: number;
   /** The first 1,000 bad records. Absent if there are none. */
   readonly badRecords?: readonly BadRecord[];
+  /** The columns of the output that none of the records had. @internal */
+  readonly absentColumns?: readonly string[];
 }
 
 /** A skipped record, as written to `_bad-records.jsonl`. */

@@ -45,7 +45,6 @@ const JOB = `
 /** A directory in which the link `current` points to the release `first`. */
 class Site {
   readonly #root = realpathSync(mkdtempSync(join(tmpdir(), "quorate deployments-")));
-  readonly #warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   readonly module = this.path("current/job.mjs");
   readonly options = {
     output: this.path("out"),
@@ -53,11 +52,7 @@ class Site {
   };
 
   constructor() {
-    onTestFinished(() => {
-      this.#warn.mockRestore();
-      rmSync(this.#root, { recursive: true });
-    });
-    this.#warn.mockClear();
+    onTestFinished(() => rmSync(this.#root, { recursive: true }));
     writeFileSync(this.path("input"), "-\n");
     this.release("first", "A");
   }
@@ -90,28 +85,22 @@ class Site {
     const parts = readdirSync(this.path("out")).filter((name) => name.startsWith("part-"));
     return parts.map((name) => readFileSync(this.path(`out/${name}`), "utf8")).join("");
   }
-
-  warnings(): string[] {
-    return this.#warn.mock.calls
-      .map((call) => JSON.stringify(call))
-      .filter((call) => call.includes("QUORATE_JOB"));
-  }
 }
 
 interface Deployment {
   readonly name: string;
   readonly deploy: (site: Site) => void;
   /** Whether the code that started the run is gone. */
-  readonly mayMix?: true;
+  readonly mayFail?: true;
 }
 
 const DEPLOYMENTS: readonly Deployment[] = [
   { name: "a link that moves", deploy: (site) => site.release("second", "B") },
-  { name: "an edit in place", deploy: (site) => site.edit("first", "B"), mayMix: true },
+  { name: "an edit in place", deploy: (site) => site.edit("first", "B"), mayFail: true },
   {
     name: "a release that replaces the running one",
     deploy: (site) => (site.release("second", "B"), site.remove("first")),
-    mayMix: true,
+    mayFail: true,
   },
   {
     name: "the same code in another directory",
@@ -123,12 +112,19 @@ const DEPLOYMENTS: readonly Deployment[] = [
   },
 ];
 
-function expectOneVersion(site: Site, { mayMix }: Deployment, point: number): void {
-  const warnings = site.warnings();
-  if (mayMix && warnings.length > 0) {
-    for (const each of warnings) expect(each).toMatch(/version\.mjs.*; .*QUORATE_JOB_EDITED/);
+async function expectOneVersion(
+  run: Promise<unknown>,
+  site: Site,
+  { mayFail }: Deployment,
+  point: number,
+): Promise<void> {
+  const error = await run.then(() => undefined, String);
+  if (mayFail && error) {
+    expect(error).toMatch(/version\.mjs (is not the version|has changed)/);
+    // A master can crash after its commit, and the next one then meets the edit.
+    if (existsSync(site.path("out"))) expect(site.result(), `at point ${point}`).toBe("-AA\n");
   } else {
-    expect([site.result(), ...warnings], `at point ${point}`).toEqual(["-AA\n"]);
+    expect(error ?? site.result(), `at point ${point}`).toBe("-AA\n");
     expect(readFileSync(site.path("used"), "utf8"), `at point ${point}`).not.toContain("B");
   }
 }
@@ -184,14 +180,14 @@ async function runCluster(
 
 describe.each(DEPLOYMENTS)("with $name at any point", { timeout: 120_000 }, (deployment) => {
   it.each([true, false])(
-    "a local run uses one version, or names the file (reuseThreads: %s)",
+    "a local run uses one version, or fails and names the file (reuseThreads: %s)",
     (reuseThreads) =>
       atEveryPoint(async (isPoint, point) => {
         const site = new Site();
         const pass = (): void => void (isPoint() && deployment.deploy(site));
         const options = { ...site.options, workers: 1, reuseThreads };
-        await runJob(site.module, { ...options, onInput: pass, onProgress: pass });
-        expectOneVersion(site, deployment, point);
+        const run = runJob(site.module, { ...options, onInput: pass, onProgress: pass });
+        await expectOneVersion(run, site, deployment, point);
       }),
   );
 
@@ -203,9 +199,11 @@ describe.each(DEPLOYMENTS)("with $name at any point", { timeout: 120_000 }, (dep
         deployment.deploy(site);
         return how === "restarts";
       };
-      await runCluster(site, "journal", crashes);
-      if (how === "restarts") await runCluster(site, "journal", crashes);
-      expectOneVersion(site, deployment, point);
+      const run = async (): Promise<void> => {
+        await runCluster(site, "journal", crashes);
+        if (how === "restarts") await runCluster(site, "journal", crashes);
+      };
+      await expectOneVersion(run(), site, deployment, point);
     }),
   );
 });
@@ -215,7 +213,7 @@ it("the next run of a process uses the release that the link now points to", asy
   await runJob(site.module, { ...site.options, workers: 1 });
   site.release("second", "B");
   await runJob(site.module, { ...site.options, workers: 1, overwrite: true });
-  expect([site.result(), ...site.warnings()]).toEqual(["-BB\n"]);
+  expect(site.result()).toBe("-BB\n");
 });
 
 it.each([

@@ -20,7 +20,7 @@ import {
 } from "@quorate/mapreduce/cluster";
 import type { StepOutputs } from "@quorate/mapreduce/cluster";
 import { createMemoryNetwork } from "@quorate/transport";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 
 interface Night {
   readonly id: string;
@@ -80,12 +80,8 @@ function createDirectory(): string {
 }
 
 async function expectIndependentRuns(directory: string, run: Run): Promise<void> {
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   const channel = new BroadcastChannel(directory);
-  onTestFinished(() => {
-    warn.mockRestore();
-    channel.close();
-  });
+  onTestFinished(() => channel.close());
   const output = join(directory, "out");
   let night = FIRST;
   for (const change of CHANGES) {
@@ -100,13 +96,11 @@ async function expectIndependentRuns(directory: string, run: Run): Promise<void>
       () => readFileSync(join(output, "part-00000"), "utf8"),
       (error: Error) => error.message,
     );
-    expect(result).toMatch(
+    const expected =
       typeof price === "number"
         ? `${version} 1 ${count * price} ${currency}\n`
-        : { fail: /no price/, hang: /aborted|stopped/ }[price],
-    );
-    const hasWarned = JSON.stringify(warn.mock.calls).includes("QUORATE_JOB_EDITED");
-    expect(hasWarned).toBe(version !== FIRST.version);
+        : { fail: /no price/, hang: /aborted|stopped/ }[price];
+    expect(result).toMatch(version === FIRST.version ? expected : "restart this process");
   }
 }
 
@@ -201,11 +195,44 @@ it.each(["job", "chain"])("a %s keeps only the tasks that its own run committed"
   expect(readFileSync(path("out/part-00000"), "utf8")).toBe("tuesday\n");
   expect(readdirSync(directory).filter((name) => name.startsWith("."))).toEqual([]);
 
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  await run("tuesday", job.output);
-  expect(warn).not.toHaveBeenCalled();
   job = clusterJob(path("job.mjs"), { ...options, args: { ...args, day: "wednesday" } });
+  await expect(run("tuesday", job.output)).rejects.toMatchObject({
+    code: "invalid-job",
+    message: expect.stringContaining("other args or input"),
+  });
+  job = clusterJob(path("job.mjs"), options);
   await run("tuesday", job.output);
-  expect(warn.mock.calls[0]?.[0]).toContain("other args or input");
+});
+
+it("a cluster job fails without an output if no record has a column of csvOutput", async () => {
+  const directory = createDirectory();
+  const path = (name: string): string => join(directory, name);
+  writeFileSync(path("input"), "1\n");
+  writeFileSync(
+    path("job.mjs"),
+    `import { csvOutput, defineMapJob, textLines } from "@quorate/mapreduce";
+    export default defineMapJob({
+      name: "prices",
+      input: textLines(${JSON.stringify(path("input"))}),
+      map: (line, write) => write({ id: line.text(), price: 5 }),
+      output: csvOutput({ columns: ["id", "prize"] }),
+    });`,
+  );
+  const network = createMemoryNetwork();
+  await using transport = network.transport("master");
+  await using ofWorker = network.transport("worker");
+  await Promise.all([transport.start(), ofWorker.start()]);
+  await using tasks = threadTasks();
+  await using _ = await startWorker(
+    { masters: ["master"], directory: path("worker"), slots: 1, heartbeatMs: 50 },
+    { transport: ofWorker, runTask: tasks.runTask },
+  );
+  const job = clusterJob(path("job.mjs"), { job: "prices", slots: 1, output: path("out") });
+  // The second master replays the journal.
+  for (let start = 0; start < 2; start++) {
+    const dependencies = { transport, journal: fileJournal(path("journal")), output: job.output };
+    await using master = await startMaster(job, dependencies);
+    await expect(master.result).rejects.toThrow('no record has the column "prize"');
+  }
+  expect(readdirSync(directory).filter((name) => name.includes("out"))).toEqual([]);
 });

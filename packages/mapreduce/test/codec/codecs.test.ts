@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { bytes, ByteSink } from "../../src/codec/bytes.ts";
 import type { Codec, OrderedCodec } from "../../src/codec/codec.ts";
 import { descending, tuple } from "../../src/codec/tuple.ts";
@@ -91,13 +91,10 @@ describe("an ordered codec round-trips its values, and its bytes sort in the sam
 });
 
 describe("codecs", () => {
-  it("utf8 writes a lone surrogate as U+FFFD, short or long, and warns once", () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  it("utf8 rejects half of a surrogate pair in a string of any length", () => {
     for (const text of ["a\ud800b", "\udc00", `${"x".repeat(100)}\ud800`]) {
-      expect(decoded(utf8, encoded(utf8, text))).toBe(text.replace(/\p{Surrogate}/u, "\ufffd"));
+      expect(() => encoded(utf8, text)).toThrow("half of a surrogate pair");
     }
-    expect(warn.mock.calls).toEqual([[expect.stringContaining("surrogate"), expect.anything()]]);
-    warn.mockRestore();
   });
 
   it("utf8 produces the same bytes as TextEncoder", () => {

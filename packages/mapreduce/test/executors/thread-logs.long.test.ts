@@ -13,7 +13,7 @@ test("a warning that every thread raises reaches the caller's logger once", asyn
   onTestFinished(() => setLogger(undefined));
   const input = join(directory, "in");
   writeFileSync(input, "a line\n".repeat(30_000));
-  const { splits } = await runJob(new URL("./jobs/forgetful.ts", import.meta.url), {
+  const { splits } = await runJob(new URL("./jobs/warning.ts", import.meta.url), {
     input,
     output: join(directory, "out"),
     workers: 2,
@@ -21,9 +21,6 @@ test("a warning that every thread raises reaches the caller's logger once", asyn
   });
   expect(splits).toBeGreaterThan(1);
   expect(logger.warn.mock.calls).toEqual([
-    [
-      { code: "QUORATE_JOB_MISTAKE", job: "forgetful" },
-      expect.stringContaining("returned a value"),
-    ],
+    [{ code: "QUORATE_TEST", job: "warning" }, expect.stringContaining("the table is old")],
   ]);
 });

@@ -1,10 +1,7 @@
 import { renameSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { vi } from "vitest";
 import { type Input, type Split } from "../../src/index.ts";
 import { tableOf } from "../parquet/parquet-files.ts";
-
-export const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
 
 export const ROWS = 3_000;
 export const pricesOf = (price: number, rows = ROWS) =>

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import fc from "fast-check";
-import picomatch from "picomatch";
+import { minimatch } from "minimatch";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Disk } from "../../src/disk/disk.ts";
 import { systemDisk } from "../../src/disk/system-disk.ts";
@@ -36,7 +36,6 @@ describe("a glob", () => {
     "!(a)",
     "+(a|b)",
     "{a,c/a}",
-    "@(a/b|c)",
     "{a/b,b/a,c}",
     "a**",
     "**b",
@@ -50,16 +49,11 @@ describe("a glob", () => {
     .array(name, { minLength: 1, maxLength: 4 })
     .map((names) => `/in/${names.join("/")}/file.c`);
 
-  it("finds the same files as picomatch applied to every path", () => {
+  it("finds the same files as minimatch applied to every path", () => {
     fc.assert(
       fc.property(fc.array(file, { minLength: 1 }), pattern, (paths, glob) => {
-        const { base, glob: rest } = picomatch.scan(`/in/${glob}`);
-        fc.pre(rest !== "");
-        const matches = picomatch(rest);
-        const start = base.length + 1;
-        const expected = paths.filter(
-          (path) => path.startsWith(`${base}/`) && matches(path.slice(start)),
-        );
+        fc.pre(!/^(a\/)*a$/.test(glob));
+        const expected = paths.filter((path) => minimatch(path, `/in/${glob}`));
         fc.pre(expected.length > 0);
         const found = inputFiles(diskWith(new Set(paths)), [`/in/${glob}`]);
         expect(found.toSorted()).toEqual([...new Set(expected)].sort());
@@ -94,6 +88,11 @@ describe("a glob", () => {
     ["/in/2*/**", ["/in", "/in/2024", "/in/2024/11", "/in/2024/12", "/in/2025", "/in/2025/01"]],
   ])("lists only directories that can contain matches: %s", (path, directories) => {
     expect(inputFiles(onlyListing(disk(), directories), [path])).not.toEqual([]);
+  });
+
+  it("expands a range of numbers", () => {
+    const days = ["01", "09", "10", "11"].map((day) => `/in/${day}/a.log`);
+    expect(inputFiles(diskWith(days), ["/in/{01..10}/*.log"])).toEqual(days.slice(0, 3));
   });
 
   it("is rejected if it is negated, with the syntax to use instead", () => {

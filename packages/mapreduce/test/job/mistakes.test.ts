@@ -1,7 +1,15 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import {
   csvFiles,
   csvOutput,
@@ -46,16 +54,13 @@ async function runLocally(job: Job): Promise<string> {
 }
 
 async function runStreaming(job: Job): Promise<string> {
-  const { out } = await runPart(streamingMap, job, NUMBERS);
-  return String(job.kind === "map" ? out : (await runPart(streamingReduce, job, out)).out);
-}
-
-function collectWarnings(): string[] {
-  const warnings: string[] = [];
-  const spy = vi.spyOn(process, "emitWarning");
-  spy.mockImplementation((text) => void warnings.push(String(text)));
-  onTestFinished(() => spy.mockRestore());
-  return warnings;
+  const run = async (part: typeof streamingMap, stdin: string | Buffer): Promise<Buffer> => {
+    const { code, out, error } = await runPart(part, job, stdin);
+    if (code !== 0) throw new Error(error);
+    return out;
+  };
+  const mapped = await run(streamingMap, NUMBERS);
+  return String(job.kind === "map" ? mapped : await run(streamingReduce, mapped));
 }
 
 type Changes = Partial<JobDefinition<string, unknown, unknown>>;
@@ -83,39 +88,119 @@ describe.each([
 ])("a job that runs %s", (_, run) => {
   it.each<[string, Changes]>([
     ["a second argument", { reduce: (key, __, write) => untyped(write)(key, 0) }],
+    ["a second argument", { reduce: (key, __, write) => untyped(write)(key, 0, [1]) }],
     ["call write(record)", { reduce: (key) => [key, 1] }],
     ["call pairs.emit", { map: () => [["k", 1]] }],
     ["values again", { reduce: (__, values, write) => write([[...values], [...values]]) }],
-    ["none of its columns (b)", { ...writing({ a: 1 }), output: csvOutput({ columns: ["b"] }) }],
-    ["codec wrote a value of type Set", emitting(new Set([1]))],
-    ["codec wrote NaN", emitting({ a: [Number.NaN] })],
-    ["jsonLinesFiles wrote a value of type Map", writing({ a: new Map() })],
-    ["jsonLinesFiles wrote a Uint8Array", writing(Uint8Array.of(1))],
-  ])("warns once: %s", async (text, changes) => {
-    const warnings = collectWarnings();
-    await run(jobWith(changes));
-    expect(warnings).toEqual([expect.stringContaining(text)]);
+    ["with its columns (b)", { ...writing({ a: 1 }), output: csvOutput({ columns: ["b"] }) }],
+    ["a value of type Set", emitting(new Set([1]))],
+    ['NaN in the property "a"', emitting({ a: [Number.NaN] })],
+    ["a value of type Map", writing({ a: new Map() })],
+    ["a value of type Uint8Array", writing(Uint8Array.of(1))],
+    ["a value of type Error", writing([new Error("lost")])],
+    ["an invalid Date", writing({ at: new Date(Number.NaN) })],
+    ['in the property "keys"', writing({ keys: new Map([[1, 2]]).keys() })],
+    ['in the property "values"', { reduce: (__, values, write) => write({ values }) }],
+  ])("fails instead of losing data: %s", async (text, changes) => {
+    await expect(run(jobWith(changes))).rejects.toThrow(text);
   });
 
-  it("warns about the same mistakes in a map-only job", async () => {
-    const warnings = collectWarnings();
+  it("fails for the same mistakes in a map-only job", async () => {
     const parts = { name: "test", input: textLines(files(NUMBERS)), output: jsonLinesFiles() };
-    await run(defineMapJob({ ...parts, map: (__, write) => untyped(write)("k", 1) }));
-    await run(defineMapJob({ ...parts, map: (record) => record.text() }));
-    expect(warnings.join("\n")).toMatch(/second argument.*\n.*returned a value/);
+    const passesTwo = defineMapJob({ ...parts, map: (__, write) => untyped(write)("k", 1) });
+    await expect(run(passesTwo)).rejects.toThrow("a second argument");
+    const returns = defineMapJob({ ...parts, map: (record) => record.text() });
+    await expect(run(returns)).rejects.toThrow("returned a value");
   });
 
-  it("does not warn about correct calls that look similar", async () => {
-    const warnings = collectWarnings();
+  it("accepts correct calls that look similar", async () => {
+    const vector = Object.assign(Object.create({ *[Symbol.iterator]() {} }), { x: 1 });
     const reduce: Changes["reduce"] = (__, values, write) => {
       const [first] = values;
-      return [first, ...values, { a: null, b: {}, c: new Date(0) }].map(write);
+      new Set([first]).forEach(write);
+      return [...values, { a: null, b: {}, c: new Date(0), d: undefined }, vector].map(write);
     };
-    const last = '{"a":null,"b":{},"c":"1970-01-01T00:00:00.000Z"}';
-    expect(await run(jobWith({ reduce }))).toBe(`"3"\n"1"\n"2"\n${last}\n`);
-    expect(warnings).toEqual([]);
+    const objects = '{"a":null,"b":{},"c":"1970-01-01T00:00:00.000Z"}\n{"x":1}';
+    expect(await run(jobWith({ reduce }))).toBe(`"3"\n"1"\n"2"\n${objects}\n`);
+    const selectsNothing: Changes["reduce"] = (__, values, write) =>
+      [...values].map((value) => value === "4" && write(value));
+    expect(await run(jobWith({ reduce: selectsNothing }))).toBe("");
   });
 });
+
+it("every written value is checked, and the error names its line", async () => {
+  const input = textLines(files(`${"1\n".repeat(20_000)}x\n`));
+  const job = defineMapJob({
+    name: "test",
+    input,
+    map: (record, write) => write({ number: Number(record.text()) }),
+    output: jsonLinesFiles(),
+  });
+  await expect(runLocally(job)).rejects.toMatchObject({
+    code: "output-failed",
+    place: { line: 20_001 },
+  });
+});
+
+it("deeply nested JSON is a bad record, which can be skipped", async () => {
+  const nested = (depth: number): string => `${"[".repeat(depth)}${"]".repeat(depth)}\n`;
+  const job = defineMapJob({
+    name: "test",
+    input: jsonLines(files(nested(500) + nested(10_000))),
+    map: (record, write) => write(record.json()),
+    output: jsonLinesFiles(),
+  });
+  await expect(runLocally(job)).rejects.toMatchObject({ code: "bad-record", place: { line: 2 } });
+  const badRecords = { limit: 1, warn: false };
+  const result = await runJob(job, { output: join(directory(), "out"), badRecords });
+  expect(result).toMatchObject({ recordsOut: 1, badRecords: 1 });
+});
+
+describe("a column of csvOutput", () => {
+  const rows = `${'{"id":1}\n'.repeat(20_000)}{"id":2,"note":"rare"}\n`;
+  const run = (column: string, output: string) => {
+    const job = defineMapJob<object>({
+      name: "test",
+      input: jsonLines(files(rows)),
+      map: (record, write) => write(record.json() as object),
+      output: csvOutput({ columns: ["id", column] }),
+    });
+    return runJob(job, { output, splitBytes: 65_536 });
+  };
+
+  it("fails the job if no record has it", async () => {
+    const output = join(directory(), "out");
+    await expect(run("nose", output)).rejects.toThrow('no record has the column "nose"');
+    expect(existsSync(output)).toBe(false);
+  });
+
+  it("may be absent from all records of some tasks", async () => {
+    expect((await run("note", join(directory(), "out"))).splits).toBeGreaterThan(1);
+  });
+});
+
+it("a CSV file with a byte-order mark escapes formulas, unless that is turned off", async () => {
+  const run = (options: object) => {
+    const output = csvOutput({ columns: ["a"], header: false, byteOrderMark: true, ...options });
+    return runLocally(jobWith({ ...writing({ a: "=1+1" }), output }));
+  };
+  expect(await run({})).toBe(`\ufeff"'=1+1"\n`);
+  expect(await run({ escapeFormulas: false })).toBe("\ufeff=1+1\n");
+});
+
+it.skipIf(process.platform === "win32")(
+  "only the owner can enter the scratch directory",
+  async () => {
+    const scratchDirectory = directory();
+    const reduce: Changes["reduce"] = (_, __, write) => {
+      const [name] = readdirSync(scratchDirectory);
+      write((statSync(join(scratchDirectory, name!)).mode & 0o777).toString(8));
+    };
+    const output = join(directory(), "out");
+    await runJob(jobWith({ reduce }), { output, scratchDirectory, partitions: 1 });
+    expect(readFileSync(join(output, "part-00000.jsonl"), "utf8")).toBe('"700"\n');
+  },
+);
 
 it.each([sum, min, max])("%o rejects strings instead of returning a wrong result", async (fold) => {
   const job = jobWith({ ...emitting("x"), combine: fold as NonNullable<Changes["combine"]> });
@@ -144,15 +229,15 @@ describe.each<[string, (options: Parameters<typeof distinct>[0]) => Job]>([
     expect(await run(textLines(path))).toBe('"{\\"a\\":1}"\n');
   });
 
-  it("rejects CSV files whose rows do not line up, and warns about other headers", async () => {
-    const warnings = collectWarnings();
+  it("rejects CSV files whose rows do not line up", async () => {
     const run = (other: string) =>
       runLocally(jobOf({ input: csvFiles(files("id,n\n1,2\n", other)) }));
     await expect(run("n,id\n4,3\n")).rejects.toThrow(/file-0 and .*file-1 have the columns/);
     await expect(run("id;n\n3;4\n")).rejects.toThrow(/file-0 and .*file-1 have the delimiters/);
     expect(await run("ID,N\n3,4\n")).toBe("1,2\n3,4\n");
-    expect(warnings).toEqual([]);
-    expect(await run("id,count\n3,4\n")).toBe("1,2\n3,4\n");
-    expect(warnings).toEqual([expect.stringContaining("mixes their rows")]);
+    await expect(run("id,count\n3,4\n")).rejects.toThrow("set columns");
+    const renamed = files("id,n\n1,2\n", "id,count\n3,4\n");
+    const input = csvFiles(renamed, { columns: ["id", "n"], header: true });
+    expect(await runLocally(jobOf({ input }))).toBe("1,2\n3,4\n");
   });
 });

@@ -237,7 +237,7 @@ describe("partitionedDirectories", () => {
     );
   });
 
-  it("respects maxOpenFiles, and starts a new file for a directory that it closed", () => {
+  it("closes the files of a custom output at maxOpenFiles, and starts new ones", () => {
     const open = new Set<string>();
     let most = 0;
     const disk = new MemoryDisk();

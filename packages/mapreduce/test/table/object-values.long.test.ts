@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { float64, json, type MapReduceError, tuple, uint, utf8 } from "../../src/index.ts";
 import { type Outcome } from "../task/run-by-hand.ts";
 import { append, encoded, fail, LONG, ONE_KEY, run, type Program } from "./table-programs.ts";
@@ -18,10 +18,7 @@ class Point {
 const CHANGED_BY_JSON = [
   new Date(5),
   undefined,
-  Number.NaN,
-  Infinity,
   -0,
-  new Map([[1, 2]]),
   new Point(),
   { toJSON: () => "replaced" },
   Object.assign([1], { toJSON: () => 2 }),
@@ -84,6 +81,8 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
     value: (n) => [n % 7],
     combine: (a, b) => [...a.add(...b)],
   },
+  "emits NaN": { value: (n) => [n % 50 === 9 ? Number.NaN : n], combine: append },
+  "emits a Map": { value: (n) => [n % 50 === 9 ? new Map() : n], combine: append },
   "emits a bigint": { value: (n) => [n % 50 === 9 ? 1n : n], combine: append },
   "emits undefined": { value: (n) => (n % 50 === 9 ? undefined : [n]), combine: append },
   "emits a number out of range": {
@@ -108,9 +107,6 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 };
 
 const KEYS = fc.array(fc.nat(2), { maxLength: 400, size: "max" });
-
-beforeEach(() => void vi.spyOn(process, "emitWarning").mockImplementation(() => {}));
-afterEach(() => void vi.restoreAllMocks());
 
 describe("combine on objects", () => {
   it.each(Object.entries(PROGRAMS))(

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { append, encoded, fail, LONG, ONE_KEY, run, type Program } from "./table-programs.ts";
 
 const LATE_PAIRS = 1_000;
@@ -27,7 +27,6 @@ const LATE_PROGRAMS: Readonly<Record<string, Program>> = {
   },
 };
 
-beforeEach(() => void vi.spyOn(process, "emitWarning").mockImplementation(() => {}));
 afterEach(() => void vi.restoreAllMocks());
 
 describe("combine on objects", () => {

@@ -1,35 +1,18 @@
 import { type FileSystem, FileSystemError } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
 
 /** Small parts are combined into writes of up to this size. */
 const CHUNK_BYTES = 2 ** 20;
 export const UNFINISHED = ".unfinished";
 
-/**
- * Writes a file atomically: under a temporary name, then synced, then renamed. The new name is
- * durable once the caller has synced the directory.
- *
- * The runtime's `replaceFile` is not used, because it removes temporary files at other points,
- * which would change the runs of the simulator's regression seeds.
- */
-export async function writeWhole(
+/** Writes a file atomically. Its name is durable once the caller has synced the directory. */
+export function writeWhole(
   fileSystem: FileSystem,
   path: string,
   parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  const unfinished = `${path}${UNFINISHED}`;
-  await removeIfExists(fileSystem, unfinished);
-  const file = await fileSystem.open(unfinished, { create: "new" });
-  try {
-    let position = 0;
-    for await (const chunk of inChunks(parts)) {
-      await file.write(chunk, position);
-      position += chunk.length;
-    }
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await fileSystem.rename(unfinished, path);
+  const options = { temporaryPath: path + UNFINISHED, syncDirectory: false };
+  return replaceFile(fileSystem, path, inChunks(parts), options);
 }
 
 /** Reads a whole file. Returns `undefined` if it does not exist. */

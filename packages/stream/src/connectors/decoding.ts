@@ -1,3 +1,4 @@
+import { checkNesting } from "@quorate/records/internal";
 import { RecordsError } from "@quorate/records";
 import type { TextReading, TextReadingOptions } from "@quorate/records/internal";
 import { emitWarning } from "@quorate/runtime/internal";
@@ -7,7 +8,6 @@ import type { DroppedInput } from "../connector.ts";
 import type { RecordLocation } from "../core/record-location.ts";
 import { StreamError } from "../stream-error.ts";
 import { isOutage, outageError, reasonOf } from "./failures.ts";
-import { checkNesting } from "./nesting.ts";
 
 /**
  * Called with each record that cannot be decoded, for example to write it to a dead-letter queue.

@@ -1,9 +1,13 @@
-import { type ByteSource, type TextPosition, TextReading } from "@quorate/records/internal";
+import {
+  checkNesting,
+  type ByteSource,
+  type TextPosition,
+  TextReading,
+} from "@quorate/records/internal";
 import { RecordsError } from "@quorate/records";
 import type { Batch } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
 import { InvalidRecords, onInvalidOf, sourceError, type TextInput } from "../decoding.ts";
-import { checkNesting } from "../nesting.ts";
 import {
   archivesOf,
   type FilePosition,

@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 import type { Writable } from "node:stream";
-import { chunkSource, RECORD_FORMAT, TextReading } from "@quorate/records/internal";
+import { checkNesting, chunkSource, RECORD_FORMAT, TextReading } from "@quorate/records/internal";
 import { type RecordFormat, textLines } from "@quorate/records";
 import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
 import { andThen } from "../../async/and-then.ts";
@@ -17,7 +17,6 @@ import {
   sourceError,
   type TextInput,
 } from "../decoding.ts";
-import { checkNesting } from "../nesting.ts";
 import { encodeAll, strictString } from "../encoding.ts";
 import { chunksSink } from "../streams/sinks.ts";
 import {

@@ -1,4 +1,4 @@
-/** Half of what a checkpoint can store, which leaves room for the state around a record. */
+/** Half of what a stream's checkpoint can store, and far from the stack limit of `JSON.stringify`. */
 const MAX_DEPTH = 500;
 
 /**
