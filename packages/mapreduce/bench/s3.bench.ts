@@ -12,7 +12,7 @@ import {
   type Row,
   type Run,
 } from "@quorate/bench";
-import { payloadOf, putBytes } from "@quorate/runtime/s3/internal";
+import { putObject } from "@quorate/runtime/s3/internal";
 import {
   createBucket,
   missing,
@@ -49,7 +49,7 @@ async function storeTables(scale: number): Promise<Stored> {
   const server = await startSeaweedfs();
   const bucket = await createBucket(server, "tables");
   for (const key of readdirSync(tables.directory).filter((name) => /\.(csv|parquet)$/.test(name))) {
-    await putBytes(bucket, { key, body: payloadOf(readFileSync(join(tables.directory, key))) });
+    await putObject(bucket, key, readFileSync(join(tables.directory, key)));
   }
   return { server, tables };
 }

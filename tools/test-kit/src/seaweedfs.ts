@@ -6,14 +6,17 @@ import type { AddressInfo } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
+import type { S3 } from "@aws-sdk/client-s3";
 import { systemClock, systemRandom } from "@quorate/runtime";
-import { bucketIn, S3Bucket } from "@quorate/runtime/s3/internal";
+import { bucketIn, type LoadSdk, S3Bucket } from "@quorate/runtime/s3/internal";
 import { freePort, type StartedServer, startServer } from "@quorate/servers";
 
 interface S3Credentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
 }
+
+const loadSdk: LoadSdk = () => import("@aws-sdk/client-s3");
 
 const cache =
   process.env["QUORATE_CACHE"] ??
@@ -98,12 +101,17 @@ export function s3Variables(
   };
 }
 
+/** Returns the SDK's client, for requests that the packages do not send. */
+export async function ownerClient({ port }: StartedServer): Promise<S3> {
+  const sdk = await loadSdk();
+  const endpoint = `http://127.0.0.1:${port}`;
+  return new sdk.S3({ endpoint, region: "us-east-1", credentials: { ...OWNER } });
+}
+
 /** Creates a bucket, and returns its owner's client. */
-export async function createBucket({ port }: StartedServer, name: string): Promise<S3Bucket> {
-  const options = bucketIn(s3Variables(port), name, () => Promise.reject(new Error("unused")));
-  const bucket = new S3Bucket(options, systemClock, systemRandom);
-  await bucket.fetchText({ method: "PUT", key: "" });
-  return bucket;
+export async function createBucket(server: StartedServer, name: string): Promise<S3Bucket> {
+  await (await ownerClient(server)).createBucket({ Bucket: name });
+  return new S3Bucket(bucketIn(s3Variables(server.port), name, loadSdk), systemClock, systemRandom);
 }
 
 export interface CountingProxy {

@@ -1,9 +1,9 @@
 import { is, type OptionRules, secret } from "@quorate/runtime/options/internal";
 import { bucketIn } from "@quorate/runtime/s3/internal";
 import { KvError, validate } from "../kv-error.ts";
+import { bucketObjects, loadSdk } from "./bucket-objects.ts";
 import { directoryObjects } from "./directory-objects.ts";
 import type { ObjectStore } from "./object-store.ts";
-import { bucketObjects, loadProvider } from "./s3-objects.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -27,7 +27,8 @@ const URL_PARTS = /^([a-z][a-z\d+.-]+):\/\/([^/]*)\/?(.*)$/is;
 
 /**
  * Returns the object store for a directory or for `s3://BUCKET/PREFIX`. The prefix and a trailing
- * slash are optional. A bucket is configured by these environment variables:
+ * slash are optional. A bucket needs the package `@aws-sdk/client-s3`, and is configured by these
+ * environment variables:
  *
  * - `AWS_REGION` or `AWS_DEFAULT_REGION`. The default is `us-east-1`.
  * - `AWS_ENDPOINT_URL_S3` or `AWS_ENDPOINT_URL`. The default is Amazon S3, which finds the region of
@@ -51,5 +52,5 @@ export function objectsAt(location: string, options?: LocationOptions): ObjectSt
     throw new KvError("invalid-option", message);
   }
   const prefix = path === "" || path.endsWith("/") ? path : `${path}/`;
-  return bucketObjects(() => bucketIn(env, bucket, loadProvider), { prefix, signal });
+  return bucketObjects(() => bucketIn(env, bucket, loadSdk), { prefix, signal });
 }

@@ -1,9 +1,8 @@
-import { createHash, randomUUID } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import {
   abortUpload,
   completeUpload,
-  type Payload,
-  putBytes,
+  putObject,
   type S3Bucket,
   S3Error,
   startUpload,
@@ -15,21 +14,20 @@ import {
 export const MIN_PART_BYTES = 8_388_608;
 /**
  * The number of parts of the minimum size. Each later part has 1/1,400 of the bytes before it, so
- * that S3's maximum of 10,000 parts holds 5 TB.
+ * that 2 TB fit into S3's 10,000 parts, each below the 2 GiB that Node.js can hash in one call.
  */
 const PARTS_BEFORE_GROWTH = 1_400;
 /** Maximum total size of the parts in flight. A larger part is sent alone. */
 const MAX_SENDING_BYTES = 4 * MIN_PART_BYTES;
 
-const CONTENT_TYPE = { "content-type": "application/octet-stream" };
 /** Marks an object with a random ID, to recognize whether this upload created it. */
-const UPLOAD_HEADER = "x-amz-meta-upload";
+const UPLOAD_MARK = "upload";
 
 /**
  * Stores `chunks` as an object: in one request if it is smaller than `MIN_PART_BYTES`, and
  * otherwise as a multipart upload. The object is complete when this resolves.
  *
- * @throws {S3Error} The errors of `S3Bucket.fetchText`, or any error of `chunks`. The upload is
+ * @throws {S3Error} The errors of `S3Bucket.send`, or any error of `chunks`. The upload is
  *   then aborted.
  */
 export async function upload(
@@ -40,8 +38,8 @@ export async function upload(
   let parts: MultipartUpload | undefined;
   try {
     for await (const part of inParts(chunks)) {
-      if (!parts && part.bytes.length < MIN_PART_BYTES) {
-        await putBytes(bucket, { key, headers: CONTENT_TYPE, body: part });
+      if (!parts && part.length < MIN_PART_BYTES) {
+        await putObject(bucket, key, part);
         return;
       }
       parts ??= await MultipartUpload.start(bucket, key);
@@ -60,57 +58,30 @@ export function nextPartBytes(bytes: number): number {
 }
 
 /** Yields at least one part, which may be empty. Every part but the last is full. */
-async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Payload> {
+async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let yieldedBytes = 0;
-  let part = new Part(nextPartBytes(yieldedBytes));
+  let part = Buffer.allocUnsafeSlow(nextPartBytes(yieldedBytes));
+  let filled = 0;
   for await (const chunk of chunks) {
-    for (let rest = chunk; rest.length > 0;) {
-      rest = rest.subarray(part.add(rest));
-      if (!part.isFull) continue;
-      yield part.payload();
-      yieldedBytes += part.length;
-      part = new Part(nextPartBytes(yieldedBytes));
+    for (let at = 0; at < chunk.length;) {
+      const taken = chunk.subarray(at, at + part.length - filled);
+      part.set(taken, filled);
+      at += taken.length;
+      filled += taken.length;
+      if (filled < part.length) continue;
+      yield part;
+      yieldedBytes += filled;
+      [part, filled] = [Buffer.allocUnsafeSlow(nextPartBytes(yieldedBytes)), 0];
     }
   }
-  if (part.length > 0 || yieldedBytes === 0) yield part.payload();
-}
-
-/** Buffers one part. It is hashed incrementally, to avoid blocking on a whole part at once. */
-class Part {
-  length = 0;
-  readonly #bytes: Buffer;
-  readonly #sha256 = createHash("sha256");
-  readonly #md5 = createHash("md5");
-
-  constructor(bytes: number) {
-    this.#bytes = Buffer.allocUnsafeSlow(bytes);
-  }
-
-  get isFull(): boolean {
-    return this.length === this.#bytes.length;
-  }
-
-  /** Appends as much of `chunk` as fits, and returns that number of bytes. */
-  add(chunk: Uint8Array): number {
-    const taken = chunk.subarray(0, this.#bytes.length - this.length);
-    this.#bytes.set(taken, this.length);
-    this.#sha256.update(taken);
-    this.#md5.update(taken);
-    this.length += taken.length;
-    return taken.length;
-  }
-
-  payload(): Payload {
-    const bytes = this.#bytes.subarray(0, this.length);
-    return { bytes, sha256: this.#sha256.digest("hex"), md5: this.#md5.digest("base64") };
-  }
+  if (filled > 0 || yieldedBytes === 0) yield part.subarray(0, filled);
 }
 
 /** A multipart upload. The object is not visible before `complete`. */
 class MultipartUpload {
   readonly #bucket: S3Bucket;
   readonly #upload: Upload;
-  /** The value of `UPLOAD_HEADER` for this upload. */
+  /** The value of `UPLOAD_MARK` for this upload. */
   readonly #mark: string;
   /** The ETag of each part, by index. It is an empty string until the part has been stored. */
   readonly #etags: string[] = [];
@@ -127,13 +98,12 @@ class MultipartUpload {
 
   static async start(bucket: S3Bucket, key: string): Promise<MultipartUpload> {
     const mark = randomUUID();
-    const headers = { ...CONTENT_TYPE, [UPLOAD_HEADER]: mark };
-    return new MultipartUpload(bucket, await startUpload(bucket, key, headers), mark);
+    return new MultipartUpload(bucket, await startUpload(bucket, key, { [UPLOAD_MARK]: mark }), mark);
   }
 
   /** Starts to send a part once there is capacity. Throws if an earlier part failed. */
-  async add(part: Payload): Promise<void> {
-    const { length } = part.bytes;
+  async add(part: Uint8Array): Promise<void> {
+    const { length } = part;
     while (this.#sending.size > 0 && this.#sendingBytes + length > MAX_SENDING_BYTES) {
       await Promise.race(this.#sending);
     }
@@ -168,13 +138,13 @@ class MultipartUpload {
     await abortUpload(this.#bucket, this.#upload).catch(() => {});
   }
 
-  async #send(at: number, body: Payload): Promise<void> {
+  async #send(at: number, body: Uint8Array): Promise<void> {
     this.#etags[at] = await uploadPart(this.#bucket, this.#upload, at, body);
   }
 
   async #isStored(): Promise<boolean> {
-    const { headers } = await this.#bucket.fetchText({ method: "HEAD", key: this.#upload.key });
-    return headers[UPLOAD_HEADER] === this.#mark;
+    const { Metadata } = await this.#bucket.send("headObject", { Key: this.#upload.key });
+    return Metadata?.[UPLOAD_MARK] === this.#mark;
   }
 
   #throwFailure(): void {

@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { objectsAt } from "../../src/archive/index.ts";
-import { bucketUrl } from "@quorate/runtime/s3/internal";
+import { isPathStyle } from "@quorate/runtime/s3/internal";
 import { KEY, respondWith, TroubledS3 } from "./troubled-s3.ts";
 
-const EMPTY_LISTING = respondWith(200, "<IsTruncated>false</IsTruncated>");
+const EMPTY_LISTING = respondWith(200, "<Result><IsTruncated>false</IsTruncated></Result>");
 const KEYS = { AWS_ACCESS_KEY_ID: KEY.accessKeyId, AWS_SECRET_ACCESS_KEY: KEY.secretAccessKey };
 
 let server: TroubledS3;
@@ -50,12 +50,17 @@ describe("objectsAt", () => {
 
 describe("addressing", () => {
   it.each([
-    ["https://s3.eu-central-1.amazonaws.com", "https://s3.eu-central-1.amazonaws.com/shop/"],
-    ["http://backups.internal:8333/s3/", "http://backups.internal:8333/s3/shop/"],
-    ["https://oss-cn-hangzhou.aliyuncs.com", "https://shop.oss-cn-hangzhou.aliyuncs.com/"],
-    ["https://cos.ap-guangzhou.myqcloud.com", "https://shop.cos.ap-guangzhou.myqcloud.com/"],
-  ])("by default, a bucket at %s has the URL %s", (endpoint, url) => {
-    expect(bucketUrl({ bucket: "shop", endpoint }).href).toBe(url);
+    ["https://s3.eu-central-1.amazonaws.com", true],
+    ["http://backups.internal:8333/s3/", true],
+    ["https://oss-cn-hangzhou.aliyuncs.com", false],
+    ["https://cos.ap-guangzhou.myqcloud.com", false],
+  ])("by default, whether a bucket at %s is in the path is %s", (endpoint, isInPath) => {
+    expect(isPathStyle("shop", endpoint, undefined)).toBe(isInPath);
+  });
+
+  it.each(["/s3", "/s3/"])("requests stay below the endpoint's path %s", async (path) => {
+    await server.objects([respondWith(204)], { endpoint: server.endpoint + path }).remove("a");
+    expect(server.lines).toEqual(["DELETE /s3/backups/p/a"]);
   });
 
   it("virtual-hosted requests name the bucket in the host and not in the path", async () => {

@@ -1,6 +1,5 @@
-import { systemClock } from "@quorate/runtime";
 import type { StartedServer } from "@quorate/servers";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type S3Options, s3Objects } from "../../src/archive/index.ts";
 import { itIsAnObjectStore, text } from "./object-store-contract.ts";
 import { createBucket, missing, OWNER, READER, startSeaweedfs } from "@quorate/test-kit/seaweedfs";
@@ -31,18 +30,23 @@ describe.skipIf(missing !== "")(`on a real S3 server${missing}`, () => {
     expect((await objects.list()).map(({ name }) => name)).toEqual(names.toSorted());
   });
 
-  const tomorrow = { ...systemClock, wallTime: () => systemClock.wallTime() + 86_400_000 };
+  it("signs with the server's time if the local clock is wrong", async () => {
+    vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 86_400_000 });
+    onTestFinished(() => void vi.useRealTimers());
+    const objects = s3Objects({ ...options, prefix: "tomorrow/" });
+    await objects.put("it", text("it"));
+    expect(await objects.list()).toEqual([{ name: "it", bytes: 2 }]);
+  });
+
   it.each([
-    ["a key without permission", { credentials: READER }, {}, /403 AccessDenied.*Grant the key/],
+    ["a key without permission", { credentials: READER }, /403 AccessDenied.*Grant the key/],
     [
       "a wrong secret",
       { credentials: { ...OWNER, secretAccessKey: "wrong" } },
-      {},
       /403 SignatureDoesNotMatch.*Check `secretAccessKey`/,
     ],
-    ["a clock that is wrong", {}, { clock: tomorrow }, /403 RequestTimeTooSkewed.*Set the clock/],
-  ])("rejects %s, with advice", async (_what, given, dependencies, message) => {
-    const put = s3Objects({ ...options, ...given }, dependencies).put("it", text("it"));
+  ])("rejects %s, with advice", async (_what, given, message) => {
+    const put = s3Objects({ ...options, ...given }).put("it", text("it"));
     await expect(put).rejects.toMatchObject({ code: "refused" });
     await expect(put).rejects.toThrow(message);
   });

@@ -24,6 +24,7 @@ describe("a request", () => {
   it.each<[string, Responder]>([
     ["503 SlowDown", fails(503, "SlowDown")],
     ["500 InternalError", fails(500, "InternalError")],
+    ["the web page of a proxy", respondWith(502, "<html><hr>Bad gateway</html>")],
     ["429", respondWith(429)],
     ["400 RequestTimeout", fails(400, "RequestTimeout")],
     ["400 BadDigest: damaged on the way", fails(400, "BadDigest")],
@@ -39,7 +40,7 @@ describe("a request", () => {
     const objects = server.objects([fails(503, "SlowDown", "Please reduce &lt;it&gt;.")]);
     await expect(objects.list()).rejects.toMatchObject({
       code: "unavailable",
-      message: "GET backups/: 503 SlowDown: Please reduce <it>",
+      message: "listObjectsV2 backups/p/: 503 SlowDown: Please reduce <it>",
     });
     expect(server.seen).toHaveLength(10);
   });
@@ -59,14 +60,14 @@ describe("a request", () => {
   ])("fails immediately after %i %s", async (status, code, more, advice) => {
     const put = server.objects([fails(status, code, "Its words.", more)]).put("it", text(""));
     await expect(put).rejects.toMatchObject({ code: "refused" });
-    await expect(put).rejects.toThrow(`PUT backups/p/it: ${status} ${code}: Its words`);
+    await expect(put).rejects.toThrow(`putObject backups/p/it: ${status} ${code}: Its words`);
     await expect(put).rejects.toThrow(advice);
     expect(server.seen).toHaveLength(1);
   });
 
   it("is aborted when the connection is idle for `timeoutMs`", async () => {
     const objects = server.objects([() => {}], { timeoutMs: 20 });
-    await expect(objects.list()).rejects.toThrow("the connection was idle for 20 ms");
+    await expect(objects.list()).rejects.toThrow(" 20 ms");
     await expect(objects.list()).rejects.toMatchObject({ code: "unavailable" });
   });
 
@@ -167,11 +168,11 @@ describe("a multipart upload", () => {
     await put(inParts([fails(200, "InternalError"), completed]));
     expect(server.lines.slice(-2)).toEqual([COMPLETION, COMPLETION]);
     expect(server.seen.at(-1)!.body).toContain(
-      '<Part><PartNumber>2</PartNumber><ETag>"part"</ETag></Part></CompleteMultipartUpload>',
+      '<Part><ETag>&quot;part&quot;</ETag><PartNumber>2</PartNumber></Part></CompleteMultipartUpload>',
     );
     const failing = put(inParts([fails(200, "InternalError")]));
     await expect(failing).rejects.toMatchObject({ code: "unavailable" });
-    await expect(failing).rejects.toThrow("200 InternalError: Its words");
+    await expect(failing).rejects.toThrow("InternalError: Its words");
     expect(server.lines.at(-1)).toBe(ABORT);
   });
 
@@ -220,15 +221,15 @@ describe("a multipart upload", () => {
     expect(server.lines).toHaveLength(10);
   });
 
-  it("fits 5 TB into the limit of 10,000 parts of 5 GiB", () => {
+  it("fits 2 TB into the limit of 10,000 parts, each below 2 GiB", () => {
     let bytes = 0;
     let largest = 0;
-    for (let part = 1; part <= 10_000; part++) {
+    for (let part = 1; part <= 10_000 && bytes < 2e12; part++) {
       largest = Math.max(largest, nextPartBytes(bytes));
       bytes += nextPartBytes(bytes);
     }
-    expect(largest).toBeLessThanOrEqual(5 * 2 ** 30);
-    expect(bytes).toBeGreaterThan(5e12);
+    expect(largest).toBeLessThan(2 ** 31);
+    expect(bytes).toBeGreaterThan(2e12);
   });
 });
 
@@ -305,6 +306,16 @@ describe("a list", () => {
       "GET /backups/?encoding-type=url&list-type=2&prefix=p%2F",
       "GET /backups/?continuation-token=a%26b%2B%2F%3D&encoding-type=url&list-type=2&prefix=p%2F",
     ]);
+  });
+
+  it("is repeated if its XML is cut off, and never taken as complete", async () => {
+    const start = "<ListBucketResult><IsTruncated>false</IsTruncated>";
+    const entry = "<Contents><Key>p/a</Key><Size>1</Size></Contents>";
+    for (const end of ["", "<Contents><Ke"]) {
+      const cutOff = respondWith(200, start + entry + end);
+      expect(await server.objects([cutOff, page(["p/a", "p/b"])]).list()).toHaveLength(2);
+      await expect(server.objects([cutOff]).list()).rejects.toMatchObject({ code: "unavailable" });
+    }
   });
 
   it.each([

@@ -70,7 +70,9 @@ export class TroubledS3 {
     const chunks: Buffer[] = [];
     for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
     const body = Buffer.concat(chunks).toString("latin1");
-    const seen = { line: `${request.method} ${request.url}`, headers: request.headers, body };
+    // The SDK adds the name of the operation to the query.
+    const target = request.url!.replace(/[?&]x-id=\w+$/, "");
+    const seen = { line: `${request.method} ${target}`, headers: request.headers, body };
     this.seen.push(seen);
     const respond = this.#responders.length > 1 ? this.#responders.shift()! : this.#responders[0]!;
     respond(response, seen);

@@ -147,7 +147,7 @@ class FileSearch {
     this.#scope = scope;
     this.#disk = disk;
     this.#glob = glob;
-    this.#start = directory.endsWith("/") ? directory.length : directory.length + 1;
+    this.#start = ROOT.test(directory) ? directory.length : directory.length + 1;
     const real = this.#realPath(directory);
     this.#own = scope.own
       .filter((path) => disk.exists(path))

@@ -1,19 +1,21 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
-import { ifNotFound, keyOf, startUpload, type Upload } from "@quorate/runtime/s3/internal";
+import { ifNotFound, keyOf, type Upload } from "@quorate/runtime/s3/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { bucketNamed, s3PathOf } from "../s3/buckets.ts";
 import {
   abortUploads,
   type Commit,
+  createObject,
   createRecord,
   type Destination,
   finishCommit,
+  NoConditionalWrites,
   planCommit,
 } from "../s3/commit.ts";
-import { newRunId } from "../s3/object-names.ts";
+import { newRunId, PROBE_NAME } from "../s3/object-names.ts";
 import { stageFiles } from "../s3/stage-files.ts";
 import { SUCCESS_NAME } from "./output-names.ts";
 
@@ -30,7 +32,6 @@ export interface S3OutputOptions {
 }
 
 const RULES: OptionRules<S3OutputOptions> = { overwrite: is.boolean, signal: is.abortSignal };
-const PROBE_NAME = "_probe";
 /** A run gives up when this many others have committed ahead of it. */
 const MAX_LOST_RACES = 20;
 /** The time for removing the parts of a failed run. The bucket's lifecycle rule removes the rest. */
@@ -45,10 +46,10 @@ export async function requireS3Output(output: string, options: S3OutputOptions):
   const to = destinationOf(output, options);
   try {
     await planCommit(to);
-    await checkMayDelete(to);
-    // An upload that is never completed tests the permission to write, and shows readers nothing.
-    const probe = await startUpload(to.bucket, to.prefix + PROBE_NAME, {});
-    await abortUploads(to.bucket, [probe]).catch(() => {});
+    await deleteProbe(to);
+    // This tests the permission to write, and that the server accepts the condition of a commit.
+    await createObject(to.bucket, to.prefix + PROBE_NAME);
+    await deleteProbe(to);
   } catch (cause) {
     checkAborted(options.signal);
     throw outputError(to, cause);
@@ -87,7 +88,7 @@ export async function copyToS3(
   /** Set while the record exists or may exist. Its uploads must then be kept. */
   let commit: Commit | undefined;
   try {
-    await checkMayDelete(to);
+    await deleteProbe(to);
     const files = await stageFiles(directory, { ...to, run, started });
     for (let lost = 0; !commit; lost++) {
       if (lost === MAX_LOST_RACES) throw new Error(`${lost} other runs committed first`);
@@ -96,7 +97,7 @@ export async function copyToS3(
     }
     if (!(await finishCommit(committing, commit))) throw new Error("an upload has expired");
   } catch (cause) {
-    if (commit) {
+    if (commit && !(cause instanceof NoConditionalWrites)) {
       throw outputError(
         to,
         cause,
@@ -110,9 +111,9 @@ export async function copyToS3(
   }
 }
 
-/** Without that permission, a commit could be started but never finished. */
-async function checkMayDelete({ bucket, prefix }: Destination): Promise<void> {
-  await bucket.fetchText({ method: "DELETE", key: prefix + PROBE_NAME }).catch(ifNotFound);
+/** Also tests the permission to delete, without which a commit could start but never finish. */
+async function deleteProbe({ bucket, prefix }: Destination): Promise<void> {
+  await bucket.send("deleteObject", { Key: prefix + PROBE_NAME }).catch(ifNotFound);
 }
 
 function destinationOf(

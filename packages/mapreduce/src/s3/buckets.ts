@@ -2,7 +2,7 @@ import { systemClock, systemRandom } from "@quorate/runtime";
 import {
   bucketIn,
   type Environment,
-  type LoadProvider,
+  type LoadSdk,
   S3Bucket,
 } from "@quorate/runtime/s3/internal";
 
@@ -10,9 +10,9 @@ import {
 export const MAX_REQUESTS = 16;
 
 /** Not a literal in the call, where a bundler would require this optional dependency. */
-const PROVIDER = "@aws-sdk/credential-provider-node";
-const loadProvider: LoadProvider = () =>
-  import(/* webpackIgnore: true */ /* @vite-ignore */ PROVIDER) as ReturnType<LoadProvider>;
+const SDK = "@aws-sdk/client-s3";
+const loadSdk: LoadSdk = () =>
+  import(/* webpackIgnore: true */ /* @vite-ignore */ SDK) as ReturnType<LoadSdk>;
 
 export interface S3Path {
   readonly bucket: string;
@@ -46,7 +46,7 @@ export function bucketNamed(
   if (clients.settings !== settings) clients = { settings, buckets: new Map() };
   const bucket =
     clients.buckets.get(name) ??
-    new S3Bucket(bucketIn(env, name, loadProvider), systemClock, systemRandom);
+    new S3Bucket(bucketIn(env, name, loadSdk), systemClock, systemRandom);
   clients.buckets.set(name, bucket);
   return bucket.until(signal);
 }

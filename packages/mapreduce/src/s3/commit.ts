@@ -20,9 +20,9 @@ import {
   isConditionFailure,
   type ListedObject,
   listObjects,
-  payloadOf,
-  putBytes,
+  putObject,
   type S3Bucket,
+  S3Error,
   type Upload,
 } from "@quorate/runtime/s3/internal";
 import { concurrently } from "../concurrently.ts";
@@ -33,13 +33,12 @@ import {
   type CommitRecord,
   isDirectoryMarker,
   lastRecords,
+  PROBE_NAME,
   RECORD_PREFIX,
   recordOf,
 } from "./object-names.ts";
 
-/** Identifies a record's run, also after the record has been emptied. */
-const RUN_HEADER = "x-amz-meta-run";
-const EMPTY = payloadOf(new Uint8Array());
+const EMPTY = new Uint8Array();
 
 /** An upload with all its parts. */
 export interface StagedFile extends Upload {
@@ -48,6 +47,7 @@ export interface StagedFile extends Upload {
 
 interface RecordName {
   readonly key: string;
+  /** Also in the record's metadata, where it remains after the record has been emptied. */
   readonly run: string;
 }
 
@@ -88,7 +88,7 @@ export async function planCommit(
   const pending = last?.bytes ? await readRecord(bucket, last.key) : undefined;
   const expired = pending && !(await finishCommit(to, pending)) ? pending : undefined;
   if (expired) await abortUploads(bucket, expired.files);
-  const objects = (await listObjects(bucket, prefix)).filter((each) => !isDirectoryMarker(each));
+  const objects = (await listObjects(bucket, prefix)).filter((each) => !isDirectoryMarker(each) && each.key !== prefix + PROBE_NAME);
   checkReplaceable(to, objects);
   const files = objects.filter((object) => recordOf(object)?.directory !== prefix);
   const stale = new Set([...files, ...(expired?.files ?? [])].map(({ key }) => key));
@@ -130,19 +130,37 @@ async function readRecord(bucket: S3Bucket, key: string): Promise<Commit | undef
   throw new Error(`${key} was copied from elsewhere, or written by a later version of Quorate`);
 }
 
+/** The server has rejected `If-None-Match`, and has written nothing. */
+export class NoConditionalWrites extends Error {}
+
+/** Returns false if the object exists. @throws {NoConditionalWrites} */
+export async function createObject(
+  bucket: S3Bucket,
+  key: string,
+  bytes: Uint8Array = EMPTY,
+  metadata: Record<string, string> = {},
+): Promise<boolean> {
+  try {
+    await putObject(bucket, key, bytes, { IfNoneMatch: "*", Metadata: metadata });
+    return true;
+  } catch (cause) {
+    if (isConditionFailure(cause)) return false;
+    if (!(cause instanceof S3Error && cause.reason === "NotImplemented")) throw cause;
+    const message =
+      "the server does not implement If-None-Match, which a commit needs; upgrade the server, " +
+      "or write the result to a directory and upload it with another tool";
+    throw new NoConditionalWrites(message, { cause });
+  }
+}
+
 /** Creates the record. Returns false if another run has created it first. */
 export async function createRecord({ bucket, url }: Destination, commit: Commit): Promise<boolean> {
   const { key, run } = commit;
-  const headers = { "if-none-match": "*", [RUN_HEADER]: run };
-  const body = payloadOf(Buffer.from(JSON.stringify(commit)));
-  const create = (): Promise<boolean> =>
-    putBytes(bucket, { key, headers, body }).then(
-      () => true,
-      (error: unknown) => (isConditionFailure(error) ? false : Promise.reject(error as Error)),
-    );
+  const bytes = Buffer.from(JSON.stringify(commit));
+  const create = (): Promise<boolean> => createObject(bucket, key, bytes, { run });
   if (!(await create())) {
     // An attempt whose response was lost may have created it.
-    return (await bucket.fetchText({ method: "HEAD", key })).headers[RUN_HEADER] === run;
+    return (await bucket.send("headObject", { Key: key })).Metadata?.["run"] === run;
   }
   // The record now exists, so a second conditional write must fail. This tests the server.
   if (await create()) {
@@ -163,7 +181,7 @@ export async function finishCommit(
   commit: Commit,
 ): Promise<boolean> {
   const remove = (key: string): Promise<unknown> =>
-    bucket.fetchText({ method: "DELETE", key }).catch(ifNotFound);
+    bucket.send("deleteObject", { Key: key }).catch(ifNotFound);
   const complete = async (file: StagedFile): Promise<boolean> => {
     // An upload that is not found has either been completed before, or expired. Its object exists
     // only in the first case, and only until a later commit deletes it.
@@ -171,7 +189,7 @@ export async function finishCommit(
     return (await completing) ?? (await sizeOf(bucket, file.key)) !== undefined;
   };
   const success = prefix + SUCCESS_NAME;
-  const markComplete = (): Promise<unknown> => putBytes(bucket, { key: success, body: EMPTY });
+  const markComplete = (): Promise<unknown> => putObject(bucket, success, EMPTY);
   await remove(success);
   const completed = await concurrently(commit.files, MAX_REQUESTS, complete);
   if (completed.includes(false)) {
@@ -185,7 +203,7 @@ export async function finishCommit(
   await concurrently(commit.stale, MAX_REQUESTS, remove);
   await markComplete();
   for (const { key, run } of [...commit.superseded, commit]) {
-    await putBytes(bucket, { key, headers: { [RUN_HEADER]: run }, body: EMPTY });
+    await putObject(bucket, key, EMPTY, { Metadata: { run } });
   }
   return true;
 }
@@ -195,6 +213,6 @@ export async function abortUploads(bucket: S3Bucket, uploads: readonly Upload[])
 }
 
 async function sizeOf(bucket: S3Bucket, key: string): Promise<number | undefined> {
-  const response = await bucket.fetchText({ method: "HEAD", key }).catch(ifNotFound);
-  return response && Number(response.headers["content-length"]);
+  const response = await bucket.send("headObject", { Key: key }).catch(ifNotFound);
+  return response && Number(response.ContentLength);
 }

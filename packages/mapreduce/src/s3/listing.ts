@@ -1,5 +1,5 @@
 import { FileSystemError } from "@quorate/runtime";
-import { type ListedObject, listObjects, type S3Bucket } from "@quorate/runtime/s3/internal";
+import { type ListedObject, listObjects, type S3Bucket, S3Error } from "@quorate/runtime/s3/internal";
 import { concurrently } from "../concurrently.ts";
 import { MAX_REQUESTS } from "./buckets.ts";
 import { hasRunId, isDirectoryMarker, lastRecords } from "./object-names.ts";
@@ -13,8 +13,9 @@ const DELTA_LOG = "_delta_log/";
 type Objects = ReadonlyMap<string, ListedObject>;
 
 /**
- * The objects of one bucket that some paths may match, as a directory tree. A directory is named by
- * a key without its last slash, and the root by the empty key.
+ * The objects of one bucket that some paths may match, as a directory tree. A path is the part of a
+ * URL after the bucket's name: empty for the root, and otherwise a slash and a key. A key may start
+ * with a slash itself, and is then in a directory with an empty name.
  */
 export class BucketListing {
   readonly #objects: Objects;
@@ -27,7 +28,9 @@ export class BucketListing {
     this.#name = name;
     this.#objects = objects;
     this.#unsettled = unsettled;
-    for (const object of objects.values()) if (!isDirectoryMarker(object)) this.#add(object.key);
+    for (const object of objects.values()) {
+ if (!isDirectoryMarker(object)) this.#add(`/${object.key}`);
+}
   }
 
   /**
@@ -56,66 +59,103 @@ export class BucketListing {
     ]);
   }
 
-  exists(key: string): boolean {
-    return this.#directories.has(key) || this.#objects.has(key);
+  exists(path: string): boolean {
+    return this.#directories.has(path) || this.#objects.has(path.slice(1));
   }
 
   /** An empty object with the name of a directory is its marker. */
-  isDirectory(key: string): boolean {
-    if (!this.#directories.has(key)) return false;
-    if (!this.#objects.get(key)?.bytes) return true;
-    throw new Error(`${this.#url(key)} is both an object and a directory; rename one of them`);
+  isDirectory(path: string): boolean {
+    if (!this.#directories.has(path)) return false;
+    if (!this.#objects.get(path.slice(1))?.bytes) return true;
+    throw new Error(`${this.#url(path)} is both an object and a directory; rename one of them`);
   }
 
   list(directory: string): string[] {
-    const result = this.#unsettled.find((prefix) => `${directory}/`.startsWith(prefix));
+    const result = this.#unsettled.find((prefix) => `${directory}/`.startsWith(`/${prefix}`));
     if (result !== undefined) {
       throw new Error(
-        `the commit of ${this.#url(result)} is unfinished; wait for the job that writes it, or ` +
+        `the commit of ${this.#url(`/${result}`)} is unfinished; wait for the job that writes it, or ` +
           "run that job again if it has crashed",
       );
     }
     return [...(this.#directories.get(directory) ?? this.#missing(directory))].sort();
   }
 
-  object(key: string): ListedObject {
-    return this.#objects.get(key) ?? this.#missing(key);
+  object(path: string): ListedObject {
+    return this.#objects.get(path.slice(1)) ?? this.#missing(path);
   }
 
-  #add(key: string): void {
-    const slash = key.lastIndexOf("/");
-    // The directory above a key that starts with a slash would have the root's name.
-    if (slash === 0) return;
-    const directory = key.slice(0, Math.max(0, slash));
+  #add(path: string): void {
+    const slash = path.lastIndexOf("/");
+    const directory = path.slice(0, slash);
     const names = this.#directories.get(directory) ?? new Set();
     if (!this.#directories.has(directory)) this.#add(directory);
-    this.#directories.set(directory, names.add(key.slice(slash + 1)));
+    this.#directories.set(directory, names.add(path.slice(slash + 1)));
   }
 
-  #missing(key: string): never {
-    throw new FileSystemError("not-found", this.#url(key), `${this.#url(key)} does not exist`);
+  #missing(path: string): never {
+    throw new FileSystemError("not-found", this.#url(path), `${this.#url(path)} does not exist`);
   }
 
-  #url(key: string): string {
-    return `s3://${this.#name}/${key}`;
+  #url(path: string): string {
+    return `s3://${this.#name}${path}`;
   }
 }
 
 async function listAll(bucket: S3Bucket, patterns: readonly string[]): Promise<Objects> {
-  const list = async (prefixes: readonly string[]): Promise<ListedObject[]> => {
-    const pages = await concurrently([...new Set(prefixes)], MAX_REQUESTS, (prefix) =>
-      listObjects(bucket, prefix),
-    );
-    return pages.flat();
-  };
-  const matching = await list(patterns.map(literalPrefix));
+  const matching = await listEach(patterns.map(literalPrefix), (prefix) =>
+    listObjects(bucket, prefix).catch((error: unknown) => {
+      // A policy for `logs/*` denies the prefix `logs`, which also covers `logs-2`.
+      const mayBeDirectory = patterns.includes(prefix) && /[^/]$/.test(prefix);
+      const isCut = patterns.some((each) => each !== prefix && literalPrefix(each) === prefix);
+      if (!isDenied(error) || !mayBeDirectory || isCut) throw error;
+      return listObjects(bucket, `${prefix}/`);
+    }),
+  );
   // A part of a result or of a Delta table is valid only together with the metadata above it.
   const roots = patterns.flatMap(possibleRoots);
-  const metadata = await list(roots.map((root) => `${root}_`));
-  const tables = await list(
+  const metadata = await listEach(roots, (root) => listMetadata(bucket, root, matching));
+  const tables = await listEach(
     roots.filter((root) => metadata.some(({ key }) => key.startsWith(root + DELTA_LOG))),
+    (root) => listObjects(bucket, root),
   );
   return new Map([...tables, ...matching, ...metadata].map((object) => [object.key, object]));
+}
+
+async function listEach(
+  prefixes: readonly string[],
+  list: (prefix: string) => Promise<ListedObject[]>,
+): Promise<ListedObject[]> {
+  return (await concurrently([...new Set(prefixes)], MAX_REQUESTS, list)).flat();
+}
+
+/**
+ * Lists the metadata in a directory above the input. A policy may deny that, which is an error only
+ * for files of a job's result whose commit records are not among `matching`.
+ */
+async function listMetadata(
+  bucket: S3Bucket,
+  root: string,
+  matching: readonly ListedObject[],
+): Promise<ListedObject[]> {
+  try {
+    return await listObjects(bucket, `${root}_`);
+  } catch (cause) {
+    if (!isDenied(cause)) throw cause;
+    const results = [...lastRecords(matching).keys()];
+    const part = matching.find(
+      ({ key }) => key.startsWith(root) && hasRunId(key) && !results.some((result) => key.startsWith(result)),
+    );
+    if (!part) return [];
+    const message =
+      `${part.key} is a part of a job's result, and checking that its commit is finished needs ` +
+      `the permission to list the prefix ${root}_`;
+    throw new Error(message, { cause });
+  }
+}
+
+function isDenied(error: unknown): boolean {
+  return error instanceof S3Error && error.reason === "AccessDenied";
 }
 
 function literalPrefix(pattern: string): string {

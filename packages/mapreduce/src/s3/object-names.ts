@@ -3,6 +3,8 @@ import { randomBytes } from "node:crypto";
 import type { ListedObject } from "@quorate/runtime/s3/internal";
 
 export const RECORD_PREFIX = "_commit-";
+/** An empty object that exists briefly while a run tests the server. It is no part of a result. */
+export const PROBE_NAME = "_probe";
 const RECORD = /^((?:.*\/)?)_commit-([1-9]\d{0,14})$/s;
 const RUN_IN_NAME = /-r[\da-f]{16}(\.[^/]*)?$/;
 

@@ -30,26 +30,26 @@ export class S3Disk implements FileTree {
   }
 
   exists(url: string): boolean {
-    return this.#ask(url, (listing, key) => listing.exists(key)) ?? false;
+    return this.#ask(url, (listing, path) => listing.exists(path)) ?? false;
   }
 
   isDirectory(url: string): boolean {
-    return this.#ask(url, (listing, key) => listing.isDirectory(key)) ?? false;
+    return this.#ask(url, (listing, path) => listing.isDirectory(path)) ?? false;
   }
 
   list(url: string): string[] {
-    return this.#ask(url, (listing, key) => listing.list(key))!;
+    return this.#ask(url, (listing, path) => listing.list(path))!;
   }
 
   versionOf(url: string): ObjectVersion {
-    const { bytes, etag } = this.#ask(url, (listing, key) => listing.object(key))!;
+    const { bytes, etag } = this.#ask(url, (listing, path) => listing.object(path))!;
     if (etag === undefined) throw new Error("the server listed it without an ETag");
     return { bytes, etag };
   }
 
-  #ask<T>(url: string, ask: (listing: BucketListing, key: string) => T): T | undefined {
-    const path = s3PathOf(url);
-    const listing = path && this.#listings.get(path.bucket);
-    return listing && ask(listing, path.key);
+  #ask<T>(url: string, ask: (listing: BucketListing, path: string) => T): T | undefined {
+    const bucket = s3PathOf(url)?.bucket;
+    const listing = bucket === undefined ? undefined : this.#listings.get(bucket);
+    return listing && ask(listing, url.slice(`s3://${bucket}`.length));
   }
 }

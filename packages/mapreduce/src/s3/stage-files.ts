@@ -2,7 +2,6 @@ import { open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import {
   keyOf,
-  payloadOf,
   type S3Bucket,
   startUpload,
   type Upload,
@@ -19,7 +18,6 @@ const MIN_PART_BYTES = 8 * 2 ** 20;
 const MAX_PARTS = 10_000;
 /** Limits memory, because each part in flight is buffered whole. */
 const MAX_PARTS_IN_FLIGHT = 8;
-const HEADERS = { "content-type": "application/octet-stream" };
 
 export interface Staging {
   readonly bucket: S3Bucket;
@@ -42,7 +40,7 @@ export async function stageFiles(
   const files = await concurrently(names, MAX_REQUESTS, async (name) => {
     const path = join(directory, name);
     const { size } = await stat(path);
-    const upload = await startUpload(bucket, keyOf(prefix, withRunId(name, run)), HEADERS);
+    const upload = await startUpload(bucket, keyOf(prefix, withRunId(name, run)));
     started.push(upload);
     return { path, size, upload, etags: [] as string[] };
   });
@@ -55,7 +53,7 @@ export async function stageFiles(
     const { path, size, upload, etags, index, partBytes } = part;
     const start = index * partBytes;
     const bytes = await readPart(path, start, Math.min(partBytes, size - start));
-    etags[index] = await uploadPart(bucket, upload, index, payloadOf(bytes));
+    etags[index] = await uploadPart(bucket, upload, index, bytes);
   });
   return files.map(({ upload, etags }) => ({ ...upload, etags }));
 }

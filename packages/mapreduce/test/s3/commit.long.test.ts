@@ -27,12 +27,13 @@ const resultOf = (run: string) =>
     ...Object.fromEntries(rowsOf(run).map((row, at) => [PARTS[at], row])),
   });
 
-const isCreation = ({ headers }: Request) => headers?.["if-none-match"] === "*";
+const isCreation = ({ IfNoneMatch }: Request) => IfNoneMatch === "*";
+/** Repeating a read changes nothing, and a second start would leave an upload. */
+const isRepeatedWrite = ({ operation }: Request) =>
+  !["getObject", "listObjectsV2", "createMultipartUpload"].includes(operation);
 /** A listing of one key per page is as far from a snapshot as it can be. */
 const paged = (request: Request): Request =>
-  request.query?.["list-type"]
-    ? { ...request, query: { ...request.query, "max-keys": "1" } }
-    : request;
+  request.operation === "listObjectsV2" ? { ...request, MaxKeys: 1 } : request;
 
 /** Starts `work`, and holds its requests from number `at` on. */
 async function heldAt<T>(at: number | ((request: Request) => boolean), work: () => Promise<T>) {
@@ -118,9 +119,9 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
 
   it("commits once when the response to any request is lost", async () => {
     const place = await withOldResult();
-    // The client retries a request whose response is lost. A second start would leave an upload.
+    // The client retries a request whose response is lost.
     const twice: Link = async (request, send) => {
-      if (request.method !== "GET" && request.query?.["uploads"] === undefined)
+      if (isRepeatedWrite(request))
         await send().catch(() => {});
       return send();
     };
@@ -139,7 +140,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
       const place = await withOldResult();
       count = 0;
       const interrupted: Link = async (request, send) => {
-        if (count++ !== at || request.method === "GET" || request.query?.["uploads"] === "")
+        if (count++ !== at || !isRepeatedWrite(request))
           return send();
         await send().catch(() => {});
         await through(
@@ -160,8 +161,8 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
       let count = 0;
       const failing: Link = async (request, send) => {
         // The check for an object at the output's own key tolerates a failure.
-        if (request.key === place || count++ !== at) return send();
-        if (request.query?.["uploads"] === undefined) await send().catch(() => {});
+        if (request.Key === place || count++ !== at) return send();
+        if (request.operation !== "createMultipartUpload") await send().catch(() => {});
         throw new S3Error("unavailable", "no response");
       };
       const copy = () => copyToS3(resultOf("new"), urlOf(place), OVERWRITE);
@@ -251,7 +252,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
     async (part) => {
       const place = await withOldResult();
       await bucket.put({ "a.txt": "a" }, place.slice(0, -1));
-      const isLastStep = ({ method, key }: Request) => method === "PUT" && key.endsWith("_SUCCESS");
+      const isLastStep = ({ operation, Key }: Request) => operation === "putObject" && Key!.endsWith("_SUCCESS");
       await heldAt(isLastStep, () => copyToS3(resultOf("new"), urlOf(place), OVERWRITE));
       await expect(read(urlOf(place) + part)).rejects.toThrow(UNFINISHED);
       expect(await read(urlOf(place.slice(0, -1)))).toEqual(["a"]);
@@ -262,7 +263,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
     const place = await withOldResult();
     const url = urlOf(place);
     const crashed = await heldAt(
-      ({ method, key }) => method === "DELETE" && key.endsWith("_SUCCESS"),
+      ({ operation, Key }) => operation === "deleteObject" && Key!.endsWith("_SUCCESS"),
       () => copyToS3(resultOf("lost"), url, OVERWRITE),
     );
     const chunks: Uint8Array[] = [];
@@ -282,8 +283,8 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
 
   it("fails a run whose own upload has expired", async () => {
     const expiring: Link = async (request, send) => {
-      const uploadId = request.method === "POST" && request.query?.["uploadId"];
-      if (uploadId) await abortUpload(bucket.client(), { key: request.key, uploadId });
+      const uploadId = request.operation === "completeMultipartUpload" && request["UploadId"];
+      if (uploadId) await abortUpload(bucket.client(), { key: request.Key, uploadId });
       return send();
     };
     const url = urlOf(bucket.place());
@@ -298,7 +299,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
     const url = urlOf(await withOldResult());
     expect(warn).not.toHaveBeenCalled();
     const ignoring: Link = (request, send) =>
-      send(isCreation(request) ? { ...request, headers: {} } : request);
+      send(isCreation(request) ? { ...request, IfNoneMatch: undefined } : request);
     await through(ignoring, () => copyToS3(resultOf("new"), url, OVERWRITE));
     expect(JSON.stringify(warn.mock.calls)).toContain("QUORATE_S3_UNCONDITIONAL");
     expect(await visible(url)).toBe("new");
@@ -306,7 +307,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
 
   it("stops at an abort before the commit point, and finishes after it", async () => {
     for (const [isStop, run] of [
-      [({ query }: Request) => query?.["partNumber"] !== undefined, "old"],
+      [({ operation }: Request) => operation === "uploadPart", "old"],
       [isCreation, "new"],
     ] as const) {
       const place = await withOldResult();
@@ -365,9 +366,9 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
           isDenied(request) ? Promise.reject(new S3Error("refused", "denied")) : send(),
         () => copyToS3(resultOf("new"), urlOf(place), OVERWRITE),
       );
-    await expect(copy(({ method }) => method === "DELETE")).rejects.toThrow("denied");
+    await expect(copy(({ operation }) => operation === "deleteObject")).rejects.toThrow("denied");
     expect(await visible(urlOf(place))).toBe("old");
-    await copy(({ key }) => key !== "" && !key.startsWith(`${place}/`));
+    await copy(({ Key, Prefix }) => !String(Key ?? Prefix).startsWith(`${place}/`));
     expect(await visible(urlOf(place))).toBe("new");
   });
 
@@ -420,6 +421,32 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
       expect(JSON.stringify(warn.mock.calls)).not.toContain("_bad-records.jsonl");
     });
 
+    it("rejects a server without If-None-Match before it reads a record, and leaves nothing", async () => {
+      const place = await withOldResult();
+      const before = await bucket.sizes(place);
+      const onRecord = vi.fn<() => void>();
+      const job = upper(directoryWith({ a: "a" }), onRecord);
+      const unsupported = new S3Error("refused", "501", { reason: "NotImplemented" });
+      const old: Link = (request, send) => isCreation(request) ? Promise.reject(unsupported) : send();
+      for (const write of [
+        () => runJob(job, { output: urlOf(place), ...OVERWRITE }),
+        () => copyToS3(resultOf("new"), urlOf(place), OVERWRITE),
+      ]) {
+        await expect(through(old, write)).rejects.toThrow(/not implement If-None-Match.*tool$/);
+      }
+      expect(onRecord).not.toHaveBeenCalled();
+      expect(await bucket.openUploads(place)).toBe(0);
+      expect(await bucket.sizes(place)).toEqual(before);
+    });
+
+    it("writes an output in which a crashed run has left its probe", async () => {
+      const place = bucket.place();
+      await bucket.put({ _probe: "" }, place);
+      await runJob(upper(directoryWith({ a: "a" })), { output: urlOf(place) });
+      expect(await read(urlOf(place))).toEqual(["A"]);
+      expect(await bucket.sizes(place)).not.toContain("_probe 0");
+    });
+
     it("rejects an output that it cannot commit before it reads a record", async () => {
       const input = directoryWith({ a: "a" });
       const onRecord = vi.fn<() => void>();
@@ -428,9 +455,9 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
         code: "output-exists",
       });
       await expect(run("s3://no-bucket/out")).rejects.toThrow("Create the bucket first");
-      for (const denied of ["DELETE", "POST"]) {
+      for (const denied of ["deleteObject", "putObject"]) {
         const denying: Link = (request, send) =>
-          request.method === denied ? Promise.reject(new S3Error("refused", "denied")) : send();
+          request.operation === denied ? Promise.reject(new S3Error("refused", "denied")) : send();
         await expect(through(denying, () => run(urlOf(bucket.place())))).rejects.toThrow("denied");
       }
       useVariables(s3Variables(bucket.server().port, READER));

@@ -100,7 +100,7 @@ describe.skipIf(missing !== "")(`an input on S3${missing}`, () => {
             async () =>
               at % 2 === 0
                 ? bucket.put({ [name]: replacement }, place)
-                : bucket.client().fetchText({ method: "DELETE", key: request.key }),
+                : bucket.client().send("deleteObject", { Key: request.Key }),
           );
           return send();
         };
@@ -163,18 +163,15 @@ describe.skipIf(missing !== "")(`an input on S3${missing}`, () => {
   /** Lists keys that SeaweedFS, which has real directories, cannot store. */
   const listing =
     (sizes: Record<string, number>, read: string[]): Link =>
-    async (request, send) => {
-      const prefix = request.query?.["prefix"];
+    async (request) => {
+      const prefix = request["Prefix"];
       if (prefix === undefined) {
-        read.push(request.key);
+        read.push(request.Key);
         throw new Error("it was read");
       }
       const entries = Object.entries(sizes).filter(([key]) => key.startsWith(prefix));
-      const contents = entries.map(
-        ([key, size]) =>
-          `<Contents><Key>${key}</Key><Size>${size}</Size><ETag>"e"</ETag></Contents>`,
-      );
-      return { ...(await send()), text: `<IsTruncated>false</IsTruncated>${contents.join("")}` };
+      const Contents = entries.map(([Key, Size]) => ({ Key, Size, ETag: '"e"' }));
+      return { IsTruncated: false, Contents };
     };
 
   it("skips directory markers, keeps double slashes, and requests no empty object", async () => {

@@ -2,12 +2,17 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { listObjects, payloadOf, putBytes, S3Bucket } from "@quorate/runtime/s3/internal";
-import { createBucket, s3Variables, startSeaweedfs } from "@quorate/test-kit/seaweedfs";
+import { listObjects, putObject, S3Bucket } from "@quorate/runtime/s3/internal";
+import { createBucket, ownerClient, s3Variables, startSeaweedfs } from "@quorate/test-kit/seaweedfs";
 import { afterAll, afterEach, beforeAll, beforeEach, onTestFinished, vi } from "vitest";
 import type { Input } from "../../src/index.ts";
 
-export type Request = Parameters<S3Bucket["fetchText"]>[0];
+/** The SDK's input, with the name of its method. */
+export interface Request {
+  readonly operation: Parameters<S3Bucket["send"]>[0];
+  readonly Key?: string;
+  readonly [member: string]: unknown;
+}
 /** Decides how one request is sent. */
 export type Link = <T>(request: Request, send: (changed?: Request) => Promise<T>) => Promise<T>;
 
@@ -30,17 +35,12 @@ export function testBucket() {
   afterAll(() => server.stop());
   beforeEach(() => {
     useVariables(s3Variables(server.port));
-    for (const method of ["fetchText", "open"] as const) {
-      const original = S3Bucket.prototype[method] as (...all: unknown[]) => Promise<never>;
-      vi.spyOn(S3Bucket.prototype, method).mockImplementation(function (
-        this: S3Bucket,
-        request: Request,
-        ...rest: unknown[]
-      ) {
-        const send = (changed = request) => original.call(this, changed, ...rest);
-        return links.getStore()?.(request, send) ?? send();
-      });
-    }
+    const original = S3Bucket.prototype["send"];
+    vi.spyOn(S3Bucket.prototype, "send").mockImplementation(function (this: S3Bucket, operation, input) {
+      const request = { ...input, operation };
+      const send = (changed = request) => original.call(this, operation, changed);
+      return links.getStore()?.(request, send) ?? send();
+    });
   });
   afterEach(() => {
     vi.restoreAllMocks();
@@ -53,7 +53,7 @@ export function testBucket() {
     place: () => `place-${places++}-x`,
     async put(objects: Record<string, string | Uint8Array>, prefix: string) {
       for (const [name, content] of Object.entries(objects)) {
-        await putBytes(bucket, { key: `${prefix}/${name}`, body: payloadOf(Buffer.from(content)) });
+        await putObject(bucket, `${prefix}/${name}`, Buffer.from(content));
       }
     },
     /** The size of each object below a prefix, by its name without the run's ID. */
@@ -67,8 +67,8 @@ export function testBucket() {
         );
     },
     async openUploads(prefix: string) {
-      const { text } = await bucket.fetchText({ method: "GET", key: "", query: { uploads: "" } });
-      return text.split(`${prefix}/`).length - 1;
+      const { Uploads = [] } = await (await ownerClient(server)).listMultipartUploads({ Bucket: "data" });
+      return Uploads.filter(({ Key }) => Key!.includes(`${prefix}/`)).length;
     },
   };
 }

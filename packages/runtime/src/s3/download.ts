@@ -1,4 +1,5 @@
-import type { IncomingMessage } from "node:http";
+import type { Readable } from "node:stream";
+import type { GetObjectOutput } from "@aws-sdk/client-s3";
 import type { S3Bucket } from "./bucket.ts";
 import { isConditionFailure, S3Error } from "./s3-error.ts";
 
@@ -20,15 +21,13 @@ export async function* download(
   key: string,
   range?: ObjectRange,
 ): AsyncGenerator<Uint8Array> {
-  const attempts = bucket.attempts({ method: "GET", key });
-  let response = await (range
-    ? openRange(bucket, key, range)
-    : bucket.open({ method: "GET", key }));
+  const attempts = bucket.attempts("getObject", key);
+  let response = await (range ? openRange(bucket, key, range) : bucket.send("getObject", { Key: key }));
   const { etag, start, end } = range ?? wholeObject(bucket, response);
   for (let at = start; ;) {
     let failure: unknown = new Error("the response ended before the end of the object");
     try {
-      for await (const chunk of response as AsyncIterable<Buffer>) {
+      for await (const chunk of response.Body as AsyncIterable<Buffer>) {
         at += chunk.length;
         attempts.progressed();
         yield chunk;
@@ -42,10 +41,10 @@ export async function* download(
   }
 }
 
-function wholeObject(bucket: S3Bucket, response: IncomingMessage): ObjectRange {
-  const { etag, "content-length": length } = response.headers;
-  if (etag !== undefined && length !== undefined) return { etag, start: 0, end: Number(length) };
-  response.destroy();
+function wholeObject(bucket: S3Bucket, response: GetObjectOutput): ObjectRange {
+  const { ETag: etag, ContentLength: end } = response;
+  if (etag !== undefined && end !== undefined) return { etag, start: 0, end };
+  (response.Body as Readable).destroy();
   throw bucket.notS3("returned an object without a length or an ETag");
 }
 
@@ -53,20 +52,20 @@ async function openRange(
   bucket: S3Bucket,
   key: string,
   { etag, start, end }: Omit<ObjectRange, "end"> & { readonly end?: number },
-): Promise<IncomingMessage> {
+): Promise<GetObjectOutput> {
   const span = `${start}-${end === undefined ? "" : end - 1}`;
-  const headers = { range: `bytes=${span}`, "if-match": etag };
-  const response = await bucket.open({ method: "GET", key, headers }).catch((error: unknown) => {
+  const input = { Key: key, Range: `bytes=${span}`, IfMatch: etag };
+  const response = await bucket.send("getObject", input).catch((error: unknown) => {
     throw isConditionFailure(error) ? replaced() : error;
   });
   // A server may ignore either header, or answer a range that is the whole object with status 200.
-  const { etag: sent, "content-range": range, "content-length": length } = response.headers;
+  const { ETag: sent, ContentRange: range, ContentLength: length } = response;
   // Without `content-range`, the body is the whole object, which must then be the requested range.
   const isRange = (range ?? `bytes 0-${Number(length) - 1}/`).startsWith(
     `bytes ${span}${end === undefined ? "" : "/"}`,
   );
   if (isRange && sent?.replaceAll('"', "") === etag.replaceAll('"', "")) return response;
-  response.destroy();
+  (response.Body as Readable).destroy();
   throw replaced();
 }
 

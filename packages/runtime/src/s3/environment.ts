@@ -1,15 +1,8 @@
 import { VARIABLE_ADVICE } from "./advice.ts";
-import type { BucketOptions } from "./bucket.ts";
-import { awsCredentials, type LoadProvider } from "./credentials.ts";
-import {
-  type BucketLocation,
-  bucketUrl,
-  S3_ADDRESSING,
-  S3_BUCKET,
-  S3_ENDPOINT,
-} from "./location.ts";
+import type { BucketOptions, LoadSdk } from "./connection.ts";
+import type { S3Credentials } from "./credentials.ts";
+import { type Addressing, isPathStyle, S3_ADDRESSING, S3_BUCKET, S3_ENDPOINT } from "./location.ts";
 import { S3Error, validate } from "./s3-error.ts";
-import type { S3Credentials } from "./signature.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -19,30 +12,24 @@ export type Environment = Readonly<Record<string, string | undefined>>;
  *
  * @throws {S3Error} `invalid-option`.
  */
-export function bucketIn(env: Environment, bucket: string, load: LoadProvider): BucketOptions {
+export function bucketIn(env: Environment, bucket: string, loadSdk: LoadSdk): BucketOptions {
   const region = firstSet(env, "AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1";
   const endpoint = firstSet(env, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-  const addressing = firstSet(env, "QUORATE_S3_ADDRESSING") as BucketLocation["addressing"];
+  const addressing = firstSet(env, "QUORATE_S3_ADDRESSING") as Addressing | undefined;
   validate.argument("bucket", bucket, S3_BUCKET);
   if (addressing !== undefined)
     validate.argument("QUORATE_S3_ADDRESSING", addressing, S3_ADDRESSING);
-  const urlIn = (each: string): URL => {
-    const url = endpoint ?? amazonEndpoint(each);
-    validate.argument("AWS_ENDPOINT_URL", url, S3_ENDPOINT);
-    return bucketUrl({ bucket, endpoint: url, addressing });
-  };
+  if (endpoint !== undefined) validate.argument("AWS_ENDPOINT_URL", endpoint, S3_ENDPOINT);
   return {
     bucket,
+    endpoint,
+    isPathStyle: isPathStyle(bucket, endpoint, addressing),
     region,
-    url: urlIn(region),
-    ...(endpoint === undefined && { urlIn }),
-    credentials: credentialsIn(env) ?? awsCredentials(region, load),
+    followsRegion: endpoint === undefined,
+    credentials: credentialsIn(env),
     advice: VARIABLE_ADVICE,
+    loadSdk,
   };
-}
-
-function amazonEndpoint(region: string): string {
-  return `https://s3.${region}.${region.startsWith("cn-") ? "amazonaws.com.cn" : "amazonaws.com"}`;
 }
 
 function credentialsIn(env: Environment): S3Credentials | undefined {

@@ -1,5 +1,5 @@
+import type { _Object as Entry } from "@aws-sdk/client-s3";
 import type { S3Bucket } from "./bucket.ts";
-import { element } from "./response.ts";
 
 export interface ListedObject {
   readonly key: string;
@@ -14,23 +14,16 @@ export interface ListedObject {
  */
 export async function listObjects(bucket: S3Bucket, prefix: string): Promise<ListedObject[]> {
   const objects: ListedObject[] = [];
-  const query = { "encoding-type": "url", "list-type": "2", prefix };
   let token: string | undefined;
   do {
-    const from = token !== undefined && { "continuation-token": token };
-    const { text } = await bucket.fetchText({
-      method: "GET",
-      key: "",
-      query: { ...query, ...from },
-    });
-    const isTruncated = element(text, "IsTruncated");
-    if (isTruncated === undefined) throw bucket.notS3("did not return an object listing");
-    const isEncoded = element(text, "EncodingType") === "url";
-    for (const [contents] of text.matchAll(/<Contents>.*?<\/Contents>/gs)) {
-      objects.push(parseEntry(bucket, contents, prefix, isEncoded));
+    const input = { Prefix: prefix, EncodingType: "url", ContinuationToken: token } as const;
+    const page = await bucket.send("listObjectsV2", input);
+    if (page.IsTruncated === undefined) throw bucket.notS3("did not return an object listing");
+    for (const entry of page.Contents ?? []) {
+      objects.push(objectOf(bucket, entry, prefix, page.EncodingType === "url"));
     }
-    const next = isTruncated === "true" ? element(text, "NextContinuationToken") : undefined;
-    if (isTruncated === "true" && (next === undefined || next === token)) {
+    const next = page.IsTruncated ? page.NextContinuationToken : undefined;
+    if (page.IsTruncated && (!next || next === token)) {
       throw bucket.notS3("returned a truncated listing without a new continuation token");
     }
     token = next;
@@ -38,22 +31,22 @@ export async function listObjects(bucket: S3Bucket, prefix: string): Promise<Lis
   return objects.sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-function parseEntry(
+function objectOf(
   bucket: S3Bucket,
-  xml: string,
+  entry: Entry,
   prefix: string,
   isEncoded: boolean,
 ): ListedObject {
-  let key = element(xml, "Key");
+  let key = entry.Key;
   try {
     // URL-encoded listings represent a space as a plus sign.
     if (isEncoded) key &&= decodeURIComponent(key.replaceAll("+", " "));
   } catch {
     throw bucket.notS3("listed an object whose name is not URL-encoded");
   }
-  const bytes = Number(element(xml, "Size"));
+  const bytes = Number(entry.Size);
   if (!key?.startsWith(prefix) || !Number.isSafeInteger(bytes)) {
     throw bucket.notS3("listed an object without a size, or outside the requested prefix");
   }
-  return { key, bytes, etag: element(xml, "ETag") };
+  return { key, bytes, etag: entry.ETag };
 }

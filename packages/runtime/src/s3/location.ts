@@ -1,7 +1,6 @@
 /** Where a bucket is, and which keys it can have. */
 import { is, type Rule, secret } from "../options/rules.ts";
 import { S3Error } from "./s3-error.ts";
-import { percentEncoded } from "./signature.ts";
 
 /** Maximum size of an object key in UTF-8. */
 const MAX_KEY_BYTES = 1_024;
@@ -20,27 +19,24 @@ export const S3_ENDPOINT: Rule = secret({
   accepts: isEndpoint,
 });
 
-export interface BucketLocation {
-  readonly bucket: string;
-  readonly endpoint: string;
-  readonly addressing?: "path" | "virtual-hosted" | undefined;
-}
+export type Addressing = "path" | "virtual-hosted";
 
-/** Returns the URL of the bucket's root, which ends with a slash. */
-export function bucketUrl(location: BucketLocation): URL {
-  const url = new URL(location.endpoint);
-  const usual = VIRTUAL_HOSTED_ONLY.test(url.hostname) ? "virtual-hosted" : "path";
-  const { bucket, addressing = usual } = location;
-  const root = url.pathname.replace(/\/$/, "");
-  if (addressing === "path") {
-    url.pathname = `${root}/${bucket}/`;
-    return url;
-  }
+/**
+ * Whether requests name the bucket in the path, and not in the host.
+ *
+ * @throws {S3Error} `invalid-option` if the bucket cannot be a part of the host.
+ */
+export function isPathStyle(
+  bucket: string,
+  endpoint: string | undefined,
+  addressing: Addressing | undefined,
+): boolean {
+  const url = new URL(endpoint ?? "https://s3.amazonaws.com");
+  if (addressing ? addressing === "path" : !VIRTUAL_HOSTED_ONLY.test(url.hostname)) return true;
   const hostname = `${bucket}.${url.hostname}`;
   url.hostname = hostname;
-  url.pathname = `${root}/`;
   // The setter ignores an invalid host name, and converts uppercase letters.
-  if (url.hostname === hostname) return url;
+  if (url.hostname === hostname) return false;
   const requirement = "a lowercase bucket name and an endpoint that is not an IP address";
   const message = `virtual-hosted addressing needs ${requirement}; got ${hostname}`;
   throw new S3Error("invalid-option", message);
@@ -58,11 +54,7 @@ export function keyOf(prefix: string, name: string): string {
   if (Buffer.byteLength(key) > MAX_KEY_BYTES) throw rule(`have at most ${MAX_KEY_BYTES} bytes`);
   if (key.split("/").some((part) => part === "." || part === ".."))
     throw rule("have no path segment . or ..");
-  try {
-    percentEncoded(key);
-  } catch {
-    throw rule("be valid Unicode");
-  }
+  if (/\p{Surrogate}/u.test(key)) throw rule("be valid Unicode");
   return key;
 }
 

@@ -6,39 +6,36 @@ import { systemClock, systemRandom } from "../../src/index.ts";
 import { bucketIn, listObjects, S3Bucket } from "../../src/s3/index.ts";
 
 const KEYS = { AWS_ACCESS_KEY_ID: "its-id", AWS_SECRET_ACCESS_KEY: "its-secret" };
-const noProvider = () => Promise.reject(new Error("unused"));
+const loadSdk = () => import("@aws-sdk/client-s3");
 
 /** A bucket whose server names the next of `regions` for each request, and then lists nothing. */
 async function redirecting(...regions: string[]) {
   const seen: string[] = [];
-  const server = createServer(({ url, headers }, response) => {
-    seen.push(`${url!.split("/")[1]} signed for ${headers.authorization!.split("/")[2]}`);
+  const server = createServer(({ headers }, response) => {
+    seen.push(headers.authorization!.split("/")[2]!);
     const region = regions.shift();
     if (region) response.writeHead(301, { "x-amz-bucket-region": region });
-    response.end(region ? "" : "<IsTruncated>false</IsTruncated>");
+    response.end(region ? "" : "<Result><IsTruncated>false</IsTruncated></Result>");
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => server.close().closeAllConnections());
-  const { port } = server.address() as AddressInfo;
-  const urlIn = (region: string) => new URL(`http://127.0.0.1:${port}/${region}/`);
-  const options = { ...bucketIn(KEYS, "shop", noProvider), url: urlIn("us-east-1"), urlIn };
-  return { bucket: new S3Bucket(options, systemClock, systemRandom), seen };
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const options = bucketIn({ ...KEYS, AWS_ENDPOINT_URL: endpoint }, "shop", loadSdk);
+  const bucket = new S3Bucket({ ...options, followsRegion: true }, systemClock, systemRandom);
+  return { bucket, seen };
 }
 
 it("only a bucket without an endpoint can move to another region", () => {
-  expect(bucketIn(KEYS, "shop", noProvider).urlIn!("cn-north-1").href).toBe(
-    "https://s3.cn-north-1.amazonaws.com.cn/shop/",
-  );
+  expect(bucketIn(KEYS, "shop", loadSdk).followsRegion).toBe(true);
   const env = { ...KEYS, AWS_ENDPOINT_URL: "http://127.0.0.1:1" };
-  expect(bucketIn(env, "shop", noProvider).urlIn).toBeUndefined();
+  expect(bucketIn(env, "shop", loadSdk).followsRegion).toBe(false);
 });
 
 it("requests follow a bucket to its region, and stay there", async () => {
   const { bucket, seen } = await redirecting("eu-west-1");
   await listObjects(bucket.until(undefined), "");
   await listObjects(bucket, "");
-  const moved = "eu-west-1 signed for eu-west-1";
-  expect(seen).toEqual(["us-east-1 signed for us-east-1", moved, moved]);
+  expect(seen).toEqual(["us-east-1", "eu-west-1", "eu-west-1"]);
 });
 
 it.each([
@@ -48,4 +45,14 @@ it.each([
   const { bucket, seen } = await redirecting(...regions);
   await expect(listObjects(bucket, "")).rejects.toThrow("Set AWS_REGION");
   expect(seen).toHaveLength(regions.length);
+});
+
+it("the first request names the package to install if the SDK is missing", async () => {
+  const env = { ...KEYS, AWS_ENDPOINT_URL: "http://127.0.0.1:1" };
+  const options = bucketIn(env, "shop", () => Promise.reject(new Error("not found")));
+  const bucket = new S3Bucket(options, systemClock, systemRandom);
+  await expect(listObjects(bucket, "")).rejects.toMatchObject({
+    code: "invalid-option",
+    message: expect.stringContaining("npm install @aws-sdk/client-s3"),
+  });
 });
