@@ -32,9 +32,9 @@ importers:
 
   .:
     dependencies:
-      '@aws-sdk/credential-provider-node':
+      '@aws-sdk/client-s3':
         specifier: '*'
-        version: 3.973.2
+        version: 3.1200.0
       '@fastify/rate-limit':
         specifier: ^11.3.0
         version: 11.3.0
@@ -1128,9 +1128,9 @@ importers:
         specifier: 2.1.0
         version: 2.1.0
     devDependencies:
-      '@aws-sdk/credential-provider-node':
-        specifier: 3.973.2
-        version: 3.973.2
+      '@aws-sdk/client-s3':
+        specifier: ^3.1200.0
+        version: 3.1200.0
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
@@ -1329,9 +1329,9 @@ importers:
         specifier: ^1.1.1
         version: 1.1.1
     devDependencies:
-      '@aws-sdk/credential-provider-node':
-        specifier: 3.973.2
-        version: 3.973.2
+      '@aws-sdk/client-s3':
+        specifier: ^3.1200.0
+        version: 3.1200.0
       '@quorate/assembly':
         specifier: workspace:^
         version: link:../../tools/assembly
@@ -2185,6 +2185,9 @@ importers:
 
   tools/test-kit:
     dependencies:
+      '@aws-sdk/client-s3':
+        specifier: ^3.1200.0
+        version: 3.1200.0
       '@quorate/replication':
         specifier: workspace:^
         version: link:../../packages/replication
@@ -11709,20 +11712,20 @@ snapshots:
 
   '@smithy/credential-provider-imds@4.6.0':
     dependencies:
-      '@smithy/core': 3.43.3
-      '@smithy/types': 4.21.0
+      '@smithy/core': 3.44.0
+      '@smithy/types': 4.22.0
       tslib: 2.9.1
 
   '@smithy/fetch-http-handler@5.8.1':
     dependencies:
-      '@smithy/core': 3.43.3
-      '@smithy/types': 4.21.0
+      '@smithy/core': 3.44.0
+      '@smithy/types': 4.22.0
       tslib: 2.9.1
 
   '@smithy/node-http-handler@4.14.2':
     dependencies:
-      '@smithy/core': 3.43.3
-      '@smithy/types': 4.21.0
+      '@smithy/core': 3.44.0
+      '@smithy/types': 4.22.0
       tslib: 2.9.1
 
   '@smithy/signature-v4@5.7.6':

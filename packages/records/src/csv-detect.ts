@@ -6,12 +6,15 @@
  * A title is a row above the header with only one filled cell, such as the name of a report.
  */
 import { isUtf8 } from "node:buffer";
+import { looseName } from "./column-names.ts";
 import { csvSplitter } from "./csv.ts";
 import type { HeadRow, HeadRows, SkippedRow } from "./csv-head-rows.ts";
-import { describeInvalidText } from "./invalid-text.ts";
+import { INVALID_TEXT } from "./invalid-text.ts";
 import { RecordsError } from "./records-error.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
+/** The delimiters that a single column can have in its values without quotes. */
+const IN_VALUES = [";", "|"];
 /** The most rows that detection inspects, not counting blank and skipped ones. */
 const MAX_ROWS = 20;
 const SHOWN_CHARACTERS = 40;
@@ -24,8 +27,6 @@ export interface Hints {
   readonly hasHeader: boolean;
   readonly headerRows: number;
   readonly isDelimiterKnown: boolean;
-  /** Whether an option gives the delimiter, as opposed to a `sep=` line. */
-  readonly isDelimiterSet: boolean;
   readonly hasDecimalComma: boolean;
   /** Whether the format has no option with which to correct a wrong guess. */
   readonly isLenient: boolean;
@@ -41,7 +42,7 @@ export class AmbiguousCsv extends RecordsError {
     // In the wrong encoding, part of a character can look like a delimiter.
     const reason = isUtf8(row.bytes)
       ? `cannot determine ${question}; ${advice}`
-      : `row ${row.rowsAbove + 1} ${describeInvalidText(row.bytes)}`;
+      : `row ${row.rowsAbove + 1} ${INVALID_TEXT}`;
     super("invalid-input", reason);
   }
 }
@@ -143,31 +144,6 @@ export function detectHeader(rows: HeadRows, delimiter: string, hints: Hints): n
 }
 
 /**
- * Describes the guess that the first `count` rows are titles, unless the hints confirm it.
- * A title and the header of a single column can be the same bytes, so no rule can be certain.
- */
-export function describeTitles(
-  rows: HeadRows,
-  count: number,
-  delimiter: string,
-  hints: Hints,
-): string | undefined {
-  const first = rows.at(0)!;
-  const header = rows.at(count)!;
-  if (hasNames(header, hints)) return undefined;
-  if (hints.isDelimiterSet && startsTable(rows, count, hints)) return undefined;
-  const isPadded = first.cells.length > 1;
-  const titles = Array.from({ length: count }, (_, index) => describeRow(rows.at(index)!));
-  const other = isPadded
-    ? `skipRows: ${first.rowsAbove} if row ${first.rowsAbove + 1} is the header`
-    : `delimiter: "${delimiter === "," ? ";" : ","}" for a single column`;
-  return (
-    `skipped ${titles.join(", ")} as a title, guessing that the header is ${describeRow(header)}; ` +
-    `set skipRows: ${header.rowsAbove} to confirm that, or ${other}`
-  );
-}
-
-/**
  * Rejects a row above the header whose stray quote has swallowed the following lines. The row may
  * have another delimiter than the table.
  */
@@ -208,15 +184,18 @@ function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
 
   const width = first.cells.length;
   const names = header.cells.filter((cell) => cell !== "");
-  const mayBeOneColumn = width === 1 && delimiter !== "," && !hints.isDelimiterKnown;
+  const mayBeOneColumn = width === 1 && IN_VALUES.includes(delimiter) && !hints.isDelimiterKnown;
   const areNames = !names.some(isData) && new Set(names).size === names.length;
   // In a single column, the rows above the first delimiter are ordinary values.
   if (first.cells[0] !== "" && areNames && (index === 1 || !mayBeOneColumn)) {
     const next = rows.at(index + 1);
     const isEven = !next || next.cells.length === header.cells.length;
     // In these cases, the number of cells alone does not show that the first row is a title.
-    const needsEvidence = mayBeOneColumn || width === 2 || !next || hints.isLenient;
-    if (isEven && (!needsEvidence || startsTable(rows, index, hints))) return index;
+    const needsEvidence = width <= 2 || !next || hints.isLenient;
+    const isTable = mayBeOneColumn
+      ? followsBlankRow(rows, index) && isAboveData(rows, index)
+      : !needsEvidence || startsTable(rows, index, hints);
+    if (isEven && isTable) return index;
   }
   if (mayBeOneColumn) throw singleColumnOr(first, delimiter, header);
   // Directly above a record, the first row is a header that lacks names.
@@ -227,10 +206,13 @@ function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
 /** Whether a blank row above or data below marks a row as the header. */
 function startsTable(rows: HeadRows, index: number, hints: Hints): boolean {
   if (followsBlankRow(rows, index)) return true;
+  return isAboveData(rows, index) && (!hints.isLenient || PHRASE.test(rows.at(0)!.cells[0]!));
+}
+
+function isAboveData(rows: HeadRows, index: number): boolean {
   const header = rows.at(index)!;
   const next = rows.at(index + 1);
-  const isAboveData = hasDataBelow(header, next, isValue) && !hasFloatColumn(header, next);
-  return isAboveData && (!hints.isLenient || PHRASE.test(rows.at(0)!.cells[0]!));
+  return hasDataBelow(header, next, isValue) && !hasFloatColumn(header, next);
 }
 
 /** Rejects a first row that could be a comment, a preamble or the top of a taller header. */
@@ -399,6 +381,6 @@ function isTitleLike(row: HeadRow): boolean {
 /** Whether a row has all the columns that the caller expects. False if it expects none. */
 function hasNames(row: HeadRow | undefined, { names }: Hints): boolean {
   if (!row || names.length === 0) return false;
-  const cells = new Set(row.cells.map((cell) => cell.toLowerCase()));
-  return names.every((name) => cells.has(name.trim().toLowerCase()));
+  const cells = new Set(row.cells.map(looseName));
+  return names.every((name) => cells.has(looseName(name)));
 }

@@ -1,16 +1,16 @@
 import { isUtf8 } from "node:buffer";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { csvColumnNames } from "./column-names.ts";
 import { checkDelimiter } from "./csv.ts";
 import {
   AmbiguousCsv,
   checkSkippedRow,
-  describeTitles,
   detectDelimiter,
   detectHeader,
   type Hints,
 } from "./csv-detect.ts";
 import { type Extent, type HeadRow, HeadRows, NeedMoreBytes } from "./csv-head-rows.ts";
-import { describeInvalidText } from "./invalid-text.ts";
+import { INVALID_TEXT } from "./invalid-text.ts";
 import type { NumberFormat } from "./number.ts";
 import { RecordsError, validate } from "./records-error.ts";
 
@@ -37,7 +37,7 @@ export interface CsvOptions {
    * The number of rows to skip at the start of the file, such as titles. Blank rows count, and
    * Excel's `sep=;` line does not. Any value, including 0, turns off the detection of titles.
    *
-   * @default titles are detected, with a warning unless `delimiter` or `fields` confirms the layout
+   * @default titles are detected, and a row that could also be the header is an error
    */
   readonly skipRows?: number | undefined;
   /**
@@ -90,8 +90,6 @@ export interface CsvHead {
   readonly line: number;
   /** The number of titles and other rows skipped above the header, not counting blank rows. */
   readonly skippedRows: number;
-  /** Set if rows were skipped by a guess. Report it once per file, as `QUORATE_CSV_TITLE`. */
-  readonly titleWarning?: string | undefined;
 }
 
 /** The options of `readCsvHead`. */
@@ -165,7 +163,6 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     hasHeader: header && (options.header === true || skipRows !== undefined),
     headerRows,
     isDelimiterKnown: known !== undefined,
-    isDelimiterSet: options.delimiter !== undefined,
     hasDecimalComma: options.decimal === ",",
     isLenient: options.isLenient ?? false,
     width: columns?.length,
@@ -199,7 +196,6 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     offset,
     line: countLines(head, offset, lineEnd),
     skippedRows: skipped.length,
-    ...(first > 0 && { titleWarning: describeTitles(rowsBy(separator), first, separator, hints) }),
   };
 }
 
@@ -244,7 +240,7 @@ function takeHeader(
     }
     const problem = isUtf8(row.bytes)
       ? row.error && `is not valid CSV: ${row.error.message}`
-      : describeInvalidText(row.bytes);
+      : INVALID_TEXT;
     if (problem) {
       const offset = row.end - row.bytes.length;
       const place = { offset, line: countLines(head, offset, lineEnd) + 1 };
@@ -269,42 +265,4 @@ function joinHeaderRows(rows: readonly HeadRow[]): string[] {
     names.push(previous.filter((cell) => cell !== "").join(" "));
   }
   return names;
-}
-
-/**
- * Turns header fields into unique, trimmed names. A second `score` becomes `score_2`, and a third
- * column without a name becomes `column_3`.
- */
-export function csvColumnNames(fields: readonly string[]): string[] {
-  const names = new Set<string>();
-  const copies = new Map<string, number>();
-  for (const [index, field] of fields.entries()) {
-    const name = field.trim() || `column_${index + 1}`;
-    let unique = name;
-    let copy = copies.get(name) ?? 1;
-    while (names.has(unique)) unique = `${name}_${++copy}`;
-    copies.set(name, copy);
-    names.add(unique);
-  }
-  return [...names];
-}
-
-const MAX_LISTED_COLUMNS = 50;
-
-/**
- * Returns the index of a column. Without an exact match, case and surrounding spaces are ignored.
- *
- * @throws {RecordsError} `invalid-input` if no column or more than one matches.
- */
-export function columnIndex(columns: readonly string[], name: string): number {
-  const index = columns.indexOf(name);
-  if (index >= 0) return index;
-  const normalized = name.trim().toLowerCase();
-  const [match, ...others] = columns.filter((column) => column.toLowerCase() === normalized);
-  if (match !== undefined && others.length === 0) return columns.indexOf(match);
-  const problem = match === undefined ? "not found" : "matches more than one column";
-  const more = columns.length > MAX_LISTED_COLUMNS ? ", ..." : "";
-  const listed = columns.slice(0, MAX_LISTED_COLUMNS).join(", ") + more;
-  const message = `column ${JSON.stringify(name)} ${problem}; the columns are ${listed}`;
-  throw new RecordsError("invalid-input", message);
 }

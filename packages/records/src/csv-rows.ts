@@ -1,6 +1,7 @@
 import { messageOf } from "@quorate/runtime/options/internal";
+import { columnIndex } from "./column-names.ts";
 import { csvSplitter } from "./csv.ts";
-import { columnIndex, type CsvHead, type CsvOptions } from "./csv-head.ts";
+import type { CsvHead, CsvOptions } from "./csv-head.ts";
 import { type Fields, type FieldSpec, parseFields, type RowOf } from "./fields.ts";
 import { type JsonOptions, type LargeIntegers, parseJson } from "./json/parse-json.ts";
 import { type NumberFormat, numberReaderOf } from "./number.ts";
@@ -28,7 +29,7 @@ export class CsvRows<F extends Fields = Record<string, "text">> {
   ) {
     this.#split = csvSplitter(delimiter, options.quoting, options.escape);
     this.#width = columns.length;
-    this.#toNumber = numberReaderOf(options);
+    this.#toNumber = numberReaderOf(options, delimiter);
     this.#largeIntegers = options.largeIntegers;
     // An empty file has no columns, and no records that could lack a field.
     this.#selected =

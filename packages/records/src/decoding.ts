@@ -1,5 +1,4 @@
 import type { ByteSource } from "./byte-source.ts";
-import { invalidBytesMarker } from "./invalid-text.ts";
 import { RecordsError } from "./records-error.ts";
 
 /** A line start in a file that is not UTF-8, from which decoding can resume. */
@@ -34,6 +33,9 @@ const MIN_HELD_BYTES = 16;
 const MAX_ANCHORS = 16;
 const LINE_FEED = 0x0a;
 const RETURN = 0x0d;
+
+/** Stands for a decoding error. It is not valid UTF-8, and is as long as U+FFFD, which it replaces. */
+const MARKER = Buffer.of(0xff, 0xff, 0xff);
 
 /** U+FFFD in the encodings that have it. In the input it is a character, not a decoding error. */
 const REPLACEMENT_CHARACTER: Readonly<Record<string, Buffer>> = {
@@ -171,9 +173,8 @@ export class DecodingSource implements ByteSource {
   #encode(text: string): Buffer {
     const bytes = Buffer.from(text);
     if (!text.includes("\ufffd")) return bytes;
-    const marker = invalidBytesMarker(this.#decoder.encoding);
     for (let at = bytes.indexOf("\ufffd"); at >= 0; at = bytes.indexOf("\ufffd", at + 1)) {
-      bytes.set(marker, at);
+      bytes.set(MARKER, at);
     }
     return bytes;
   }

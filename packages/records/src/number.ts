@@ -3,11 +3,15 @@ import { RecordsError, validate } from "./records-error.ts";
 
 /** The separators of numbers in text. */
 export interface NumberFormat {
-  /** The decimal separator. @default "." */
+  /**
+   * The decimal separator.
+   *
+   * @default ".", but either one in CSV with semicolons, where `1.234` is rejected as ambiguous
+   */
   readonly decimal?: "." | ",";
   /**
-   * The separator between groups of three digits. `" "` matches any kind of space. By default there
-   * is none, and `1,234` is rejected as ambiguous.
+   * The separator between groups of three digits. `" "` matches any kind of space. By default,
+   * `1,234.5` and `1,234,567` are read, and `1,234` is rejected as ambiguous.
    */
   readonly thousands?: "." | "," | " " | "'";
 }
@@ -20,6 +24,11 @@ export const NUMBER_FORMAT_RULES: OptionRules<NumberFormat> = {
 /** Full-width signs, separators, digits and exponents, as East Asian keyboards type them. */
 const FULL_WIDTH = /[\uff0b-\uff0e\uff10-\uff19\uff25\uff45]/g;
 const PLAIN = /^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/;
+/** Its separator could be the decimal one, or that of thousands. */
+const ONE_GROUP = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
+/** Digits whose separator can only be that of thousands, because it repeats or a fraction follows. */
+const COMMA_GROUPS = /^[+-]?[1-9]\d{0,2}(?:(?:,\d{3})+\.\d+|(?:,\d{3}){2,})$/;
+const POINT_GROUPS = /^[+-]?[1-9]\d{0,2}(?:(?:\.\d{3})+,\d+|(?:\.\d{3}){2,})$/;
 const SPACES = /[\s\u00a0\u2009\u202f]/g;
 
 /**
@@ -32,10 +41,22 @@ export function numberReader(format?: NumberFormat): (text: string) => number {
   return numberReaderOf(validate.options("numberReader", format, NUMBER_FORMAT_RULES));
 }
 
-/** Same as `numberReader`, for options that are already validated and may have further keys. */
-export function numberReaderOf({ decimal = ".", thousands }: NumberFormat = {}): (
-  text: string,
-) => number {
+/** Whether numbers may have a decimal point or comma. Semicolons are usual where it is a comma. */
+export function isDecimalUnknown(format: NumberFormat | undefined, delimiter = ""): boolean {
+  return delimiter.startsWith(";") && !format?.decimal && !format?.thousands;
+}
+
+/**
+ * Same as `numberReader`, for options that are already validated and may have further keys.
+ *
+ * @param delimiter The field delimiter, if the numbers are in CSV.
+ */
+export function numberReaderOf(
+  format: NumberFormat = {},
+  delimiter?: string,
+): (text: string) => number {
+  const { decimal = ".", thousands } = format;
+  const isUnknown = isDecimalUnknown(format, delimiter);
   if (thousands === decimal) {
     throw new RecordsError(
       "invalid-option",
@@ -51,14 +72,30 @@ export function numberReaderOf({ decimal = ".", thousands }: NumberFormat = {}):
       if (thousands === "'") plain = plain.replaceAll("\u2019", "'");
       if ((groups as RegExp).test(plain)) plain = plain.replaceAll(thousands, "");
     }
+    if (isUnknown && ONE_GROUP.test(plain)) throw ambiguous(text);
+    const isComma = isUnknown ? hasDecimalComma(plain) : decimal === ",";
+    if (!thousands && (isComma ? POINT_GROUPS : COMMA_GROUPS).test(plain)) {
+      plain = plain.replaceAll(isComma ? "." : ",", "");
+    }
     // With a decimal comma, any remaining point makes the number invalid.
-    if (decimal === ",") plain = plain.includes(".") ? "" : plain.replace(",", ".");
+    if (isComma) plain = plain.includes(".") ? "" : plain.replace(",", ".");
     if (PLAIN.test(plain)) return exact(Number(plain), plain, text);
     const narrow = text.replace(FULL_WIDTH, (character) => character.normalize("NFKC"));
     if (narrow === text) throw notNumber(text, thousands);
     return read(narrow);
   };
   return read;
+}
+
+function hasDecimalComma(plain: string): boolean {
+  return plain.includes(",") ? !COMMA_GROUPS.test(plain) : POINT_GROUPS.test(plain);
+}
+
+function ambiguous(text: string): RecordsError {
+  const message =
+    `${text.trim()} could be a fraction or thousands in a file with semicolons; ` +
+    'set decimal: "." and thousands: ",", or decimal: "," and thousands: "."';
+  return new RecordsError("invalid-record", message);
 }
 
 /** Rejects integers beyond 2^53, which would be rounded, and numbers that overflow. */

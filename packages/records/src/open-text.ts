@@ -1,5 +1,5 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { isSignatureIncomplete, rejectBinaryData, rejectBinaryFormat } from "./binary.ts";
+import { rejectBinaryData } from "./binary.ts";
 import type { ByteSource } from "./byte-source.ts";
 import { createDecoder, DecodingSource } from "./decoding.ts";
 import { jsonArrayText } from "./json/json-array.ts";
@@ -85,8 +85,7 @@ export const HEAD_BYTES: number = 64 * 1_024;
  * Opens an input as text: decompresses it, decodes it and removes its byte-order mark. Closing the
  * returned source closes `bytes`. If this function throws, `bytes` stays open.
  *
- * @throws {RecordsError} `invalid-input` for binary data, with the name of its format if known, or
- *   `invalid-option` for an unknown encoding.
+ * @throws {RecordsError} `invalid-input` for binary data, or `invalid-option` for an unknown encoding.
  */
 export async function openText(
   bytes: ByteSource,
@@ -111,9 +110,7 @@ export async function openArrivingText(
   const detectCompression = (head: Buffer): Compression =>
     specified === "auto" ? compressionOf(head) : specified;
   const isEnough = (head: Buffer): boolean =>
-    hasLineFeed(head) &&
-    !isSignatureIncomplete(head) &&
-    (options.encoding !== undefined || canDetectUtf16(head));
+    hasLineFeed(head) && (options.encoding !== undefined || canDetectUtf16(head));
 
   // A JSON array cannot be appended to, so it is read once its file has stopped growing.
   if (options.isJsonArray && inputArrival === "growing") throw new IncompleteHead();
@@ -129,7 +126,6 @@ export async function openArrivingText(
     if (arrival !== "live") arrival = "complete";
     text = await peek(unpacked(text, compression), arrival, isEnough);
   }
-  if (specified !== "none") rejectBinaryFormat(text.head);
 
   const { encoding, markBytes } = detectEncoding(text.head, options.encoding);
   text.discard(markBytes);

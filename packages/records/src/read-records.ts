@@ -1,4 +1,3 @@
-import { emitWarning } from "@quorate/runtime/internal";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { chunkSource } from "./byte-source.ts";
 import { RECORD_FORMAT, type RecordFormat } from "./formats.ts";
@@ -73,7 +72,6 @@ async function* iterate<T>(
       onInvalid: onInvalid && ((error, raw) => keepPromise(onInvalid(error, raw), pending)),
     },
   );
-  if (reading.titleWarning) emitWarning("QUORATE_CSV_TITLE", reading.titleWarning);
   try {
     for (;;) {
       const records: T[] = [];

@@ -75,8 +75,6 @@ export class TextReading<T> {
   readonly canGrow: boolean;
   /** The number of titles and other rows skipped above a CSV header, not counting blank rows. */
   readonly skippedRows: number;
-  /** See `CsvHead.titleWarning`. */
-  readonly titleWarning: string | undefined;
 
   private constructor(options: TextReadingOptions<T>, reader: RecordReader<T>, opened: Opened) {
     const { position, lineEnd } = opened;
@@ -90,7 +88,6 @@ export class TextReading<T> {
     this.isPlain = opened.isPlain;
     this.canGrow = !opened.isCompressed;
     this.skippedRows = reader.skippedRows ?? 0;
-    this.titleWarning = reader.titleWarning;
     this.#cutter = new RecordCutter({
       lineEnd,
       delimiter: reader.delimiter,

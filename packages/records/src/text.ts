@@ -1,5 +1,5 @@
 import { isAscii, isUtf8 } from "node:buffer";
-import { describeInvalidText } from "./invalid-text.ts";
+import { INVALID_TEXT } from "./invalid-text.ts";
 import { RecordsError } from "./records-error.ts";
 
 /** Buffer's decoding methods. They accept any Uint8Array, which saves creating a view per call. */
@@ -42,8 +42,7 @@ export class RecordTexts {
     const isText =
       this.encoding === "utf8" ? this.#isAligned(start, end) : isUtf8(bytes.subarray(start, end));
     if (isText) return slices.utf8Slice.call(bytes, start, end);
-    const message = `the record ${describeInvalidText(bytes.subarray(start, end))}`;
-    throw new RecordsError("invalid-record", message);
+    throw new RecordsError("invalid-record", `the record ${INVALID_TEXT}`);
   }
 
   /** Decodes whole characters from a copy of the batch's bytes, without validating them. */

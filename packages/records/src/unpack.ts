@@ -18,9 +18,9 @@ export function compressionOf(head: Uint8Array): Compression {
 const CHUNK_BYTES = 256 * 1_024;
 
 /**
- * Decompresses a source, including all of its gzip members or zstd frames. Before Node 22.15, zstd
- * checksums are not verified. Reading truncated or corrupt data throws `invalid-input`, with the
- * offset in the decompressed bytes.
+ * Decompresses a source, including all of its gzip members or zstd frames.
+ * Reading truncated or corrupt data throws `invalid-input`, with the
+ * offset in the decompressed bytes. So does zstd before Node.js 22.15.
  */
 export function unpacked(source: ByteSource, compression: "gzip" | "zstd"): ByteSource {
   return chunkSource(decompress(source, compression));
@@ -59,29 +59,16 @@ function throughStream(
 
 type ZstdFactory = (options: { readonly chunkSize: number }) => Transform;
 
-/** Uses Node's decoder from version 22.15 on, and a JavaScript decoder before that. */
 async function* decompressZstd(compressed: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
   const { createZstdDecompress } = zlib as { readonly createZstdDecompress?: ZstdFactory };
-  if (!createZstdDecompress) return yield* decompressWithFzstd(compressed);
+  if (!createZstdDecompress) {
+    const message =
+      `reading zstd needs Node.js 22.15 or later, and this is ${process.version}; ` +
+      "upgrade Node.js, or decompress the input first";
+    throw new RecordsError("invalid-input", message);
+  }
   const frames = new ZstdFrames(compressed);
   do {
     yield* throughStream(frames.frame(), createZstdDecompress({ chunkSize: CHUNK_BYTES }));
   } while (await frames.next());
-}
-
-async function* decompressWithFzstd(
-  compressed: AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array> {
-  const { Decompress } = await import("fzstd");
-  const pieces: Uint8Array[] = [];
-  const decoder = new Decompress((piece) => void pieces.push(piece));
-  let isEmpty = true;
-  for await (const chunk of compressed) {
-    isEmpty = false;
-    decoder.push(chunk);
-    yield* pieces.splice(0);
-  }
-  if (isEmpty) throw new Error("unexpected end of file");
-  decoder.push(new Uint8Array(0), true);
-  yield* pieces.splice(0);
 }

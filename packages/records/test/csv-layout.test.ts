@@ -62,9 +62,9 @@ describe("the layout of a CSV file", () => {
     ["an empty spreadsheet row", ",\ncity,n\nRome,1\n", ROME],
     ["names with spaces", " city ,n \nRome,1\n", ROME],
     ["quoted names", '"city","n"\nRome,1\n', ROME],
-    ["a title and a blank row", "Staff\n\nname;city\nAnn;Rome\n", ["name/city", "Ann/Rome"]],
+    ["a title and a blank row", "Staff\n\nname,city\nAnn,Rome\n", ["name/city", "Ann/Rome"]],
     ["a title above names above numbers", "May sales\ncity,n\nRome,1\n", ROME],
-    ["a title above text", "Staff\nname,city\nAnn,Rome\n", ["name/city", "Ann/Rome"]],
+    ["a padded title above text", "Staff;;\na;b;c\nx;y;z\n", ["a/b/c", "x/y/z"]],
     ["a title over two columns", "Sales of May,\r\ncity,n\r\nRome,1\r\n", ROME],
     ["a title and a unit", "五月销售,,\n,,单位：元\na,b,c\nx,y,1\n", ["a/b/c", "x/y/1"]],
     ["the index of a data frame", ",name\n0,Ann\n", ["column_1/name", "0/Ann"]],
@@ -97,6 +97,8 @@ describe("the layout of a CSV file", () => {
     ["tag\nred\nblue;dark\n", 'delimiter: ","', { delimiter: "," }, ["tag", "red", "blue;dark"]],
     ["tag\na|b\nc|d\n", 'delimiter: ","', { delimiter: "," }, ["tag", "a|b", "c|d"]],
     ["tag\na|b\nc|d\n", "skipRows: 1", { skipRows: 1 }, ["a/b", "c/d"]],
+    ["Staff\na,b\nc,d\n", "skipRows: 1", { skipRows: 1 }, ["a/b", "c/d"]],
+    ["tag\n\na|b\nc|d\n", 'delimiter: ","', { delimiter: "," }, ["tag", "a|b", "c|d"]],
     ["a,b;c\nd,e;f\n", 'delimiter to "," or ";"', { delimiter: ";" }, ["a,b/c", "d,e/f"]],
     ["name,\nAnn,x\nBob,y\n", "skipRows: 0", { skipRows: 0 }, ["name/column_2", "Ann/x", "Bob/y"]],
     [
@@ -175,7 +177,7 @@ describe("the layout of a CSV file", () => {
     "skips a title directly above a header with %j",
     async (delimiter) => {
       for (const title of ["Sales", "Sales of May", "销售"]) {
-        for (const padding of ["", delimiter]) {
+        for (const padding of ";|".includes(delimiter) ? [delimiter] : ["", delimiter]) {
           for (const value of ["1", "2026-05-01", "-1.1e-06"]) {
             const text = `${title}${padding}\ncity${delimiter}n\nRome${delimiter}${value}\n`;
             expect(await table(text), text).toEqual(["city/n", `Rome/${value}`]);
@@ -188,19 +190,19 @@ describe("the layout of a CSV file", () => {
   it.each(["2", "", "n/a", "-", "unknown\nOslo | 3"])(
     "skips a title above a table whose second value is %j",
     async (value) => {
-      const rows = await table(`Sales\ncity | n\nRome | 1\nBonn | ${value}\n`);
+      const rows = await table(`Sales\n\ncity | n\nRome | 1\nBonn | ${value}\n`);
       expect(rows[1]).toMatch(/^Rome ?\/1$/);
     },
   );
 
   it("skips a title of several words above a table that has mostly text", async () => {
-    const rows = await table("Open tickets\ntitle;due\nfix;2026-01-03\nship;tbd\ncall;asap\n");
+    const rows = await table("Open tickets\n\ntitle;due\nfix;2026-01-03\nship;tbd\ncall;asap\n");
     expect(rows[0]).toBe("title/due");
   });
 
   it.each([
-    ["Tickets\ntitle;due\nfix;2026-01-03\nship;tbd\ncall;asap\n", "title/due"],
-    ["Rooms\nname|room|wing\nAda|101|east\nBob|lobby|west\n", "name/room/wing"],
+    ["Tickets\n\ntitle;due\nfix;2026-01-03\nship;tbd\ncall;asap\n", "title/due"],
+    ["Rooms\n\nname|room|wing\nAda|101|east\nBob|lobby|west\n", "name/room/wing"],
   ])("skips a title of one word above rows of text with equal widths: %j", async (text, header) => {
     expect((await table(text))[0]).toBe(header);
   });
@@ -223,6 +225,25 @@ describe("the layout of a CSV file", () => {
   it("recognizes the header by the requested fields", async () => {
     const fields = { name: "text" };
     expect(await table("Staff\nname,city\nAnn,Rome\n", { fields })).toEqual(["name", "Ann"]);
+  });
+
+  it.each(["Order Id", "order-id", "OrderID"])("finds the field order_id in %j", async (name) => {
+    const fields = { order_id: "text" };
+    expect(await table(`Orders\n${name};note\na;b\n`, { fields })).toEqual(["order_id", "a"]);
+  });
+
+  it.each([
+    ["Order Id,order-id", "order_id", "matches more than one column"],
+    ["q11,n", "q1_1", "not found"],
+    ["_id,n", "id", "not found"],
+  ])("does not guess a column of %j for the field %s", async (header, name, problem) => {
+    expect(await table(`${header}\na,b\n`, { fields: { [name]: "text" } })).toContain(problem);
+  });
+
+  it("reads a decimal comma in a file with semicolons, and no point that may group digits", async () => {
+    const fields = { n: "number" };
+    expect(await table("Ort;n\nBonn;1250,50\n", { fields })).toEqual(["n", "1250.5"]);
+    expect(await table("Ort;n\nBonn;291.072\n", { fields })).toContain("set decimal");
   });
 
   it("skipRows counts blank rows and multi-line cells as a spreadsheet does", async () => {

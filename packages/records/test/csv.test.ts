@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { csvFields, csvRecord } from "../src/csv.ts";
-import { columnIndex } from "../src/csv-head.ts";
+import { columnIndex } from "../src/column-names.ts";
 import { RecordCutter } from "../src/record-cutter.ts";
 
 describe("csvFields", () => {

@@ -43,7 +43,7 @@ describe("a specified encoding", () => {
     for (const size of [1, Infinity]) {
       const { records, errors } = await read(hex(bytes), textLines({ encoding }), size);
       expect(records).toEqual(["a", "b"]);
-      expect(errors).toEqual([expect.stringMatching(`not valid in ${encoding}.*line 2`)]);
+      expect(errors).toEqual([expect.stringMatching(/not valid in the encoding.*line 2/)]);
     }
   });
 
@@ -67,22 +67,10 @@ describe("a specified encoding", () => {
   });
 });
 
-describe("bytes that are not UTF-8", () => {
-  it.each([
-    ["gb18030", "c8d5c6da 2c bdf0b6ee"],
-    ["gb18030", "b1b1bea9"],
-    ["big5", "a4e9b4c1 2c aaf7c342"],
-    ["shift_jis", "93fa9574 2c 8be08a7a"],
-    ["windows-1252", "5afc72696368"],
-    ["windows-1252", "4772f6df65 2c 80"],
-    ["windows-1252", "636166e9"],
-    ["windows-1251", "cceef1eae2e0"],
-  ])("suggest %s for %s, in a record and in a header", async (encoding, digits) => {
-    const advice = `try encoding: "${encoding}"`;
-    const bytes = hex(`${digits}0a`);
-    expect((await read(bytes, textLines())).errors[0]).toContain(advice);
-    await expect(read(bytes, csvRows())).rejects.toThrow(advice);
-  });
+it("bytes that are not UTF-8 name the option to set, in a record and in a header", async () => {
+  const bytes = Buffer.from("Zürich\n", "latin1");
+  expect((await read(bytes, textLines())).errors[0]).toContain("set encoding");
+  await expect(read(bytes, csvRows())).rejects.toThrow("set encoding");
 });
 
 /** A file in memory of which only the first `size` bytes exist so far. */

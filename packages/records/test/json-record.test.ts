@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { JsonRecord } from "../src/json/json-record.ts";
 
 it.each([
@@ -13,4 +13,16 @@ it.each([
     `{"id":1234567890123456789,"x":0.1234567890123456789,"n":${number}}`,
   );
   expect(record.text("n")).toBe(number);
+});
+
+it("reading every field of a wide record searches its text a constant number of times", () => {
+  const searches = (width) => {
+    const values = Array.from({ length: width }, (_, at) => [`c${at}`, at % 2 ? at : [at]]);
+    const text = JSON.stringify(Object.fromEntries(values));
+    const record = new JsonRecord(text);
+    using exec = vi.spyOn(RegExp.prototype, "exec");
+    for (const [name] of values) record.text(name);
+    return exec.mock.calls.filter(([searched]) => searched === text).length;
+  };
+  expect(searches(200)).toBe(searches(2));
 });

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { numberReader } from "../src/number.ts";
+import { numberReader, numberReaderOf } from "../src/number.ts";
 
 const GERMAN = { decimal: ",", thousands: "." };
 
@@ -24,6 +24,9 @@ describe("numberReader", () => {
     ["\uff11\uff0c\uff12\uff13\uff14", { thousands: "," }, 1234],
     ["\u22125", {}, -5],
     ["1.234.567,5", GERMAN, 1_234_567.5],
+    ["1,250.50", {}, 1250.5],
+    ["-1,250,000", {}, -1_250_000],
+    ["1.250,50", { decimal: "," }, 1250.5],
     ["1234,5", GERMAN, 1234.5],
     ["1,234", { thousands: "," }, 1234],
     ["1\u202f234,5", { decimal: ",", thousands: " " }, 1234.5],
@@ -37,6 +40,9 @@ describe("numberReader", () => {
     ["n/a", {}, '"n/a" is not a number'],
     ["1,234", {}, '"1,234" is not a number; set the decimal and thousands options'],
     ["1.5", { decimal: "," }, '"1.5" is not a number'],
+    ["1.250,50", {}, "is not a number"],
+    ["12,50.5", {}, "is not a number"],
+    ["1.250", { decimal: "," }, "is not a number"],
     ["1.23", GERMAN, '"1.23" is not a number'],
     ["10\u00b2", {}, "is not a number"],
     ["0x10", {}, "is not a number"],
@@ -44,5 +50,31 @@ describe("numberReader", () => {
     ["12345678901234567890", {}, "read it as text"],
   ])("rejects %s", (text, format, message) => {
     expect(() => numberReader(format)(text)).toThrow(message);
+  });
+});
+
+describe("a number in CSV with semicolons, without decimal", () => {
+  const read = numberReaderOf({}, ";");
+
+  it("has the value that was written in either convention, or is rejected as ambiguous", () => {
+    const written = fc.record({
+      value: fc
+        .integer()
+        .chain((units) => fc.constantFrom(...[1, 10, 100, 1e3, 1e4].map((by) => units / by))),
+      locale: fc.constantFrom("en-US", "de-DE"),
+      useGrouping: fc.boolean(),
+    });
+    const property = fc.property(written, ({ value, locale, useGrouping }) => {
+      const text = value.toLocaleString(locale, { useGrouping, maximumFractionDigits: 4 });
+      const other = /^-?[1-9]\d{0,2}[.,]\d{3}$/.test(text);
+      if (other) expect(() => read(text)).toThrow('set decimal: "."');
+      else expect(read(text)).toBe(value);
+    });
+    fc.assert(property, { seed: 148, numRuns: 1_000 });
+  });
+
+  it.each(["291.072", "291,072"])("rejects %s until decimal is set", (text) => {
+    expect(() => read(text)).toThrow("could be a fraction or thousands");
+    expect(numberReaderOf({ decimal: text[3] }, ";")(text)).toBe(291.072);
   });
 });

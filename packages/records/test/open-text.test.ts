@@ -68,6 +68,13 @@ describe("openText", () => {
     await expect(read(bytes.subarray(0, 30))).rejects.toMatchObject({ code: "invalid-input" });
   });
 
+  it.skipIf("createZstdDecompress" in zlib)(
+    "names the Node.js version that zstd needs",
+    async () => {
+      await expect(read(Buffer.from("28b52ffd", "hex"))).rejects.toThrow("needs Node.js 22.15");
+    },
+  );
+
   it("detects CR line ends, but not in a progress bar", async () => {
     expect((await read(Buffer.from("city\rRome\r"))).lineEnd).toBe("\r");
     expect((await read(Buffer.from("10 %\r20 %\rdone\n"))).lineEnd).toBe("\n");
@@ -76,24 +83,19 @@ describe("openText", () => {
 
   const tar = `data.csv${"\0".repeat(249)}ustar\x0000${"\0".repeat(247)}a,b\n`;
   it.each([
-    ["an Excel workbook", "PK\x03\x04..."],
-    ["bzip2", "BZh11AY&SY..."],
-    ["bzip2", "BZh91AY&SY..."],
-    ["a PDF", "%PDF-1.7\n"],
-    ["readParquet", "PAR1\x15\x04"],
-    ["an ORC file", "ORC\n\x0b\n\x03\0\0"],
-    ["an ORC file", "ORC\x11\0\0\n"],
-    ["an Arrow", "ARROW1\0\0"],
-    ["an Arrow", "\xff\xff\xff\xff\xa8\0\0\0"],
+    ["a ZIP archive", "PK\x03\x04\x14\0"],
+    ["bzip2", "BZh91AY&SY\xc1\xc0\x80\xe2\0\0\x01A"],
+    ["Parquet", "PAR1\x15\x04\x15\x80"],
+    ["Arrow", "ARROW1\0\0"],
     ["a tar archive", tar],
-    ["binary data", "\x7fELF\x02\x01\x01\0\n"],
-    ["binary data", "\x9c\x11\xe3\x05\n"],
-  ])("rejects binary input and mentions %s, also inside gzip", async (message, start) => {
+    ["a program", "\x7fELF\x02\x01\x01\0\n"],
+    ["random bytes", "\x9c\x11\xe3\x05\n"],
+  ])("rejects %s as binary data, also inside gzip", async (_, start) => {
     const bytes = Buffer.from(start, "latin1");
     for (const isLive of [false, true]) {
-      await expect(read(bytes, { isLive })).rejects.toThrow(message);
+      await expect(read(bytes, { isLive })).rejects.toThrow("binary data");
       const compressed = read(zlib.gzipSync(bytes), { compression: "gzip", isLive });
-      await expect(compressed).rejects.toThrow(message);
+      await expect(compressed).rejects.toThrow("binary data");
     }
   });
 

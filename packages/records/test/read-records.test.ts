@@ -119,12 +119,12 @@ describe("readRecords", () => {
     let isClosed = false;
     async function* endless() {
       try {
-        for (;;) yield "%PDF-1.7\n";
+        for (;;) yield "PK\0\0\n";
       } finally {
         isClosed = true;
       }
     }
-    await expect(readRecords(endless(), textLines()).next()).rejects.toThrow("a PDF");
+    await expect(readRecords(endless(), textLines()).next()).rejects.toThrow("binary data");
     await expect.poll(() => isClosed).toBe(true);
   });
 

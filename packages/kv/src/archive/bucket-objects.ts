@@ -1,5 +1,14 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { type BucketOptions, download, ifNotFound, keyOf, listObjects, type LoadSdk, S3Bucket, S3Error } from "@quorate/runtime/s3/internal";
+import {
+  type BucketOptions,
+  download,
+  ifNotFound,
+  keyOf,
+  listObjects,
+  type LoadSdk,
+  S3Bucket,
+  S3Error,
+} from "@quorate/runtime/s3/internal";
 import { KvError } from "../kv-error.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { upload } from "./s3-upload.ts";
@@ -17,7 +26,10 @@ export const loadSdk: LoadSdk = async () => {
 export function bucketObjects(
   configure: () => BucketOptions,
   { prefix = "", signal }: { readonly prefix?: string; readonly signal?: AbortSignal | undefined },
-  { clock = systemClock, random = systemRandom }: { readonly clock?: Clock; readonly random?: Random } = {},
+  {
+    clock = systemClock,
+    random = systemRandom,
+  }: { readonly clock?: Clock; readonly random?: Random } = {},
 ): ObjectStore {
   let bucket: S3Bucket;
   try {

@@ -1,6 +1,13 @@
 import type { Clock, Random } from "@quorate/runtime";
 import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
-import { type BucketOptions, isPathStyle, OPTION_ADVICE, S3_ADDRESSING, S3_BUCKET, S3_ENDPOINT } from "@quorate/runtime/s3/internal";
+import {
+  type BucketOptions,
+  isPathStyle,
+  OPTION_ADVICE,
+  S3_ADDRESSING,
+  S3_BUCKET,
+  S3_ENDPOINT,
+} from "@quorate/runtime/s3/internal";
 import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { validate } from "../kv-error.ts";
 import { bucketObjects, loadSdk } from "./bucket-objects.ts";

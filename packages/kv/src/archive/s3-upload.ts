@@ -98,7 +98,11 @@ class MultipartUpload {
 
   static async start(bucket: S3Bucket, key: string): Promise<MultipartUpload> {
     const mark = randomUUID();
-    return new MultipartUpload(bucket, await startUpload(bucket, key, { [UPLOAD_MARK]: mark }), mark);
+    return new MultipartUpload(
+      bucket,
+      await startUpload(bucket, key, { [UPLOAD_MARK]: mark }),
+      mark,
+    );
   }
 
   /** Starts to send a part once there is capacity. Throws if an earlier part failed. */

@@ -168,7 +168,7 @@ describe("a multipart upload", () => {
     await put(inParts([fails(200, "InternalError"), completed]));
     expect(server.lines.slice(-2)).toEqual([COMPLETION, COMPLETION]);
     expect(server.seen.at(-1)!.body).toContain(
-      '<Part><ETag>&quot;part&quot;</ETag><PartNumber>2</PartNumber></Part></CompleteMultipartUpload>',
+      "<Part><ETag>&quot;part&quot;</ETag><PartNumber>2</PartNumber></Part></CompleteMultipartUpload>",
     );
     const failing = put(inParts([fails(200, "InternalError")]));
     await expect(failing).rejects.toMatchObject({ code: "unavailable" });

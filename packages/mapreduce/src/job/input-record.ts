@@ -33,8 +33,8 @@ export interface InputRecord {
    */
   csv(): readonly string[];
   /**
-   * Returns a CSV column or a JSON property as a string. Column names match regardless of case and
-   * surrounding spaces. JSON integers keep all their digits.
+   * Returns a CSV column or a JSON property as a string. Column names match regardless of case,
+   * surrounding spaces and how words are joined. JSON integers keep all their digits.
    *
    * @throws {MapReduceError} `invalid-input` if the column does not exist. `bad-record` if the
    *   record is malformed, has too few or too many fields, or the property is missing or `null`.

@@ -1,10 +1,5 @@
 import { systemClock, systemRandom } from "@quorate/runtime";
-import {
-  bucketIn,
-  type Environment,
-  type LoadSdk,
-  S3Bucket,
-} from "@quorate/runtime/s3/internal";
+import { bucketIn, type Environment, type LoadSdk, S3Bucket } from "@quorate/runtime/s3/internal";
 
 /** The number of small requests that planning or a commit has in flight. */
 export const MAX_REQUESTS = 16;

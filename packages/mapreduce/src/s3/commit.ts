@@ -88,7 +88,9 @@ export async function planCommit(
   const pending = last?.bytes ? await readRecord(bucket, last.key) : undefined;
   const expired = pending && !(await finishCommit(to, pending)) ? pending : undefined;
   if (expired) await abortUploads(bucket, expired.files);
-  const objects = (await listObjects(bucket, prefix)).filter((each) => !isDirectoryMarker(each) && each.key !== prefix + PROBE_NAME);
+  const objects = (await listObjects(bucket, prefix)).filter(
+    (each) => !isDirectoryMarker(each) && each.key !== prefix + PROBE_NAME,
+  );
   checkReplaceable(to, objects);
   const files = objects.filter((object) => recordOf(object)?.directory !== prefix);
   const stale = new Set([...files, ...(expired?.files ?? [])].map(({ key }) => key));

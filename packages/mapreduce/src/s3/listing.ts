@@ -1,5 +1,10 @@
 import { FileSystemError } from "@quorate/runtime";
-import { type ListedObject, listObjects, type S3Bucket, S3Error } from "@quorate/runtime/s3/internal";
+import {
+  type ListedObject,
+  listObjects,
+  type S3Bucket,
+  S3Error,
+} from "@quorate/runtime/s3/internal";
 import { concurrently } from "../concurrently.ts";
 import { MAX_REQUESTS } from "./buckets.ts";
 import { hasRunId, isDirectoryMarker, lastRecords } from "./object-names.ts";
@@ -29,8 +34,8 @@ export class BucketListing {
     this.#objects = objects;
     this.#unsettled = unsettled;
     for (const object of objects.values()) {
- if (!isDirectoryMarker(object)) this.#add(`/${object.key}`);
-}
+      if (!isDirectoryMarker(object)) this.#add(`/${object.key}`);
+    }
   }
 
   /**
@@ -144,7 +149,8 @@ async function listMetadata(
     if (!isDenied(cause)) throw cause;
     const results = [...lastRecords(matching).keys()];
     const part = matching.find(
-      ({ key }) => key.startsWith(root) && hasRunId(key) && !results.some((result) => key.startsWith(result)),
+      ({ key }) =>
+        key.startsWith(root) && hasRunId(key) && !results.some((result) => key.startsWith(result)),
     );
     if (!part) return [];
     const message =

@@ -13,20 +13,18 @@ describe("compressed files", () => {
   const zstd = (input: Uint8Array): Buffer => {
     return execFileSync("zstd", ["-c"], { input, maxBuffer: 1e8 });
   };
-  const hasZstd = !spawnSync("zstd", ["--version"]).error;
+  const hasZstd = "createZstdDecompress" in zlib && !spawnSync("zstd", ["--version"]).error;
   const compressions: [string, string, (input: Uint8Array) => Buffer][] = [
     ["gzip", ".gz", (input) => zlib.gzipSync(input)],
     ["zstd", ".zst", zstd],
   ];
 
   describe.each(compressions)("%s", (name, extension, compress) => {
-    beforeEach(({ skip }) => skip(name === "zstd" && !hasZstd, "needs the zstd command"));
+    beforeEach(({ skip }) =>
+      skip(name === "zstd" && !hasZstd, "needs the zstd command and Node.js 22.15"),
+    );
 
-    it("fails with invalid-input if one bit is flipped", async ({ skip }) => {
-      skip(
-        extension === ".zst" && !("createZstdDecompress" in zlib),
-        "not applicable: before Node.js 22.15, zstd is decoded without verifying checksums",
-      );
+    it("fails with invalid-input if one bit is flipped", async () => {
       const compressed = compress(plain);
       const bits = Array.from({ length: 16 }, (__, index) =>
         Math.floor((compressed.length * index) / 16),

@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { Input, ReadOptions } from "../../src/input/input.ts";
 import { csvFiles, jsonLines, textLines } from "../../src/input/text-input.ts";
 import type { InputRecord } from "../../src/job/input-record.ts";
@@ -149,11 +149,9 @@ it.each([distinct, wordCount])("undecodable bytes fail a job that never decodes"
   });
 });
 
-it("a guessed CSV title causes one warning with the file's name, however the file is split", async () => {
-  using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  const input = csvFiles("/a", {}, { disk: diskWith("Umsatz\nOrt;n\nKöln;7\nBonn;offen\n") });
-  expect(await valuesOf(input, () => 1, 5)).toHaveLength(2);
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([
-    expect.stringMatching(/^\/a: .*"Umsatz"/),
-  ]);
+it("a CSV title that may be the header of one column fails the job, until skipRows is set", async () => {
+  const disk = diskWith("Umsatz\nOrt;n\nKöln;7\nBonn;offen\n");
+  const rows = (options = {}) => valuesOf(csvFiles("/a", options, { disk }), () => 1, 5);
+  await expect(rows()).rejects.toThrow(/skipRows: 1.*\/a/);
+  expect(await rows({ skipRows: 1 })).toHaveLength(2);
 });

@@ -11,7 +11,8 @@ it("a failed copy reports its own error after 5 s if the removal of its parts ha
   const timeout = vi.spyOn(AbortSignal, "timeout").mockReturnValue(expiry.signal);
   const server = createServer(({ method, url }, response) => {
     if (method === "DELETE" && url!.includes("uploadId")) expiry.abort();
-    else if (method === "PUT") response.writeHead(403).end("<Error><Code>AccessDenied</Code></Error>");
+    else if (method === "PUT")
+      response.writeHead(403).end("<Error><Code>AccessDenied</Code></Error>");
     else response.end("<Result><UploadId>upload</UploadId></Result>");
   });
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -121,8 +121,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
     const place = await withOldResult();
     // The client retries a request whose response is lost.
     const twice: Link = async (request, send) => {
-      if (isRepeatedWrite(request))
-        await send().catch(() => {});
+      if (isRepeatedWrite(request)) await send().catch(() => {});
       return send();
     };
     await through(twice, () => copyToS3(resultOf("new"), urlOf(place), OVERWRITE));
@@ -140,8 +139,7 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
       const place = await withOldResult();
       count = 0;
       const interrupted: Link = async (request, send) => {
-        if (count++ !== at || !isRepeatedWrite(request))
-          return send();
+        if (count++ !== at || !isRepeatedWrite(request)) return send();
         await send().catch(() => {});
         await through(
           (_, direct) => direct(),
@@ -252,7 +250,8 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
     async (part) => {
       const place = await withOldResult();
       await bucket.put({ "a.txt": "a" }, place.slice(0, -1));
-      const isLastStep = ({ operation, Key }: Request) => operation === "putObject" && Key!.endsWith("_SUCCESS");
+      const isLastStep = ({ operation, Key }: Request) =>
+        operation === "putObject" && Key!.endsWith("_SUCCESS");
       await heldAt(isLastStep, () => copyToS3(resultOf("new"), urlOf(place), OVERWRITE));
       await expect(read(urlOf(place) + part)).rejects.toThrow(UNFINISHED);
       expect(await read(urlOf(place.slice(0, -1)))).toEqual(["a"]);
@@ -427,7 +426,8 @@ describe.skipIf(missing !== "")(`a commit to S3${missing}`, () => {
       const onRecord = vi.fn<() => void>();
       const job = upper(directoryWith({ a: "a" }), onRecord);
       const unsupported = new S3Error("refused", "501", { reason: "NotImplemented" });
-      const old: Link = (request, send) => isCreation(request) ? Promise.reject(unsupported) : send();
+      const old: Link = (request, send) =>
+        isCreation(request) ? Promise.reject(unsupported) : send();
       for (const write of [
         () => runJob(job, { output: urlOf(place), ...OVERWRITE }),
         () => copyToS3(resultOf("new"), urlOf(place), OVERWRITE),

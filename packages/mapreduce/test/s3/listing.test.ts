@@ -16,7 +16,10 @@ async function serve(keys: string[], allowed = ""): Promise<void> {
     } else if (prefix.startsWith(allowed)) {
       const entries = keys
         .filter((key) => key.startsWith(prefix))
-        .map((key) => `<Contents><Key>${key}</Key><ETag>"e"</ETag><Size>${key.length}</Size></Contents>`);
+        .map(
+          (key) =>
+            `<Contents><Key>${key}</Key><ETag>"e"</ETag><Size>${key.length}</Size></Contents>`,
+        );
       response.end(`<Result><IsTruncated>false</IsTruncated>${entries.join("")}</Result>`);
     } else response.writeHead(403).end("<Error><Code>AccessDenied</Code></Error>");
   });

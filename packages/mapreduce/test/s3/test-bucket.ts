@@ -3,7 +3,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { listObjects, putObject, S3Bucket } from "@quorate/runtime/s3/internal";
-import { createBucket, ownerClient, s3Variables, startSeaweedfs } from "@quorate/test-kit/seaweedfs";
+import {
+  createBucket,
+  ownerClient,
+  s3Variables,
+  startSeaweedfs,
+} from "@quorate/test-kit/seaweedfs";
 import { afterAll, afterEach, beforeAll, beforeEach, onTestFinished, vi } from "vitest";
 import type { Input } from "../../src/index.ts";
 
@@ -36,7 +41,11 @@ export function testBucket() {
   beforeEach(() => {
     useVariables(s3Variables(server.port));
     const original = S3Bucket.prototype["send"];
-    vi.spyOn(S3Bucket.prototype, "send").mockImplementation(function (this: S3Bucket, operation, input) {
+    vi.spyOn(S3Bucket.prototype, "send").mockImplementation(function (
+      this: S3Bucket,
+      operation,
+      input,
+    ) {
       const request = { ...input, operation };
       const send = (changed = request) => original.call(this, operation, changed);
       return links.getStore()?.(request, send) ?? send();
@@ -67,7 +76,9 @@ export function testBucket() {
         );
     },
     async openUploads(prefix: string) {
-      const { Uploads = [] } = await (await ownerClient(server)).listMultipartUploads({ Bucket: "data" });
+      const { Uploads = [] } = await (
+        await ownerClient(server)
+      ).listMultipartUploads({ Bucket: "data" });
       return Uploads.filter(({ Key }) => Key!.includes(`${prefix}/`)).length;
     },
   };

@@ -16,6 +16,7 @@ const LONG_DECIMAL = /(?<![\d.])(?=[\d.]{17})\d+\./;
  * the regular expression engine skip most characters.
  */
 const LONG_NUMBER = new RegExp(`${"[\\d.]".repeat(17)}[\\d.]*(?:[eE][+-]?\\d+)?`, "g");
+const NO_NUMBERS: ReadonlySet<number> = new Set();
 
 /**
  * One JSON object whose fields are read by name, without losing digits. Every method throws a
@@ -24,7 +25,10 @@ const LONG_NUMBER = new RegExp(`${"[\\d.]".repeat(17)}[\\d.]*(?:[eE][+-]?\\d+)?`
 export class JsonRecord {
   readonly #text: string;
   readonly #object: Readonly<Record<string, unknown>>;
+  // Each is computed once, so that reading all fields takes linear time.
   #sources: Map<string, string> | undefined;
+  #longNumbers: ReadonlySet<number> | undefined;
+  #mayHaveLargeInteger: boolean | undefined;
 
   constructor(text: string) {
     this.#text = text;
@@ -52,11 +56,13 @@ export class JsonRecord {
     if (value === undefined || value === null) throw missingField(name, value);
     if (typeof value === "number") {
       const isSafe = Math.abs(value) <= Number.MAX_SAFE_INTEGER;
-      if (isSafe && !mayHaveLongSource(value, this.#text)) return String(value);
+      this.#longNumbers ??= longNumbersIn(this.#text);
+      if (isSafe && !this.#longNumbers.has(Math.abs(value))) return String(value);
       const source = this.source(name);
       return isSafe && !LONG_DECIMAL.test(source) ? String(value) : source;
     }
-    const isExact = !mayHaveLargeInteger(this.#text) || !mayHaveLargeInteger(this.source(name));
+    this.#mayHaveLargeInteger ??= mayHaveLargeInteger(this.#text);
+    const isExact = !this.#mayHaveLargeInteger || !mayHaveLargeInteger(this.source(name));
     return isExact ? JSON.stringify(value) : compactJson(this.source(name));
   }
 
@@ -69,14 +75,11 @@ export class JsonRecord {
   }
 }
 
-/** Whether the text has a long number that parses to `value` but is not how `value` prints. */
-function mayHaveLongSource(value: number, text: string): boolean {
-  const magnitude = Math.abs(value);
-  LONG_NUMBER.lastIndex = 0;
-  for (let match = LONG_NUMBER.exec(text); match; match = LONG_NUMBER.exec(text)) {
-    if (Number(match[0]) === magnitude && match[0] !== String(magnitude)) return true;
-  }
-  return false;
+/** Returns the magnitudes of the long numbers in the text that print differently once parsed. */
+function longNumbersIn(text: string): ReadonlySet<number> {
+  const sources = text.match(LONG_NUMBER);
+  if (!sources) return NO_NUMBERS;
+  return new Set(sources.filter((source) => String(Number(source)) !== source).map(Number));
 }
 
 /** Converts the value of a field to a number, and rejects one that would lose digits. */

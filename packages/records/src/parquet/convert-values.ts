@@ -26,6 +26,16 @@ export const PARSERS: ParquetParsers = {
   uuidFromBytes: formatUuid,
 };
 
+/** Adds the older form of an annotation, which a writer may omit, and the decoders rely on. */
+export function withLegacyAnnotation(element: SchemaElement): SchemaElement {
+  const { logical_type: logical } = element;
+  if (logical?.type === "DATE" || logical?.type === "JSON") {
+    return { ...element, converted_type: logical.type };
+  }
+  if (logical?.type !== "DECIMAL") return element;
+  return { ...element, scale: logical.scale, precision: logical.precision };
+}
+
 /** Removes the annotations whose values hyparquet must leave as they are stored. */
 export function withoutLossyAnnotation(element: SchemaElement): SchemaElement {
   if (!["DECIMAL", "GEOMETRY", "GEOGRAPHY"].includes(annotationOf(element))) return element;

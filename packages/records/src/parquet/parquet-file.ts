@@ -8,8 +8,9 @@ import {
   type RowGroup,
   type SchemaTree,
 } from "hyparquet";
-import { columnIndex } from "../csv-head.ts";
+import { columnIndex } from "../column-names.ts";
 import type { RandomAccess } from "../record-start.ts";
+import { withLegacyAnnotation } from "./convert-values.ts";
 import { decodeRowGroup, type GroupSource } from "./decode-row-group.ts";
 import { constantColumn, storedColumn } from "./decoded-column.ts";
 import { DECOMPRESSORS } from "./decompressors.ts";
@@ -94,7 +95,7 @@ export class ParquetFile {
     constants: Constants = [],
   ) {
     const { binaryAsString = false, maxRowGroupBytes } = options;
-    this.#schema = parquetSchema(metadata);
+    this.#schema = parquetSchema({ schema: metadata.schema.map(withLegacyAnnotation) });
     const { children } = this.#schema;
     const names = children.map(({ element }) => element.name);
     names.push(...constants.map(([name]) => name));

@@ -22,7 +22,9 @@ export async function* download(
   range?: ObjectRange,
 ): AsyncGenerator<Uint8Array> {
   const attempts = bucket.attempts("getObject", key);
-  let response = await (range ? openRange(bucket, key, range) : bucket.send("getObject", { Key: key }));
+  let response = await (range
+    ? openRange(bucket, key, range)
+    : bucket.send("getObject", { Key: key }));
   const { etag, start, end } = range ?? wholeObject(bucket, response);
   for (let at = start; ;) {
     let failure: unknown = new Error("the response ended before the end of the object");

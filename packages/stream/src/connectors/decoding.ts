@@ -47,9 +47,8 @@ export class InvalidRecords<Raw> {
   }
 
   /** Counts the title rows above the header of a CSV input. */
-  skipTitles(name: string, { skippedRows, titleWarning }: TextReading<unknown>): void {
+  skipTitles(name: string, { skippedRows }: TextReading<unknown>): void {
     if (skippedRows === 0) return;
-    if (titleWarning) emitWarning("QUORATE_CSV_TITLE", `${name}: ${titleWarning}`);
     this.#dropped ??= { reason: `${name}: rows above the header` };
     this.#dropped.skipped = skippedRows;
   }
