@@ -42,6 +42,7 @@ interface HeadLayout {
   readonly escape: string | undefined;
 }
 
+const FIRST_CUT_BYTES = 512;
 const BLANK = /^[\s,;|]*$/;
 
 /** The first rows of a CSV file under one delimiter, parsed on demand. */
@@ -122,8 +123,11 @@ function* cutRecords(
     escape,
     offset: from,
   });
-  cutter.filled(head.copy(cutter.room(length), 0, from));
-  for (let batch = cutter.cut(); batch.count > 0; batch = cutter.cut()) yield* rangesOf(batch);
+  // Most layouts are certain after two rows, and each candidate delimiter cuts them again.
+  for (let at = from, bytes = FIRST_CUT_BYTES; at < head.length; at += bytes, bytes *= 2) {
+    cutter.filled(head.copy(cutter.room(bytes), 0, at));
+    for (let batch = cutter.cut(); batch.count > 0; batch = cutter.cut()) yield* rangesOf(batch);
+  }
   if (extent !== "whole") return;
   try {
     yield* rangesOf(cutter.last());

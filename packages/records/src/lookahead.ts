@@ -13,6 +13,9 @@ export type Arrival = "complete" | "live" | "growing" | "quiet";
 /** Thrown while opening a growing file that is still too short to determine its format. */
 export class IncompleteHead extends Error {}
 
+/** The first buffer is small, because allocating a large one costs more than reading a small file. */
+const FIRST_BYTES = 8 * 1_024;
+
 /** A source whose first bytes can be inspected before they are read. */
 export class Lookahead implements ByteSource {
   readonly #source: ByteSource;
@@ -66,8 +69,8 @@ export class Lookahead implements ByteSource {
   }
 
   async #readOnce(limit: number): Promise<void> {
-    if (this.#buffer.length < limit) {
-      const larger = Buffer.allocUnsafe(limit);
+    if (this.#length === this.#buffer.length && this.#length < limit) {
+      const larger = Buffer.allocUnsafe(this.#length === 0 ? Math.min(limit, FIRST_BYTES) : limit);
       this.head.copy(larger);
       this.#buffer = larger;
     }

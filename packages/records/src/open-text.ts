@@ -5,6 +5,7 @@ import { createDecoder, DecodingSource } from "./decoding.ts";
 import { jsonArrayText } from "./json/json-array.ts";
 import { type Arrival, IncompleteHead, Lookahead } from "./lookahead.ts";
 import { validate } from "./records-error.ts";
+import { smallGzip } from "./small-gzip.ts";
 import { type Compression, compressionOf, unpacked } from "./unpack.ts";
 
 export interface TextOptions {
@@ -124,7 +125,8 @@ export async function openArrivingText(
   if (compression !== "none") {
     // A decompressor cannot continue after the end of its input.
     if (arrival !== "live") arrival = "complete";
-    text = await peek(unpacked(text, compression), arrival, isEnough);
+    const small = compression === "gzip" ? smallGzip(text) : undefined;
+    text = await peek(small ?? unpacked(text, compression), arrival, isEnough);
   }
 
   const { encoding, markBytes } = detectEncoding(text.head, options.encoding);

@@ -43,16 +43,22 @@ export const QUERIES = {
       ${Array.from({ length: ROUNDS }, (_, round) => rankRound(round)).join(",")}
     from ranks${ROUNDS}`,
   "small-files": `
-    select o_clerk as clerk, sum(o_totalprice) as total from ${table("batches/*")} group by all`,
+    select o_clerk as clerk, sum(o_totalprice) as total
+    from read_csv(${table("batches/*")}, header = true, auto_detect = false, columns = {
+      o_orderkey: bigint, o_custkey: bigint, o_totalprice: double, o_orderdate: date,
+      o_clerk: varchar, o_shippriority: integer, o_comment: varchar
+    }) group by all`,
   "wide-rows": `
     select sensor, sum(${READ_COLUMNS.join(" + ")}) as total
     from read_json(${table("readings")}, map_inference_threshold = -1) group by all`,
   "by-day": `
-    select o_orderkey as id, o_orderdate as day, o_totalprice as price
+    select json_object('id', o_orderkey, 'day', o_orderdate, 'price', o_totalprice) as line,
+      o_orderdate as day
     from ${table("orders")} where year(o_orderdate) = 1995`,
 };
 
-/** Further options of `copy`. */
+/** The options of `copy`, where `format json` does not do: it cannot write partitions. */
 export const COPY_OPTIONS = {
-  "by-day": ", partition_by (day), write_partition_columns",
+  "by-day": `format csv, header false, quote '', escape '', delimiter '|', partition_by (day),
+    file_extension 'jsonl'`,
 };

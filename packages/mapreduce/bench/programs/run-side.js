@@ -18,7 +18,7 @@ const SIDES = {
     const { DuckDBInstance } = await import("@duckdb/node-api");
     const { COPY_OPTIONS, QUERIES } = await import("./queries.js");
     const connection = await (await DuckDBInstance.create(":memory:", { threads })).connect();
-    const options = `format json${COPY_OPTIONS[name] ?? ""}`;
+    const options = COPY_OPTIONS[name] ?? "format json";
     await connection.run(`copy (${QUERIES[name]}) to '${output}' (${options})`);
   },
 };
