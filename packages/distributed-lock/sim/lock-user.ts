@@ -221,11 +221,11 @@ export class LockUser {
             controller.abort(new Error("cancelled")),
           )
         : undefined;
+    const ttlMs = pick(this.#random, TTLS_MS);
     const options = {
       signal: controller.signal,
-      ttlMs: pick(this.#random, TTLS_MS),
       ...optionsFor(lock, permits),
-      ...(session && this.#random.next() < 0.5 ? { session } : {}),
+      ...(session && this.#random.next() < 0.5 ? { session } : { ttlMs }),
     };
     const waitMs = pick(this.#random, [0, 300, 3_000, 10_000]);
     const startedAtMs = this.#clock.now();

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { Etcd3 } from "etcd3";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { createEtcdStore } from "../src/etcd/index.ts";
 import { caveatOf } from "../src/etcd/server-version.ts";
 import { type CoordinationStore, createLocks } from "../src/index.ts";
@@ -102,17 +102,13 @@ onServer(ETCD, (bench) => {
     expect(await prefixed.readRecord!("scoped")).toBe("done");
   });
 
-  it("by default, warns about a namespace and uses the same keys as earlier versions", async () => {
+  it("requires useNamespace for a namespace, and keeps the keys outside it with false", async () => {
     const client = openClient(bench);
-    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    await using silent = createEtcdStore(client.namespace("app/"), { useNamespace: false });
-    expect(warn).not.toHaveBeenCalled();
-    await using store = createEtcdStore(client.namespace("app/"));
-    expect(warn.mock.calls[0]?.[0]).toMatch(/"app\/".*useNamespace/);
+    expect(() => createEtcdStore(client.namespace("app/"))).toThrow(/"app\/".*useNamespace/);
+    await using store = createEtcdStore(client.namespace("app/"), { useNamespace: false });
     await using locks = createLocks(store);
     await locks.mutex("unscoped").run(async () => {
       expect(await client.getAll().prefix("unscoped/").count()).toBe(1);
-      expect(await silent.contenders("unscoped", 2)).toHaveLength(1);
     });
   });
 

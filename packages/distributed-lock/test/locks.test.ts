@@ -43,10 +43,32 @@ describe("a mutex", () => {
     expect(await bob.mutex("m").tryAcquire()).toBeNull();
     await held.release();
     await held.release();
-    expect(held.signal.aborted).toBe(false);
+    expect(held.signal.reason).toMatchObject({ name: "AbortError" });
     expect(held.isValid).toBe(false);
     await expect(bob.mutex("m").tryAcquire()).resolves.toMatchObject({ isValid: true });
   });
+
+  it.each(["mutex", "semaphore", "mutexes"])(
+    "a %s aborts its signal as soon as it is released",
+    async (kind) => {
+      const { locks } = new LockWorld().process();
+      const lock = {
+        mutex: locks.mutex("m"),
+        semaphore: locks.semaphore("m", 2),
+        mutexes: locks.mutexes(["a", "b"]),
+      }[kind]!;
+      const result = await lock.run(async (held) => {
+        const { signal } = held;
+        signal.addEventListener("abort", () => void held.release());
+        const released = held.release();
+        const { aborted } = signal;
+        await released;
+        return aborted;
+      });
+      expect(result).toBe(true);
+      expect((await lock.run(({ signal }) => signal)).aborted).toBe(true);
+    },
+  );
 
   it("`run` rethrows the body's error even if the release fails", async () => {
     const world = new LockWorld();

@@ -525,51 +525,60 @@ function aclCases(bench: Workbench): void {
 }
 
 function evictionCases(bench: Workbench): void {
-  /** Returns the messages of the eviction warnings emitted during the test. */
-  function captureWarnings(): () => string[] {
-    const spy = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => spy.mockRestore());
-    return () => spy.mock.calls.map(([text]) => String(text)).filter((t) => t.includes("evict"));
-  }
-
   async function setPolicy(policy: string, maxmemory = "100mb"): Promise<void> {
     const admin = connect(bench);
     await admin.config("SET", "maxmemory", maxmemory, "maxmemory-policy", policy);
     onTestFinished(async () => void (await admin.config("SET", "maxmemory", "0")));
   }
 
-  it("each policy that can evict locks causes one warning and a caveat", async () => {
-    const warnings = captureWarnings();
+  it.each([
+    ["noeviction", "100mb"],
+    ["volatile-lru", "100mb"],
+    ["allkeys-lru", "0"],
+  ])("accepts %s with a memory limit of %s", async (policy, maxmemory) => {
+    await setPolicy(policy, maxmemory);
     const store = openStore(connect(bench));
-    await setPolicy("noeviction");
     await store.openSession(5_000);
     expect(store.guarantees.caveat).toBeUndefined();
-    for (const policy of ["volatile-lru", "allkeys-lru", "allkeys-lru"]) {
-      await setPolicy(policy);
-      await store.openSession(5_000);
-      expect(store.guarantees.caveat).toContain(`maxmemory-policy is ${policy}`);
-    }
-    await setPolicy("allkeys-lru", "0"); // Without a memory limit, nothing is evicted.
-    await store.openSession(5_000);
-    expect(store.guarantees.caveat).toBeUndefined();
-    expect(warnings()).toEqual([
-      expect.stringContaining("volatile-lru"),
-      expect.stringContaining("allkeys-lru"),
-    ]);
   });
 
-  it('eviction: "allow" keeps the caveat and omits the warning', async () => {
-    const warnings = captureWarnings();
+  it("evicting every key with a TTL admits no second holder before the deadline", async () => {
+    const admin = connect(bench);
+    const store = openStore(connect(bench), { prefix: "volatile" });
+    const { id } = await store.openSession(HOUR_MS);
+    await using locks = createLocks(openStore(connect(bench), { prefix: "volatile" }));
+    const blockers = { roles: "any", limit: 1 } as const;
+    for (const [at, queue] of ["m", "rw", "s", "s"].entries()) {
+      await store.join({
+        queue,
+        sessionId: id,
+        id: `${id}.${at + 1}`,
+        role: "exclusive",
+        metadata: "",
+        blockers,
+      });
+    }
+    const contenders = [locks.mutex("m"), locks.readWriteLock("rw").read, locks.semaphore("s", 2)];
+    const tryAll = () => Promise.all(contenders.map((lock) => lock.tryAcquire()));
+    expect(await tryAll()).toEqual([null, null, null]);
+    for (const key of await admin.keys("{volatile}*")) {
+      if ((await admin.pttl(key)) > 0) await admin.del(key);
+    }
+    // The holder may never receive this reply, and then relies on its deadline.
+    expect(await store.keepAlive(id)).toBe("expired");
+    expect(await tryAll()).toEqual([null, null, null]);
+  });
+
+  it('eviction: "allow" opens sessions, and reports the risk as a caveat', async () => {
     await setPolicy("allkeys-lru");
     const store = openStore(connect(bench), { eviction: "allow" });
     await store.openSession(5_000);
     expect(store.guarantees.caveat).toContain("allkeys-lru");
-    expect(warnings()).toEqual([]);
   });
 
-  it('eviction: "reject" grants no lock and writes nothing until the policy is safe', async () => {
+  it("grants no lock and writes nothing until the policy is safe", async () => {
     await setPolicy("allkeys-lru");
-    const store = openStore(connect(bench), { eviction: "reject", prefix: "strict" });
+    const store = openStore(connect(bench), { prefix: "strict" });
     const locks = createLocks(store);
     await expect(locks.mutex("m").acquire()).rejects.toThrow("maxmemory-policy is allkeys-lru");
     expect(await connect(bench).keys("{strict}*")).toEqual([]);
@@ -579,12 +588,11 @@ function evictionCases(bench: Workbench): void {
   });
 
   it("a policy that cannot be read is not assumed to be safe", async () => {
-    const warnings = captureWarnings();
     const client = await connectAs(bench, "no-info", "-info");
-    await openStore(client).openSession(5_000);
-    expect(warnings()).toEqual([expect.stringContaining("could not be read")]);
-    const strict = openStore(client, { eviction: "reject" });
-    await expect(strict.openSession(5_000)).rejects.toMatchObject({ code: "unsupported" });
+    await expect(openStore(client).openSession(5_000)).rejects.toMatchObject({
+      code: "unsupported",
+      message: expect.stringMatching(/could not be read.*eviction: "allow"/),
+    });
   });
 }
 

@@ -30,7 +30,7 @@ describe("mutexes", () => {
     expect(() => held.tokenOf("c")).toThrow('"c" is not one of the locked names');
     await held.check();
     await held.release();
-    expect([held.isValid, held.signal.aborted, await queued("b")]).toEqual([false, false, 0]);
+    expect([held.isValid, held.signal.aborted, await queued("b")]).toEqual([false, true, 0]);
   });
 
   it.each([[[]], ["a"], [["a", ""]], [Array.from({ length: 1_001 }, (_, at) => `n${at}`)]])(

@@ -185,6 +185,27 @@ describe("whileLeading", () => {
     expect(await election.leader()).toBeUndefined();
   });
 
+  it("ends the body of a leader that steps down before its successor starts", async () => {
+    const { world, ada } = setUp();
+    const events: string[] = [];
+    const terms: HeldLock[] = [];
+    const body = (name: string) => async (held: HeldLock) => {
+      terms.push(held);
+      events.push(`${name} starts`);
+      await whenAborted(held);
+      events.push(`${name} ends`);
+    };
+    void whileLeading(ada.election("e"), body("ada"));
+    await world.clock.advance(10);
+    void whileLeading(world.process().locks.election("e"), body("bob"));
+    for (const term of [0, 1]) {
+      await world.clock.advance(1_000);
+      await terms[term]!.release();
+    }
+    await world.clock.advance(10);
+    expect(events).toEqual(["ada starts", "ada ends", "bob starts", "bob ends", "ada starts"]);
+  });
+
   it("campaigns again after the leader has stepped down", async () => {
     const { world, ada } = setUp();
     const tokens = new Set();

@@ -20,7 +20,7 @@ export interface AcquireOptions {
   readonly metadata?: string;
   /**
    * A session from `openSession` to use instead of a shared one. Its own TTL and delay apply, so
-   * `ttlMs` or `lockDelayMs` beside it emits the warning `QUORATE_IGNORED_OPTION`.
+   * passing `ttlMs` or `lockDelayMs` as well is an `invalid-option`.
    */
   readonly session?: LockSession;
 }

@@ -1,4 +1,3 @@
-import { emitWarning } from "@quorate/runtime/internal";
 import { Canceller, sharedSignal } from "../cancellation.ts";
 import type { SessionTimes } from "../core/session-core.ts";
 import type { LockEnv } from "../lock-env.ts";
@@ -42,8 +41,6 @@ export class Acquirer {
   readonly #longWaits: LongWaits;
   /** Calls since `stop`, by the name of the election. All other locks share the name "". */
   readonly #lateCalls = new Map<string, number>();
-  /** The options that were reported as having no effect. */
-  readonly #ignored = new Set<keyof SessionOptions>();
   #stopped: Promise<void> | undefined;
 
   constructor(env: LockEnv, options: Required<LocksOptions>) {
@@ -296,10 +293,9 @@ export class Acquirer {
     wait.throwIfAborted();
     if (!options.session) return this.#sessions.current(this.#sessionTimes(options));
     for (const name of ["ttlMs", "lockDelayMs"] as const) {
-      if (options[name] === undefined || this.#ignored.has(name)) continue;
-      this.#ignored.add(name);
-      const message = `${name} has no effect with session; pass it to openSession() instead`;
-      emitWarning("QUORATE_IGNORED_OPTION", message);
+      if (options[name] === undefined) continue;
+      const message = `${name} cannot be combined with session; pass it to openSession() instead`;
+      throw new LockError("invalid-option", message);
     }
     return checkedSession(options.session);
   }

@@ -1,6 +1,7 @@
 import { type Clock, pause } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import { inScopeOf } from "@quorate/runtime/tracing/internal";
+import { LockError } from "../lock-error.ts";
 import type { DrivenSession } from "../session/driven-session.ts";
 import type { HeldLock } from "./held-lock.ts";
 import type { Hold } from "./hold.ts";
@@ -54,7 +55,8 @@ export class ActiveRuns {
       const result = await (operation
         ? inScopeOf(operation, body.bind(undefined, held))
         : body(held));
-      if (!held.isValid) held.signal.throwIfAborted();
+      // The body may release the lock itself, which aborts the signal without a `LockError`.
+      if (!held.isValid && held.signal.reason instanceof LockError) throw held.signal.reason;
       return result;
     } catch (error) {
       if (operation) operation.error ??= error;

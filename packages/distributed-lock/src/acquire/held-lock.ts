@@ -18,8 +18,9 @@ export interface HeldLock extends AsyncDisposable {
   /** For a semaphore, the `ref`s of the earlier holders at the time of acquisition. */
   readonly alongside: readonly string[];
   /**
-   * Aborts with a `LockLost` when the lock is lost, even if the store is unreachable. It does not
-   * abort on release. In `whileLeading` it also aborts when the campaign ends.
+   * Aborts when the hold ends: with a `LockLost` if the lock is lost, even while the store is
+   * unreachable, and with an `AbortError` at the release, before the next holder can start. In
+   * `whileLeading` it also aborts when the campaign ends.
    */
   readonly signal: AbortSignal;
   /**

@@ -50,8 +50,10 @@ export class Hold implements SessionMember {
     const sessions = [...new Set(holds.map(({ session }) => session))];
     const release = (session: DrivenSession): Promise<void> => {
       const own = holds.filter((hold) => hold.session === session && !hold.#hasLeft);
+      // Departing comes first, because a listener of a signal may release the locks again.
+      const departures = own.map((hold) => hold.#depart());
       for (const hold of own) hold.#end();
-      const leaving = session.leaveAll(own.map((hold) => hold.#depart()));
+      const leaving = session.leaveAll(departures);
       return session.confirmLeave(leaving, timeoutMs ?? session.env.requestTimeoutMs);
     };
     await Promise.all(sessions.filter((session) => session.isAlive()).map(release));
@@ -59,7 +61,7 @@ export class Hold implements SessionMember {
 
   get signal(): AbortSignal {
     this.#controller ??= new AbortController();
-    if (this.#loss) this.#controller.abort(this.#loss);
+    if (this.#ended.aborted) this.#abortSignal();
     return this.#controller.signal;
   }
 
@@ -110,7 +112,6 @@ export class Hold implements SessionMember {
     if (this.#ended.aborted) return;
     this.#loss = new LockLost(cause, `lock "${this.place.queue}" was lost: ${reason}`);
     this.#end();
-    this.#controller?.abort(this.#loss);
   }
 
   /** Aborts the signal, although the lock stays held. */
@@ -177,6 +178,13 @@ export class Hold implements SessionMember {
     if (this.#loss) meter.lost++;
     this.session.removeMember(this);
     this.#ended.abort(NOT_NEEDED);
+    this.#abortSignal();
+  }
+
+  #abortSignal(): void {
+    if (!this.#controller || this.#controller.signal.aborted) return;
+    const message = `lock "${this.place.queue}" was released`;
+    this.#controller.abort(this.#loss ?? new DOMException(message, "AbortError"));
   }
 
   #throwUnlessHeld(): void {

@@ -1,5 +1,4 @@
 import { isUtf8 } from "node:buffer";
-import { emitWarning } from "@quorate/runtime/internal";
 import type { Etcd3 } from "etcd3";
 import { StoreError } from "../store/store-error.ts";
 import { hasMethods, wrongClient } from "../store/wrong-client.ts";
@@ -25,20 +24,19 @@ export function checkClient(client: EtcdClient | undefined): void {
 /**
  * Returns the namespace to prepend to keys. The gRPC services of a namespace do not apply it.
  *
- * Applying it is opt-in. Earlier versions of this package ignore the namespace, and processes that
- * use different keys would not exclude each other during an upgrade.
+ * There is no default. Ignoring the namespace would share locks between namespaces, and applying it
+ * would split a lock from running processes that use the keys outside it.
  */
 export function namespaceOf(client: EtcdClient, useNamespace: boolean | undefined): string {
   const { prefix } = client as { readonly prefix?: unknown };
   if (useNamespace === false || !Buffer.isBuffer(prefix) || prefix.length === 0) return "";
   if (useNamespace === undefined) {
-    emitWarning(
-      "QUORATE_LOCK_ETCD_NAMESPACE",
-      `createEtcdStore ignores the client's namespace ${JSON.stringify(prefix.toString())}. Set ` +
-        "useNamespace: true to store locks in it, or false to keep the keys outside it",
-      { namespace: prefix.toString() },
+    throw new StoreError(
+      "invalid-option",
+      `the client has the namespace ${JSON.stringify(prefix.toString())}, so createEtcdStore needs ` +
+        "useNamespace. Set it to false if running processes already share these locks without the " +
+        "option, because their keys are outside the namespace. Otherwise set it to true",
     );
-    return "";
   }
   if (isUtf8(prefix)) return prefix.toString();
   throw new StoreError("invalid-option", "useNamespace requires a namespace that is valid UTF-8");

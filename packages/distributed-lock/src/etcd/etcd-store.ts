@@ -45,9 +45,7 @@ export interface EtcdStoreOptions extends BackendOptions {
   /**
    * Whether keys go into the client's namespace, if it comes from `client.namespace(name)`. The
    * namespace then precedes `prefix`. Processes exclude each other only if they use the same keys,
-   * so do not change this option in a rolling deployment.
-   *
-   * @default false, with a process warning if the client has a namespace
+   * so do not change this option in a rolling deployment. Required if the client has a namespace.
    */
   readonly useNamespace?: boolean;
 }

@@ -195,7 +195,7 @@ async function whileHeld<T>(
 
 function throwIfLost(held: HeldLock): void {
   if (held.isValid) return;
-  held.signal.throwIfAborted();
+  if (held.signal.reason instanceof LockError) throw held.signal.reason;
   const message = `the body of once("${held.name}") released its lock, so the tick did not complete`;
   throw new LockError("invalid-option", message);
 }

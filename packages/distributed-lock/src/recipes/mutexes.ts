@@ -22,7 +22,10 @@ export interface Mutexes {
 export interface HeldMutexes extends AsyncDisposable {
   /** Same as `Mutexes.names`. */
   readonly names: readonly string[];
-  /** Aborts with a `LockLost` when any name is lost. The others stay held until the release. */
+  /**
+   * Aborts with an `AbortError` at the release, or with a `LockLost` when any name is lost. The
+   * other names then stay held until the release.
+   */
   readonly signal: AbortSignal;
   /** The earliest `HeldLock.validUntil` of all names. */
   readonly validUntil: number;

@@ -74,24 +74,33 @@ export class QueueMutexes implements Mutexes {
 /** The handles of all names. Every `HeldMutexes` of this package is one. */
 export class Handles implements HeldMutexes {
   readonly names: readonly string[];
-  readonly signal: AbortSignal;
   readonly #holds: readonly Hold[];
   readonly #handles: readonly HeldLock[];
+  /** Created on first use, because most holders never read `signal`. */
+  #controller: AbortController | undefined;
+  #firstEnded: Hold | undefined;
 
   constructor(names: readonly string[], holds: readonly Hold[]) {
-    const controller = new AbortController();
     this.names = names;
-    this.signal = controller.signal;
     this.#handles = holds.map(({ handle }) => handle);
     this.#holds = holds;
     for (const hold of holds) {
-      hold.onEnded((isLost) => isLost && controller.abort(hold.signal.reason));
+      hold.onEnded(() => {
+        this.#firstEnded ??= hold;
+        this.#controller?.abort(this.#firstEnded.signal.reason);
+      });
     }
   }
 
   /** Returns the handle of each name, so that the simulator can check them separately. */
   static of(held: HeldMutexes): readonly HeldLock[] {
     return (held as Handles).#handles;
+  }
+
+  get signal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.#firstEnded) this.#controller.abort(this.#firstEnded.signal.reason);
+    return this.#controller.signal;
   }
 
   get validUntil(): number {

@@ -28,8 +28,8 @@ const NEXT_CAMPAIGN_MS = 100;
 /**
  * Campaigns until `locks.stop()`, and calls `body` each time this candidate becomes the leader.
  *
- * The `signal` that `body` receives aborts when the leadership is lost, and also as soon as the
- * locks stop. In the second case the leadership stays valid until `body` has returned, for up to
+ * The `signal` that `body` receives aborts when the leadership is lost or released, and also as soon
+ * as the locks stop. After a stop, the leadership stays valid until `body` has returned, for up to
  * `drainTimeoutMs`. A body that returns before its signal aborts remains the leader. To step down
  * and campaign again, call the handle's `release`.
  *
@@ -70,8 +70,8 @@ async function lead(
   const resign = (): void =>
     hold.interrupt(new LockError("stopped", `the campaign for "${name}" has ended`));
   const ended = new Promise((resolve) => {
-    hold.onEnded(resolve);
-    signal.addEventListener("abort", resolve);
+    if (signal.aborted) resolve(undefined);
+    else signal.addEventListener("abort", resolve);
   });
   campaign.addEventListener("abort", resign);
   try {

@@ -76,17 +76,16 @@ export interface RedisStoreOptions extends BackendOptions {
    */
   readonly prefix?: string;
   /**
-   * The reaction to a server that can evict keys, or whose policy cannot be read. Evicting a held
-   * lock lets a second holder in. The policy is checked each time a session is opened, and
-   * `guarantees.caveat` describes the risk in every mode.
+   * The reaction to a server with an `allkeys-*` eviction policy, or whose policy cannot be read.
+   * Evicting a held lock lets a second holder in. The policy is checked each time a session is
+   * opened, and `guarantees.caveat` describes the risk in both modes.
    *
-   * - `warn`: emit a process warning with the code `QUORATE_REDIS_EVICTION`.
-   * - `reject`: open no session, so that acquiring a lock rejects.
-   * - `allow`: continue without a warning.
+   * - `reject`: open no session, so that acquiring a lock rejects with `refused`.
+   * - `allow`: grant locks anyway.
    *
-   * @default "warn"
+   * @default "reject"
    */
-  readonly eviction?: "warn" | "reject" | "allow";
+  readonly eviction?: "reject" | "allow";
 }
 
 /** Dependencies of the Redis store that tests can replace. */
@@ -101,7 +100,7 @@ const OPTION_RULES: OptionRules<RedisStoreOptions> = {
     expected: "a non-empty string without braces",
     accepts: (value) => typeof value === "string" && /^[^{}]+$/.test(value),
   },
-  eviction: is.oneOf("warn", "reject", "allow"),
+  eviction: is.oneOf("reject", "allow"),
 };
 
 /** A `CoordinationStore` on one Redis primary, or on one shard of a cluster. */
@@ -126,7 +125,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     this.#errors = trackConnectionErrors(client);
     this.#calls = new BackendCalls(clock, backendTimeouts(checked), isRefusal, isReadOnly);
     this.#keys = new RedisKeys(checked.prefix ?? "quorate:locks");
-    this.#eviction = new EvictionCheck(checked.eviction ?? "warn");
+    this.#eviction = new EvictionCheck(checked.eviction ?? "reject");
     this.#polls = new SharedPolls(clock, (queue, refs) => this.#pollAll(queue, refs));
     this.#subscriptions = new Subscriptions(this.#client, clock, async () =>
       parseString(await this.#run(READ_CHANNEL_PREFIX, [this.#keys.deadlines], [])),

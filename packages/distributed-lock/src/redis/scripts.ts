@@ -222,7 +222,7 @@ export const READ_CHANNEL_PREFIX: Script = script(`return ${CHANNEL_PREFIX}`);
 /**
  * Returns the server's eviction policy, followed by expired sessions that need cleaning up. The
  * policy is `noeviction` if there is no memory limit, and `unknown` if `INFO` is not allowed.
- * In strict mode, the session is opened only under `noeviction`.
+ * In strict mode, the session is opened only under `noeviction` or a `volatile-*` policy.
  */
 export const OPEN_SESSION: Script = script(`${CLOCK}
 local session, ttl, isStrict = ARGV[1], ARGV[2], ARGV[3] == 'reject'
@@ -232,7 +232,8 @@ if type(memory) == 'string' then
   policy = string.match(memory, 'maxmemory_policy:([%w-]+)') or policy
   if string.match(memory, '%smaxmemory:0%s') then policy = 'noeviction' end
 end
-if isStrict and policy ~= 'noeviction' then return { policy } end
+local isSafe = policy == 'noeviction' or string.match(policy, '^volatile%-')
+if isStrict and not isSafe then return { policy } end
 local reply = redis.call('ZRANGEBYSCORE', deadlines, '-inf', now, 'LIMIT', 0, ${MAX_EXPIRED_SESSIONS})
 redis.call('SET', KEYS[2], ttl, 'PX', ttl)
 redis.call('ZADD', deadlines, now + ttl, session)
@@ -240,14 +241,20 @@ table.insert(reply, 1, policy)
 return reply
 `);
 
-/** Renews a session. Returns its TTL followed by its places, or an empty array if it has expired. */
+/**
+ * Renews a session. Returns its TTL followed by its places, or an empty array if it has expired.
+ *
+ * A `volatile-*` policy can evict the key with the TTL. The session then cannot be renewed, but its
+ * deadline stays, because the holder relies on it until this reply arrives.
+ */
 export const KEEP_ALIVE: Script = script(`${CLOCK}${SESSION_FUNCTIONS}
 local session = ARGV[1]
-local ttl = redis.call('GET', KEYS[2])
-if not ttl or remainingMs(session) <= 0 then
+if remainingMs(session) <= 0 then
   redis.call('ZADD', deadlines, 'XX', 0, session)
   return {}
 end
+local ttl = redis.call('GET', KEYS[2])
+if not ttl then return {} end
 redis.call('PEXPIRE', KEYS[2], ttl)
 redis.call('ZADD', deadlines, now + ttl, session)
 local reply = redis.call('SMEMBERS', KEYS[3])

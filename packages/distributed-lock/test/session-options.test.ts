@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { AcquireOptions, Locks } from "../src/index.ts";
 import { LockWorld } from "./lock-world.ts";
 
@@ -10,24 +10,19 @@ const CALLS: Record<string, (locks: Locks, options: AcquireOptions) => Promise<u
 };
 
 describe.each(["ttlMs", "lockDelayMs"])("%s", (name) => {
-  it.each(Object.keys(CALLS))("warns once if %s also gets a session", async (call) => {
-    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  it.each(Object.keys(CALLS))("is rejected if %s also gets a session", async (call) => {
     const { locks } = new LockWorld().process();
     const options = { session: await locks.openSession(), [name]: 1_000 };
-    await CALLS[call]!(locks, options);
-    await CALLS[call]!(locks, options);
-    expect(warn).toHaveBeenCalledOnce();
-    expect(JSON.stringify(warn.mock.calls[0])).toContain("QUORATE_IGNORED_OPTION");
-    expect(warn.mock.calls[0]![0]).toContain(
-      `${name} has no effect with session; pass it to openSession() instead`,
-    );
+    await expect(CALLS[call]!(locks, options)).rejects.toMatchObject({
+      code: "invalid-option",
+      message: `${name} cannot be combined with session; pass it to openSession() instead`,
+    });
+    expect(await locks.mutex("a").list()).toEqual([]);
   });
 
-  it("does not warn as a default, on a session or without one", async () => {
-    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  it("is accepted as a default, on a session or without one", async () => {
     const { locks } = new LockWorld().process({ [name]: 1_000 });
     await CALLS.run!(locks, { session: await locks.openSession({ [name]: 2_000 }) });
-    await CALLS.run!(locks, { [name]: 2_000 });
-    expect(warn).not.toHaveBeenCalled();
+    await expect(CALLS.run!(locks, { [name]: 2_000 })).resolves.toBeUndefined();
   });
 });
