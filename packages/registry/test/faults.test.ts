@@ -33,7 +33,7 @@ describe("callbacks that misbehave", () => {
     ["throws undefined", throwing(undefined), "critical", "threw undefined"],
     ["throws a bare object", throwing(Object.create(null)), "critical", "threw an object"],
     ["returns a Response", () => new Response(), "critical", "not a Response"],
-    ["returns false", () => false, "warning", "must throw"],
+    ["returns false", () => false, "critical", "returned false"],
     ["returns true", () => true, "passing", ""],
   ])("a check that %s has a defined result", async (_, check, health, note) => {
     const bed = await TestBed.open();

@@ -6,10 +6,11 @@ import { type CheckReport, checkReport } from "../instance.ts";
 /** A health check that runs periodically inside the registered process. */
 export interface Check extends Thresholds {
   /**
-   * Resolve with nothing for `passing`, resolve with `{ warning }` for `warning`, or throw for
-   * `critical`. At the timeout, `signal` aborts and the check fails, even if it is still running.
+   * Resolve with nothing or `true` for `passing`, and with `{ warning }` for `warning`. Resolve with
+   * `false` or throw for `critical`. At the timeout, `signal` aborts and the check fails, even if it
+   * is still running.
    */
-  readonly check: (signal: AbortSignal) => Promise<{ readonly warning: string } | void>;
+  readonly check: (signal: AbortSignal) => Promise<{ readonly warning: string } | boolean | void>;
   /**
    * Delay between the end of one run and the start of the next, in ms, with ±10% jitter.
    *
@@ -82,14 +83,12 @@ export class RunningCheck {
   }
 }
 
-/** Checks written in JavaScript often return a boolean or a `Response` instead of throwing. */
+/** Checks written in JavaScript may return anything, such as a `Response`. */
 function toReport(result: unknown): CheckReport {
-  if (result === false) {
-    return checkReport("warning", "the check returned false; it must throw to report a failure");
-  }
+  if (result === false) return checkReport("critical", "the check returned false");
   if (!result || result === true) return checkReport("passing", "");
   const { warning } = result as { readonly warning?: unknown };
   if (typeof warning === "string") return checkReport("warning", warning);
-  const note = `the check must return nothing or { warning }, not ${describeValue(result)}`;
+  const note = `the check must return nothing, a boolean or { warning }, not ${describeValue(result)}`;
   return checkReport("critical", note);
 }
