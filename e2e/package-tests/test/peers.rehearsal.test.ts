@@ -38,14 +38,14 @@ let requests = 0;
 const backend = fastify().get("/", (_, reply) => reply.code(++requests % 2 ? 429 : 200).send());
 const proxy = fastify().register(fastifyProxy(createProxyHandler(await balancerOf(backend))));
 const balancer = await balancerOf(proxy);
-for (const base of [createBalancedDispatcher(balancer), new Agent().compose(balance(balancer))]) {
+for (const base of [createBalancedDispatcher(balancer, { origins: ["http://orders"] }), new Agent().compose(balance(balancer, { origins: ["http://orders"] }))]) {
   const dispatcher = base.compose(interceptors.retry({ minTimeout: 1 }));
   assert.equal((await fetch("http://orders/", { dispatcher })).status, 200);
 }
 
 const logged = new Promise((write) => setLogger(pino({}, { write })));
 const invalid = createLoadBalancer({ endpoints: [{ id: "a", host: "127.0.0.1/a", port: 1 }] });
-await assert.rejects(fetch("http://orders/", { dispatcher: createBalancedDispatcher(invalid) }));
+await assert.rejects(fetch("http://orders/", { dispatcher: createBalancedDispatcher(invalid, { origins: ["http://orders"] }) }));
 assert.equal(JSON.parse(await logged).code, "QUORATE_ENDPOINT_ADDRESS");
 process.exit();
 `;

@@ -29,7 +29,9 @@ function millionPicksPerSecond(kind: PolicyName): number {
     weight: 1 + (at % 3),
   }));
   core.update(endpoints, 0);
-  const contexts = Array.from({ length: 1_024 }, (_, at) => ({ hashKey: `session:${at}` }));
+  const contexts = Array.from({ length: 1_024 }, (_, at) =>
+    core.policy.keyedChooser ? { hashKey: `session:${at}` } : undefined,
+  );
   const open = new Int32Array(IN_FLIGHT).fill(-1);
   const run = (from: number, to: number): void => {
     for (let pick = from; pick < to; pick++) {

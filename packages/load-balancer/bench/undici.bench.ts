@@ -25,7 +25,10 @@ export default defineBench(async (options) => {
   });
   await balancer.start();
   const bare = new Pool(origin, { connections: CONNECTIONS });
-  const balanced = createBalancedDispatcher(balancer, { pool: { connections: CONNECTIONS } });
+  const balanced = createBalancedDispatcher(balancer, {
+    origins: [origin],
+    pool: { connections: CONNECTIONS },
+  });
   const byRequest = (dispatcher: Dispatcher): Work =>
     closedLoop(CONNECTIONS, async () => {
       const { body } = await dispatcher.request({ origin, path: "/small", method: "GET" });

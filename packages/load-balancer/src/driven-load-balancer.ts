@@ -16,7 +16,6 @@ import { Execution } from "./execution.ts";
 import { explain } from "./explain.ts";
 import type { AvoidanceEvent, HealthEvent } from "./health-event.ts";
 import { ActiveChecks } from "./health/active-checks.ts";
-import { IgnoredOptions } from "./ignored-options.ts";
 import type { AcquireOptions, Attempt, ExecuteOptions, LoadBalancer } from "./load-balancer.ts";
 import { LoadBalancerError, validate } from "./load-balancer-error.ts";
 import { OpenPick } from "./open-pick.ts";
@@ -55,7 +54,6 @@ export class DrivenLoadBalancer implements LoadBalancer {
   readonly #listeners = new Listeners<[event: HealthEvent]>(warnOfListener);
   readonly #avoidanceListeners = new Listeners<[event: AvoidanceEvent]>(warnOfListener);
   readonly #source: SnapshotIterator<EndpointInput> | undefined;
-  readonly #ignored: IgnoredOptions;
   /** The latest consecutive picks of one endpoint, not counting sticky ones, for `explain`. */
   readonly #streak = { slot: -1, picks: 0 };
   #picks = 0;
@@ -73,7 +71,6 @@ export class DrivenLoadBalancer implements LoadBalancer {
     const { endpoints, healthCheck } = options;
     const retryRandom = random.fork("retries");
     this.#options = options;
-    this.#ignored = new IgnoredOptions(options);
     this.clock = clock;
     this.#gate = new ConcurrencyGate(options, clock);
     this.#core = new BalancerCore(options, random.fork("core"), this.#emit, clock.now());
@@ -129,7 +126,6 @@ export class DrivenLoadBalancer implements LoadBalancer {
   update(inputs: readonly EndpointInput[]): void {
     const endpoints = checkEndpoints(inputs);
     this.#snapshot = endpoints;
-    this.#ignored.updated(endpoints);
     this.#core.update(endpoints, this.clock.now());
     if (this.#isStarted && !this.#isStopped) this.#checks?.watch(endpoints);
   }
@@ -268,7 +264,6 @@ export class DrivenLoadBalancer implements LoadBalancer {
   #open(context: PickContext | undefined, queueMs: number): OpenPick {
     const nowMs = this.clock.now();
     this.attempts.picked(nowMs);
-    if (context?.hashKey) this.#ignored.keyed(this.#core.policy.hashes === true);
     let slot: number;
     try {
       slot = this.#core.pick(nowMs, context);

@@ -7,23 +7,26 @@ const UNIT_MS = 0.001;
 const MAX_UNITS = 3_600_000 / UNIT_MS;
 /** Each power of two has 2^7 buckets, so a bucket's width is below 1% of its values. */
 const BUCKET_BITS = 7;
-const BUCKETS: number = bucketOf(MAX_UNITS) + 1;
+const PAGE_SIZE: number = 2 ** BUCKET_BITS;
+const PAGES: number = (bucketOf(MAX_UNITS) >>> BUCKET_BITS) + 1;
 /** The buckets that all rendered histograms have. */
 const STANDARD_BUCKETS = new DurationHistogram().snapshot().buckets;
 
 /**
  * A histogram of durations with microsecond resolution and the bucket layout of HdrHistogram. The
- * error is below 1% at any magnitude. It takes 26 KiB, and recording takes a few nanoseconds.
+ * error is below 1% at any magnitude. Recording takes a few nanoseconds. Each power of two takes
+ * 1 KiB once it has a sample, up to 26 KiB in all.
  */
 export class Durations {
-  readonly #counts = new Float64Array(BUCKETS);
+  readonly #pages = Array.from<Float64Array | undefined>({ length: PAGES });
   #count = 0;
   #sumMs = 0;
   #maxMs = 0;
 
   record(ms: number): void {
     const bucket = bucketOf(Math.min(MAX_UNITS, Math.round(ms / UNIT_MS)));
-    this.#counts[bucket] = (this.#counts[bucket] as number) + 1;
+    const page = (this.#pages[bucket >>> BUCKET_BITS] ??= new Float64Array(PAGE_SIZE));
+    page[bucket % PAGE_SIZE] = (page[bucket % PAGE_SIZE] as number) + 1;
     this.#count++;
     this.#sumMs += ms;
     if (ms > this.#maxMs) this.#maxMs = ms;
@@ -35,10 +38,9 @@ export class Durations {
 
   percentileMs(percentile: number): number {
     if (this.#count === 0) return 0;
-    const counts = this.#counts;
     let left = Math.max(1, Math.round((percentile / 100) * this.#count));
     let bucket = -1;
-    while (left > 0) left -= counts[++bucket] as number;
+    while (left > 0) left -= this.#countOf(++bucket);
     return middleOf(bucket) * UNIT_MS;
   }
 
@@ -60,17 +62,21 @@ export class Durations {
     let next = 0;
     const buckets = STANDARD_BUCKETS.map(({ upToMs }) => {
       const last = bucketOf(Math.round(upToMs / UNIT_MS));
-      while (next <= last) count += this.#counts[next++] as number;
+      while (next <= last) count += this.#countOf(next++);
       return { upToMs, count };
     });
     return { count: this.#count, sumMs: this.#sumMs, buckets };
   }
 
   clear(): void {
-    this.#counts.fill(0);
+    for (const page of this.#pages) page?.fill(0);
     this.#count = 0;
     this.#sumMs = 0;
     this.#maxMs = 0;
+  }
+
+  #countOf(bucket: number): number {
+    return this.#pages[bucket >>> BUCKET_BITS]?.[bucket % PAGE_SIZE] ?? 0;
   }
 }
 

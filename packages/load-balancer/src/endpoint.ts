@@ -1,11 +1,14 @@
 /** A server that can receive requests. Two objects with the same `id` are the same endpoint. */
 export interface Endpoint {
-  /** A unique ID. Hashing, affinity and metrics identify the endpoint by it, so omit secrets. */
+  /**
+   * A unique ID of at most 1,024 characters. Hashing, affinity and metrics identify the endpoint by
+   * it, so omit secrets.
+   */
   readonly id: string;
   /**
    * The origin for HTTP: scheme, host and port. It takes precedence over `host` and `port`. With a
    * path, the dispatcher and the proxy treat the endpoint as one that refuses connections. They
-   * do not send credentials in the URL, and warn about them.
+   * send credentials in the URL with Basic authentication, unless a request has `Authorization`.
    */
   readonly url?: string;
   /** A name or an IP address, without a scheme or port. */

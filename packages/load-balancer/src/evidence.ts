@@ -10,6 +10,10 @@ interface ErrorLike {
   readonly message?: unknown;
   readonly code?: unknown;
   readonly syscall?: unknown;
+  readonly hostname?: unknown;
+  readonly address?: unknown;
+  readonly port?: unknown;
+  readonly errors?: unknown;
   readonly cause?: unknown;
   readonly severity?: unknown;
   readonly details?: unknown;
@@ -98,6 +102,10 @@ const OVERLOADED: Outcome = { kind: "failure", reason: "connect", status: 503 };
 
 const MAX_CAUSE_DEPTH = 5;
 
+const IPV4 = /^\d+(?:\.\d+){3}$/;
+/** undici reports the address of a connect timeout only in its message. */
+const TIMED_OUT = /attempted address(?:es)?: (\S+):(\d+)/;
+
 /** Classifies an error by its `code` or that of its causes. Returns `error` for an unknown one. */
 export function failureReason(error: unknown): Reason {
   const chain = causeChain(error);
@@ -109,6 +117,25 @@ export function failureReason(error: unknown): Reason {
     if (name === "TimeoutError") return "timeout";
   }
   return "error";
+}
+
+/**
+ * Whether a failure to connect concerns another server than the endpoint, as after a redirect. The
+ * error has only the address that a name resolved to, so for a name just the ports are compared.
+ */
+export function namesOtherServer(error: unknown, { host, port }: Endpoint): boolean {
+  const chain = causeChain(error);
+  const code = chain.find((link) => REASONS.has(link.code))?.code;
+  // Clients such as axios copy the code of their cause, and Node.js aggregates a name's addresses.
+  return chain
+    .filter((link) => link.code === code)
+    .flatMap((link) => (Array.isArray(link.errors) ? (link.errors as ErrorLike[]) : [link]))
+    .some(({ hostname, address, port: failedPort, message }) => {
+      if (typeof hostname === "string") return hostname.toLowerCase() !== host?.toLowerCase();
+      const [, tried = address, triedPort = failedPort] = TIMED_OUT.exec(String(message)) ?? [];
+      if (triedPort !== undefined && Number(triedPort) !== port) return true;
+      return tried !== undefined && IPV4.test(host) && tried !== host;
+    });
 }
 
 /** 501 and 505 reject a kind of request, so they do not indicate an unhealthy endpoint. */

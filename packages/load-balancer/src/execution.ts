@@ -6,6 +6,7 @@ import {
   abortOutcome,
   attemptTimeoutError,
   dependsOnEndpoint,
+  namesOtherServer,
   returnedOutcome,
   thrownOutcome,
   TIMEOUT,
@@ -194,10 +195,18 @@ export class Execution<T> {
     }
     // Another attempt is in flight and may still succeed.
     if (this.#running.size > 0) return;
-    const mayRetry = this.#options.idempotent === true || outcome.reason === "connect";
+    const isUnsent =
+      outcome.reason === "connect" && (custom !== undefined || this.#isOnlyRequest(pick, settled));
+    const mayRetry = this.#options.idempotent === true || isUnsent;
     const delayMs = mayRetry ? this.#retryDelayMs(pick) : undefined;
     if (delayMs === undefined) this.#finish(this.#rejection ?? settled);
     else void this.#retryAfter(delayMs, settled);
+  }
+
+  /** Whether the request that failed was the call's only one. An earlier one may have had effect. */
+  #isOnlyRequest({ endpoint }: OpenPick, settled: Settled<T>): boolean {
+    if (this.#options.singleRequest !== true || !("error" in settled)) return false;
+    return !namesOtherServer(settled.error, endpoint);
   }
 
   #retryElsewhere(rejection: Settled<T>): void {

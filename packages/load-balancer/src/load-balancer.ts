@@ -29,12 +29,20 @@ export interface AcquireOptions {
 /** Options for `LoadBalancer.execute`. */
 export interface ExecuteOptions<T> {
   /**
-   * Whether the request is safe to send twice. If false, it is retried only after a failure to
-   * connect, and is never hedged.
+   * Whether the call is safe to run twice. If false, it is never hedged, and is retried only as
+   * `singleRequest` describes, or if a classifier reports the reason `connect`.
    *
    * @default false
    */
   readonly idempotent?: boolean;
+  /**
+   * Whether the call sends just one request, to the picked endpoint, and follows no redirect. A
+   * failure to connect then proves that nothing was sent, so the call moves to another endpoint
+   * even if it is not idempotent. An error that names another host or port never causes that.
+   *
+   * @default false
+   */
+  readonly singleRequest?: boolean;
   /**
    * Maximum time in ms from an attempt's pick until its call settles or reports `firstByte`. The
    * attempt is then aborted and fails with a `TimeoutError`, and is retried if it is idempotent.
@@ -102,8 +110,8 @@ export interface LoadBalancer {
   /** The retry and hedging decisions of `execute`, for drivers that run their own attempts. */
   readonly attempts: AttemptControl;
   /**
-   * Replaces the endpoint list. Endpoints that are missing from it drain. The others keep their
-   * health state and statistics.
+   * Replaces the endpoint list, which has at most 65,536 entries. Endpoints that are missing from it
+   * drain. The others keep their health state and statistics.
    *
    * @throws {LoadBalancerError} `invalid-option`, in which case nothing has changed.
    */

@@ -64,8 +64,8 @@ export interface SnapshotIterator<Input = Endpoint> extends AsyncIterator<readon
 }
 
 /**
- * Options for `createLoadBalancer`. Only the endpoints can change later. An unknown option throws.
- * An endpoint may have properties of your own.
+ * Options for `createLoadBalancer`. Only the endpoints can change later. An unknown option throws,
+ * and so does one that another option disables. An endpoint may have properties of your own.
  *
  * @typeParam Input The form of the endpoints. Use `Endpoint` to require a host and a port.
  */
@@ -77,7 +77,7 @@ export interface LoadBalancerOptions<Input extends EndpointInput = EndpointInput
   readonly endpoints: readonly Input[] | AsyncIterable<readonly Input[]>;
   /** The policy that chooses among the healthy endpoints. @default "adaptive" */
   readonly policy?: PolicyName | PolicyOptions;
-  /** Ramps up the traffic to new and recovered endpoints. @default off */
+  /** Ramps up the traffic to new and recovered endpoints. It moves no `hashKey`. @default off */
   readonly slowStart?: SlowStartOptions;
   /** The zone of this client. Its endpoints are preferred while enough of them are healthy. */
   readonly localZone?: string;
@@ -108,12 +108,12 @@ export interface LoadBalancerOptions<Input extends EndpointInput = EndpointInput
   readonly hedge?: HedgeOptions;
   /** Limits the requests in flight to all endpoints together. @default unlimited */
   readonly concurrency?: ConcurrencyOptions;
-  /** The queue at the concurrency limit. Has no effect without `concurrency`. */
+  /** The queue at the concurrency limit. Requires `concurrency`. */
   readonly pending?: PendingOptions;
   /**
    * Load shedding. Element `p` is the fraction of the concurrency limit, from 0 to 1, at which
-   * requests of priority `p` are shed. Priorities beyond the end use the last element. Has no
-   * effect without `concurrency`. Off by default.
+   * requests of priority `p` are shed. Priorities beyond the end use the last element. Requires
+   * `concurrency`. Off by default.
    */
   readonly shedAbove?: readonly number[];
 }

@@ -3,7 +3,10 @@ import type { Outcome } from "./outcome.ts";
 
 /** Properties of a request that influence which endpoint is picked. */
 export interface PickContext {
-  /** The key for `ring-hash`, `maglev` and `bounded-load`. Without it, they pick at random. Other policies ignore it, with a warning. */
+  /**
+   * Sends the requests with this key to the same endpoint. `maglev` and `bounded-load` place keys in
+   * their own way, and all other policies as `ring-hash` does.
+   */
   readonly hashKey?: string | Uint8Array;
   /** The endpoint ID of a sticky session. It is picked unless it is unhealthy, excluded, or avoided for lasting failures. */
   readonly affinity?: string;

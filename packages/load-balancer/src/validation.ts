@@ -160,6 +160,7 @@ export const ACQUIRE_RULES: OptionRules<AcquireOptions> = {
 
 export const EXECUTE_RULES: OptionRules<ExecuteOptions<unknown>> = {
   idempotent: is.boolean,
+  singleRequest: is.boolean,
   attemptTimeoutMs: TIMEOUT,
   classify: is.function,
   classifyError: is.function,
@@ -175,6 +176,14 @@ const ENDPOINTS = secret(
     accepts: (value) => typeof value === "string" || OBJECT.accepts(value),
   }),
 );
+/** A Maglev table has room for this many endpoints, and a hash ring for their points. */
+const MAX_ENDPOINTS = 65_536;
+/** Any policy may get a request with a key, so an ID must be a valid name on a hash ring. */
+const ID: Rule = {
+  expected: "a non-empty string of at most 1024 characters, in well-formed Unicode",
+  accepts: (value) =>
+    typeof value === "string" && /^\P{Surrogate}+$/u.test(value) && value.length <= 1_024,
+};
 const PORT = is.integer({ min: 0, max: 65_535 });
 const WEIGHT = is.number({ min: 0 });
 const HASH_KEY: Rule = {
@@ -197,7 +206,32 @@ const CONTEXT_KEYS = is.options<PickContext>({
 export function checkOptions(options: LoadBalancerOptions): CheckedOptions {
   const checked = validate.options("createLoadBalancer", options, RULES);
   const { policy = "adaptive" } = checked;
+  checkConflicts(checked);
   return { ...checked, policy: checkPolicy(policy) };
+}
+
+/** The error for an option that another option disables. */
+export function conflict(option: string, reason: string, remedy: string): LoadBalancerError {
+  return new LoadBalancerError("invalid-option", `${option} has no effect ${reason}; ${remedy}`);
+}
+
+function checkConflicts(options: LoadBalancerOptions): void {
+  const { concurrency, retry, hedge, outlierDetection } = options;
+  const { limit, adaptive }: { limit?: number; adaptive?: object } = concurrency ?? {};
+  for (const name of ["pending", "shedAbove"] as const) {
+    if (options[name] && !concurrency)
+      throw conflict(name, "without concurrency", "set a limit there, or remove it");
+  }
+  if (limit !== undefined && adaptive)
+    throw conflict("concurrency.adaptive", "with concurrency.limit", "remove one of them");
+  if (retry?.maxAttempts === 1 && (hedge || retry.backoffMs)) {
+    const name = hedge ? "hedge" : "retry.backoffMs";
+    throw conflict(name, "with retry.maxAttempts: 1", "allow two attempts, or remove it");
+  }
+  const { maxEjectionPercent, ...others } = outlierDetection || {};
+  const [unused] = Object.entries(others).find(([, value]) => value) ?? [];
+  if (maxEjectionPercent === 0 && unused)
+    throw conflict(`outlierDetection.${unused}`, "with maxEjectionPercent: 0", "remove it");
 }
 
 /**
@@ -239,6 +273,10 @@ export function checkPolicy(policy: PolicyName | PolicyOptions): PolicyOptions {
  */
 export function checkEndpoints(inputs: readonly EndpointInput[]): readonly Endpoint[] {
   validate.argument("endpoints", inputs, ENDPOINTS);
+  if (inputs.length > MAX_ENDPOINTS) {
+    const message = `a balancer can have at most ${MAX_ENDPOINTS} endpoints, not ${inputs.length}`;
+    throw new LoadBalancerError("invalid-option", message);
+  }
   const endpoints = inputs.map((input, index) =>
     typeof input === "string" || input instanceof URL
       ? endpointFromUrl(String(input), `endpoints[${index}]`)
@@ -246,7 +284,7 @@ export function checkEndpoints(inputs: readonly EndpointInput[]): readonly Endpo
   );
   const ids = new Set<string>();
   for (const [index, { id, url, host, port, weight, zone, priority }] of endpoints.entries()) {
-    validate.argument(`endpoints[${index}].id`, id, is.nonEmptyString);
+    validate.argument(`endpoints[${index}].id`, id, ID);
     if (ids.has(id)) {
       const message = `endpoint IDs must be unique, but ${JSON.stringify(id)} appears twice`;
       throw new LoadBalancerError("invalid-option", message);

@@ -34,7 +34,7 @@ function run(core: BalancerCore, open: Int32Array, round: number): void {
         nowMs,
       );
     }
-    open[at] = core.pick(nowMs, contexts[pick % 1_024]);
+    open[at] = core.pick(nowMs, policy.keyedChooser && contexts[pick % 1_024]);
     if (policy.nextProbe === undefined) continue;
     for (let slot = policy.nextProbe(nowMs); slot >= 0; slot = policy.nextProbe(nowMs)) {
       policy.probed?.(slot, nowMs, slot % 5, 5 + (slot % 3));

@@ -32,10 +32,12 @@ it.each(["attached", "behind a guard"])(
     }
     const origin = `http://127.0.0.1:${await listen(front)}`;
 
-    for (const path of ["/v1//orders", "//users", "/orders/a%2Db", "/projects/group%2Fname"]) {
+    for (const path of ["/v1//orders", "//users", "/orders/a%2Db"]) {
       const response = await fetch(origin + path);
       expect(await response.text()).toBe(served(path));
     }
+    const { status } = await fetch(`${origin}/projects/group%2Fname`);
+    expect(status).toBe(how === "attached" ? 200 : 400);
   },
 );
 

@@ -83,7 +83,8 @@ export async function simulateDeployment(
   await balancer.start();
   const requests: Promise<unknown>[] = [];
   while (clock.now() < deployment.durationMs) {
-    const context = { hashKey: `key ${result.requests++}` };
+    const hashKey = `key ${result.requests++}`;
+    const context = ["ring-hash", "maglev", "bounded-load"].includes(policy) ? { hashKey } : {};
     const request = balancer.execute(({ endpoint }) => send(endpoint), {
       idempotent: true,
       context,

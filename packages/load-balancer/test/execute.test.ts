@@ -95,7 +95,7 @@ describe("values thrown in execute", () => {
   it("a request that is not idempotent is not resent if its host vanishes mid-request", async () => {
     const { balancer } = setUp([1, 2]);
     const error = { code: "EHOSTUNREACH", cause: { code: "EHOSTUNREACH", syscall: "read" } };
-    await expect(balancer.execute(throwing(error))).rejects.toBe(error);
+    await expect(balancer.execute(throwing(error), { singleRequest: true })).rejects.toBe(error);
     expect(balancer.metrics().picks).toBe(1);
   });
 });
@@ -111,14 +111,14 @@ describe("failover", () => {
   ])("with retry options %o, a request makes %i attempts", async (retry, picks) => {
     const { balancer } = setUp(PORTS, { retry: { ...retry, backoffMs: 0 } });
     const error = { code: "ECONNREFUSED" };
-    await expect(balancer.execute(throwing(error))).rejects.toBe(error);
+    await expect(balancer.execute(throwing(error), { singleRequest: true })).rejects.toBe(error);
     expect(balancer.metrics().picks).toBe(picks);
   });
 
   it("a server's rejection as overloaded is retried only within the budget", async () => {
     const { balancer } = setUp(PORTS, { retry: { budget: { ratio: 0, minPerSecond: 0 } } });
     const error = { code: "overloaded" };
-    await expect(balancer.execute(throwing(error))).rejects.toBe(error);
+    await expect(balancer.execute(throwing(error), { singleRequest: true })).rejects.toBe(error);
     expect(balancer.metrics().picks).toBe(1);
   });
 

@@ -667,12 +667,17 @@ describe("execute", () => {
       calls++;
       throw Object.assign(new Error(code), { code });
     };
-    await expect(balancer.execute(failing("ECONNRESET"))).rejects.toThrow("ECONNRESET");
+    await expect(balancer.execute(failing("ECONNRESET"), { singleRequest: true })).rejects.toThrow(
+      "ECONNRESET",
+    );
     expect(calls).toBe(1);
-    const refused = balancer.execute(async (_pick, { number }) => {
-      if (number < 3) await failing("ECONNREFUSED")();
-      return number;
-    });
+    const refused = balancer.execute(
+      async (_pick, { number }) => {
+        if (number < 3) await failing("ECONNREFUSED")();
+        return number;
+      },
+      { singleRequest: true },
+    );
     await clock.advance(1_000);
     expect(await refused).toBe(3);
     expect(balancer.metrics().retries).toBe(2);

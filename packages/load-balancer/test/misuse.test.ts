@@ -37,8 +37,8 @@ describe("an endpoint whose address is not an HTTP origin", () => {
       const endpoints = [{ ...good, id: "bad", ...address }, good];
       const balancer = createLoadBalancer({ endpoints, policy: "round-robin" });
       const dispatcher = isInterceptor
-        ? new Agent().compose(balance(balancer))
-        : createBalancedDispatcher(balancer);
+        ? new Agent().compose(balance(balancer, { origins: ["http://orders"] }))
+        : createBalancedDispatcher(balancer, { origins: ["http://orders"] });
       for (let count = 0; count < 12; count++) {
         const { body } = await request("http://orders", { dispatcher, method: "POST", body: "x" });
         await body.dump();
@@ -65,7 +65,10 @@ describe("a synchronous callback that returns a promise", () => {
     const fake = new FakeBalancer([server.port]);
     fake.retriesLeft = 2;
     for (const callback of [resolvesFalse, rejects]) {
-      await using dispatcher = createBalancedDispatcher(fake.balancer, { [name]: callback });
+      await using dispatcher = createBalancedDispatcher(fake.balancer, {
+        origins: ["http://orders"],
+        [name]: callback,
+      });
       const response = request("http://orders", { dispatcher, method: "POST", body: "pay" });
       await expect(response).rejects.toThrow(`${name} ${PROMISE}`);
     }
@@ -168,7 +171,7 @@ describe("the proxy", () => {
   it("retries a PUT whose body express.raw() has stored", async () => {
     const dropping = await serve((incoming) => incoming.socket.destroy());
     const echo = await serve((incoming, response) => incoming.pipe(response));
-    const { fake, proxy } = await proxied([dropping.port, echo.port]);
+    const { fake, proxy } = await proxied([dropping.port, echo.port], { isIdempotent: () => true });
     fake.retriesLeft = 1;
     const port = await listen(
       createServer(express().use(express.raw({ type: () => true }), proxy)),

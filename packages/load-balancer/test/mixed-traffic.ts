@@ -267,7 +267,7 @@ class Run {
     const startedAtMs = this.#nowMs;
     const affinity = this.#sessions.get(key);
     const context: PickContext = {
-      hashKey: `${key}`,
+      ...(core.policy.keyedChooser && { hashKey: `${key}` }),
       ...(affinity && { affinity }),
       ...(tried && { exclude: tried }),
     };

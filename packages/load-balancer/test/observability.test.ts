@@ -100,7 +100,10 @@ describe.each([false, true])("HTTP attempts, with instrumented undici: %s", (isI
   it("the dispatcher sends one traceparent, for any form of headers and from a pool's queue", async () => {
     const { tracer, received, ports } = await setUp();
     const fake = Object.assign(new FakeBalancer(ports), { retriesLeft: Infinity });
-    await using dispatcher = createBalancedDispatcher(fake.balancer, { pool: { connections: 1 } });
+    await using dispatcher = createBalancedDispatcher(fake.balancer, {
+      origins: ["http://service"],
+      pool: { connections: 1 },
+    });
     const pairs = Object.entries(incoming);
     const forms = { list: pairs.flat(), map: new Map(pairs), object: incoming };
     const responses = Object.entries(forms).map(([caller, headers]) =>
@@ -123,7 +126,7 @@ describe.each([false, true])("HTTP attempts, with instrumented undici: %s", (isI
     const dispatcher = agent.compose(
       (dispatch) => (options, handler) =>
         dispatch({ ...options, headers: { ...(options.headers as object), "x-id": "7" } }, handler),
-      balance(fake.balancer),
+      balance(fake.balancer, { origins: ["http://service"] }),
     );
     await (await tracer.as("alice", () => request("http://service", { dispatcher }))).body.text();
     expect(received).toEqual(expected("alice"));

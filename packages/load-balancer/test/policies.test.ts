@@ -6,7 +6,7 @@ for (const kind of POLICY_NAMES) policyCompliance({ kind });
 
 describe("round robin", () => {
   it("picks the endpoints in rotation", () => {
-    const harness = new PolicyHarness({ kind: "round-robin" }, [5, 1, 1]);
+    const harness = new PolicyHarness({ kind: "round-robin" }, [5, 5, 5]);
     expect(Array.from({ length: 7 }, () => harness.pick(0))).toEqual([0, 1, 2, 0, 1, 2, 0]);
   });
 });

@@ -2,7 +2,7 @@ import { seededRandom } from "@quorate/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Fleet } from "../src/core/fleet.ts";
-import type { Chooser, Policy } from "../src/core/policy.ts";
+import type { Chooser, KeyedChooser, Policy } from "../src/core/policy.ts";
 import { createPolicy, type PolicyOptions } from "../src/core/policy-options.ts";
 
 /** Drives a policy and its fleet the way the balancer does. */
@@ -10,11 +10,13 @@ export class PolicyHarness {
   readonly fleet = new Fleet();
   readonly policy: Policy;
   readonly chooser: Chooser;
+  readonly keyed: KeyedChooser | undefined;
   slots: number[];
 
   constructor(options: PolicyOptions, weights: readonly number[], seed = 1) {
     this.policy = createPolicy(options, this.fleet, seededRandom(seed));
     this.chooser = this.policy.chooser();
+    this.keyed = this.policy.keyedChooser?.();
     this.slots = weights.map((weight, at) => this.join(`e${at}`, weight));
     this.use(this.slots);
   }
@@ -27,11 +29,16 @@ export class PolicyHarness {
 
   use(slots: readonly number[]): void {
     this.slots = [...slots];
-    this.chooser.update({ slots: Int32Array.from(slots), count: slots.length });
+    const candidates = { slots: Int32Array.from(slots), count: slots.length };
+    this.chooser.update(candidates);
+    this.keyed?.update(candidates);
   }
 
   pick(nowMs: number, hashKey?: string): number {
-    const slot = this.chooser.pick(nowMs, hashKey === undefined ? undefined : { hashKey });
+    const slot =
+      this.keyed && hashKey !== undefined
+        ? this.keyed.pick(hashKey)
+        : this.chooser.pick(nowMs, undefined);
     this.fleet.begin(slot);
     this.policy.started?.(slot, nowMs);
     return slot;

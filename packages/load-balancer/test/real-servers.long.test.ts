@@ -101,7 +101,10 @@ describe("five server processes under load that are killed, paused, slow or fail
       await using balancer = balancerOver(servers);
       balancer.onChange((event) => ledger.event(event));
       await balancer.start();
-      const dispatcher = createBalancedDispatcher(balancer, { pool: { headersTimeout: 800 } });
+      const dispatcher = createBalancedDispatcher(balancer, {
+        origins: ["http://orders"],
+        pool: { headersTimeout: 800 },
+      });
       let running = true;
       const callers = Array.from({ length: CALLERS }, (_, at) =>
         caller(dispatcher, `c${at}`, tally, () => running),

@@ -22,7 +22,7 @@ const CLIENTS: Record<string, (balancer: LoadBalancer) => Promise<Send>> = {
       { idempotent: true },
     ),
   "the dispatcher": async (balancer) => {
-    const dispatcher = createBalancedDispatcher(balancer);
+    const dispatcher = createBalancedDispatcher(balancer, { origins: ["http://orders"] });
     onTestFinished(() => dispatcher.destroy());
     return () => fetch("http://orders/", { dispatcher });
   },

@@ -7,7 +7,6 @@ import { createProxyHandler, type ProxyHandlerOptions } from "@quorate/load-bala
 import type { FastifyInstance } from "fastify";
 import type { TlsFiles } from "../nodes/machines/certificates.ts";
 import type { ForwardedRoute } from "./http/forwarded-route.ts";
-import { isReadMethod } from "./http/route-name.ts";
 import { ADMIN_PATH, READY_PATH, RESPONSE_GRACE_MS, WORKED_MS } from "./http/service-protocol.ts";
 import { guardRepeats } from "./repeat-guard.ts";
 import {
@@ -49,8 +48,6 @@ export function proxyService(
     // A parameter, such as a key, may contain an encoded slash.
     encodedSlashes: "forward",
     ...proxy,
-    // Even an idempotent write can undo a later one if its first attempt finishes late.
-    isIdempotent: ({ method = "" }) => isReadMethod(method),
     isFailure: isInstanceFailure,
     connectFailureStatus: 503,
     headersTimeoutMs: requestTimeoutMs + RESPONSE_GRACE_MS,

@@ -49,7 +49,10 @@ export function quorate(options: Pick<LoadBalancerOptions, "policy"> = {}): Cont
       attemptTimeoutMs: timeoutMs,
       isFailure: (status: number) => RETRIED_STATUSES.includes(status),
     };
-    const dispatcher = createBalancedDispatcher(balancer, settings);
+    const dispatcher = createBalancedDispatcher(balancer, {
+      origins: ["http://servers"],
+      ...settings,
+    });
     const stop = async (): Promise<void> => {
       await dispatcher.destroy();
       await balancer.stop();

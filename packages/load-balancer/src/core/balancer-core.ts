@@ -15,6 +15,7 @@ import { Fleet } from "./fleet.ts";
 import { type LaneOptions, Lanes } from "./lanes.ts";
 import { isUsable, type Member, effectiveWeight } from "./member.ts";
 import { OutlierDetector, type OutlierOptions } from "./outlier-detector.ts";
+import { HashingChooser } from "./policies/hashing.ts";
 import type { Chooser, MakePolicy, Policy } from "./policy.ts";
 import { createPolicy, type PolicyOptions } from "./policy-options.ts";
 import { isResponse, type Result } from "./result.ts";
@@ -102,9 +103,9 @@ export class BalancerCore {
     };
     this.#lanes = new Lanes(
       chooser,
+      () => this.policy.keyedChooser?.() ?? new HashingChooser(this.fleet),
       new BufferedRandom(random.fork("lanes")),
       options,
-      this.policy.hashes === true,
     );
     this.#retryTarget = new RetryTarget(this.#lanes, this.fleet, this.#members, this.avoidance);
     const { outlierDetection = {} } = options;
@@ -176,7 +177,12 @@ export class BalancerCore {
     this.#refresh(nowMs);
     if (this.#lanes.isEmpty) throw this.#noCandidateError();
     let slot = this.#affinitySlot(context);
-    if (slot < 0) slot = this.#lanes.choose(context?.hashKey ?? undefined).pick(nowMs, context);
+    if (slot < 0) {
+      const key = context?.hashKey ?? undefined;
+      const lanes = this.#lanes;
+      slot =
+        key === undefined ? lanes.choose().pick(nowMs, context) : lanes.chooseFor(key).pick(key);
+    }
     if (context?.exclude?.size) {
       slot = this.#retryTarget.choose(slot, context.exclude, nowMs, context);
     }

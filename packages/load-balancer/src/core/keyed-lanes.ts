@@ -46,7 +46,7 @@ export class KeyedLanes {
 
   update(lanes: readonly PlacedLane[]): void {
     this.#version++;
-    this.#claims = claimsOf(lanes);
+    this.#claims = lanes.length > 1 ? claimsOf(lanes) : [];
   }
 
   /** Returns the position of the key's lane among those of `update`. */

@@ -1,7 +1,7 @@
 import type { Key } from "@quorate/consistent-hashing";
 import type { Random } from "@quorate/runtime";
 import { KeyedLanes, type Place, type PlacedLane } from "./keyed-lanes.ts";
-import type { Chooser, KeyedChooser } from "./policy.ts";
+import type { Candidates, Chooser, KeyedChooser } from "./policy.ts";
 import { priorityLoads } from "./priority-loads.ts";
 
 /** The options that divide requests among priorities and zones. See `LoadBalancerOptions`. */
@@ -41,7 +41,10 @@ interface Layout {
 
 interface Lane {
   readonly name: string;
+  readonly candidates: Candidates;
   readonly chooser: Chooser;
+  /** Brought up to date by the first request with a key, so that other traffic builds no table. */
+  table: KeyedChooser | undefined;
   /** The sum of the shares of this lane and all earlier ones, from 0 to 1. */
   readonly cumulativeShare: number;
 }
@@ -55,10 +58,12 @@ const MAX_REPLACEABLE = 16;
  */
 export class Lanes {
   readonly #createChooser: () => Chooser;
+  readonly #createTable: () => KeyedChooser;
   readonly #random: Random;
   readonly #options: LaneOptions;
   readonly #choosers = new Map<string, Chooser>();
-  readonly #keyed: KeyedLanes | undefined;
+  readonly #tables = new Map<string, KeyedChooser>();
+  readonly #keyed: KeyedLanes;
   #members: readonly LaneMember[] = [];
   #lanes: readonly Lane[] = [];
   /** The candidates that receive requests, followed by the standby groups in order of priority. */
@@ -73,8 +78,14 @@ export class Lanes {
   /** The failing endpoints before the last lane, for which their own or a later lane has a working one. */
   replaceable: ReadonlySet<number> = new Set();
 
-  constructor(createChooser: () => Chooser, random: Random, options: LaneOptions, hashes: boolean) {
-    this.#keyed = hashes ? new KeyedLanes(createChooser as () => KeyedChooser) : undefined;
+  constructor(
+    createChooser: () => Chooser,
+    createTable: () => KeyedChooser,
+    random: Random,
+    options: LaneOptions,
+  ) {
+    this.#keyed = new KeyedLanes(createTable);
+    this.#createTable = createTable;
     this.#createChooser = createChooser;
     this.#random = random;
     this.#options = options;
@@ -84,26 +95,24 @@ export class Lanes {
     return this.#lanes.length === 0;
   }
 
-  /**
-   * Picks a lane by the key if the policy hashes, and otherwise at random. Both are weighted by
-   * share. Must not be called while `isEmpty` is true.
-   */
-  choose(key: Key | undefined): Chooser {
+  /** Picks a lane at random, weighted by share. Must not be called while `isEmpty` is true. */
+  choose(): Chooser {
     const lanes = this.#lanes;
     if (lanes.length === 1) return (lanes[0] as Lane).chooser;
-    if (this.#keyed && key !== undefined) return (lanes[this.#keyed.laneOf(key)] as Lane).chooser;
     const uniform = this.#random.next();
     for (const lane of lanes) if (uniform < lane.cumulativeShare) return lane.chooser;
     return (lanes.at(-1) as Lane).chooser;
   }
 
-  get hashes(): boolean {
-    return this.#keyed !== undefined;
+  /** Same as `choose`, but the key determines the lane. */
+  chooseFor(key: Key): KeyedChooser {
+    const lanes = this.#lanes;
+    return this.#tableOf(lanes[lanes.length === 1 ? 0 : this.#keyed.laneOf(key)] as Lane);
   }
 
-  /** Returns an accepted slot from the key's lane, or -1. The policy must hash. */
+  /** Returns an accepted slot from the key's lane, or -1. */
   pickAmong(key: Key, accepts: (slot: number) => boolean): number {
-    return (this.choose(key) as KeyedChooser).pickAmong(key, accepts);
+    return this.chooseFor(key).pickAmong(key, accepts);
   }
 
   /** Same as `pickAmong`, in the lane that the key would have if these slots were ejected. */
@@ -114,13 +123,11 @@ export class Lanes {
         ? { ...member, healthy: false, usable: false }
         : member,
     );
-    const plan = this.#keyed!.laneAmong(this.#layOut(members).active, key);
+    const plan = this.#keyed.laneAmong(this.#layOut(members).active, key);
     if (!plan) return -1;
     const slots = new Set(plan.slots);
-    const current = this.#lanes.find(({ name }) => name === plan.name)?.chooser as
-      | KeyedChooser
-      | undefined;
-    const table = current ?? this.#keyed!.tableOf(plan.place);
+    const current = this.#lanes.find(({ name }) => name === plan.name);
+    const table = current ? this.#tableOf(current) : this.#keyed.tableOf(plan.place);
     return table.pickAmong(key, (slot) => slots.has(slot) && accepts(slot));
   }
 
@@ -148,7 +155,7 @@ export class Lanes {
     const usable = slotsOf(others.filter((member) => member.usable));
     this.retrySlots = [...new Set([...this.candidateGroups.flat(), ...usable])];
     this.#activate(active);
-    this.#keyed?.update(active);
+    this.#keyed.update(active);
   }
 
   #layOut(members: readonly LaneMember[]): Layout {
@@ -219,10 +226,19 @@ export class Lanes {
     this.#lanes = plans.map(({ name, slots, share }) => {
       let chooser = this.#choosers.get(name);
       if (chooser === undefined) this.#choosers.set(name, (chooser = this.#createChooser()));
-      chooser.update({ slots: Int32Array.from(slots), count: slots.length });
+      const candidates = { slots: Int32Array.from(slots), count: slots.length };
+      chooser.update(candidates);
       cumulativeShare += share / total;
-      return { name, chooser, cumulativeShare };
+      return { name, candidates, chooser, table: undefined, cumulativeShare };
     });
+  }
+
+  #tableOf(lane: Lane): KeyedChooser {
+    if (lane.table) return lane.table;
+    const table = this.#tables.get(lane.name) ?? this.#createTable();
+    this.#tables.set(lane.name, table);
+    table.update(lane.candidates);
+    return (lane.table = table);
   }
 }
 

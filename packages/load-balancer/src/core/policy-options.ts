@@ -6,8 +6,7 @@ import { Hashing } from "./policies/hashing.ts";
 import { LeastRequests, TwoChoices } from "./policies/least-requests.ts";
 import { PeakEwma } from "./policies/peak-ewma.ts";
 import { Prequal, type PrequalOptions } from "./policies/prequal.ts";
-import { RandomPolicy, WeightedRandom } from "./policies/random.ts";
-import { RoundRobin } from "./policies/round-robin.ts";
+import { WeightedRandom } from "./policies/random.ts";
 import { SmoothWeightedRoundRobin } from "./policies/smooth-weighted-round-robin.ts";
 import type { Policy } from "./policy.ts";
 
@@ -29,7 +28,8 @@ export interface LeastRequestsOptions {
 }
 
 /**
- * A policy and its options. Each policy picks as follows:
+ * A policy and its options. A request with a `hashKey` goes to the key's owner under every policy.
+ * Otherwise they pick as follows:
  *
  * - `adaptive`: the lowest average latency × ((in flight + 1) / weight)² among all endpoints.
  * - `least-response-time`: the same without the square.
@@ -38,9 +38,9 @@ export interface LeastRequestsOptions {
  * - `prequal`: the fastest endpoint that is not busy, according to probes of the servers' load.
  * - `least-requests`: the fewest requests in flight relative to weight, among all endpoints.
  * - `two-choices`: the same, between two random endpoints.
- * - `round-robin`, `random`: in rotation, or at random. Weights are ignored.
- * - `weighted-round-robin`, `weighted-random`: the same, in proportion to weight.
- * - `ring-hash`, `maglev`: the endpoint that owns the request's `hashKey`.
+ * - `round-robin`, `random`: in rotation, or at random, in proportion to weight.
+ * - `weighted-round-robin`, `weighted-random`: the same as those two.
+ * - `ring-hash`, `maglev`: at random. They differ in the table that assigns keys to owners.
  * - `bounded-load`: the same as `ring-hash`, but keys skip a busy endpoint.
  */
 export type PolicyOptions =
@@ -89,11 +89,9 @@ export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Rando
     case "adaptive":
       return new Adaptive(fleet, random, options, true);
     case "round-robin":
-      return new RoundRobin();
     case "weighted-round-robin":
       return new SmoothWeightedRoundRobin(fleet);
     case "random":
-      return new RandomPolicy(random);
     case "weighted-random":
       return new WeightedRandom(fleet, random);
     case "least-requests":

@@ -20,8 +20,11 @@ export interface Chooser {
   pick(nowMs: number, context: PickContext | undefined): number;
 }
 
-/** The chooser of a policy that picks by key. */
-export interface KeyedChooser extends Chooser {
+/** Picks for the requests that have a `hashKey`. */
+export interface KeyedChooser {
+  update(candidates: Candidates): void;
+  /** Returns the slot of a candidate. Must not allocate. */
+  pick(key: Key): number;
   /** Load does not affect the owner. */
   ownerOf(key: Key): number;
   /** Same as `pick`, but skips the candidates that are not accepted. Returns -1 if none is left. */
@@ -42,8 +45,8 @@ export interface Policy {
    */
   readonly followsLoad?: boolean;
   chooser(): Chooser;
-  /** Whether the policy picks by `hashKey`. Each of its choosers is then a `KeyedChooser`. */
-  readonly hashes?: boolean;
+  /** Without it, keys are placed on a hash ring. */
+  keyedChooser?(): KeyedChooser;
   /** Called when a slot is assigned to a new endpoint. Resets the slot's statistics. */
   joined?(slot: number, nowMs: number): void;
   started?(slot: number, nowMs: number): void;

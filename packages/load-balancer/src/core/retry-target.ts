@@ -41,7 +41,7 @@ export class RetryTarget {
    * 4. `drawn` if it is available, otherwise the same as 3 without exclusions.
    */
   choose(drawn: number, exclude: ReadonlySet<string>, nowMs: number, context: PickContext): number {
-    const key = this.#lanes.hashes ? (context.hashKey ?? undefined) : undefined;
+    const key = context.hashKey ?? undefined;
     const next =
       key === undefined
         ? this.#redraw(drawn, exclude, nowMs, context)
@@ -78,7 +78,7 @@ export class RetryTarget {
     let slot = drawn;
     for (let draw = 0; draw < MAX_DRAWS; draw++) {
       if (this.#isAvailable(slot, exclude)) return slot;
-      slot = this.#lanes.choose(undefined).pick(nowMs, context);
+      slot = this.#lanes.choose().pick(nowMs, context);
     }
     return -1;
   }

@@ -1,8 +1,7 @@
 /**
  * An endpoint may normalize a path such as "//admin", and so serve one that the gateway's guards,
  * its routes and access checks by path, have not seen. By default, such a path is therefore
- * forwarded only if there can be no guard. An encoded slash only causes a warning, because many
- * APIs use one inside a parameter.
+ * forwarded only if there can be no guard.
  */
 import type { EventEmitter } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";

@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { type Clock, pause } from "@quorate/runtime";
 import { stopListening } from "@quorate/runtime/internal";
+import { closeIdleSockets } from "./server-sockets.ts";
 
 /** The parts of a `node:http` or `node:https` server that a drain uses. */
 export type DrainedServer = Pick<
@@ -36,7 +37,7 @@ export async function drainServer(
     await pause(clock, timeoutMs, [], closed);
     if (isClosed) return 0;
     endStreams();
-    server.closeIdleConnections();
+    closeIdleSockets(server);
   }
   return new Promise((resolve) => server.getConnections((_, count) => resolve(count ?? 0)));
 }

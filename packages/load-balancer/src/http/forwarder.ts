@@ -27,7 +27,12 @@ import { Exchange, type ExchangeContext } from "./exchange.ts";
 import { type RequestParts, runRequestHook } from "./hooks.ts";
 import type { ProxySettings } from "./options.ts";
 import { requestBody } from "./request-body.ts";
-import { parseClientHead, upstreamHeaders } from "./request-headers.ts";
+import {
+  type ClientHead,
+  nominatedHeader,
+  parseClientHead,
+  upstreamHeaders,
+} from "./request-headers.ts";
 import { isAddressedToProxy, requestTarget } from "./request-target.ts";
 import { CookieAffinity, headerAffinity } from "./session-affinity.ts";
 import { chooseProtocol, upgradeOffer } from "./upgrade.ts";
@@ -50,7 +55,6 @@ export class Forwarder {
   readonly #pipelined = new WeakMap<object, number>();
   readonly #listeners: readonly unknown[];
   #hasWarnedOfRedirects = false;
-  #hasWarnedOfSlashes = false;
   /** Ends the wait of `#close` when no exchange is left in flight. */
   #onDrained: (() => void) | undefined;
   /** Resolves once every server that was passed to `drain` is empty or out of time. */
@@ -220,6 +224,7 @@ export class Forwarder {
     const { url = "/" } = request;
     const location = this.#checkPath(request);
     if (location !== undefined) return redirect(request, response, location);
+    this.#checkHeaders(request, head);
     let parts: RequestParts = {
       path: requestTarget(request, settings.rewritePath),
       headers: upstreamHeaders(request, head, settings),
@@ -260,7 +265,7 @@ export class Forwarder {
    * @throws {RefusedRequest} 400 if the options reject the path, or it cannot be redirected.
    */
   #checkPath(request: IncomingMessage): string | undefined {
-    const { allowDotSegments, ambiguousPaths } = this.#settings;
+    const { allowDotSegments, ambiguousPaths, encodedSlashes } = this.#settings;
     const { url = "/" } = request;
     // It differs from `url` if Express has removed a mount path.
     const target = clientTarget(request);
@@ -268,11 +273,13 @@ export class Forwarder {
       rejectDotSegments(url);
       if (target !== url) rejectDotSegments(target);
     }
-    if (hasEncodedSlash(target)) this.#checkEncodedSlash(request);
+    if (encodedSlashes !== "forward" && hasEncodedSlash(target)) {
+      if (encodedSlashes === "reject" || this.#mayGuardPaths(request)) throw encodedSlashError();
+    }
     const ambiguity = ambiguityOf(target);
     if (ambiguity === undefined) return undefined;
     if (ambiguousPaths === "reject") throw ambiguityError(ambiguity);
-    if (!this.#mayBeGuarded(request)) return undefined;
+    if (!this.#mayGuardPaths(request)) return undefined;
     const location = normalizeTarget(target);
     if (location === undefined) throw ambiguityError(ambiguity);
     if (!this.#hasWarnedOfRedirects) {
@@ -286,30 +293,36 @@ export class Forwarder {
     return location;
   }
 
-  /** @throws {RefusedRequest} 400 with `encodedSlashes: "reject"`. */
-  #checkEncodedSlash(request: IncomingMessage): void {
-    const { encodedSlashes } = this.#settings;
-    if (encodedSlashes === "reject") throw encodedSlashError();
-    if (encodedSlashes === "forward" || this.#hasWarnedOfSlashes) return;
-    if (!this.#mayBeGuarded(request)) return;
-    this.#hasWarnedOfSlashes = true;
-    emitWarning(
-      "QUORATE_AMBIGUOUS_PATH",
-      "the proxy forwards paths with an encoded slash or a backslash, such as /api%2fadmin, which " +
-        'can bypass a guard; set encodedSlashes: "reject", or "forward" if no guard depends on ' +
-        "the path or your endpoints do not read them as slashes",
-    );
+  /**
+   * Checks that the endpoint receives the headers that a guard has seen.
+   *
+   * @throws {RefusedRequest} 400 if the request would lose a header or change its host.
+   */
+  #checkHeaders(request: IncomingMessage, head: ClientHead): void {
+    const { connectionHeaders } = this.#settings;
+    const name = connectionHeaders === "remove" ? undefined : nominatedHeader(request, head);
+    if (name !== undefined && this.#mayBeGuarded(request)) {
+      const remedy = 'the proxy removes such headers only with connectionHeaders: "remove"';
+      throw new RefusedRequest(400, `Connection lists the header ${name}; ${remedy}`);
+    }
+    if (head.hasOtherHost && this.#mayBeGuarded(request)) {
+      throw new RefusedRequest(400, "the Host header differs from the host in the request target");
+    }
   }
 
   /**
-   * Whether the gateway may have a guard: a route or access check that depends on the path. An
-   * endpoint that normalizes the path could then serve one that the guard has not seen. A rewrite
-   * hook or any other listener of the server may be a guard, unless the options rule that out.
+   * Whether the gateway may have a guard: a route or access check that precedes the proxy. A
+   * rewrite hook or any other listener of the server may be one.
    */
   #mayBeGuarded(request: IncomingMessage): boolean {
-    const { allowDotSegments, ambiguousPaths, rewritePath, rewriteRequest } = this.#settings;
-    if (allowDotSegments || ambiguousPaths === "forward") return false;
+    const { rewritePath, rewriteRequest } = this.#settings;
     return Boolean(rewritePath ?? rewriteRequest) || !hasOnlyListeners(request, this.#listeners);
+  }
+
+  /** Whether a guard may depend on the path, which two of the options rule out. */
+  #mayGuardPaths(request: IncomingMessage): boolean {
+    const { allowDotSegments, ambiguousPaths } = this.#settings;
+    return !allowDotSegments && ambiguousPaths !== "forward" && this.#mayBeGuarded(request);
   }
 
   #pickContext(request: IncomingMessage, stickyId: string | undefined): PickContext | undefined {

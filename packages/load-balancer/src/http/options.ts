@@ -2,11 +2,10 @@ import type { IncomingMessage } from "node:http";
 import { emitWarning } from "@quorate/runtime/internal";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { Pool } from "undici";
-import { warnOfIgnored } from "../ignored-options.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
 import type { BalanceOptions } from "../undici/options.ts";
-import { MAX_TIMEOUT_MS, TIMEOUT } from "../validation.ts";
+import { conflict, MAX_TIMEOUT_MS, TIMEOUT } from "../validation.ts";
 import type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";
 import type { SessionAffinity } from "./session-affinity.ts";
 
@@ -40,10 +39,11 @@ export interface ProxyHandlerOptions extends Pick<
   /** Returns a request's hash key, priority or other pick context. `affinity` is added to it. */
   readonly context?: (request: IncomingMessage) => PickContext | undefined;
   /**
-   * Returns whether a request may be sent again after an endpoint may have received it. Exclude a
-   * PUT or DELETE if its first attempt could finish late and undo a later write.
+   * Returns whether a request may be sent again after an endpoint may have received it. A PUT or
+   * DELETE is not repeated by default, because its first attempt could finish late and undo a later
+   * write.
    *
-   * @default true for GET, HEAD, OPTIONS, TRACE, PUT and DELETE (RFC 9110 §9.2.2)
+   * @default true for GET, HEAD and OPTIONS
    */
   readonly isIdempotent?: (request: IncomingMessage) => boolean;
   /** Sends the requests of one session to the same endpoint. @default none */
@@ -79,10 +79,16 @@ export interface ProxyHandlerOptions extends Pick<
    * with 400. An endpoint that reads them as slashes serves `/api/admin` for `/api%2fadmin`, which
    * a guard for `/api/admin` does not match.
    *
-   * By default, the path is forwarded. If there can be a guard, the first one causes a process
-   * warning, except with `allowDotSegments` or `ambiguousPaths: "forward"`.
+   * By default, the path is rejected if there can be a guard, as for `ambiguousPaths`, and is
+   * forwarded otherwise.
    */
   readonly encodedSlashes?: "forward" | "reject";
+  /**
+   * Set this to `"remove"` to drop the end-to-end headers that a request lists in Connection, even
+   * if there can be a guard. By default such a request then gets 400, because a client could remove
+   * a header that middleware has checked or set.
+   */
+  readonly connectionHeaders?: "remove";
   /** Maps the path and query. The result must start with "/". @default unchanged */
   readonly rewritePath?: (path: string) => string;
   /**
@@ -131,7 +137,7 @@ export interface ProxyHandlerOptions extends Pick<
   readonly maxResponseHeaderBytes?: number;
   /** Protocols that clients may upgrade to. Other offers are ignored. @default ["websocket"] */
   readonly upgrades?: readonly string[];
-  /** Options for each endpoint's undici `Pool`, such as TLS. The timeouts above take precedence. */
+  /** Options for each endpoint's undici `Pool`, such as TLS, but not those set above. */
   readonly pool?: Pool.Options;
   /**
    * Called when the proxy sends an error response of its own, with the status that it sent. If the
@@ -195,6 +201,7 @@ const RULES: OptionRules<ProxyHandlerOptions> = {
   allowDotSegments: is.boolean,
   ambiguousPaths: is.oneOf("forward", "reject"),
   encodedSlashes: is.oneOf("forward", "reject"),
+  connectionHeaders: is.oneOf("remove"),
   rewritePath: is.function,
   rewriteRequest: is.function,
   rewriteResponse: is.function,
@@ -223,7 +230,7 @@ export function resolveOptions(options: ProxyHandlerOptions): ProxySettings {
   const { trust = false, xForwarded = true, forwarded = false, via = "quorate" } = forwarding;
   for (const [name, own] of Object.entries(REPLACED_POOL_OPTIONS)) {
     if (Reflect.get(given.pool ?? {}, name) !== undefined)
-      warnOfIgnored(`pool.${name}`, "in the proxy", `set ${own}`);
+      throw conflict(`pool.${name}`, "in the proxy", `set ${own}`);
   }
   return {
     ...DEFAULTS,
@@ -243,9 +250,9 @@ function resolveAffinity(affinity: SessionAffinity): SessionAffinity {
   }
   const { cookie, attributes, header } = Object.fromEntries(entries);
   if (attributes && !cookie)
-    warnOfIgnored("affinity.attributes", "without affinity.cookie", "remove it");
+    throw conflict("affinity.attributes", "without affinity.cookie", "remove it");
   if (cookie && header)
-    warnOfIgnored("affinity.cookie", "with affinity.header", "remove one of them");
+    throw conflict("affinity.cookie", "with affinity.header", "remove one of them");
   return Object.fromEntries(entries) as SessionAffinity;
 }
 

@@ -8,6 +8,7 @@ import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import { askToLeave, type DrainedServer } from "./drain-server.ts";
 import { Forwarder } from "./forwarder.ts";
 import { type ProxyHandlerOptions, resolveOptions } from "./options.ts";
+import { trackSockets } from "./server-sockets.ts";
 import { listenForUpgrades, serveUpgrade } from "./upgrade.ts";
 
 /** Replaceable dependencies of a proxy handler. */
@@ -58,7 +59,7 @@ const forwarders = new WeakMap<object, Forwarder>();
 /**
  * Creates a reverse proxy for a balancer's endpoints.
  *
- * Idempotent requests are retried and hedged according to the balancer's options, unless they
+ * Reads are retried and hedged according to the balancer's options, unless they
  * stream a body that is longer than `maxRetryBodyBytes` or not yet fully read. Any other request is
  * retried only if none of it was sent.
  *
@@ -97,6 +98,7 @@ export function createProxyHandler(
     };
   };
   const close = (): Promise<void> => forwarder.close();
+  trackSockets();
   forwarders.set(handler, forwarder);
   const lifecycle = { close, stop: close, [Symbol.asyncDispose]: close };
   const metrics = (): BalancerMetrics => balancer.metrics();

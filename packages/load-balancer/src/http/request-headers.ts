@@ -13,6 +13,8 @@ export interface ClientHead {
   readonly positions: ReadonlyMap<string, number>;
   /** The host of an absolute request target, or else the Host header. */
   readonly host: string | undefined;
+  /** Whether an absolute target overrides a different Host header (RFC 9112 §3.2.2). */
+  readonly hasOtherHost: boolean;
   /** Lower-case names of the headers that Connection marks as hop-by-hop. */
   readonly hopByHop: readonly string[];
   readonly hasBody: boolean;
@@ -81,13 +83,28 @@ export function parseClientHead(request: IncomingMessage): ClientHead {
   const isAdapted = lacksRawHeaders(request);
   if (isAdapted) length = headers["content-length"]?.toString();
   const authority = targetHost(request) ?? (isAdapted ? headers.host : undefined);
+  const hasOtherHost =
+    authority !== undefined && host !== undefined && authority.toLowerCase() !== host.toLowerCase();
   if (authority !== undefined) host = validHost(authority);
   const contentLength = parseLength(length, coding);
   // Fastify's `inject` announces no streamed body.
   const mayStream = isInjected(request) && /^(POST|PUT|PATCH)$/.test(method);
   const hasBody =
     contentLength === undefined ? coding !== undefined || mayStream : contentLength > 0;
-  return { positions, host, hopByHop, hasBody, contentLength, acceptsTrailers };
+  return { positions, host, hasOtherHost, hopByHop, hasBody, contentLength, acceptsTrailers };
+}
+
+/**
+ * Returns an end-to-end header that the client has sent and listed in Connection. Removing it would
+ * hide it from the endpoint, although middleware may have checked it, or set the same value.
+ */
+export function nominatedHeader(request: IncomingMessage, head: ClientHead): string | undefined {
+  return head.hopByHop.find((name) => {
+    const at = head.positions.get(name);
+    // An offer to upgrade to h2c must list HTTP2-Settings (RFC 7540 §3.2.1).
+    if (at === undefined || name === "http2-settings" || NOT_COPIED.has(name)) return false;
+    return isClientValue(request.rawHeaders, at, name, request.headers[name]);
+  });
 }
 
 /**
@@ -140,6 +157,7 @@ function isClientValue(
   value: unknown,
 ): value is string {
   if (value === rawHeaders[at + 1]) return true;
+  if (name === "host") return false; // It has only one line.
   return typeof value === "string" && headerValues(rawHeaders, name).join(", ").startsWith(value);
 }
 

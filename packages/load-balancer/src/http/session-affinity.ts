@@ -9,8 +9,7 @@ import type { PickContext } from "../pick.ts";
  *
  * - `cookie`: the proxy sets this cookie to a digest of the endpoint's ID, so clients do not see
  *   the ID itself. If the endpoint becomes unhealthy or keeps failing, the session moves to another one.
- * - `header`: the header's value is the hash key for the ring hash, Maglev and bounded-load
- *   policies. Other policies ignore it, with a warning.
+ * - `header`: the header's value is the request's `hashKey`.
  */
 export type SessionAffinity =
   | {
@@ -28,8 +27,8 @@ export class CookieAffinity {
   readonly #balancer: LoadBalancer;
   readonly #name: string;
   readonly #attributes: string;
-  /** IDs of the current endpoints, by cookie value. */
-  #ids = new Map<string, string>();
+  /** IDs of the current endpoints, by cookie value. Rebuilt on the first use after a change. */
+  #ids: ReadonlyMap<string, string> | undefined;
   readonly #unsubscribe: () => void;
 
   constructor(
@@ -40,9 +39,8 @@ export class CookieAffinity {
     this.#balancer = balancer;
     this.#name = name;
     this.#attributes = attributes;
-    this.#indexEndpoints();
     this.#unsubscribe = balancer.onChange(({ type }) => {
-      if (type === "added" || type === "removed") this.#indexEndpoints();
+      if (type === "added" || type === "removed") this.#ids = undefined;
     });
   }
 
@@ -54,6 +52,7 @@ export class CookieAffinity {
   endpointId(request: IncomingMessage): string | undefined {
     const { cookie } = request.headers;
     if (cookie === undefined) return undefined;
+    this.#ids ??= new Map(this.#balancer.endpoints.map(({ endpoint: { id } }) => [digest(id), id]));
     for (const pair of cookie.split(";")) {
       const at = pair.indexOf("=");
       if (pair.slice(0, at).trim() === this.#name) return this.#ids.get(pair.slice(at + 1).trim());
@@ -64,10 +63,6 @@ export class CookieAffinity {
   /** Returns a Set-Cookie value, unless the client's cookie already names this endpoint. */
   setCookie(stickyId: string | undefined, { id }: Endpoint): string | undefined {
     return id === stickyId ? undefined : `${this.#name}=${digest(id)}${this.#attributes}`;
-  }
-
-  #indexEndpoints(): void {
-    this.#ids = new Map(this.#balancer.endpoints.map(({ endpoint: { id } }) => [digest(id), id]));
   }
 }
 

@@ -329,7 +329,7 @@ export class AttemptHandler implements RawHandler {
     this.#enter("delivering");
     this.#status = status;
     this.#headers = headers;
-    this.#request.attemptWon(this, status, headers);
+    this.#request.attemptWon(this);
     this.#caller.onEndpoint?.(this.pick.endpoint);
   }
 }

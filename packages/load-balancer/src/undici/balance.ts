@@ -15,7 +15,6 @@ import {
 } from "./options.ts";
 import { type RawDispatcher, rawDispatcher } from "./raw-dispatcher.ts";
 import { routeRequest } from "./route-request.ts";
-import { ServiceOrigins } from "./service-origins.ts";
 
 /**
  * Creates an undici interceptor that balances requests: `new Agent().compose(balance(balancer))`.
@@ -40,11 +39,9 @@ export function balance(
     DEPENDENCY_RULES,
   );
   const settings = withDefaults(checked);
-  const origins = new ServiceOrigins(checked.origins);
   const through = (next: RawDispatcher): Balancing => ({
     balancer,
     settings,
-    origins,
     clock,
     send: (request, attempt) => {
       const origin = endpointOrigin(attempt.pick.endpoint);

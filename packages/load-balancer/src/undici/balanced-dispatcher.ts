@@ -22,7 +22,6 @@ import {
 import { acceptingRawHandlers, rawDispatcher, withOwnFormData } from "./raw-dispatcher.ts";
 import type { RawHandler } from "./raw-handler.ts";
 import { routeRequest } from "./route-request.ts";
-import { ServiceOrigins } from "./service-origins.ts";
 
 /** Options for `createBalancedDispatcher`. */
 export interface BalancedDispatcherOptions extends BalanceOptions {
@@ -69,8 +68,8 @@ const RULES: OptionRules<BalancedDispatcherOptions> = {
 /**
  * Creates a dispatcher for Node's `fetch`, undici's `fetch` and all other undici methods.
  *
- * The origin in a request's URL is a placeholder: the balancer chooses the endpoint, and the Host
- * header is the endpoint's unless the request sets one. A redirect to another host goes to that
+ * For a request to one of the `origins`, the balancer chooses the endpoint, and the Host header is
+ * the endpoint's unless the request sets one. A request or redirect to another host goes to that
  * host. Each endpoint gets a `Pool` on its first request, which is closed once the endpoint has
  * been removed and its last request has finished.
  *
@@ -123,7 +122,6 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
       balancer,
       clock,
       settings: withDefaults(options),
-      origins: new ServiceOrigins(options.origins),
       send: (request, attempt) => this.#send(request, attempt),
       sendExternal: (request, handler) => this.#sendExternal(request, handler),
       track: (work) => this.#track(work),

@@ -9,9 +9,9 @@ import type { Pick, PickContext } from "../pick.ts";
 import { synchronous } from "../synchronous.ts";
 import { addressError } from "./address-error.ts";
 import { AttemptHandler } from "./attempt-handler.ts";
+import { withCredentials } from "./endpoint-credentials.ts";
 import type { BalanceSettings } from "./options.ts";
-import type { RawHandler, RawHeaders } from "./raw-handler.ts";
-import type { ServiceOrigins } from "./service-origins.ts";
+import type { RawHandler } from "./raw-handler.ts";
 import { isReusable, StreamedBody } from "./streamed-body.ts";
 
 /** Work that a dispatcher waits for when it is closed, and aborts when it is destroyed. */
@@ -25,7 +25,6 @@ export interface PendingWork {
 export interface Balancing {
   readonly balancer: LoadBalancer;
   readonly settings: BalanceSettings;
-  readonly origins: ServiceOrigins;
   readonly clock: Clock;
   /** Sends an attempt to its endpoint. Returns the result of `Dispatcher.dispatch`. */
   readonly send: (request: Dispatcher.DispatchOptions, attempt: AttemptHandler) => boolean;
@@ -144,11 +143,10 @@ export class BalancedRequest {
   }
 
   /** Called before an attempt's response is delivered to the caller. Cancels the other attempts. */
-  attemptWon(attempt: AttemptHandler, status: number, headers: RawHeaders): void {
+  attemptWon(attempt: AttemptHandler): void {
     this.#winner = attempt;
     this.#remove(attempt);
     this.#settle();
-    this.#balancing.origins.observe(this.#options, status, headers);
     if (attempt.isHedge) this.#balancing.balancer.attempts.hedgeWon();
   }
 
@@ -196,7 +194,8 @@ export class BalancedRequest {
       );
     }
     const withBody = this.body && { ...this.#options, body: this.body.content };
-    const options = (withBody ?? this.#options) as Dispatcher.DispatchOptions;
+    const request = (withBody ?? this.#options) as Dispatcher.DispatchOptions;
+    const options = withCredentials(request, pick.endpoint);
     const { send } = this.#balancing;
     try {
       return attempt.trace ? attempt.trace.send(send, options, attempt) : send(options, attempt);

@@ -12,9 +12,8 @@ import { TIMEOUT } from "../validation.ts";
 export interface BalanceOptions {
   /**
    * The origins that stand for the balanced service, such as `["http://orders"]`. A request to any
-   * other origin goes to the host in its URL.
-   *
-   * @default every origin, except one that first appeared as the target of a redirect
+   * other origin goes to the host in its URL. Without this option, a request is balanced only if it
+   * has no origin or that of an endpoint, and any other fails with `invalid-option`.
    */
   readonly origins?: readonly string[];
   /** Returns the hash key, session affinity or priority of a request. Called once per request. */
@@ -22,8 +21,10 @@ export interface BalanceOptions {
   /**
    * Returns whether a request may be sent more than once. Called at most once per request.
    *
-   * @default the request's `idempotent` option, or else true for GET, HEAD, OPTIONS, TRACE, PUT and
-   * DELETE (RFC 9110 §9.2.2)
+   * A PUT or DELETE is not repeated by default, because its first attempt could finish late and undo
+   * a later write.
+   *
+   * @default the request's `idempotent` option, or else true for GET, HEAD, OPTIONS and TRACE
    */
   readonly isIdempotent?: (request: Dispatcher.DispatchOptions) => boolean;
   /**
@@ -78,6 +79,7 @@ export interface BalanceDependencies {
 export type BalanceSettings = Required<
   Omit<BalanceOptions, "context" | "origins" | "attemptTimeoutMs">
 > & {
+  readonly origins: ReadonlySet<string> | undefined;
   readonly context: BalanceOptions["context"] | undefined;
   readonly attemptTimeoutMs: number | undefined;
 };
@@ -105,17 +107,12 @@ export const DEPENDENCY_RULES: OptionRules<BalanceDependencies> = {
   clock: is.clock("setTimer"),
 };
 
-const IDEMPOTENT_METHODS: ReadonlySet<string> = new Set([
-  "GET",
-  "HEAD",
-  "OPTIONS",
-  "TRACE",
-  "PUT",
-  "DELETE",
-]);
+/** The safe methods of RFC 9110 §9.2.1. */
+const READ_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "TRACE"]);
 
 export function withDefaults(options: BalanceOptions): BalanceSettings {
   return {
+    origins: options.origins && new Set(options.origins.map((origin) => new URL(origin).origin)),
     context: options.context,
     isIdempotent: options.isIdempotent ?? isIdempotentByMethod,
     isFailure: options.isFailure ?? isServerFailure,
@@ -127,5 +124,5 @@ export function withDefaults(options: BalanceOptions): BalanceSettings {
 }
 
 function isIdempotentByMethod({ idempotent, method }: Dispatcher.DispatchOptions): boolean {
-  return idempotent ?? IDEMPOTENT_METHODS.has(method);
+  return idempotent ?? READ_METHODS.has(method);
 }

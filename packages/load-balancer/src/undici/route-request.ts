@@ -1,12 +1,13 @@
 import { type Dispatcher, errors } from "undici";
 import { endpointOrigin } from "../endpoint-origin.ts";
+import { LoadBalancerError } from "../load-balancer-error.ts";
 import { BalancedRequest, type Balancing } from "./balanced-request.ts";
 import type { RawHandler } from "./raw-handler.ts";
-import { normalizeOrigin, type ServiceOrigins } from "./service-origins.ts";
 
 /**
  * Dispatches a request according to its origin. A request for the service is balanced, one for an
- * endpoint's own origin prefers that endpoint, and any other goes to the host in its URL.
+ * endpoint's own origin prefers that endpoint, and any other goes to the host in its URL. Without
+ * `origins`, that URL may as well be a placeholder, so the request fails instead.
  */
 export function routeRequest(
   balancing: Balancing,
@@ -17,17 +18,26 @@ export function routeRequest(
     handler.onError(new errors.InvalidArgumentError("opts must be an object."));
     return true; // No `drain` event would follow.
   }
-  const { balancer, origins } = balancing;
+  const { balancer, settings } = balancing;
+  const { origins } = settings;
   const request = withReusableHeaders(options);
-  if (!request.origin || origins.includes(request.origin)) {
+  // Most origins are already normalized, and parsing one costs more than a pick.
+  const isListed = !request.origin || origins?.has(request.origin as string) === true;
+  const origin = isListed ? undefined : normalizeOrigin(request.origin!);
+  if (origin === undefined || origins?.has(origin)) {
     return new BalancedRequest(balancing, request, handler).start();
   }
-  const origin = normalizeOrigin(request.origin);
   const target = balancer.endpoints.find(
     ({ endpoint }) => normalizeOrigin(endpointOrigin(endpoint)) === origin,
   );
   if (target) return new BalancedRequest(balancing, request, handler, target.endpoint.id).start();
-  return balancing.sendExternal(request, observeRedirects(origins, request, handler));
+  if (origins) return balancing.sendExternal(request, handler);
+  const message =
+    `cannot tell whether ${origin} stands for the balanced service; list the origins that do in ` +
+    'the option origins, such as ["http://orders"], and requests to others go to their own hosts';
+  handler.onConnect(() => {});
+  handler.onError(new LoadBalancerError("invalid-option", message));
+  return true;
 }
 
 /** undici accepts an iterator as headers. The first attempt would exhaust it. */
@@ -37,25 +47,7 @@ function withReusableHeaders(request: Dispatcher.DispatchOptions): Dispatcher.Di
   return { ...request, headers: [...headers].flat() };
 }
 
-/** An external host can redirect to a third one, which must not be balanced either. */
-function observeRedirects(
-  origins: ServiceOrigins,
-  request: Dispatcher.DispatchOptions,
-  handler: RawHandler,
-): RawHandler {
-  return {
-    onConnect: (abort, context) => handler.onConnect(abort, context),
-    onResponseStarted: () => handler.onResponseStarted?.(),
-    onHeaders: (status, headers, resume, statusText, parsed) => {
-      origins.observe(request, status, headers);
-      return handler.onHeaders(status, headers, resume, statusText, parsed);
-    },
-    onData: (chunk) => handler.onData(chunk),
-    onComplete: (trailers, parsed) => handler.onComplete(trailers, parsed),
-    onError: (error) => handler.onError(error),
-    onUpgrade: (status, headers, socket, parsed) =>
-      handler.onUpgrade?.(status, headers, socket, parsed),
-    onBodySent: (chunk, total) => handler.onBodySent?.(chunk, total),
-    onRequestSent: () => handler.onRequestSent?.(),
-  };
+/** Lowercases the host, and removes credentials and a default port. */
+function normalizeOrigin(origin: string | URL): string {
+  return URL.canParse(String(origin)) ? new URL(origin).origin : String(origin);
 }

@@ -73,7 +73,7 @@ export function allowReplacing(marker: string): (() => void) | undefined {
   };
 }
 
-class ReplaceableHeaders implements Iterable<[string, string]> {
+export class ReplaceableHeaders implements Iterable<[string, string]> {
   readonly list: string[];
 
   constructor(list: string[]) {

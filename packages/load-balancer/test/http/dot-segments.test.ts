@@ -151,14 +151,9 @@ describe("empty segments and needless escapes", () => {
 
 describe("encoded slashes and backslashes", () => {
   const PATHS = ["/api%2fadmin", "/api%2Fadmin", "/api%5Cadmin", "/api\\admin"];
-  let warn;
-  beforeEach(() => {
-    warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    return () => warn.mockRestore();
-  });
 
-  it('cannot bypass a guard with "reject", also in upgrades and after a redirect', async () => {
-    const { proxy, upstream, errors } = await proxiedServer(ok, { encodedSlashes: "reject" });
+  it("cannot bypass a guard, also in upgrades and after a redirect", async () => {
+    const { proxy, upstream, errors } = await proxiedServer(ok);
     const app = express().use("/api/admin", (_, response) => response.sendStatus(401));
     const server = createServer(app.use(proxy));
     routeUpgrades(server);
@@ -174,24 +169,21 @@ describe("encoded slashes and backslashes", () => {
   });
 
   it.each([
-    [{}, 1],
-    [{ ambiguousPaths: "reject" }, 1],
-    [{ ambiguousPaths: "reject", encodedSlashes: "forward" }, 0],
-    [{ ambiguousPaths: "forward" }, 0],
-    [{ allowDotSegments: true }, 0],
-  ] as const)("are forwarded by middleware with %j, with %d warnings", async (options, count) => {
+    { ambiguousPaths: "reject", encodedSlashes: "forward" },
+    { ambiguousPaths: "forward" },
+    { allowDotSegments: true },
+  ] as const)("are forwarded by middleware with %j", async (options) => {
     const { proxy, upstream } = await proxiedServer(ok, options);
     const port = await listen(createServer(express().use(proxy)));
     for (const path of PATHS) await statusOf(port, path);
     expect(upstream.requests).toEqual(PATHS.map((path) => `GET ${path}`));
-    expect(warn.mock.calls.map(([message]) => message)).toEqual(
-      Array(count).fill(expect.stringContaining('encodedSlashes: "reject"')),
-    );
   });
 
-  it("are forwarded without a warning by a server's only listener", async () => {
-    const { front } = await proxiedServer(ok);
-    expect(await statusOf(front.port, "/projects/group%2Fname")).toBe("200");
-    expect(warn).not.toHaveBeenCalled();
+  it.each([
+    [{}, "200"],
+    [{ encodedSlashes: "reject" }, "400"],
+  ] as const)("with %j get %s from a server's only listener", async (options, status) => {
+    const { front } = await proxiedServer(ok, options);
+    expect(await statusOf(front.port, "/projects/group%2Fname")).toBe(status);
   });
 });

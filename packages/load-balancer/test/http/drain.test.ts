@@ -110,6 +110,46 @@ describe.each(Object.entries(HOSTS))("drain under %s", (_, host) => {
   });
 });
 
+describe.each(["http", "https"])("drain of an %s server", (scheme) => {
+  const REPORT = Buffer.alloc(24 * 2 ** 20);
+
+  async function serveReport() {
+    const { proxy, clock } = await start();
+    const { ca, cert, key } = await (await createAuthority()).issue("localhost");
+    const route: RequestListener = (_, response) => void response.end(REPORT);
+    const server = scheme === "http" ? createServer(route) : createTlsServer({ cert, key }, route);
+    const target = { port: await listen(server), host: "127.0.0.1", servername: "localhost", ca };
+    const open = (): Socket =>
+      (scheme === "http" ? connect(target) : connectTls(target)).on("error", () => {});
+    return { proxy, clock, server, target, open };
+  }
+
+  it.each([1, 2])(
+    "gives a slow client both limits, and warns at the second (%i)",
+    async (limits) => {
+      const { proxy, clock, server, open } = await serveReport();
+      const socket = open();
+      socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+      await once(server, "request");
+      const drained = drainProxy(proxy, server);
+      await clock.advance(limits * LIMIT_MS);
+      if (limits === 2) await drained;
+      let received = 0;
+      socket.on("data", (chunk) => (received += chunk.length));
+      await Promise.all([drained, new Promise((resolve) => socket.on("close", resolve))]);
+      expect([received > REPORT.length, warnings.length]).toEqual([limits === 1, limits - 1]);
+    },
+  );
+
+  it("closes a connection that has sent nothing at the first limit", async () => {
+    const { proxy, clock, server, target } = await serveReport();
+    const closed = once(connect(target), "close");
+    await once(server, "connection");
+    await Promise.all([drainProxy(proxy, server), clock.advance(LIMIT_MS), closed]);
+    expect(warnings).toEqual([]);
+  });
+});
+
 describe("drain", () => {
   it("resolves without waiting if there is no connection, also a second time", async () => {
     const { proxy, front } = await start();

@@ -180,7 +180,7 @@ describe("forwarding", () => {
     });
     await rawResponse(
       front.port,
-      "GET http://evil.test/api/x?y HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
+      "GET http://evil.test/api/x?y HTTP/1.1\r\nHost: evil.test\r\nConnection: close\r\n\r\n",
     );
     expect(upstream.requests).toEqual(["GET /x?y"]);
   });

@@ -26,7 +26,10 @@ it("retries an idempotent upload of up to maxRetryBodyBytes", async () => {
     incoming.resume().once("end", () => response.writeHead(503).end("busy"));
   });
   const echo = await serve((incoming, response) => incoming.pipe(response));
-  const { front, fake } = await proxied([busy.port, echo.port], { maxRetryBodyBytes: 4 });
+  const { front, fake } = await proxied([busy.port, echo.port], {
+    maxRetryBodyBytes: 4,
+    isIdempotent: ({ method }) => method === "PUT",
+  });
   fake.retriesLeft = 5;
   const send = async (method: "PUT" | "POST", body: string): Promise<string> =>
     (await request(front.url, { method, body })).body.text();
@@ -35,11 +38,10 @@ it("retries an idempotent upload of up to maxRetryBodyBytes", async () => {
   expect(await send("POST", "soup")).toBe("busy");
 });
 
-it("sends a PUT once if isIdempotent excludes it", async () => {
+it("sends a PUT once by default", async () => {
   const busy = await serve((_incoming, response) => response.writeHead(503).end());
   const idle = await serve((_incoming, response) => response.end());
-  const isIdempotent = ({ method }) => method === "GET";
-  const { front, fake } = await proxied([busy.port, idle.port], { isIdempotent });
+  const { front, fake } = await proxied([busy.port, idle.port]);
   fake.retriesLeft = 5;
   expect((await request(front.url, { method: "GET" })).statusCode).toBe(200);
   expect((await request(front.url, { method: "PUT" })).statusCode).toBe(503);

@@ -13,7 +13,10 @@ import { FakeBalancer } from "./fake-balancer.ts";
 import { deadPort, serve } from "./test-server.ts";
 
 function dispatcherOf(fake: FakeBalancer, options?: BalancedDispatcherOptions): Dispatcher {
-  const dispatcher = createBalancedDispatcher(fake.balancer, options);
+  const dispatcher = createBalancedDispatcher(fake.balancer, {
+    origins: ["http://orders"],
+    ...options,
+  });
   onTestFinished(() => dispatcher.destroy());
   return dispatcher;
 }
@@ -297,7 +300,7 @@ describe("waiting, hedging, closing", () => {
       finish = () => response.end("last");
     });
     const fake = new FakeBalancer([server.port]);
-    const dispatcher = createBalancedDispatcher(fake.balancer);
+    const dispatcher = createBalancedDispatcher(fake.balancer, { origins: ["http://orders"] });
     const { body } = await request("http://orders/", { dispatcher });
     const closed = dispatcher.close();
     await expect(request("http://orders/", { dispatcher })).rejects.toMatchObject({
@@ -350,7 +353,7 @@ describe("balance, the interceptor", () => {
     fake.retriesLeft = 2;
     const agent = new Agent();
     onTestFinished(() => agent.close());
-    const dispatcher = agent.compose(balance(fake.balancer));
+    const dispatcher = agent.compose(balance(fake.balancer, { origins: ["http://orders"] }));
     expect(await (await fetch("http://orders/", { dispatcher })).text()).toBe("good");
     expect(
       await (await request("http://orders/", { dispatcher, method: "POST" })).body.text(),

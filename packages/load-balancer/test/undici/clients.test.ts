@@ -44,20 +44,20 @@ const clients: Record<string, Send> = {
 function dispatcherFor(...ports: number[]): Dispatcher {
   const fake = new FakeBalancer(ports);
   fake.retriesLeft = 100;
-  const dispatcher = createBalancedDispatcher(fake.balancer);
+  const dispatcher = createBalancedDispatcher(fake.balancer, { origins: ["http://orders"] });
   onTestFinished(() => dispatcher.destroy());
   return dispatcher;
 }
 
 describe.each(Object.entries(clients))("%s", (name, send) => {
-  it("retries a GET and a PUT after 503", async () => {
+  it("retries a GET after 503, but not a PUT", async () => {
     const failing = await serve((incoming, response) => {
       incoming.resume().once("end", () => response.writeHead(503).end("busy"));
     });
     const good = await serve((_, response) => response.end("good"));
     const dispatcher = dispatcherFor(failing.port, good.port);
     expect(await send(dispatcher, "/")).toEqual([200, "good"]);
-    expect(await send(dispatcher, "/", { method: "PUT", body: "x" })).toEqual([200, "good"]);
+    expect(await send(dispatcher, "/", { method: "PUT", body: "x" })).toEqual([503, "busy"]);
   });
 
   it("sends a POST to another endpoint after a refused connection", async () => {

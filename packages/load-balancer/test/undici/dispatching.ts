@@ -7,7 +7,7 @@ import {
 } from "../../src/undici/index.ts";
 import { FakeBalancer } from "./fake-balancer.ts";
 
-/** A dispatcher that tries the ports in order, with five retries. It is destroyed after the test. */
+/** A dispatcher that tries the ports in order, with five retries, also of a PUT. It is destroyed after the test. */
 export function dispatching(
   ports: readonly number[],
   options?: BalancedDispatcherOptions,
@@ -15,7 +15,12 @@ export function dispatching(
 ): { readonly fake: FakeBalancer; readonly dispatcher: Dispatcher } {
   const fake = new FakeBalancer(ports);
   fake.retriesLeft = 5;
-  const dispatcher = createBalancedDispatcher(fake.balancer, options, dependencies);
+  const isIdempotent = ({ method }): boolean => method !== "POST";
+  const dispatcher = createBalancedDispatcher(
+    fake.balancer,
+    { isIdempotent, origins: ["http://orders"], ...options },
+    dependencies,
+  );
   onTestFinished(() => dispatcher.destroy());
   return { fake, dispatcher };
 }

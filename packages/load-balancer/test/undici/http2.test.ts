@@ -35,7 +35,9 @@ async function expectHttp2(url: string, dispatcher: Dispatcher): Promise<void> {
 describe("a server that speaks only HTTP/2", () => {
   it("is reached through `balance`", async () => {
     const { url, agent } = await serve(false);
-    const composed = agent.compose(balance(createLoadBalancer({ endpoints: [url] })));
+    const composed = agent.compose(
+      balance(createLoadBalancer({ endpoints: [url] }), { origins: ["http://orders"] }),
+    );
     const { headers, body } = await request("http://orders", { dispatcher: composed });
     expect([headers["x-version"], headers["set-cookie"]]).toEqual(["2.0", ["a=1", "b=2"]]);
     await body.dump();
@@ -58,7 +60,10 @@ describe("a server that speaks only HTTP/2", () => {
   it("is reached through `pool`", async () => {
     const { url } = await serve(false);
     const pool = { allowH2: true, connect: { ca } };
-    const dispatcher = createBalancedDispatcher(createLoadBalancer({ endpoints: [url] }), { pool });
+    const dispatcher = createBalancedDispatcher(createLoadBalancer({ endpoints: [url] }), {
+      origins: ["http://orders"],
+      pool,
+    });
     onTestFinished(() => dispatcher.close());
     await expectHttp2("http://orders", dispatcher);
   });
@@ -69,7 +74,9 @@ it("an upgrade through a default Agent uses HTTP/1.1, although the server offers
   server.on("upgrade", (_request, socket) => socket.end(SWITCHED));
   const agent = new Agent({ connect: { ca } });
   onTestFinished(() => agent.destroy());
-  const dispatcher = agent.compose(balance(createLoadBalancer({ endpoints: [url] })));
+  const dispatcher = agent.compose(
+    balance(createLoadBalancer({ endpoints: [url] }), { origins: ["http://orders"] }),
+  );
   const { headers, socket } = await upgrade("http://orders", { dispatcher, protocol: "websocket" });
   expect(headers["upgrade"]).toBe("websocket");
   await once(socket.destroy(), "close");

@@ -35,13 +35,16 @@ describe.each(MAJORS)("in an app with undici %i", (major) => {
   };
   const pool: Create = (_, list) => new undici.BalancedPool([backend.url]).compose(list);
   const composedPool: Create = (_, list) => pool(_, [unchanged, ...list]);
-  const ours: Create = (balancer, list) => createBalancedDispatcher(balancer).compose(list);
+  const ours: Create = (balancer, list) =>
+    createBalancedDispatcher(balancer, { origins: ["http://orders"] }).compose(list);
   const external: Create = (_, list) => {
     const options = { origins: ["http://orders"], external: agent() };
     return createBalancedDispatcher(createLoadBalancer({ endpoints: [] }), options).compose(list);
   };
-  const balanceFirst: Create = (balancer, list) => agent().compose([balance(balancer), ...list]);
-  const balanceLast: Create = (balancer, list) => agent().compose([...list, balance(balancer)]);
+  const balanceFirst: Create = (balancer, list) =>
+    agent().compose([balance(balancer, { origins: ["http://orders"] }), ...list]);
+  const balanceLast: Create = (balancer, list) =>
+    agent().compose([...list, balance(balancer, { origins: ["http://orders"] })]);
 
   async function observe(create: Create, { run, interceptor }: Omit<Scenario, "name">) {
     backend.hits.clear();
@@ -99,7 +102,10 @@ describe.each(MAJORS)("in an app with undici %i", (major) => {
   it("`pool.factory` may return the app's Client", async () => {
     const factory = (url: URL, options: object) => new undici.Client(url, options);
     const create: Create = (balancer) =>
-      createBalancedDispatcher(balancer, { pool: { factory, connections: 1 } });
+      createBalancedDispatcher(balancer, {
+        origins: ["http://orders"],
+        pool: { factory, connections: 1 },
+      });
     const run: Scenario["run"] = (app) => Promise.all([1, 2, 3].map(() => SCENARIOS[0]!.run(app)));
     expect(await observe(create, { run })).toEqual(await observe(pool, { run }));
   });

@@ -1,7 +1,6 @@
 import { Agent, type Dispatcher, fetch, interceptors, request } from "undici";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { balance, type BalanceOptions, createBalancedDispatcher } from "../../src/undici/index.ts";
-import { MAX_ORIGINS, ServiceOrigins } from "../../src/undici/service-origins.ts";
 import { FakeBalancer } from "./fake-balancer.ts";
 import { deadPort, serve } from "./test-server.ts";
 
@@ -33,7 +32,7 @@ const clients: Record<string, (url: string, dispatcher: Dispatcher) => Promise<s
 };
 
 describe.each(Object.entries(dispatchers))("redirects with %s", (_, create) => {
-  async function setUp(options?: BalanceOptions) {
+  async function setUp(options: BalanceOptions = { origins: ["http://orders"] }) {
     const a = await redirectingServer("a");
     const b = await redirectingServer("b");
     const storage = await redirectingServer("storage");
@@ -58,20 +57,16 @@ describe.each(Object.entries(dispatchers))("redirects with %s", (_, create) => {
     expect(fake.outcomes.every((outcome) => outcome?.kind === "success")).toBe(true);
   });
 
-  it("any origin is a placeholder, even the origin of an endpoint or of a real host", async () => {
-    const { b, storage, dispatcher } = await setUp();
-    for (const origin of ["http://orders", "https://shop.test", b.origin, storage.origin]) {
-      expect(await (await fetch(origin, { dispatcher })).text()).toBe("a");
+  it("without `origins`, a request that names another host is sent nowhere", async () => {
+    const { a, b, storage, dispatcher } = await setUp({});
+    for (const url of ["http://orders", storage.origin]) {
+      const sent = fetch(url, { dispatcher, headers: { authorization: "Bearer key" } });
+      await expect(sent).rejects.toMatchObject({
+        cause: { code: "invalid-option", message: expect.stringContaining("option origins") },
+      });
     }
-  });
-
-  it("a redirect to the request's own Host header stays in the fleet", async () => {
-    const { storage, dispatcher } = await setUp();
-    const { body } = await request(via("http://orders", storage.origin), {
-      dispatcher: dispatcher.compose(interceptors.redirect({ maxRedirections: 1 })),
-      headers: { Host: `127.0.0.1:${storage.port}` },
-    });
-    expect(await body.text()).toBe("a");
+    expect([a, b, storage].flatMap(({ requests }) => requests)).toEqual([]);
+    expect(await (await fetch(b.origin, { dispatcher })).text()).toBe("b");
   });
 
   it("with `origins`, only the listed origins are balanced", async () => {
@@ -89,19 +84,9 @@ it("requests to other hosts use the `external` dispatcher, which stays open", as
   const connected: string[] = [];
   external.on("connect", (url) => connected.push(new URL(url).origin));
   const { balancer } = new FakeBalancer([endpoint.port]);
-  const dispatcher = createBalancedDispatcher(balancer, { external });
+  const dispatcher = createBalancedDispatcher(balancer, { origins: ["http://orders"], external });
   await (await fetch(via("http://orders", storage.origin), { dispatcher })).text();
   await dispatcher.close();
   expect(connected).toEqual([storage.origin]);
   expect(await (await fetch(storage.origin, { dispatcher: external })).text()).toBe("storage");
-});
-
-it("only the latest 10,000 redirect targets are remembered", () => {
-  const origins = new ServiceOrigins(undefined);
-  const sent = { origin: "http://orders", path: "/", method: "GET" };
-  for (let index = 0; index <= MAX_ORIGINS; index++) {
-    origins.observe(sent, 302, ["Location", `http://host-${index}.test/`]);
-  }
-  expect(origins.includes("http://host-1.test")).toBe(false);
-  expect(origins.includes("http://host-0.test")).toBe(true);
 });

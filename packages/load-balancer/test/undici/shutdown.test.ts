@@ -12,7 +12,7 @@ describe("shutting down the dispatcher", () => {
     const good = await serve((_, response) => response.end("good"));
     const fake = new FakeBalancer([await deadPort(), good.port]);
     fake.retriesLeft = 1;
-    const dispatcher = createBalancedDispatcher(fake.balancer);
+    const dispatcher = createBalancedDispatcher(fake.balancer, { origins: ["http://orders"] });
     const response = request("http://orders/", { dispatcher });
     await dispatcher.close();
     expect(fake.outcomes.map((outcome) => outcome?.kind)).toEqual(["failure", "success"]);
@@ -22,7 +22,7 @@ describe("shutting down the dispatcher", () => {
   it("destroy fails a request that waits in the pending queue", async () => {
     const fake = new FakeBalancer([]);
     fake.refusal = new LoadBalancerError("overloaded", "limit reached");
-    const dispatcher = createBalancedDispatcher(fake.balancer);
+    const dispatcher = createBalancedDispatcher(fake.balancer, { origins: ["http://orders"] });
     const failure = request("http://orders/", { dispatcher }).catch((error: unknown) => error);
     await dispatcher.destroy();
     expect(await failure).toMatchObject({ code: "UND_ERR_DESTROYED" });
@@ -33,7 +33,11 @@ describe("shutting down the dispatcher", () => {
     const clock = new VirtualClock();
     const fake = new FakeBalancer([silent.port]);
     const pool = { connections: 1 };
-    const dispatcher = createBalancedDispatcher(fake.balancer, { pool }, { clock });
+    const dispatcher = createBalancedDispatcher(
+      fake.balancer,
+      { origins: ["http://orders"], pool },
+      { clock },
+    );
     const failures = [1, 2, 3].map(() =>
       request("http://orders/", { dispatcher }).catch((error: { code: string }) => error.code),
     );
@@ -48,7 +52,9 @@ describe("shutting down the dispatcher", () => {
 
   it("the error of a request that stop aborts names the option", async () => {
     const silent = await serve(() => {});
-    const dispatcher = createBalancedDispatcher(new FakeBalancer([silent.port]).balancer);
+    const dispatcher = createBalancedDispatcher(new FakeBalancer([silent.port]).balancer, {
+      origins: ["http://orders"],
+    });
     const failure = request("http://orders/", { dispatcher }).catch(String);
     await once(silent.server, "request");
     await dispatcher.stop({ timeoutMs: 0 });
@@ -57,9 +63,11 @@ describe("shutting down the dispatcher", () => {
 
   it("a composed dispatcher can be closed, and `await using` stops the dispatcher", async () => {
     const fake = new FakeBalancer([]);
-    await createBalancedDispatcher(fake.balancer).compose(interceptors.redirect()).close();
+    await createBalancedDispatcher(fake.balancer, { origins: ["http://orders"] })
+      .compose(interceptors.redirect())
+      .close();
     {
-      await using _ = createBalancedDispatcher(fake.balancer);
+      await using _ = createBalancedDispatcher(fake.balancer, { origins: ["http://orders"] });
       expect(fake.listeners).toBe(1);
     }
     expect(fake.listeners).toBe(0);

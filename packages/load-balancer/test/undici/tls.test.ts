@@ -15,7 +15,7 @@ describe("HTTPS endpoints", () => {
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [{ ...endpoint, url: `https://${host}:${endpoint.port}` }];
     const pool = { connections: 1, connect: { ca, ...more } };
-    const dispatcher = createBalancedDispatcher(fake.balancer, { pool });
+    const dispatcher = createBalancedDispatcher(fake.balancer, { origins: ["http://any"], pool });
     onTestFinished(() => dispatcher.close());
     for (const site of ["shop.test", "blog.test", "shop.test"]) {
       const { body } = await request("http://any/", { dispatcher, headers: { host: site } });
@@ -29,7 +29,7 @@ describe("HTTPS endpoints", () => {
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [endpoint];
     const pool = { connections: 1, connect: { ca } };
-    const dispatcher = createBalancedDispatcher(fake.balancer, { pool });
+    const dispatcher = createBalancedDispatcher(fake.balancer, { origins: ["http://any"], pool });
     onTestFinished(() => dispatcher.close());
     for (const site of ["shop.test", "blog.test", "shop.test"]) {
       const { body } = await request("http://any/", { dispatcher, headers: { host: site } });
@@ -42,7 +42,10 @@ describe("HTTPS endpoints", () => {
     const { endpoint, ca } = await tlsEndpoint("shop.test");
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [{ ...endpoint, url: `https://127.0.0.1:${endpoint.port}` }];
-    const dispatcher = createBalancedDispatcher(fake.balancer, { pool: { connect: { ca } } });
+    const dispatcher = createBalancedDispatcher(fake.balancer, {
+      origins: ["http://any"],
+      pool: { connect: { ca } },
+    });
     onTestFinished(() => dispatcher.close());
     const response = request("http://any/", { dispatcher, headers: { host: "shop.test" } });
     await expect(response).rejects.toMatchObject({ code: "ERR_TLS_CERT_ALTNAME_INVALID" });
@@ -53,7 +56,7 @@ describe("HTTPS endpoints", () => {
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [endpoint];
     const agent = new Agent({ connections: 1, connect: { ca } });
-    const dispatcher = agent.compose(balance(fake.balancer));
+    const dispatcher = agent.compose(balance(fake.balancer, { origins: ["http://any"] }));
     onTestFinished(() => agent.close());
     for (const site of ["shop.test", "blog.test"]) {
       const { body } = await request("http://any/", { dispatcher, headers: { host: site } });
@@ -72,7 +75,7 @@ describe("HTTPS endpoints", () => {
     const lookup: LookupFunction = (_name, _options, found) =>
       found(null, [{ address: "127.0.0.1", family: 4 }]);
     const pool = { connect: { ca: all[0]?.ca, lookup } };
-    const dispatcher = createBalancedDispatcher(fake.balancer, { pool });
+    const dispatcher = createBalancedDispatcher(fake.balancer, { origins: ["http://any"], pool });
     onTestFinished(() => dispatcher.close());
     for (const { endpoint, connections } of all) {
       fake.endpointsNow = [{ ...endpoint, id: endpoint.host }];
@@ -90,7 +93,7 @@ describe("HTTPS endpoints", () => {
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [endpoint];
     const pool = { connect: { ca }, ...more };
-    const dispatcher = createBalancedDispatcher(fake.balancer, { pool });
+    const dispatcher = createBalancedDispatcher(fake.balancer, { origins: ["http://any"], pool });
     onTestFinished(() => dispatcher.close());
     const { body, headers } = await request("http://any/", { dispatcher });
     expect(await body.text()).toBe(`localhost:${endpoint.port}`);

@@ -62,13 +62,25 @@ const limited = createLoadBalancer({
 });
 const oneConnection = { pool: { connections: 1 } };
 const scenarios: Record<string, Dispatcher> = {
-  "retry after 503": createBalancedDispatcher(fake([failing, good])),
-  "retry after reset": createBalancedDispatcher(fake([resetting, good])),
-  "retry with balance": new Agent().compose(balance(fake([failing, good]))),
-  "retry in a full pool": createBalancedDispatcher(fake([failing, good]), oneConnection),
-  hedge: createBalancedDispatcher(fake([slow, hedgeTarget], 1)),
-  "pending queue": createBalancedDispatcher(limited),
-  "pool queue": createBalancedDispatcher(fake([good]), oneConnection),
+  "retry after 503": createBalancedDispatcher(fake([failing, good]), {
+    origins: ["http://orders"],
+  }),
+  "retry after reset": createBalancedDispatcher(fake([resetting, good]), {
+    origins: ["http://orders"],
+  }),
+  "retry with balance": new Agent().compose(
+    balance(fake([failing, good]), { origins: ["http://orders"] }),
+  ),
+  "retry in a full pool": createBalancedDispatcher(fake([failing, good]), {
+    origins: ["http://orders"],
+    ...oneConnection,
+  }),
+  hedge: createBalancedDispatcher(fake([slow, hedgeTarget], 1), { origins: ["http://orders"] }),
+  "pending queue": createBalancedDispatcher(limited, { origins: ["http://orders"] }),
+  "pool queue": createBalancedDispatcher(fake([good]), {
+    origins: ["http://orders"],
+    ...oneConnection,
+  }),
 };
 
 function tracedGet(dispatcher: Dispatcher, index: number): Promise<void> {

@@ -27,7 +27,7 @@ it("every attempt runs in its caller's async context, on reused connections too"
       contexts.push(storage.getStore());
       return dispatch(options, handler);
     },
-    balance(fake.balancer, {}, { clock }),
+    balance(fake.balancer, { origins: ["http://orders"] }, { clock }),
   );
   onTestFinished(() => dispatcher.destroy());
   for (const name of ["a", "b", "c"]) {
@@ -43,7 +43,7 @@ it("a retry sends the same headers, even if they were given as an iterator", asy
   const echo = await serve((incoming, response) => response.end(incoming.headers["traceparent"]));
   const fake = new FakeBalancer([failing.port, echo.port]);
   fake.retriesLeft = 1;
-  const dispatcher = createBalancedDispatcher(fake.balancer);
+  const dispatcher = createBalancedDispatcher(fake.balancer, { origins: ["http://orders"] });
   onTestFinished(() => dispatcher.destroy());
   const headers = new Map([["traceparent", "00-1-2-01"]]).entries();
   const { body } = await request("http://orders", { dispatcher, headers });

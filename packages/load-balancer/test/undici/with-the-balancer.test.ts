@@ -14,7 +14,7 @@ function balanced(ports: readonly number[], options: Partial<LoadBalancerOptions
     endpoints: ports.map((port) => ({ id: String(port), host: "127.0.0.1", port })),
     ...options,
   });
-  const dispatcher = createBalancedDispatcher(balancer);
+  const dispatcher = createBalancedDispatcher(balancer, { origins: ["http://orders"] });
   onTestFinished(() => balancer.stop());
   onTestFinished(() => dispatcher.destroy());
   return { balancer, dispatcher };

@@ -12,10 +12,10 @@ export async function endpoints() {
   const backends = [];
   const balancer = createLoadBalancer({ endpoints: [] });
   await balancer.start();
-  const dispatcher = createBalancedDispatcher(balancer);
   const front = createServer();
   createProxyHandler(balancer).attach(front);
   const url = `http://127.0.0.1:${await listen(front)}/`;
+  const dispatcher = createBalancedDispatcher(balancer, { origins: [url] });
   return {
     async cycle(id) {
       const server = createServer((_, response) => response.end("soup"));

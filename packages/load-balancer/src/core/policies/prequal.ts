@@ -3,7 +3,7 @@ import type { Fleet } from "../fleet.ts";
 import type { Candidates, Chooser, Policy } from "../policy.ts";
 import { ProbePool } from "../probe-pool.ts";
 import { RunningQuantile } from "../running-quantile.ts";
-import { RandomPolicy } from "./random.ts";
+import { WeightedRandom } from "./random.ts";
 
 /** Options for the `prequal` policy. The defaults are those of the paper. */
 export interface PrequalOptions {
@@ -22,6 +22,8 @@ export interface PrequalOptions {
 }
 
 const QUANTILE_WINDOW = 64;
+/** Keeps the load of an endpoint with a negligible weight finite. */
+const MAX_WEIGHT_FACTOR = 1_000;
 const TARGETS_AHEAD = 64;
 /** One 53-bit random number selects several endpoints, leaving 32 bits for the last one. */
 const MAX_OUTCOMES: number = 2 ** 21;
@@ -29,7 +31,7 @@ const MAX_OUTCOMES: number = 2 ** 21;
 /**
  * Probes random endpoints asynchronously for their requests in flight from all clients and their
  * latency at that load. Picks the cold endpoint with the lowest latency, or else the one with the
- * fewest requests, in O(pool size). Requires a `probe`.
+ * fewest requests, in O(pool size). Requests count relative to weight. Requires a `probe`.
  *
  * Source: B. Wydrowski et al., "Load is not what you should balance: introducing Prequal",
  * NSDI 2024.
@@ -50,6 +52,8 @@ export class Prequal implements Policy {
   /** Whether the pool's costs must be recomputed. */
   #areCostsStale = false;
   #hotAbove = 0;
+  /** Among the candidates. Requests on an endpoint with half this weight count double. */
+  #maxWeight = 0;
   #isCandidate: Uint8Array = new Uint8Array();
   #candidates: Candidates = { slots: new Int32Array(), count: 0 };
   readonly pool: ProbePool;
@@ -88,6 +92,11 @@ export class Prequal implements Policy {
       this.#candidates = candidates;
       this.#isCandidate = isCandidate;
       this.#maxUses = this.#reuses();
+      this.#maxWeight = 0;
+      for (let at = 0; at < candidates.count; at++) {
+        const weight = this.#fleet.weight[candidates.slots[at] as number] as number;
+        this.#maxWeight = Math.max(this.#maxWeight, weight);
+      }
       this.#targetsLeft = 0;
       this.#areCostsStale = true;
     }
@@ -113,8 +122,10 @@ export class Prequal implements Policy {
   }
 
   probed(slot: number, nowMs: number, inFlight: number, latencyMs: number): void {
-    this.pool.add(slot, nowMs, inFlight, latencyMs);
-    this.#inFlight.add(inFlight);
+    const factor = Math.max(1, this.#maxWeight / (this.#fleet.weight[slot] || 1));
+    const load = Math.round(inFlight * Math.min(factor, MAX_WEIGHT_FACTOR));
+    this.pool.add(slot, nowMs, load, latencyMs);
+    this.#inFlight.add(load);
   }
 
   #updateCosts(): void {
@@ -165,7 +176,7 @@ class PrequalChooser implements Chooser {
   constructor(policy: Prequal, fleet: Fleet, random: Random) {
     this.#policy = policy;
     this.#fleet = fleet;
-    this.#fallback = new RandomPolicy(random).chooser();
+    this.#fallback = new WeightedRandom(fleet, random).chooser();
   }
 
   update(candidates: Candidates): void {

@@ -3,38 +3,6 @@ import type { Fleet } from "../fleet.ts";
 import type { Candidates, Chooser, Policy } from "../policy.ts";
 import { AliasTable } from "./alias-table.ts";
 
-/** Picks uniformly at random in O(1). Ignores weights. */
-export class RandomPolicy implements Policy {
-  readonly #random: Random;
-
-  constructor(random: Random) {
-    this.#random = random;
-  }
-
-  chooser(): Chooser {
-    return new RandomChooser(this.#random);
-  }
-}
-
-class RandomChooser implements Chooser {
-  readonly #random: Random;
-  #slots: Int32Array = new Int32Array();
-  #count = 0;
-
-  constructor(random: Random) {
-    this.#random = random;
-  }
-
-  update({ slots, count }: Candidates): void {
-    this.#slots = slots;
-    this.#count = count;
-  }
-
-  pick(): number {
-    return this.#slots[Math.floor(this.#random.next() * this.#count)] as number;
-  }
-}
-
 /** Picks at random in proportion to weight, in O(1). */
 export class WeightedRandom implements Policy {
   readonly #fleet: Fleet;

@@ -42,6 +42,12 @@ class SmoothWeightedChooser implements Chooser {
   update({ slots, count }: Candidates): void {
     this.#slots = slots.slice(0, count);
     this.#weights = Float64Array.from(this.#slots, (slot) => this.#fleet.weight[slot] as number);
+    if (this.#weights.every((weight) => weight === this.#weights[0])) {
+      // A plain rotation, which continues where it was.
+      this.#sequence = this.#slots;
+      this.#recorded = count;
+      return;
+    }
     this.#current = new Float64Array(count);
     this.#total = this.#weights.reduce((sum, weight) => sum + weight, 0);
     this.#sequence = new Int32Array(period(this.#weights, this.#total));
@@ -50,13 +56,10 @@ class SmoothWeightedChooser implements Chooser {
   }
 
   pick(): number {
-    if (this.#at === this.#recorded && this.#recorded < this.#sequence.length) {
-      this.#sequence[this.#recorded++] = this.#next();
-    }
     if (this.#sequence.length === 0) return this.#next();
-    const slot = this.#sequence[this.#at++] as number;
-    if (this.#at === this.#sequence.length) this.#at = 0;
-    return slot;
+    if (this.#at >= this.#sequence.length) this.#at = 0;
+    if (this.#at === this.#recorded) this.#sequence[this.#recorded++] = this.#next();
+    return this.#sequence[this.#at++] as number;
   }
 
   #next(): number {
@@ -77,10 +80,7 @@ class SmoothWeightedChooser implements Chooser {
 function period(weights: Float64Array, total: number): number {
   let divisor = 0;
   for (const weight of weights) {
-    if (!Number.isInteger(weight)) {
-      const equal = weights.every((other) => other === weight);
-      return equal ? weights.length : 0;
-    }
+    if (!Number.isInteger(weight)) return 0;
     divisor = greatestCommonDivisor(divisor, weight);
   }
   const length = total / divisor;

@@ -4,7 +4,7 @@ import type { Reaction } from "./endpoint.ts";
 
 const METHODS = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE", "POST", "PATCH"] as const;
 type Method = (typeof METHODS)[number];
-const IDEMPOTENT: readonly Method[] = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"];
+const READS: readonly Method[] = ["GET", "HEAD", "OPTIONS"];
 
 /** The header lines and the encoded body of each kind of body. */
 const BODIES = {
@@ -18,6 +18,8 @@ const BODIES = {
 interface Scenario {
   readonly title: string;
   readonly reaction: Reaction;
+  /** @default all */
+  readonly methods?: readonly Method[];
   readonly summarize?: (observed: Observed) => string;
   /** Returns the expected summary. `text` is the request body. */
   readonly expected: (method: Method, text: string) => string;
@@ -107,9 +109,11 @@ const SCENARIOS: readonly Scenario[] = [
     expected: () => "502",
   },
   {
-    title: "RFC 9110 §9.2.2: an idempotent request is retried when a reused connection closes",
+    title: "RFC 9110 §9.2.2: a read is retried when a reused connection closes",
     reaction: { response: OK, closesReused: true },
-    expected: (method) => (IDEMPOTENT.includes(method) ? ok(method) : "502"),
+    // A proxy may retry PUT and DELETE, but need not.
+    methods: [...READS, "POST", "PATCH"],
+    expected: (method) => (READS.includes(method) ? ok(method) : "502"),
   },
   {
     title: "RFC 9112 §9.5: a response that precedes the end of the upload reaches the client",
@@ -146,7 +150,7 @@ const SCENARIOS: readonly Scenario[] = [
 function toEveryRequest(scenario: Scenario): readonly Case[] {
   const { title, reaction, behavior = [], summarize = finalResponses, expected } = scenario;
   const does = (how: (typeof behavior)[number]): boolean => behavior.includes(how);
-  return METHODS.flatMap((method) =>
+  return (scenario.methods ?? METHODS).flatMap((method) =>
     Object.entries(BODIES).flatMap(([name, [lines, sent]]): readonly Case[] => {
       if ((does("partly") || does("waiting")) && sent === "") return [];
       const expects = does("waiting") ? "Expect: 100-continue\r\n" : "";
