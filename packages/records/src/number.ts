@@ -11,7 +11,7 @@ export interface NumberFormat {
   readonly decimal?: "." | ",";
   /**
    * The separator between groups of three digits. `" "` matches any kind of space. By default,
-   * `1,234.5` and `1,234,567` are read, and `1,234` is rejected as ambiguous.
+   * `1,234.5`, `1 234.5` and `1,234,567` are read, and `1,234` is rejected as ambiguous.
    */
   readonly thousands?: "." | "," | " " | "'";
 }
@@ -29,6 +29,7 @@ const ONE_GROUP = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
 /** Digits whose separator can only be that of thousands, because it repeats or a fraction follows. */
 const COMMA_GROUPS = /^[+-]?[1-9]\d{0,2}(?:(?:,\d{3})+\.\d+|(?:,\d{3}){2,})$/;
 const POINT_GROUPS = /^[+-]?[1-9]\d{0,2}(?:(?:\.\d{3})+,\d+|(?:\.\d{3}){2,})$/;
+const SPACE_GROUPS = /^[+-]?[1-9]\d{0,2}(?:\s\d{3})+[.,]\d+$/;
 const SPACES = /[\s\u00a0\u2009\u202f]/g;
 
 /**
@@ -71,7 +72,7 @@ export function numberReaderOf(
       if (thousands === " ") plain = plain.replace(SPACES, " ");
       if (thousands === "'") plain = plain.replaceAll("\u2019", "'");
       if ((groups as RegExp).test(plain)) plain = plain.replaceAll(thousands, "");
-    }
+    } else if (SPACE_GROUPS.test(plain)) plain = plain.replace(SPACES, "");
     if (isUnknown && ONE_GROUP.test(plain)) throw ambiguous(text);
     const isComma = isUnknown ? hasDecimalComma(plain) : decimal === ",";
     if (!thousands && (isComma ? POINT_GROUPS : COMMA_GROUPS).test(plain)) {

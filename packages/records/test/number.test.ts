@@ -24,6 +24,7 @@ describe("numberReader", () => {
     ["\uff11\uff0c\uff12\uff13\uff14", { thousands: "," }, 1234],
     ["\u22125", {}, -5],
     ["1.234.567,5", GERMAN, 1_234_567.5],
+    ["1\u00a0250.50", {}, 1250.5],
     ["1,250.50", {}, 1250.5],
     ["-1,250,000", {}, -1_250_000],
     ["1.250,50", { decimal: "," }, 1250.5],
@@ -72,6 +73,8 @@ describe("a number in CSV with semicolons, without decimal", () => {
     });
     fc.assert(property, { seed: 148, numRuns: 1_000 });
   });
+
+  it("may have spaces between thousands", () => expect(read("1\u00a0250,50")).toBe(1250.5));
 
   it.each(["291.072", "291,072"])("rejects %s until decimal is set", (text) => {
     expect(() => read(text)).toThrow("could be a fraction or thousands");

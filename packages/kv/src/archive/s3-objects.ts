@@ -105,7 +105,7 @@ export function s3Objects(options: S3Options, dependencies: S3Dependencies = {})
   const { bucket, endpoint, addressing, region, credentials, timeoutMs } = checked;
   const configure = (): BucketOptions => ({
     bucket,
-    endpoint: String(endpoint),
+    endpoint: new URL(endpoint).href,
     isPathStyle: isPathStyle(bucket, endpoint, addressing),
     region,
     followsRegion: false,
