@@ -222,10 +222,11 @@ export class LockUser {
           )
         : undefined;
     const ttlMs = pick(this.#random, TTLS_MS);
+    const times = { ttlMs, ...(lock.name === "d" && { lockDelayMs: LOCK_DELAY_MS }) };
     const options = {
       signal: controller.signal,
       ...optionsFor(lock, permits),
-      ...(session && this.#random.next() < 0.5 ? { session } : { ttlMs }),
+      ...(session && this.#random.next() < 0.5 ? { session } : times),
     };
     const waitMs = pick(this.#random, [0, 300, 3_000, 10_000]);
     const startedAtMs = this.#clock.now();
@@ -274,8 +275,7 @@ export class LockUser {
 }
 
 function optionsFor({ name }: Lock, permits: number): AcquireOptions & PermitOptions {
-  if (name === "s") return { permits, metadata: `takes ${permits}` };
-  return name === "d" ? { lockDelayMs: LOCK_DELAY_MS } : {};
+  return name === "s" ? { permits, metadata: `takes ${permits}` } : {};
 }
 
 /** Ignores an expected `LockError`, and rethrows anything else. */
