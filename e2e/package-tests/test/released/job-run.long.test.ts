@@ -68,3 +68,16 @@ it.each(releases("stopped-worker"))(
     expect(readFileSync(join(stored, "out/part-00000"), "utf8")).toBe("second attempt\n");
   },
 );
+
+it.each(releases("absent-columns"))(
+  "a run that lacked an output column under $release is not committed after a restart",
+  async (recording) => {
+    const stored = await storedData(recording);
+    await using transport = createMemoryNetwork().transport("master");
+    await transport.start();
+    const output = committedOutputs({ job: JOB.job, output: join(stored, "out") });
+    const journal = fileJournal(join(stored, "journal"));
+    await using master = await startMaster(JOB, { transport, journal, output });
+    await expect(master.result).rejects.toThrow('no record has the column "prize"');
+  },
+);

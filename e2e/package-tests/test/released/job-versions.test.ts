@@ -33,15 +33,12 @@ describe.each(releases("job-versions"))("MapReduce of $release", (recording) => 
     await expect(countLines()).rejects.toThrow("was replaced");
   });
 
-  it("planned a run that warns only if it resumes with other code", async () => {
+  it("planned a run that resumes only with the same code", async () => {
     const stored = await storedData(recording);
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     const job = clusterJob(join(stored, "job.mjs"), { job: "copy", output: "unused", slots: 1 });
     job.onResume!(planIn(stored));
-    expect(warn).not.toHaveBeenCalled();
     appendFileSync(join(stored, "name.mjs"), "// edited");
-    job.onResume!(planIn(stored));
-    expect(JSON.stringify(warn.mock.calls)).toContain("name.mjs is not the version");
+    expect(() => job.onResume!(planIn(stored))).toThrow("name.mjs is not the version");
   });
 
   it("left a commit to S3 that the next run finishes", async () => {
