@@ -183,8 +183,7 @@ export class Hold implements SessionMember {
 
   #abortSignal(): void {
     if (!this.#controller || this.#controller.signal.aborted) return;
-    const message = `lock "${this.place.queue}" was released`;
-    this.#controller.abort(this.#loss ?? new DOMException(message, "AbortError"));
+    this.#controller.abort(this.#loss ?? releaseReason(this.place.queue));
   }
 
   #throwUnlessHeld(): void {
@@ -192,6 +191,15 @@ export class Hold implements SessionMember {
     const { queue } = this.place;
     throw this.#loss ?? new LockError("invalid-option", `lock "${queue}" was already released`);
   }
+}
+
+/** Has no stack trace, because capturing one costs about as much as acquiring a lock in memory. */
+function releaseReason(name: string): Error {
+  const { stackTraceLimit } = Error;
+  Reflect.set(Error, "stackTraceLimit", 0);
+  const reason = new DOMException(`lock "${name}" was released`, "AbortError");
+  Reflect.set(Error, "stackTraceLimit", stackTraceLimit);
+  return reason;
 }
 
 /** One reference to a hold. Every `HeldLock` of this package is one. */
