@@ -1,5 +1,5 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { rejectBinaryData } from "./binary.ts";
+import { isSignatureIncomplete, rejectBinaryData } from "./binary.ts";
 import type { ByteSource } from "./byte-source.ts";
 import { createDecoder, DecodingSource } from "./decoding.ts";
 import { jsonArrayText } from "./json/json-array.ts";
@@ -111,7 +111,9 @@ export async function openArrivingText(
   const detectCompression = (head: Buffer): Compression =>
     specified === "auto" ? compressionOf(head) : specified;
   const isEnough = (head: Buffer): boolean =>
-    hasLineFeed(head) && (options.encoding !== undefined || canDetectUtf16(head));
+    hasLineFeed(head) &&
+    !isSignatureIncomplete(head) &&
+    (options.encoding !== undefined || canDetectUtf16(head));
 
   // A JSON array cannot be appended to, so it is read once its file has stopped growing.
   if (options.isJsonArray && inputArrival === "growing") throw new IncompleteHead();
