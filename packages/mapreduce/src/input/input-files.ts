@@ -105,6 +105,11 @@ function filesOf(path: string, scope: SearchScope): string[] {
     directory = storage.resolve(`${directory}/${segments.shift()}`);
   }
   const glob = new Minimatch(segments.join("/"), { nocomment: true, nonegate: true });
+  // The search only descends, so it would miss the files of such an alternative.
+  if (glob.globParts.some(([first]) => ["", ".", ".."].includes(first!))) {
+    const message = `an alternative in ${path} starts with /, ./ or ../; pass each alternative as its own path, in an array`;
+    throw new MapReduceError("invalid-input", message);
+  }
   const search = new FileSearch(scope, directory, glob);
   if (search.files.length > 0) return search.files;
   const where = storage.scheme === "local" ? ", which is relative to the working directory" : "";

@@ -90,6 +90,14 @@ describe("a glob", () => {
     expect(inputFiles(onlyListing(disk(), directories), [path])).not.toEqual([]);
   });
 
+  it.each(["/in/{../old,new}/*.log", "/in/{/old,new}/*.log", "/{./old,in/new}/*.log"])(
+    "never reads only some alternatives of %s",
+    (glob) => {
+      const files = diskWith(["/in/new/a.log", "/old/b.log"]);
+      expect(() => inputFiles(files, [glob])).toThrow("pass each alternative as its own path");
+    },
+  );
+
   it("expands a range of numbers", () => {
     const days = ["01", "09", "10", "11"].map((day) => `/in/${day}/a.log`);
     expect(inputFiles(diskWith(days), ["/in/{01..10}/*.log"])).toEqual(days.slice(0, 3));
