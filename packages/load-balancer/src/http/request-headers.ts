@@ -84,7 +84,7 @@ export function parseClientHead(request: IncomingMessage): ClientHead {
   if (isAdapted) length = headers["content-length"]?.toString();
   const authority = targetHost(request) ?? (isAdapted ? headers.host : undefined);
   const hasOtherHost =
-    authority !== undefined && host !== undefined && authority.toLowerCase() !== host.toLowerCase();
+    authority !== undefined && host !== undefined && !isSameHost(authority, host, request);
   if (authority !== undefined) host = validHost(authority);
   const contentLength = parseLength(length, coding);
   // Fastify's `inject` announces no streamed body.
@@ -92,6 +92,12 @@ export function parseClientHead(request: IncomingMessage): ClientHead {
   const hasBody =
     contentLength === undefined ? coding !== undefined || mayStream : contentLength > 0;
   return { positions, host, hasOtherHost, hopByHop, hasBody, contentLength, acceptsTrailers };
+}
+
+/** Ignores case, and the default port of the target's scheme (RFC 9110 §4.2.3). */
+function isSameHost(one: string, other: string, { url = "/" }: IncomingMessage): boolean {
+  const port = /^https:/i.test(url) ? /:443$/ : /:80$/;
+  return one.toLowerCase().replace(port, "") === other.toLowerCase().replace(port, "");
 }
 
 /**

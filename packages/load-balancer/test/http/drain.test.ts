@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
-import { connect, type Socket } from "node:net";
+import { type AddressInfo, connect, type Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { setLogger } from "@quorate/runtime";
@@ -151,6 +151,18 @@ describe.each(["http", "https"])("drain of an %s server", (scheme) => {
 });
 
 describe("drain", () => {
+  it("closes a connection whose TLS handshake is unfinished at the first limit", async () => {
+    const { proxy, clock } = await start();
+    const server = createTlsServer(proxy).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const client = connect((server.address() as AddressInfo).port, "127.0.0.1");
+    const closed = new Promise((resolve) => client.on("error", () => {}).once("close", resolve));
+    client.write(Buffer.of(0x16)); // The first byte of a handshake.
+    await once(server, "connection");
+    await Promise.all([drainProxy(proxy, server), clock.advance(LIMIT_MS), closed]);
+    expect(warnings).toEqual([]);
+  });
+
   it("resolves without waiting if there is no connection, also a second time", async () => {
     const { proxy, front } = await start();
     await drainProxy(proxy, front.server);

@@ -32,6 +32,9 @@ it.each([
   ["/", "Host: shop.test", "shop acme"],
   ["http://admin/", "Host: shop", "400"],
   ["http://shop/", "Host: shop", "shop acme"],
+  ["http://shop:80/", "Host: shop", "shop:80 acme"],
+  ["http://shop/", "Host: shop:80", "shop acme"],
+  ["http://shop:443/", "Host: shop", "400"],
 ])(
   "the endpoint sees the middleware's headers or nothing: %s %j",
   async (target, lines, result) => {
