@@ -7,8 +7,9 @@ import type { CreateOptions, KeyOptions, RestoreOptions } from "./backups.ts";
 const PLACE = ["<place>", "a directory, or s3://BUCKET/PREFIX"] as const;
 const KEYS = ["--keys <directory>", "the keys that encrypt the backups"] as const;
 const S3_HELP = `
-For s3://BUCKET/PREFIX, set AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an AWS
-profile or role. For a provider other than AWS, also set AWS_ENDPOINT_URL.`;
+For s3://BUCKET/PREFIX, install @aws-sdk/client-s3. Set AWS_REGION, AWS_ACCESS_KEY_ID and
+AWS_SECRET_ACCESS_KEY, or use an AWS profile or role. For a provider other than AWS, also set
+AWS_ENDPOINT_URL.`;
 
 const RESTORE_HELP = `
 Start the nodes and a gateway with empty data directories, run this command, and then start the
