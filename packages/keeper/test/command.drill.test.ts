@@ -98,7 +98,7 @@ it("gives a backup only to a caller that can read the node's private file", asyn
 it("does not let the nodes' authority stand in for --client-ca", async () => {
   const flags = ["--listen=127.0.0.1:0", "--client-tls=mutual", "--ca=a", "--cert=b", "--key=c"];
   expect(await workplace().run("serve", ...flags)).toEqual({
-    status: 1,
+    status: 2,
     stderr: expect.stringContaining("needs --client-ca"),
   });
 });
