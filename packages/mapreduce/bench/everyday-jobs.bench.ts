@@ -18,7 +18,7 @@ import { inputScale, SHAPE_WORKLOADS, type Workload, WORKLOADS } from "./workloa
 
 const SCRIPT = "plain script";
 /** The goals for the geometric means, as multiples of the script's time. */
-const MAX_CPU_RATIO = 1.5;
+const MAX_CPU_RATIO = 1.2;
 const MAX_WALL_RATIO = 1;
 
 const bench: Bench = defineBench(async (options) => {

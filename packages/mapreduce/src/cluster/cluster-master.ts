@@ -1,6 +1,7 @@
 import { type Clock, systemClock } from "@quorate/runtime";
 import { emitFailure } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
+import { returnedResultError } from "../job/returned-results.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { type JobMetrics, jobMetrics } from "../metrics.ts";
 import { absentColumnError } from "../output/absent-columns.ts";
@@ -134,9 +135,9 @@ export class ClusterMaster implements Master {
 
   async #finishStep(outcome: JobOutcome): Promise<void> {
     if (outcome.kind === "failed") return this.#fail(outcome.error, outcome.cause);
-    const absent = absentColumnError(this.state);
-    if (absent) return this.#fail(plainError(absent));
     const { output, plan, step } = this.#step;
+    const mistake = returnedResultError(this.state, plan.splits) ?? absentColumnError(this.state);
+    if (mistake) return this.#fail(plainError(mistake));
     const isLast = step + 1 >= (plan.steps ?? 1);
     if (isLast) this.#step.markEnded();
     const badRecords = [...this.#earlierBadRecords, ...this.#step.badRecords()];

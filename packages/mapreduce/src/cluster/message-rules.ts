@@ -57,6 +57,7 @@ const REPORT = shape("a task report", {
   ...STATISTICS,
   badRecords: is.optional(list(OBJECT)),
   absentColumns: is.optional(list(is.string)),
+  mistake: is.optional(is.string),
 });
 const SEGMENTS = list(
   shape("a segment", {

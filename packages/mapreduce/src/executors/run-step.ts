@@ -3,6 +3,7 @@ import type { Clock } from "@quorate/runtime";
 import { checkAborted } from "../check-aborted.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import type { Job } from "../job/job.ts";
+import { returnedResultError } from "../job/returned-results.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { absentColumnError } from "../output/absent-columns.ts";
 import { OutputCommitter } from "../output/committer.ts";
@@ -62,8 +63,9 @@ export async function runStep(
   const committer = beginOutput(settings);
   try {
     const { driver, plannedAtMs } = await runTasks(step, settings, committer, clock);
-    const absent = absentColumnError(driver.tracker.state);
-    if (absent) throw absent;
+    const { state } = driver.tracker;
+    const mistake = returnedResultError(state, driver.plan.maps) ?? absentColumnError(state);
+    if (mistake) throw mistake;
     const doneAtMs = clock.now();
     const parts = driver.plan.reduces || driver.plan.maps.length;
     const badRecords = [...step.earlierBadRecords, ...driver.tracker.badRecords()];

@@ -1,4 +1,5 @@
 import { MapReduceError } from "../mapreduce-error.ts";
+import type { TaskReport } from "../task/task.ts";
 import type { Job } from "./job.ts";
 
 /** Throws `invalid-job` if a task's `map` or `reduce` would lose data by misusing the API. */
@@ -30,18 +31,29 @@ export class MistakeWatch {
     );
 
   /**
-   * Called after the task's last record. A result is only a mistake if the task has no output,
-   * because an arrow function such as `(x) => (isWanted(x) ? write(x) : skipped++)` has one too.
+   * Called after the task's last record. A result is only a mistake if there is no output, because
+   * an arrow function such as `(x) => (isWanted(x) ? write(x) : skipped++)` has one too.
    */
-  finish(hasOutput: boolean): void {
-    if (!this.#hasReturnedData || hasOutput) return;
+  report(hasOutput: boolean): Pick<TaskReport, "mistake"> {
+    if (!this.#hasReturnedData || hasOutput) return {};
     const emits = this.#role === "map" && this.#job.kind === "reduce";
     const call = emits ? "pairs.emit(key, value)" : "write(record)";
-    this.#reject(`returned a value and produced nothing; call ${call}, or return nothing`);
+    const problem = `returned a value and produced nothing; call ${call}, or return nothing`;
+    return { mistake: this.#describe(problem) };
+  }
+
+  /** Ends a task on Hadoop, which cannot learn whether other tasks have output. */
+  finishAlone(hasOutput: boolean): void {
+    const { mistake } = this.report(hasOutput);
+    if (mistake !== undefined) throw new MapReduceError("invalid-job", mistake);
   }
 
   #reject(problem: string): never {
-    throw new MapReduceError("invalid-job", `${this.#role} of job "${this.#job.name}" ${problem}`);
+    throw new MapReduceError("invalid-job", this.#describe(problem));
+  }
+
+  #describe(problem: string): string {
+    return `${this.#role} of job "${this.#job.name}" ${problem}`;
   }
 }
 

@@ -55,7 +55,7 @@ async function mapToPairs(job: ReduceJob, source: number, task: StreamingTask): 
     },
   });
   combiner?.flush();
-  watch.finish(hasOutput);
+  watch.finishAlone(hasOutput);
 }
 
 async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Promise<void> {
@@ -83,5 +83,5 @@ async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Pr
     },
   });
   writer.close();
-  watch.finish(hasOutput);
+  watch.finishAlone(hasOutput);
 }

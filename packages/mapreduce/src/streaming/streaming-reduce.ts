@@ -85,7 +85,7 @@ class LineReducer {
     }
     this.#reduceGroup();
     this.#writer.close();
-    this.#watch.finish(this.#hasOutput);
+    this.#watch.finishAlone(this.#hasOutput);
   }
 
   close(): void {

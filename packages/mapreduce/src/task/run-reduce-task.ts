@@ -49,7 +49,6 @@ export async function runReduceTask(
     const context = { side, count: counters.count, scratch: { disk, directory } };
     const reducer = new Reducer(job, merge, out, context, environment);
     await reduceAll(reducer, environment);
-    reducer.watch.finish(reducer.recordsOut > 0);
     out.close();
     return {
       counters: counters.toJSON(),
@@ -60,6 +59,7 @@ export async function runReduceTask(
       spills: 0,
       skipped: 0,
       ...reportOfColumns(columns),
+      ...reducer.watch.report(reducer.recordsOut > 0),
     };
   } catch (error) {
     out?.abandon();

@@ -105,6 +105,8 @@ export interface TaskReport {
   readonly badRecords?: readonly BadRecord[];
   /** The columns of the output that none of the records had. @internal */
   readonly absentColumns?: readonly string[];
+  /** The job's error, unless another task of the same function has output. @internal */
+  readonly mistake?: string;
 }
 
 /** A skipped record, as written to `_bad-records.jsonl`. */

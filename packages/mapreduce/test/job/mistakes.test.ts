@@ -128,6 +128,38 @@ describe.each([
   });
 });
 
+describe("a map that returns values", () => {
+  const rows = `${"known\n".repeat(40_000)}new\n`;
+  const known = new Map([["known", { id: 1 }]]);
+
+  it("is accepted if any of its tasks has output", async () => {
+    const job = defineMapJob({
+      name: "test",
+      input: textLines(files(rows)),
+      map: (record, write) => known.get(record.text()) ?? write(record.text()),
+      output: jsonLinesFiles(),
+    });
+    const result = await runJob(job, { output: join(directory(), "out"), splitBytes: 65_536 });
+    expect(result.recordsOut).toBe(1);
+  });
+
+  it("fails the job even if another source has output", async () => {
+    const input = textLines(files(NUMBERS));
+    const job = defineJob({
+      name: "test",
+      input: [
+        { input, map: (_, pairs) => pairs.emit("k", 1) },
+        { input, map: () => [["k", 1]] },
+      ],
+      key: utf8,
+      value: json(),
+      reduce: (_, values, write) => write([...values]),
+      output: jsonLinesFiles(),
+    });
+    await expect(runLocally(job)).rejects.toThrow("call pairs.emit");
+  });
+});
+
 it("every written value is checked, and the error names its line", async () => {
   const input = textLines(files(`${"1\n".repeat(20_000)}x\n`));
   const job = defineMapJob({
