@@ -4,7 +4,7 @@ import { fileJournal, startMaster, startWorker } from "@quorate/mapreduce/cluste
 import type { JobOutput } from "@quorate/mapreduce/cluster";
 import { committedOutputs } from "@quorate/mapreduce/cluster/internal";
 import { createMemoryNetwork } from "@quorate/transport";
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { releases, storedData } from "./releases.ts";
 
 const JOB = { job: "nightly", plan: () => Promise.reject(new Error("the job is already planned")) };
@@ -69,15 +69,20 @@ it.each(releases("stopped-worker"))(
   },
 );
 
-it.each(releases("absent-columns"))(
-  "a run that lacked an output column under $release is not committed after a restart",
-  async (recording) => {
-    const stored = await storedData(recording);
-    await using transport = createMemoryNetwork().transport("master");
-    await transport.start();
-    const output = committedOutputs({ job: JOB.job, output: join(stored, "out") });
-    const journal = fileJournal(join(stored, "journal"));
-    await using master = await startMaster(JOB, { transport, journal, output });
-    await expect(master.result).rejects.toThrow('no record has the column "prize"');
-  },
-);
+describe.each([
+  ["absent-columns", 'no record has the column "prize"'],
+  ["returned-value", "map returned a value"],
+])("a run with a mistake (%s)", (name, message) => {
+  it.each(releases(name))(
+    "that $release journaled is not committed after a restart",
+    async (recording) => {
+      const stored = await storedData(recording);
+      await using transport = createMemoryNetwork().transport("master");
+      await transport.start();
+      const output = committedOutputs({ job: JOB.job, output: join(stored, "out") });
+      const journal = fileJournal(join(stored, "journal"));
+      await using master = await startMaster(JOB, { transport, journal, output });
+      await expect(master.result).rejects.toThrow(message);
+    },
+  );
+});
