@@ -28,6 +28,8 @@ import { Validator } from "@quorate/runtime/options/internal";
  *   work. Other writes work again after `disarm`.
  * - `key-too-large`: the key is longer than the storage engine allows.
  * - `not-empty`: a backup cannot be restored into a store that has been written to.
+ * - `conflict`: a prepared transaction of `@quorate/transactions` has read or written a key that
+ *   the command changes. Retry; the lock is released when that transaction finishes.
  */
 export type CommandErrorCode = (typeof COMMAND_ERROR_CODES)[number];
 
@@ -52,6 +54,7 @@ export const COMMAND_ERROR_CODES = [
   "no-space",
   "key-too-large",
   "not-empty",
+  "conflict",
 ] as const;
 
 /**

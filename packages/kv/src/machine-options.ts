@@ -35,6 +35,8 @@ export type MachineSettings = Readonly<Record<keyof KvMachineOptions, number>>;
 export interface StoreSettings extends MachineSettings {
   /** The key limit of the engine on which the store was created. */
   readonly maxKeyBytes: number;
+  /** Whether writes to locked keys are rejected. Command version 4 sets it permanently. */
+  readonly enforcesLocks?: boolean;
 }
 
 export const MACHINE_OPTION_RULES: OptionRules<KvMachineOptions> = {

@@ -3,7 +3,12 @@ import { VersionGate } from "@quorate/replication/internal";
 import type { Clock, Timer } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
-import { COMMAND_VERSIONS, encodeSettingsEntry, SETTINGS_VERSION } from "./command-versions.ts";
+import {
+  COMMAND_VERSIONS,
+  encodeSettingsEntry,
+  LOCKS_VERSION,
+  SETTINGS_VERSION,
+} from "./command-versions.ts";
 import type { KvStateMachine } from "./kv-state-machine.ts";
 
 /** `unsupported`: a member may run 0.2.0. `failed`: the log was unavailable, so retry. */
@@ -31,9 +36,13 @@ export class SettingsRecorder {
       log,
       versions: COMMAND_VERSIONS,
       record: {
-        agreed: () => (machine.hasRecordedSettings ? SETTINGS_VERSION : 0),
+        agreed: () => {
+          if (machine.settings.enforcesLocks) return LOCKS_VERSION;
+          return machine.hasRecordedSettings ? SETTINGS_VERSION : 0;
+        },
         isNew: () => machine.isUnused,
-        propose: () => log.propose(encodeSettingsEntry(machine.settings)),
+        propose: async (version) =>
+          version >= LOCKS_VERSION && log.propose(encodeSettingsEntry(machine.settings)),
       },
     });
     // The commands before the record depend on this node's options. After a snapshot, a restart no
@@ -77,9 +86,7 @@ export class SettingsRecorder {
     }
     if (machine.hasRecordedSettings) return "recorded";
     // A new store does not wait for silent members.
-    const isKnown = machine.isUnused
-      ? !versions.hasOlderMember
-      : versions.usable >= SETTINGS_VERSION;
+    const isKnown = machine.isUnused ? !versions.hasOlderMember : versions.usable >= LOCKS_VERSION;
     if (!isKnown) return "unsupported";
     const { kind } = await this.#log.propose(encodeSettingsEntry(machine.settings), { timeoutMs });
     return kind === "committed" ? "recorded" : "failed";

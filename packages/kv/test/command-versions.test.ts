@@ -21,7 +21,7 @@ const VOTERS = ["a", "b", "c"];
 const UNSUPPORTED = { kind: "rejected", reason: "unsupported-version" };
 
 /** Three nodes, of which `a` leads. `serve` makes a node report a command version. */
-async function cluster(versionOfC = 3) {
+async function cluster(versionOfC = 4) {
   const clock = new VirtualClock();
   const random = seededRandom("versions");
   const network = createMemoryNetwork({}, { clock, random });
@@ -51,7 +51,7 @@ async function cluster(versionOfC = 3) {
     servers.get(name)?.();
     servers.set(name, serveKv(logs.get(name)!, limited, {}, { clock }));
   };
-  for (const name of VOTERS) serve(name, name === "c" ? versionOfC : 3);
+  for (const name of VOTERS) serve(name, name === "c" ? versionOfC : 4);
   await settled(Promise.all([...logs.values()].map((log) => log.start())));
   const transport = transports.get("client")!;
   const kv = createKvClient({ nodes: VOTERS }, { transport, clock, random });
@@ -80,7 +80,7 @@ describe("a command that the first version does not know", () => {
     const mention = { compares: [], success: [put("a", QUOTA_EXEMPT.key)], failure: [] };
     expect(await settled(kv.transaction(mention))).toMatchObject({ kind: "committed" });
 
-    serve("c", 3);
+    serve("c", 4);
     await clock.advance(1_000);
     expect(explain()).toEqual([]);
     expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
@@ -99,21 +99,34 @@ it("records the settings of a store of 0.2.0 once every node is upgraded, and ta
   expect(await settled(kv.configure({ quotaBytes: 9_999 }))).toEqual(UNSUPPORTED);
   expect(recorded()).toEqual([false, false, false]);
 
-  serve("c", 3);
+  serve("c", 4);
   await clock.advance(2_000);
   expect(recorded()).toEqual([true, true, true]);
   expect([...logs.values()].map((log) => log.metrics().snapshotsTaken)).toEqual([1, 1, 1]);
   expect(await settled(kv.configure({ quotaBytes: 9_999 }))).toMatchObject({ kind: "committed" });
 });
 
+it("rejects writes to a locked key only once every node is upgraded", async () => {
+  const { kv, clock, serve, settled, explain } = await cluster(2);
+  await settled(kv.put("transactions/locks/key", "branch"));
+  expect(await settled(kv.put("key", "value"))).toMatchObject({ kind: "committed" });
+  expect(explain()).toEqual([
+    expect.stringMatching(/locks that reject direct writes.* upgrade c$/),
+  ]);
+
+  serve("c", 4);
+  await clock.advance(2_000);
+  expect(await settled(kv.put("key", "value"))).toEqual({ kind: "rejected", reason: "conflict" });
+});
+
 describe("a command of a newer version", () => {
-  const newerEntry = Buffer.from("\xFFQKV\x04\x06rename...", "latin1");
+  const newerEntry = Buffer.from("\xFFQKV\x05\x06rename...", "latin1");
 
   it("stops a node that finds it in the log, before any entry of its batch is applied", () => {
     const machine = new KvStateMachine();
     const entries = [encodeCommand(put("a")), newerEntry];
     expect(() => machine.apply(entries.map((command, at) => ({ index: at + 1, command })))).toThrow(
-      /the command "rename" needs command version 4.*upgrade this node/,
+      /the command "rename" needs command version 5.*upgrade this node/,
     );
     expect(machine.size).toBe(0);
   });

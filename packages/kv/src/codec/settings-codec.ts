@@ -10,11 +10,13 @@ export function writeSettings(writer: ByteWriter, settings: StoreSettings): void
   writer.varint(settings.maxKeyBytes);
 }
 
-export function readSettings(reader: ByteReader): StoreSettings {
+/** @param enforcesLocks Follows from the version of the entry or snapshot. */
+export function readSettings(reader: ByteReader, enforcesLocks: boolean): StoreSettings {
   return {
     quotaBytes: reader.varint(),
     keepRevisions: reader.varint(),
     minLeaseTtlSeconds: reader.varint(),
     maxKeyBytes: reader.varint(),
+    enforcesLocks,
   };
 }

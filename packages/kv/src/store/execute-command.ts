@@ -21,6 +21,7 @@ import type {
 } from "../operation.ts";
 import { checkKey } from "./check-operation.ts";
 import { executeOperation } from "./execute-operation.ts";
+import { checkUnlocked } from "./key-locks.ts";
 import type { Store } from "./store.ts";
 
 /** The command's log index, and the store's settings. */
@@ -33,7 +34,7 @@ export interface CommandContext {
  * Executes a validated command in the store's open transaction.
  *
  * @throws {KvError} The errors of `executeOperation`, and `lease-not-found`, `lease-exists`,
- * `lease-ttl-too-large`, `future-revision`, `compacted`, `not-empty`.
+ * `lease-ttl-too-large`, `future-revision`, `compacted`, `not-empty`, `conflict`.
  */
 export function executeCommand(
   store: Store,
@@ -63,8 +64,12 @@ export function executeCommand(
     case "put":
     case "delete":
     case "range":
-    case "transaction":
-      return executeOperation(store, command);
+    case "transaction": {
+      const result = executeOperation(store, command);
+      if (context.settings.enforcesLocks && store.hasLocks)
+        checkUnlocked(store.engine, store.written);
+      return result;
+    }
   }
 }
 

@@ -67,17 +67,20 @@ class SnapshotLoader {
   #readHeader(reader: ByteReader): Store {
     if (reader.byteString() !== MAGIC) throw corrupt("the header is not that of a kv snapshot");
     const version = reader.byte();
-    if (version !== SNAPSHOT_VERSION && version !== VERSION_WITHOUT_SETTINGS) {
+    if (version < VERSION_WITHOUT_SETTINGS || version > SNAPSHOT_VERSION) {
       throw new KvError(
         "unsupported-version",
-        `the snapshot has format ${version}, but only ${VERSION_WITHOUT_SETTINGS} and ${SNAPSHOT_VERSION} are supported`,
+        `the snapshot has format ${version}, but only ${VERSION_WITHOUT_SETTINGS} to ${SNAPSHOT_VERSION} are supported`,
       );
     }
     const revision = reader.varint();
     const compactRevision = reader.varint();
     const sweptRevision = reader.varint();
     const isFull = reader.oneOf([false, true]);
-    const settings = version === SNAPSHOT_VERSION ? readSettings(reader) : undefined;
+    const settings =
+      version > VERSION_WITHOUT_SETTINGS
+        ? readSettings(reader, version === SNAPSHOT_VERSION)
+        : undefined;
     return new Store(this.#engine, { revision, compactRevision, sweptRevision, isFull, settings });
   }
 

@@ -12,7 +12,9 @@
  * Chunk boundaries may fall anywhere.
  */
 export const MAGIC = "QRKV";
-export const SNAPSHOT_VERSION = 3;
+export const SNAPSHOT_VERSION = 4;
+/** The same layout, for a store that does not yet reject writes to locked keys. */
+export const VERSION_WITHOUT_LOCKS = 3;
 /** The format of a store that has not recorded its settings, which 0.2.0 can read. */
 export const VERSION_WITHOUT_SETTINGS = 2;
 

@@ -3,6 +3,7 @@ import type { StoreEngine, StoreReads } from "../engine/store-engine.ts";
 import { type Entry, tombstone } from "../history/entry.ts";
 import { type Lease, LeaseTable } from "../lease/lease-table.ts";
 import type { StoreSettings } from "../machine-options.ts";
+import { hasLocks, isLock } from "./key-locks.ts";
 import { type HashSum, StateHash } from "./state-hash.ts";
 
 /** The overhead that each version counts toward the quota, in addition to its key and value. */
@@ -58,6 +59,8 @@ export class Store {
   #settings: StoreSettings | undefined;
   /** The compaction revision that takes effect at the next commit. */
   #compactTo: number;
+  /** False once a lookup has found no lock, until a lock is written or restored. */
+  #mayHaveLocks = true;
   #bytes = 0;
   /** The writes of the open transaction, in order. */
   #written: Entry[] = [];
@@ -115,6 +118,11 @@ export class Store {
 
   get settings(): StoreSettings | undefined {
     return this.#settings;
+  }
+
+  /** Whether a transaction has locked any key. Without locks, this needs no lookup. */
+  get hasLocks(): boolean {
+    return (this.#mayHaveLocks &&= hasLocks(this.#engine));
   }
 
   /** Whether the store has never had a key, and has no lease. */
@@ -234,6 +242,7 @@ export class Store {
     for (const entry of this.#written) this.#bytes -= sizeOf(entry);
     this.#written = [];
     this.#engine.rollback();
+    this.#mayHaveLocks = true;
     this.#hash.reset(this.#hashBefore);
     this.#compactTo = this.#compactRevision;
   }
@@ -287,13 +296,13 @@ export class Store {
   #count(entry: Entry): void {
     this.#hash.add(entry);
     this.#bytes += sizeOf(entry);
+    this.#mayHaveLocks ||= isLock(entry);
   }
 
   #write(entry: Entry): void {
     this.#engine.write(entry);
     this.#written.push(entry);
-    this.#hash.add(entry);
-    this.#bytes += sizeOf(entry);
+    this.#count(entry);
   }
 
   #moveLease(key: ByteString, from: number, to: number): void {
