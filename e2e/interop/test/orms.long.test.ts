@@ -507,7 +507,7 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
       await transaction((db) => outbox.put(db, topic, "lost").then(fail)).catch(ignore);
       await transaction((db) => outbox.put(db, topic, body));
     }
-    for (const db of [prisma, app.knex, undefined]) {
+    for (const db of [prisma, drizzle({ client: pool }), app.dataSource, app.knex, undefined]) {
       await expect(outbox.put(db, "wrong", 1)).rejects.toMatchObject({ code: "invalid-option" });
     }
     const expected = Object.keys(transactions).map((topic) => ({ topic, body }));

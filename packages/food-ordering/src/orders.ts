@@ -11,7 +11,6 @@ import {
 } from "@quorate/kv";
 import type { Clock } from "@quorate/runtime";
 import { timeOrderedId } from "@quorate/runtime/internal";
-import { kvLock } from "@quorate/transactions";
 import { isDeepStrictEqual } from "node:util";
 
 /**
@@ -19,6 +18,8 @@ import { isDeepStrictEqual } from "node:util";
  * practice.
  */
 const MAX_ID_ATTEMPTS = 10_000;
+/** Prefix of the locks of transactions, which a store with a node of 0.2.0 does not enforce. */
+const LOCKS = "transactions/locks/";
 
 /** The fields of an order that the customer supplies. */
 export interface OrderRequest {
@@ -280,7 +281,7 @@ export class OrderStore {
     const { id } = order;
     const outcome = await this.#storeOf(id).transaction({
       // The lock key exists while a purchase with this ID is in progress.
-      compares: [unique, kvLock(ORDERS + id)].map((key) => createRevision(key, "=", 0)),
+      compares: [unique, LOCKS + ORDERS + id].map((key) => createRevision(key, "=", 0)),
       success: [...entriesOf(order).map(([key, value]) => put(key, value)), ...more],
       failure: [range(unique)],
     });

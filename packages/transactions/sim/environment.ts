@@ -26,6 +26,7 @@ export const COVERAGE = [
   "extra connection for completion",
   "extra connection for work",
   "stopped with runs in flight",
+  "direct write rejected",
 ] as const;
 
 export const GOOD_WEATHER: LinkWeather = {

@@ -7,7 +7,10 @@ export const RELEASES: readonly { readonly steps: readonly string[]; readonly pi
   { steps: ["reserve", "hold", "charge", "mail"], pivot: "hold" },
 ];
 
-/** This pivot has a timeout and no compensation. It never throws, so only an operator fails it. */
+/**
+ * This pivot has a timeout and no compensation. Its service never declines, although requests and
+ * responses get lost, so only an operator fails it.
+ */
 export function isTimedPivot(step: string | undefined): boolean {
   return step === "pay";
 }

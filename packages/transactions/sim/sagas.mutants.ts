@@ -46,9 +46,15 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a pivot that rejects at its timeout counts as failed",
-      file: `${SRC}/step-calls.ts`,
-      original: "isTimedOut: timeout.signal.aborted",
-      planted: "isTimedOut: isRunning",
+      file: `${SRC}/unknown-outcome.ts`,
+      original: "|timeout)$",
+      planted: ")$",
+    },
+    {
+      bug: "a pivot whose response is lost counts as failed",
+      file: `${SRC}/saga-execution.ts`,
+      original: " || leavesOutcomeUnknown(error)",
+      planted: "",
     },
     {
       bug: "the records of an open saga are pruned",

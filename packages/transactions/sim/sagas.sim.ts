@@ -22,6 +22,12 @@ const REPEAT_WITHIN_MS = 10_000;
 /** In some runs, each step of this saga crashes its process until the faults end. */
 const FATAL_ID = "o2";
 const THROWN = [new Error("declined"), "declined", undefined, null, { status: 402 }, 0];
+/** The errors with which clients report a broken connection or a timeout. */
+const LOST = [
+  new TypeError("fetch failed", { cause: { code: "UND_ERR_SOCKET" } }),
+  new Error("cannot charge", { cause: { code: "ECONNRESET" } }),
+  new DOMException("The operation was aborted due to timeout", "TimeoutError"),
+];
 const COVERAGE = [
   "finished",
   "undone",
@@ -29,6 +35,7 @@ const COVERAGE = [
   "stuck",
   "late effect",
   "rejected on abort",
+  "lost response",
   "resumed by another release",
   "resolved by an operator",
   "pruned",
@@ -249,8 +256,10 @@ class SagasRun {
       this.#checker.require(isDeepStrictEqual(result, resultOf(step)), `${step}'s result changed`);
     }
     const throwSometimes = (): void => {
-      if (!this.#isHealed && !isTimedPivot(call.step) && this.#chance(0.05))
-        throw pick(this.#random, THROWN);
+      if (this.#isHealed || !this.#chance(0.05)) return;
+      if (!isTimedPivot(call.step)) throw pick(this.#random, THROWN);
+      this.#cover("lost response");
+      throw pick(this.#random, LOST);
     };
     await this.#sleepUpTo(pick(this.#random, [10, 10, 1_000, 8_000]));
     await link.pass();

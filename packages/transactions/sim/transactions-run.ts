@@ -3,6 +3,7 @@ import { sequenceDiagram } from "@quorate/simulation/internal";
 import type { SimulationMode, TargetResult } from "@quorate/simulation";
 import { runBurst } from "./burst.ts";
 import type { CommitSpec } from "./commit-spec.ts";
+import { runDirectWrites } from "./direct-writes.ts";
 import { Environment, type ParticipantName, PARTICIPANTS } from "./environment.ts";
 import { Faults } from "./faults.ts";
 import { QUEUE_FULL } from "./simulated-pool.ts";
@@ -17,24 +18,27 @@ const DRAIN_MS = 700_000;
 const MAX_SCANS_PER_KEEP = 30;
 
 /**
- * One seed, in four phases:
+ * One seed, in five phases:
  *
  * 1. A burst of transactions without faults.
  * 2. Random transactions while processes, the network and the databases fail.
  * 3. Recovery, while some branches are stuck. In liveness mode one participant is also silent.
  * 4. Recovery without faults, and shutdown.
+ * 5. Direct writes beside transactions, on a real key-value store.
  */
 export class TransactionsRun {
   readonly #environment: Environment;
   readonly #workload: Workload;
   readonly #faults: Faults;
   readonly #mode: SimulationMode;
+  readonly #seed: string | number;
 
   constructor(seed: string | number, mode: SimulationMode = "safety") {
     this.#environment = new Environment(seed);
     this.#workload = new Workload(this.#environment);
     this.#faults = new Faults(this.#environment, this.#workload);
     this.#mode = mode;
+    this.#seed = seed;
   }
 
   get spec(): CommitSpec {
@@ -72,6 +76,7 @@ export class TransactionsRun {
     await this.#recoverPartly();
     await this.#recoverFully();
     this.#workload.check();
+    await runDirectWrites(this.#seed, this.#environment);
   }
 
   async #recoverPartly(): Promise<void> {

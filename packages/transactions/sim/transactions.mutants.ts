@@ -213,6 +213,18 @@ const mutants: MutantsOfTarget = {
       original: "this.#running?.abort();",
       planted: "",
     },
+    {
+      bug: "a prepared branch overwrites a direct write",
+      file: "packages/kv/src/store/key-locks.ts",
+      original: "if (spareBytes >= 0 && engine.get(lock)) return true;",
+      planted: "",
+    },
+    {
+      bug: "a direct write changes a key that a prepared branch has read",
+      file: "packages/kv/src/store/key-locks.ts",
+      original: "return spareBytes >= 3 &&",
+      planted: "return false &&",
+    },
   ],
 };
 

@@ -15,7 +15,7 @@ export {
 export type { DecisionAge, Decisions } from "./decisions.ts";
 export type { Action, ActionHandle, Actions } from "./calls.ts";
 export type { TransactionKv } from "./kv/kv-access.ts";
-export { kv, type KvHandle, kvLock } from "./kv/kv.ts";
+export { kv, type KvHandle } from "./kv/kv.ts";
 export { http, type HttpOptions } from "./http/http.ts";
 export { serveActions } from "./http/serve-actions.ts";
 export { kvDecisions } from "./kv/kv-decisions.ts";

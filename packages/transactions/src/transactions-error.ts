@@ -10,6 +10,7 @@ import { Validator } from "@quorate/runtime/options/internal";
  * - `refused`: a service rejected an action, for the reason in the message.
  * - `unavailable`: the decision store or a participant failed or did not respond in time.
  * - `conflict`: the transaction collided with another one and can be run again.
+ * - `expired`: a transaction is older than `keepMs`, so its outcome is no longer known.
  * - `saga-stuck`: a saga cannot continue, because its steps have changed, a step keeps crashing its
  *   process, or it needs a result that could not be stored. It stays open.
  * - `saga-abandoned`: an operator ended the saga without finishing or compensating it.
@@ -21,6 +22,7 @@ export type TransactionsErrorCode =
   | "refused"
   | "unavailable"
   | "conflict"
+  | "expired"
   | "saga-stuck"
   | "saga-abandoned";
 

@@ -53,6 +53,10 @@ export type Outcome<T> =
     };
 
 const TOKEN_CHARACTERS = 8;
+/** A version 7 UUID, as `timeOrderedId` generates. It starts with `Date.now()` in hexadecimal. */
+const GENERATED_ID = /^([\da-f]{8})-([\da-f]{4})-7[\da-f]{3}-[\da-f]{4}-[\da-f]{12}$/;
+/** The part of `keepMs` for which a decision is certain to exist. The rest allows for clock skew. */
+const RETAINED_SHARE = 0.99;
 const CONFLICT_BACKOFF = { minBackoffMs: 10, maxBackoffMs: 1_000 };
 /** Minimum timeout for each check of `start`, which may create tables or load a log. */
 const START_TIMEOUT_MS = 60_000;
@@ -120,6 +124,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
       report: this.#report,
     });
     this.#sagas = new Sagas({
+      name,
       decisions: this.#queued,
       onFailure: this.#report,
       overdueMs,
@@ -216,15 +221,29 @@ export class Transactions<P extends Participants = Participants> implements Asyn
 
   /**
    * Returns how a transaction ended. The result is final: a transaction that is undecided, or has
-   * not been run, is aborted by this call, and its ID cannot commit for `keepMs`. After `keepMs`
-   * the decision is pruned, and a committed transaction is reported as rejected too.
+   * not been run, is aborted by this call, and its ID cannot commit for `keepMs`. The decision is
+   * pruned after `keepMs`. An ID of your own then looks like one that has never been run, unless it
+   * is a version 7 UUID, which holds its time as a generated ID does.
    *
+   * @throws {TransactionsError} `expired` if the ID's time is about `keepMs` ago or earlier, and no
+   * commit is stored.
    * @throws If the decision store cannot be reached.
    */
   async outcome(id: string): Promise<"committed" | "rejected"> {
     validate.argument("id", id, TRANSACTION_ID);
-    const decision = await this.#decisions.decide([id], "abort");
-    return decision === "abort" ? "rejected" : "committed";
+    const { keepMs } = this.#settings;
+    const [, high, low] = GENERATED_ID.exec(id) ?? [];
+    const expiresMs = high ? Number(`0x${high}${low}`) + RETAINED_SHARE * keepMs : Infinity;
+    // An abort must not take the place of a pruned commit.
+    const decision = await (Date.now() < expiresMs
+      ? this.#decisions.decide([id], "abort")
+      : this.#decisions.find([id]));
+    if (decision !== undefined && decision !== "abort") return "committed";
+    if (Date.now() < expiresMs) return "rejected";
+    const message =
+      `the outcome of ${id} is no longer known, because decisions are retained for keepMs, which ` +
+      `is ${keepMs}; look for the transaction's data, and raise keepMs to ask this late`;
+    throw new TransactionsError("expired", message);
   }
 
   /**

@@ -1,4 +1,4 @@
-import { createRevision, scan, utf8, withPrefix } from "@quorate/kv";
+import { scan, utf8, withPrefix } from "@quorate/kv";
 import { type LocalKv, startLocalKv } from "@quorate/kv/local";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -7,7 +7,6 @@ import {
   kv,
   kvDecisions,
   type KvHandle,
-  kvLock,
   type TransactionKv,
 } from "../src/index.ts";
 
@@ -131,13 +130,22 @@ describe("the kv participant", () => {
     expect(await keysOf(stock, "")).toEqual(["ke", "key"]);
   });
 
-  it("excludes readers and cooperating outside writers from a prepared write", async () => {
+  it("excludes readers from a prepared write", async () => {
     await prepare("a", (t) => t.put("key", "new"));
     expect(await run((t) => t.stock.get("key"))).toMatchObject(CONFLICT);
-    const compares = [createRevision(kvLock("key"), "=", 0)];
-    const outside = await stock.transaction({ compares, success: [], failure: [] });
-    expect(outside).toMatchObject({ result: { succeeded: false } });
   });
+
+  it.for(["commit", "abort"] as const)(
+    "excludes direct writes from the keys of a prepared branch, until its %s",
+    async (verdict) => {
+      await prepare("a", (t) => Promise.all([t.get("read"), t.put("written", "new")]));
+      const conflict = { kind: "rejected", reason: "conflict" };
+      const write = () => Promise.all(["read", "written"].map((key) => stock.put(key, "direct")));
+      expect(await write()).toEqual([conflict, conflict]);
+      await kv(stock).finish("a", verdict);
+      expect(await write()).toMatchObject([{ kind: "committed" }, { kind: "committed" }]);
+    },
+  );
 
   it.for(["orders", "stock"] as const)("rejects what %s cannot store", async (name) => {
     const bytes = Uint8Array.of(0xff);
@@ -150,7 +158,7 @@ describe("the kv participant", () => {
       async (t) => void t.put("not awaited", 1 as never),
       (t) => t.get("\uD800"),
       (t) => t.get("binary"),
-      (t) => t.delete(kvLock("key")),
+      (t) => t.delete("transactions/locks/key"),
       (t) => t.put("key", "x".repeat(2 ** 21)),
       (t) => putAll(t, 128),
       (t) => Promise.all(numbered(65).map((key) => t.get(key))),

@@ -220,9 +220,11 @@ describe.skipIf(noPostgres)("the outbox", () => {
     await outbox[Symbol.asyncDispose]();
     const rich = { at: new Date(5), cents: 250n, counts: new Map([[7, 2]]) };
     const client = await pool.connect();
+    await client.query("begin");
     await outbox.put(client, "t", rich);
     await outbox.put(client, "t", undefined);
     await expect(outbox.put(client, "t", { pay: () => {} })).rejects.toThrow("is a function");
+    await client.query("commit");
     client.release();
     await Promise.all([outbox.start(), outbox.stop(), outbox.start(), outbox.start()]);
     await drained();
@@ -338,23 +340,52 @@ describe.skipIf(noPostgres)("the outbox", () => {
     expect(delivered).toEqual(["good"]);
   });
 
-  it("warns once when put receives a pool, and never for a handle", async () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const outbox = postgresOutbox(pool, { deliver: async () => {}, pollIntervalMs: 5 });
-    const orders = postgres(pool);
-    const branch = await orders.begin("quorate/shop/1/orders");
-    const handle = orders.handle((work) => work(branch));
-    await outbox.put(handle, "t", 0);
-    await branch.rollback();
-    expect(warn).not.toHaveBeenCalled();
-    const other = connect();
-    onTestFinished(() => other.end());
-    await outbox.put(other, "t", 1);
-    expect(warn).toHaveBeenCalledOnce();
-    await outbox.put(pool, "t", 2);
-    expect(await outbox.pending()).toMatchObject([{ body: 1 }, { body: 2 }]);
-    expect(warn).toHaveBeenCalledOnce();
+  it("rejects a message outside a transaction, whatever hides the pool", async () => {
+    const outbox = postgresOutbox(pool, { deliver: async () => {} });
+    const client = await pool.connect();
+    onTestFinished(() => client.release());
+    await client.query("begin");
+    await outbox.put(client, "t", "committed");
+    await client.query("commit");
+    const wrapper = { query: (text, values) => pool.query(text, values) };
+    for (const db of [pool, wrapper, client]) {
+      await expect(outbox.put(db, "t", "alone")).rejects.toMatchObject({
+        code: "invalid-option",
+        message: expect.stringContaining("needs an open transaction"),
+      });
+    }
+    expect(await outbox.pending()).toMatchObject([{ body: "committed" }]);
+  });
+
+  it("rejects a message whose transaction is rolled back during put", async () => {
+    const outbox = postgresOutbox(pool, { deliver: async () => {} });
+    const client = await pool.connect();
+    onTestFinished(() => client.release());
+    await client.query("begin");
+    const db = {
+      query: (text, values) => client.query(text, values).then(() => client.query("rollback")),
+    };
+    await expect(outbox.put(db, "t", 1)).rejects.toThrow("needs an open transaction");
+    expect(await outbox.pending()).toEqual([]);
+  });
+
+  it("rejects a message in an action's try, and accepts one in its confirm", async () => {
+    const outbox = postgresOutbox(pool, { deliver: async () => {} });
+    const announce = {
+      try: async (db, part) => part === "try" && outbox.put({ query: db.query }, "t", part),
+      confirm: (db, part) => outbox.put(db, "t", part),
+      cancel: async () => {},
+    };
+    const participants = { orders: postgres(pool, { announce }) };
+    const decisions = postgresDecisions(pool);
+    await using tx = createTransactions({ name: "actions", decisions, participants });
+    await tx.start();
+    expect(await tx.run((t) => t.orders.try("announce", "try"))).toMatchObject({
+      kind: "rejected",
+      cause: { code: "invalid-option", message: expect.stringContaining("in confirm") },
+    });
+    await tx.run((t) => t.orders.try("announce", "confirm"));
+    expect(await outbox.pending()).toMatchObject([{ body: "confirm" }]);
   });
 
   it("rejects invalid options", () => {

@@ -118,7 +118,7 @@ describe("a saga", () => {
     records.onWrite = () => writes++;
     bodies["mail"] = ({ input, results, key }) => `${key}: ${results.hotel} in ${input}`;
     const { run } = release();
-    const mail = "t1/mail: hotel in Rome";
+    const mail = "travel/trip/t1/mail: hotel in Rome";
     const results = { hotel: "hotel", flight: "flight", charge: "charge", mail };
     expect(await run("t1", "Rome")).toEqual({ kind: "finished", results });
     expect(writes).toBe(6); // The last step and the end are one write to two keys.
@@ -152,16 +152,39 @@ describe("a saga", () => {
     }
   });
 
-  it("reports a different input for the same ID, but not a different order of keys", async () => {
+  it("rejects a different input for the same ID, but not a different order of keys", async () => {
     const { run } = release();
-    await run("t1", { to: "Rome", nights: 2 });
-    await run("t1", { nights: 2, to: "Rome" });
-    expect(reported).toEqual([]);
-    await run("t1", { to: "Oslo", nights: 2 });
+    const outcome = await run("t1", { to: "Rome", nights: 2 });
+    expect(await run("t1", { nights: 2, to: "Rome" })).toEqual(outcome);
+    await expect(run("t1", { to: "Oslo", nights: 2 })).rejects.toThrow("a different input");
+    expect(await run("t1", undefined)).toEqual(outcome);
     await crashIn("flight", "t2");
-    await run("t2", "another input");
-    expect(reported).toEqual(Array(2).fill(expect.stringContaining("a different input")));
-    expect(warnings).toHaveLength(1);
+    await expect(run("t2", "another input")).rejects.toThrow("a different input");
+    expect(calls).toEqual([]);
+    expect(keys("open")).toEqual(["travel/saga/open/trip/t2"]);
+  });
+
+  it("has other idempotency keys than a saga or coordinator with another name", async () => {
+    const seen = new Set<string>();
+    const run = async ({ key }) => void seen.add(key);
+    for (const name of ["shop", "billing"]) {
+      const options = { name, decisions: records.decisions(), participants: {} };
+      const tx = createTransactions(options, { clock });
+      for (const saga of ["order", "refund"]) {
+        await tx.saga(saga, (steps) => steps.step("payment", { run })).run("o7", 1);
+      }
+    }
+    expect(seen.size).toBe(4);
+  });
+
+  it("keeps the idempotency keys with which 0.2.0 started it", async () => {
+    const open = JSON.stringify({ owner: "old", steps: ["hotel", "flight"] });
+    await records.decisions().decide(["travel/saga/open/trip/t1"], open);
+    const seen: string[] = [];
+    bodies["hotel"] = bodies["-hotel"] = ({ key }) => seen.push(key);
+    bodies["flight"] = fail("full");
+    expect(await release("hotel flight").run()).toMatchObject({ kind: "undone" });
+    expect(seen).toEqual(["t1/hotel", "t1/hotel"]);
   });
 
   it("keeps IDs apart of which one is a path below the other", async () => {
@@ -200,16 +223,13 @@ describe("a saga", () => {
     expect(() => tx.saga("other", (steps) => steps.step("charge", invalid))).toThrow("timeoutMs");
   });
 
-  it("warns of a step that is not in the returned list, and of a second pivot", () => {
-    coordinator().saga("order", (steps) => {
+  it("cannot be defined with a step that is not in the returned list, or a second pivot", () => {
+    const unchained = (steps: SagaSteps<unknown>) => {
       steps.step("charge", { run: async () => {} });
       return steps.step("ship", { run: async () => {} });
-    });
-    release("charge! mail!");
-    expect(warnings).toEqual([
-      expect.stringContaining('the step "charge" never runs'),
-      expect.stringContaining('the pivot "mail" follows another pivot'),
-    ]);
+    };
+    expect(() => coordinator().saga("order", unchained)).toThrow(/"charge" .* would never run/);
+    expect(() => release("charge! mail!")).toThrow('"mail" is a second pivot');
   });
 
   it.each(["step", "store"])("stays open when its %s fails after stop()", async (failing) => {
@@ -246,6 +266,42 @@ describe("a saga", () => {
     await tx.saga("inferred", define).run("t1", { to: "Rome" });
     expect(calls).toEqual(["4 4"]);
   });
+});
+
+describe("a step without a compensation", () => {
+  const error = (fields: object) => Object.assign(new Error("no"), fields);
+  class StripeConnectionError extends Error {}
+
+  it.each([
+    new TypeError("fetch failed"),
+    new DOMException("too slow", "TimeoutError"),
+    new StripeConnectionError(),
+    new Error("Connection terminated unexpectedly"),
+    new Error("14 UNAVAILABLE: Connection dropped"),
+    new TransactionsError("unavailable", "down"),
+    error({ cause: error({ cause: error({ code: "ECONNRESET" }) }) }),
+    new AggregateError([error({}), error({ code: "ECONNREFUSED" })]),
+    error({ status: 504 }),
+    error({ response: { status: 502 } }),
+  ])("is retried with the same key after an error that hides its effect (%#)", async (thrown) => {
+    const seen: string[] = [];
+    bodies["charge"] = ({ key }) => (seen.push(key) < 3 ? Promise.reject(thrown) : "paid");
+    expect(await release().run()).toMatchObject({ kind: "finished" });
+    expect(seen).toEqual(Array(3).fill(seen[0]));
+  });
+
+  const cyclic = error({});
+  cyclic.cause = cyclic;
+
+  it.each([error({ status: 402 }), error({ code: "unavailable" }), new TypeError("bug"), cyclic])(
+    "fails with any other error, also in a retry (%#)",
+    async (thrown) => {
+      const errors = [error({ code: "EPIPE" }), thrown];
+      bodies["charge"] = () => Promise.reject(errors.shift());
+      expect(await release().run()).toMatchObject({ kind: "undone", reason: thrown.message });
+      expect(calls).toEqual(["hotel", "flight", "charge", "charge", "-flight", "-hotel"]);
+    },
+  );
 });
 
 describe("a saga's values", () => {
@@ -686,7 +742,7 @@ describe("a step that crashes its process", () => {
       const { kill } = await boot();
       let hasCrashed = false;
       bodies[step] = ({ key }) => {
-        if (!key.startsWith("t1/")) return others();
+        if (!key.split("/").includes("t1")) return others();
         crashes++;
         hasCrashed = true;
         void setImmediate().then(kill);

@@ -88,7 +88,9 @@ describe("the printed schema", () => {
     await using outbox = postgresOutbox(pool, { deliver: nothing });
     await outbox.start();
     const client = await pool.connect();
-    await outbox.put(client, "ordered", 1).finally(() => client.release());
+    await client.query("begin");
+    await outbox.put(client, "ordered", 1);
+    await client.query("commit").finally(() => client.release());
     await vi.waitFor(async () => expect(await outbox.pending()).toEqual([]), SOON);
   });
 

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { pause, seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { actionsIn, CallBranch } from "../src/calls.ts";
 import { createTransactions, type Participant, type TransactionsOptions } from "../src/index.ts";
 import { memoryDecisions } from "./memory-decisions.ts";
@@ -387,4 +387,24 @@ describe("pruning", () => {
     await advance(300_000, 5_000);
     expect(calls).toEqual([]);
   });
+});
+
+test("the outcome of a generated ID is never rejected because its decision was pruned", async () => {
+  const keepMs = 100_000;
+  const clock = new VirtualClock();
+  const decisions = memoryDecisions(clock);
+  const participants = { north: new Database(clock) };
+  const tx = createTransactions({ name: "bank", decisions, participants, keepMs }, { clock });
+  const { id } = await tx.run((t) => t.north());
+  const failed = await tx.run(() => Promise.reject(new Error("no")));
+  expect(await tx.outcome(failed.id)).toBe("rejected");
+
+  const now = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 2 * keepMs);
+  onTestFinished(() => now.mockRestore());
+  expect(await tx.outcome(id)).toBe("committed");
+  await clock.advance(2 * keepMs);
+  await decisions.forget("", keepMs);
+  await expect(tx.outcome(id)).rejects.toMatchObject({ code: "expired" });
+  expect(await decisions.list("")).toEqual([]);
+  expect(await tx.outcome("order-7")).toBe("rejected");
 });

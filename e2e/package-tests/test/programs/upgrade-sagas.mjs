@@ -9,9 +9,11 @@ const { Pool } = createRequire(clientsFrom)("pg");
 const decisions = postgresDecisions(new Pool({ host: "127.0.0.1", port, user: "postgres" }));
 const tx = createTransactions({ name: "shop", decisions, participants: {}, overdueMs });
 let abort;
+let lastKey;
 const order = tx.saga("order", (steps) =>
   steps.step("reserve", { run: async () => name }).step("charge", {
-    async run({ signal }) {
+    async run({ key, signal }) {
+      lastKey = key;
       if (!abort) return name;
       setImmediate(() => abort.abort());
       await once(signal, "abort");
@@ -27,7 +29,8 @@ const commands = {
     await order.run(id, id, { signal: abort.signal }).catch(() => {});
     await tx.stop();
   },
-  run: (id) => order.run(id, id),
+  run: (id) => order.run(id, id).catch(({ code, message }) => ({ code, message })),
+  lastKey: async () => lastKey,
 };
 process.on("message", ({ name: command, argument }) => {
   void commands[command](argument).then((result) => process.send({ result }));

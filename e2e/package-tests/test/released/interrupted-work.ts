@@ -73,7 +73,7 @@ export async function expectSagasToResume(decisions: Decisions): Promise<void> {
   ];
   await vi.waitFor(() => expect(calls.toSorted()).toEqual(remaining), POLL);
 
-  const outcomeOf = (id: string) => trip.run(id, { to: "an input that is ignored" });
+  const outcomeOf = (id: string) => trip.run(id, undefined);
   const declined = { kind: "undone", step: "charge", reason: "card declined" };
   expect(await outcomeOf("finished")).toEqual(finished("Köln", 4));
   expect(await outcomeOf("undone")).toEqual(declined);

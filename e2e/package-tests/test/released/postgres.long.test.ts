@@ -95,7 +95,10 @@ describe.each(releases("postgres"))("PostgreSQL databases written by $release", 
     const outbox = postgresOutbox(pool, { deliver: async (message) => delivered.push(message) });
     await outbox.start();
     onTestFinished(() => outbox.stop());
-    await outbox.put(pool, "ordered", { item: 3 });
+    const client = await pool.connect();
+    await client.query("begin");
+    await outbox.put(client, "ordered", { item: 3 });
+    await client.query("commit").finally(() => client.release());
     await vi.waitFor(() => expect(delivered).toHaveLength(4), { timeout: 30_000 });
     expect(delivered).toMatchObject([
       { id: "2", topic: "ordered", body: { item: 2, dish: "Käse" } },

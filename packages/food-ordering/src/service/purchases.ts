@@ -11,6 +11,7 @@ import {
   type TransactionKv,
   type Transactions,
   type TransactionsDependencies,
+  TransactionsError,
 } from "@quorate/transactions";
 import { rejectedBeforeWrite } from "../rejection.ts";
 import { placementResponse } from "./order-routes.ts";
@@ -160,6 +161,8 @@ export class Purchases {
         ? repeated
         : { kind: "id-taken" };
     } catch (error) {
+      if (error instanceof TransactionsError && error.code === "expired")
+        return { kind: "id-taken" };
       return { kind: "unknown", reason: messageOf(error), id };
     }
   }

@@ -15,7 +15,10 @@ import { TransactionsError, validate } from "../transactions-error.ts";
 /** The methods of a `@quorate/kv` client that this package calls. */
 export type TransactionKv = Pick<KvClient, "transaction" | "get" | "range" | "delete">;
 
-/** Prefix of the locks. The rest is the locked key, and the value is the branch's name. */
+/**
+ * Prefix of the locks, which the store enforces. The rest is the locked key, and the value is the
+ * branch's name.
+ */
 export const LOCKS = "transactions/locks/";
 /** Prefix of the records of prepared branches. The rest is the branch's name. */
 export const PREPARED = "transactions/prepared/";

@@ -64,20 +64,11 @@ const WRITABLE_KEY: Rule = {
 };
 
 /**
- * Returns the key that exists while a prepared transaction is about to write `key`. Code that
- * writes `key` outside a transaction must compare `createRevision(kvLock(key), "=", 0)`.
- */
-export function kvLock(key: string): string {
-  validate.argument("key", key, is.string);
-  return LOCKS + key;
-}
-
-/**
  * Creates a participant for a `@quorate/kv` store. Transactions are optimistic and serializable:
  * if a key has changed since it was read, or another transaction has locked it, the transaction is
  * rejected with a `conflict`, to which the `retries` option applies.
  *
- * A write outside a transaction must check `kvLock`, or a prepared transaction may overwrite it.
+ * While a branch is prepared, the store rejects direct writes to its keys with `conflict`.
  *
  * @throws {TransactionsError} `invalid-option`.
  */
@@ -146,7 +137,7 @@ async function finish(client: TransactionKv, name: string, verdict: Verdict): Pr
   const remaining = writesOf(entry, verdict);
   do {
     const writes = remaining.splice(0, KEYS_PER_FINISH);
-    const locks = writes.map(([key]) => kvLock(key));
+    const locks = writes.map(([key]) => LOCKS + key);
     const isLast = remaining.length === 0;
     const outcome = await client.transaction({
       compares: [

@@ -93,9 +93,11 @@ export function triedIn(pool: PostgresPool): TriedStore<PostgresHandle<unknown>>
         },
         signal,
       ),
+    // The setting lasts until the `try` commits, and makes an outbox reject its messages.
     insert: (db, name, action, input) =>
       branchOf(db).client.query(
-        `insert into ${tableOf(pool)} (branch, action, input) values ($1, $2, $3)`,
+        `insert into ${tableOf(pool)} (branch, action, input) values ($1, $2, $3)
+         returning pg_catalog.set_config('quorate.try', 'on', true)`,
         [name, action, input],
       ),
     lock: (db, name, as) => lockAction(branchOf(db), name, as),

@@ -55,6 +55,10 @@ export function postgresHandle<Query, Pool = unknown>(
   });
 }
 
+export function isHandle(db: object): boolean {
+  return BINDING in db;
+}
+
 /**
  * Returns the binding of a handle that was passed to the function `caller`.
  *

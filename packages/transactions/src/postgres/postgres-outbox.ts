@@ -10,7 +10,7 @@ import {
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { failureReporter } from "../failure-reporter.ts";
 import { decodeValue, encodeValue } from "../stored-value.ts";
-import { TransactionsError, validate } from "../transactions-error.ts";
+import { validate } from "../transactions-error.ts";
 import {
   type BatchOptions,
   type BatchResult,
@@ -20,7 +20,8 @@ import {
 } from "./outbox-batch.ts";
 import { describeOutbox, type OutboxMetrics } from "./outbox-metrics.ts";
 import { PageReader, readMessages, type StoredMessage } from "./outbox-pages.ts";
-import type { PostgresClient, PostgresHandle, PostgresPool } from "./postgres-client.ts";
+import { putMessage } from "./outbox-put.ts";
+import type { PostgresHandle, PostgresPool } from "./postgres-client.ts";
 import { qualified, withClient } from "./postgres-connections.ts";
 import { validatePool } from "./postgres-driver.ts";
 import { ensureSchema } from "./postgres-schema.ts";
@@ -90,10 +91,10 @@ export interface Outbox extends AsyncDisposable {
    *
    * @param db The transaction's handle, such as `t.orders`, or a client in your own transaction.
    * A transaction of Drizzle, TypeORM or Prisma also works; for Prisma, pass the argument of the
-   * `$transaction` callback. With a pool, the message is committed immediately and the process
-   * warning `QUORATE_OUTBOX_POOL` is emitted.
+   * `$transaction` callback.
    * @param body JSON, or another value that can be stored, such as a Date, Map or BigInt.
-   * @throws {TransactionsError} `invalid-option`.
+   * @throws {TransactionsError} `invalid-option`, also if `db` is not in a transaction, as with a
+   * pool, or belongs to an action's `try`, which commits before its transaction is decided.
    */
   put(
     db: PostgresHandle<unknown> | { readonly $executeRawUnsafe: unknown },
@@ -153,30 +154,12 @@ const BATCH_RULES: OptionRules<BatchOutboxOptions> = {
   maxBatchMessages: LIMIT,
   ...COMMON_RULES,
 };
-const DATABASE = is.object(
-  "a transaction's handle, such as t.orders, a client of pg, or a transaction of Drizzle " +
-    "(node-postgres), TypeORM or Prisma",
-  ["query"],
-);
 const MESSAGE_ID = {
   expected: "the id of a message, which is a string of digits",
   accepts: (value: unknown) => typeof value === "string" && /^\d{1,19}$/.test(value),
 };
 const MAX_BACKOFF_MS = 10_000;
 const PAGE_MESSAGES = 100;
-
-/** Returns a client for the transaction that was passed to `put`. */
-function clientOf(db: any): PostgresClient {
-  // Prisma's own client has `$connect`, and commits each query immediately.
-  if (typeof db?.$executeRawUnsafe === "function" && !db.$connect) {
-    return { query: (text, values = []) => db.$executeRawUnsafe(text, ...values) };
-  }
-  // Drizzle's `query` holds its relational queries.
-  const client = typeof db?.query === "object" ? db.session?.client : db;
-  if (DATABASE.accepts(client)) return client;
-  // The value is not printed, because an ORM's object can hold a password.
-  throw new TransactionsError("invalid-option", `db must be ${DATABASE.expected}`);
-}
 
 /** Creates an outbox that delivers several messages in each call. */
 export function postgresOutbox(
@@ -205,29 +188,15 @@ export function postgresOutbox(
     clock: is.clock(),
   });
   const loop = new DeliveryLoop(pool, checkOptions(options), clock);
-  let hasWarned = false;
   return {
     start: () => loop.start(),
     stop: () => loop.stop(),
     metrics: () => loop.metrics(),
     [Symbol.asyncDispose]: () => loop.stop(),
-    put: async (given, topic, body) => {
-      const db = clientOf(given);
+    put: async (db, topic, body) => {
       validate.argument("topic", topic, is.string);
       const stored = encodeValue(body, "the body of an outbox message");
-      // A handle imitates a pool, but only inherits its `options`.
-      const isPool = Object.is(db, pool) || ("idleCount" in db && Object.hasOwn(db, "options"));
-      if (isPool && !hasWarned) {
-        hasWarned = true;
-        emitWarning(
-          "QUORATE_OUTBOX_POOL",
-          "outbox.put received a pool, so the message is delivered even if your transaction " +
-            "rolls back; pass the transaction's handle or client",
-        );
-      }
-      const table = qualified(pool, "quorate_outbox");
-      const insert = `insert into ${table} (topic, body) values ($1, $2::text::json)`;
-      await db.query(insert, [topic, stored]);
+      await putMessage(db, qualified(pool, "quorate_outbox"), topic, stored);
     },
     pending: async (limit = 100) => {
       validate.argument("limit", limit, LIMIT);

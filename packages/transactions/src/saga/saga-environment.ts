@@ -12,6 +12,8 @@ import { SagaTakeovers } from "./saga-takeovers.ts";
 
 /** The coordinator's settings and dependencies that sagas use. */
 export interface SagaWorld {
+  /** The coordinator's name. */
+  readonly name: string;
   readonly decisions: Decisions;
   readonly clock: Clock;
   /** Used for backoff only. Owner IDs must differ between processes that share a seed. */
@@ -41,6 +43,7 @@ const PERMANENT_SQL_STATE = /^(22|42|54)[0-9A-Z]{3}$/;
 
 /** State that the sagas of one coordinator share: retries, reports, and the work in flight. */
 export class SagaEnvironment {
+  readonly name: string;
   readonly decisions: Decisions;
   readonly clock: Clock;
   readonly overdueMs: number;
@@ -59,6 +62,7 @@ export class SagaEnvironment {
   #stopped = sharedController();
 
   constructor(world: SagaWorld) {
+    this.name = world.name;
     this.decisions = world.decisions;
     this.clock = world.clock;
     this.overdueMs = world.overdueMs;

@@ -15,6 +15,7 @@ import { isPermanent, type SagaEnvironment } from "./saga-environment.ts";
 import {
   describeSaga,
   type EndRecord,
+  keyOf,
   type OpenRecord,
   SagaJournal,
   type SagaRef,
@@ -29,6 +30,7 @@ import {
 import { hasCompensation, type NamedStep } from "./saga-steps.ts";
 import type { Takeover } from "./saga-takeovers.ts";
 import { isUnstoredResult, splitResults, type StepAttempt, StepCalls } from "./step-calls.ts";
+import { leavesOutcomeUnknown } from "./unknown-outcome.ts";
 
 /** A saga that this process has claimed. */
 export interface ClaimedSaga {
@@ -90,7 +92,8 @@ export class SagaExecution {
     this.#saga = saga;
     this.#options = options;
     this.#journal = new SagaJournal(ref, environment.retryingStore(this.#signal));
-    this.#calls = new StepCalls(environment, ref, input);
+    const keyPrefix = open.hasNamedKeys ? `${environment.name}/${keyOf(ref)}` : ref.id;
+    this.#calls = new StepCalls(environment, ref, input, keyPrefix);
     this.#inputHash = hashValue(input);
   }
 
@@ -162,7 +165,7 @@ export class SagaExecution {
       // A copy, because a call that times out can outlast later steps.
       const attempt = await this.#calls.run(step, new Map(progress.results), this.#signal);
       if ("result" in attempt) return attempt;
-      const { error, isTimedOut, pending } = attempt;
+      const { error, pending } = attempt;
       if (pending) unsettled++;
       void pending?.then((result) => {
         unsettled--;
@@ -170,9 +173,9 @@ export class SagaExecution {
         return this.#handleLate(step, result ? { result } : { error });
       });
       if (lateResult) return { result: lateResult };
-      const isUnknown = (isTimedOut || unsettled > 0) && !hasCompensation(step.step);
+      const isUnknown = unsettled > 0 || leavesOutcomeUnknown(error);
       // Throwing retries the step. Returning the error fails it, which starts the compensation.
-      if (isUnknown || isPastPivot(progress)) throw error;
+      if ((isUnknown && !hasCompensation(step.step)) || isPastPivot(progress)) throw error;
       return attempt;
     });
   }

@@ -36,6 +36,11 @@ export interface SagaRef {
 /** The record with which a saga starts. Earlier versions wrote no step list. */
 export interface OpenRecord extends Partial<StepList> {
   readonly input?: unknown;
+  /**
+   * Whether idempotency keys are `COORDINATOR/NAME/ID/STEP`, and not `ID/STEP` as up to 0.2.0. If so,
+   * `steps` starts with `NAMED_KEYS_STEP`.
+   */
+  readonly hasNamedKeys?: boolean;
   /** Random ID of the `run` that wrote the record. */
   readonly owner: string;
 }
@@ -77,6 +82,11 @@ export interface ClaimAge {
   readonly ageMs: number;
 }
 
+/**
+ * Release 0.2.0 would repeat a step under another idempotency key. It does not resume a saga that
+ * lists a step which it does not define, and quotes the step's name in its error.
+ */
+const NAMED_KEYS_STEP = "(needs a release after 0.2.0)";
 const OPEN_SAGAS = "saga/open/";
 const RELEASES = "saga/released/";
 
@@ -132,7 +142,8 @@ export class SagaJournal {
     return [...single, ...series];
   }
 
-  open(record: OpenRecord): Promise<OpenRecord> {
+  open(start: OpenRecord & StepList): Promise<OpenRecord> {
+    const record = { ...start, steps: [NAMED_KEYS_STEP, ...start.steps], hasNamedKeys: true };
     return this.#write([this.#key("open")], record, isOpenRecord);
   }
 
@@ -169,7 +180,8 @@ export class SagaJournal {
    * @param defined Stands in for the step list if the open record has none.
    */
   async readProgress(open: OpenRecord, defined: StepList): Promise<SagaProgress> {
-    const { steps, pivot } = open;
+    const { pivot } = open;
+    const steps = open.steps?.slice(open.hasNamedKeys ? 1 : 0);
     const progress = initialProgress(steps ? { steps, pivot } : defined);
     // Without a stored step list, the definition may have changed since the saga started. Recorded
     // steps that the loop does not reach show that, and are returned as `unexpected`. They are

@@ -258,18 +258,15 @@ export class SagaRunner {
   }
 
   /**
-   * Compares `input` with the saga's first input. An `undefined` input only requests the outcome,
+   * Throws unless `input` is the saga's first input. An `undefined` input only requests the outcome,
    * and end records of earlier versions have no hash to compare with.
    */
   #compareInput(input: string | undefined, firstHash: string | undefined): void {
     if (input === undefined || firstHash === undefined || hashValue(input) === firstHash) return;
     const message =
-      `${describeSaga(this.#ref)} was started with a different input. The new input is ignored; ` +
-      "use a new ID to start another saga";
-    this.#environment.warn("QUORATE_SAGA_MISTAKE", `input ${this.#ref.saga}`, message, {
-      saga: this.#ref.saga,
-    });
-    this.#environment.report(new TransactionsError("invalid-option", message));
+      `${describeSaga(this.#ref)} was started with a different input. Use a new ID to start ` +
+      "another saga, or pass undefined as the input to get the outcome of this one";
+    throw new TransactionsError("invalid-option", message);
   }
 
   #stuck(problem: string): TransactionsError {

@@ -14,10 +14,9 @@ export interface SagaContext<Input, Results> {
   /** The results of the earlier steps by step name, restored from their stored form. */
   readonly results: Results;
   /**
-   * Idempotency key, `ID/STEP`. It is the same each time this step runs or is compensated. Send it
-   * to the service, so that the service can recognize a repeated request. It does not include the
-   * saga's name, so different sagas can produce the same key: from the same ID and step name, or
-   * from the ID `a` with the step `b/c` and the ID `a/b` with the step `c`.
+   * Idempotency key. It is the same each time this step runs or is compensated, and differs for
+   * every other step, ID, saga and coordinator name. Send it to the service, so that the service
+   * can recognize a repeated request. Do not parse it.
    */
   readonly key: string;
   /**
@@ -44,8 +43,10 @@ export interface CompensationContext<
  */
 export interface SagaStep<Input, Results, Result, Name extends string = never> {
   /**
-   * Performs the step. Any throw is a failure. It can run more than once, for example if its
-   * process crashes before the result is stored.
+   * Performs the step. It can run more than once, for example if its process crashes before the
+   * result is stored. A throw fails the step. But if the step has no compensation, and the error or
+   * one of its causes is a network error, a timeout or has the HTTP status 408, 429 or 5xx, the
+   * effect is unknown, and the step is retried.
    */
   run(context: SagaContext<Input, Results>): Promise<Result>;
   /**
@@ -61,8 +62,8 @@ export interface SagaStep<Input, Results, Result, Name extends string = never> {
    * Timeout for one call of `run` or `compensate`, in ms. A step that times out may still have its
    * effect, so it counts as failed only if it can be compensated. If it has no compensation, or
    * comes after the pivot (see `SagaSteps.pivot`), it is retried with exponential backoff of up to
-   * 30 s. A retry that throws fails the step, unless the step comes after the pivot, or the call
-   * that timed out is still running in this process and may yet succeed.
+   * 30 s. A retry can fail the step as `run` describes, unless the step comes after the pivot, or
+   * the call that timed out is still running in this process and may yet succeed.
    *
    * @default No timeout.
    */
@@ -107,8 +108,8 @@ export class SagaSteps<Input, Results extends object = object> {
 
   /**
    * Adds a step. Its name is stored in the journal, has up to 120 bytes, and must be unique within
-   * the saga. Returns a new list: a step that is missing from the list that the definition returns
-   * never runs, and causes the process warning `QUORATE_SAGA_MISTAKE`.
+   * the saga. Returns a new list. `Transactions.saga` throws if the definition returns a list from
+   * which an added step is missing.
    *
    * @throws {TransactionsError} `invalid-option`.
    */
@@ -121,8 +122,7 @@ export class SagaSteps<Input, Results extends object = object> {
 
   /**
    * Adds the pivot. Once it has succeeded, the saga is never compensated: each later step is
-   * retried until it succeeds. A second pivot acts as an ordinary step, and causes the process
-   * warning `QUORATE_SAGA_MISTAKE`.
+   * retried until it succeeds. A saga can have one pivot.
    *
    * @throws {TransactionsError} `invalid-option`.
    */
@@ -141,9 +141,14 @@ export class SagaSteps<Input, Results extends object = object> {
     if (step.compensate && step.undo && step.compensate !== step.undo) {
       throw invalid(`${label} has both compensate and undo; remove one`);
     }
+    if (isPivot && this.all.some((other) => other.isPivot)) {
+      throw invalid(
+        `${label} is a second pivot; add it with step(), which is retried after a pivot`,
+      );
+    }
     for (const { name: other } of this.all) {
       if (other === name) throw invalid(`${label} is defined twice; give each step its own name`);
-      // Keys are `ID/STEP`, so ID "a" with step "b/c" would collide with ID "a/b" with step "c".
+      // Journal keys end in `ID/STEP`: ID "a" with step "b/c" would equal ID "a/b" with step "c".
       if (other.endsWith(`/${name}`) || name.endsWith(`/${other}`)) {
         throw invalid(`${label} can have the same key as ${describeValue(other)}; rename one`);
       }
@@ -164,23 +169,15 @@ function optionsOf(step: AnyStep): AnyStep {
   return Object.fromEntries(Object.keys(STEP).map((key) => [key, Reflect.get(step, key)])) as never;
 }
 
-/** Describes what is probably a mistake in a definition, although a program may intend it. */
-export function findMistakes(steps: Pick<SagaSteps<unknown>, "all">): readonly string[] {
-  const added = [...(addedNames.get(steps) ?? [])];
-  const dropped = added.filter((name) => !steps.all.some((step) => step.name === name));
-  const laterPivots = steps.all.filter(({ isPivot }) => isPivot).slice(1);
-  return [
-    ...dropped.map(
-      (name) =>
-        `the step ${describeValue(name)} never runs, because it is not in the returned list. ` +
-        "Chain the calls: steps.step(...).step(...)",
-    ),
-    ...laterPivots.map(
-      ({ name }) =>
-        `the pivot ${describeValue(name)} follows another pivot, so it is retried until it ` +
-        "succeeds. Add it with step()",
-    ),
-  ];
+/** @throws {TransactionsError} `invalid-option` if a step was added, but is missing from `steps`. */
+export function requireChained(saga: string, steps: Pick<SagaSteps<unknown>, "all">): void {
+  for (const name of addedNames.get(steps) ?? []) {
+    if (steps.all.some((step) => step.name === name)) continue;
+    throw invalid(
+      `the step ${describeValue(name)} of the saga ${saga} would never run, because it is not in ` +
+        "the returned list. Chain the calls: steps.step(...).step(...)",
+    );
+  }
 }
 
 export function hasCompensation(step: AnyStep): boolean {

@@ -54,13 +54,13 @@ export class Saga<Input, Results> {
 
   /**
    * Runs the saga to its end. If `id` was used before, it resumes that saga, waits for the process
-   * that is running it, or returns its outcome. The first input then applies. A different one,
-   * except `undefined`, is reported to `onFailure` and by a process warning.
+   * that is running it, or returns its outcome. The input must then equal the first one, or be
+   * `undefined`.
    *
    * @param id Up to 512 bytes.
-   * @throws {TransactionsError} `invalid-option` for a bad ID or an input that cannot be stored;
-   * `saga-stuck`; `saga-abandoned`; `unavailable` if the decision store fails for 15 minutes, or
-   * if anything would have to be retried after `stop()`.
+   * @throws {TransactionsError} `invalid-option` for a bad ID, or an input that cannot be stored or
+   * differs from the first one; `saga-stuck`; `saga-abandoned`; `unavailable` if the decision store
+   * fails for 15 minutes, or if anything would have to be retried after `stop()`.
    * @throws The reason of `signal`, or an error of the store that a retry cannot fix.
    */
   async run(id: string, input: Input, options?: SagaRunOptions): Promise<SagaOutcome<Results>> {

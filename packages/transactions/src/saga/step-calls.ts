@@ -12,11 +12,7 @@ import { hasCompensation, type NamedStep, type SagaContext } from "./saga-steps.
 /** How one call of `run` ended. `pending` is a call that is still running after its timeout. */
 export type StepAttempt =
   | { readonly result: StoredResult }
-  | {
-      readonly error: unknown;
-      readonly isTimedOut?: boolean;
-      readonly pending?: Promise<StoredResult | undefined>;
-    };
+  | { readonly error: unknown; readonly pending?: Promise<StoredResult | undefined> };
 
 type Results = ReadonlyMap<string, StoredResult>;
 
@@ -30,14 +26,19 @@ export class StepCalls {
   readonly #environment: SagaEnvironment;
   readonly #ref: SagaRef;
   readonly #input: string;
+  readonly #keyPrefix: string;
   /** The number of calls so far, by step. */
   readonly #attempts = { run: new Map<string, number>(), compensate: new Map<string, number>() };
 
-  /** @param input The saga's input in its stored form. */
-  constructor(environment: SagaEnvironment, ref: SagaRef, input: string) {
+  /**
+   * @param input The saga's input in its stored form.
+   * @param keyPrefix The part of an idempotency key that precedes the step's name.
+   */
+  constructor(environment: SagaEnvironment, ref: SagaRef, input: string, keyPrefix: string) {
     this.#environment = environment;
     this.#ref = ref;
     this.#input = input;
+    this.#keyPrefix = keyPrefix;
   }
 
   /** Calls the step's `run` once. Never throws. */
@@ -55,16 +56,13 @@ export class StepCalls {
         isRunning = false;
       }
     };
-    const timeout = new AbortController();
     try {
       const result = await this.#attempt(name, "run", () =>
-        this.#withTimeout(named, signal, (each) => (pending = call(each)), timeout),
+        this.#withTimeout(named, signal, (each) => (pending = call(each))),
       );
       return { result };
     } catch (error) {
-      // A step that rejects as soon as its signal aborts has ended, but its effect is unknown too.
-      const failed = { error, isTimedOut: timeout.signal.aborted };
-      return isRunning && pending ? { ...failed, pending: pending.catch(() => undefined) } : failed;
+      return isRunning && pending ? { error, pending: pending.catch(() => undefined) } : { error };
     }
   }
 
@@ -115,9 +113,9 @@ export class StepCalls {
     { step: { timeoutMs = Infinity } }: NamedStep,
     signal: LazySignal,
     call: (signal: LazySignal) => Promise<T>,
-    timeout = new AbortController(),
   ): Promise<T> {
     if (timeoutMs === Infinity) return call(signal);
+    const timeout = new AbortController();
     let either: AbortSignal | undefined;
     return withTimeout(this.#environment.clock, timeoutMs, timeout, () =>
       call(() => (either ??= AbortSignal.any([signal(), timeout.signal]))),
@@ -132,7 +130,7 @@ export class StepCalls {
     return {
       input,
       results,
-      key: `${this.#ref.id}/${name}`,
+      key: `${this.#keyPrefix}/${name}`,
       get signal() {
         return signal();
       },
