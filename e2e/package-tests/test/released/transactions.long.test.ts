@@ -139,3 +139,20 @@ describe.each(releases("released-saga"))("a released claim written by $release",
     });
   });
 });
+
+describe.each(releases("named-keys"))("an open saga written by $release", (recording) => {
+  it("continues with idempotency keys that contain its name", async () => {
+    const decisions = logDecisions(await storedData(recording));
+    onTestFinished(() => decisions.close());
+    const options = { name: "travel", decisions, participants: {}, keepMs: CENTURY_MS };
+    await using transactions = createTransactions(options);
+    const run = async ({ key }) => `new ${key}`;
+    const trip = transactions.saga("trip", (steps) =>
+      steps.step("hotel", { run }).step("flight", { run }),
+    );
+    expect(await trip.run("t1", { to: "Rome" })).toEqual({
+      kind: "finished",
+      results: { hotel: "travel/trip/t1/hotel", flight: "new travel/trip/t1/flight" },
+    });
+  });
+});
