@@ -1,12 +1,11 @@
 import { html, nothing } from "lit-html";
+import { authorization, tokenField } from "./token.js";
 
 /** Sends the requests of the page's buttons, and prompts for a token if the server requires one. */
 export class Changes {
   #onSettled;
   #error = "";
   #needsToken = false;
-  /** Held only in memory. */
-  #token = "";
 
   /** @param {() => void} onSettled Called after each request, whatever its outcome. */
   constructor(onSettled) {
@@ -21,7 +20,7 @@ export class Changes {
   async send(method, path, body) {
     const headers = {
       ...(body && { "content-type": "application/json" }),
-      ...(this.#token && { authorization: `Bearer ${this.#token}` }),
+      ...authorization(),
     };
     try {
       // Omit the browser's Basic credentials, which are valid only for reading.
@@ -46,19 +45,10 @@ export class Changes {
    */
   get notice() {
     if (!this.#error) return nothing;
-    /** @param {Event} event */
-    const saveToken = ({ target }) =>
-      void (this.#token = /** @type {HTMLInputElement} */ (target).value);
     return html`
       <div class="notice" role="alert">
         <p>${this.#error}</p>
-        ${
-          this.#needsToken
-            ? html`<label
-                >Token <input type="password" autocomplete="off" @change=${saveToken}
-              /></label>`
-            : nothing
-        }
+        ${this.#needsToken ? tokenField() : nothing}
       </div>
     `;
   }

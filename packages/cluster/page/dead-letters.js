@@ -1,6 +1,7 @@
 import { html, nothing } from "lit-html";
 import { whole } from "./format.js";
 import { button, panel, table } from "./parts.js";
+import { authorization, tokenField } from "./token.js";
 
 /** @typedef {import("../src/app/job-routes.ts").LetterList["letters"]} Letters */
 
@@ -9,7 +10,7 @@ const LETTERS_PER_TOPIC = 5;
 const MAX_CHARACTERS = 200;
 const TIMEOUT_MS = 15_000;
 
-/** The panel of dead letters. Listing them needs an admin token, if the cluster has tokens. */
+/** The panel of dead letters. Listing them needs an admin token. */
 export class DeadLetters {
   #onChange;
   /** The topics that have dead letters, with their counts. @type {Map<string, number>} */
@@ -18,8 +19,6 @@ export class DeadLetters {
   #letters = [];
   #error = "";
   #needsToken = false;
-  /** Held only in memory. */
-  #token = "";
   #loading = new AbortController();
 
   /** @param {() => void} onChange */
@@ -49,7 +48,7 @@ export class DeadLetters {
     const list = async (topic) => {
       const query = new URLSearchParams({ topic, limit: String(LETTERS_PER_TOPIC) });
       const response = await fetch(`/_cluster/jobs/dead?${query.toString()}`, {
-        headers: this.#token ? { authorization: `Bearer ${this.#token}` } : {},
+        headers: authorization(),
         // With credentials, a 401 would open the browser's login dialog, which grants only `read`.
         credentials: "omit",
         signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
@@ -84,14 +83,7 @@ export class DeadLetters {
   }
 
   #notice() {
-    /** @param {Event} event */
-    const useToken = ({ target }) => {
-      this.#token = /** @type {HTMLInputElement} */ (target).value;
-      void this.#load();
-    };
-    const field = this.#needsToken
-      ? html`<label>Token <input type="password" autocomplete="off" @change=${useToken} /></label>`
-      : nothing;
+    const field = this.#needsToken ? tokenField(() => void this.#load()) : nothing;
     return html`<p class="notice">The dead letters cannot be listed: ${this.#error}</p>
       ${field}`;
   }

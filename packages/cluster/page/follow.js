@@ -1,3 +1,5 @@
+import { authorization } from "./token.js";
+
 const POLL_INTERVAL_MS = 1_000;
 const TIMEOUT_MS = 10_000;
 
@@ -8,9 +10,11 @@ const TIMEOUT_MS = 10_000;
  * @param {() => string} address Returns the URL for the next request.
  * @param {(response: T, time: string) => void} show Called with each response and the server's time.
  * @param {(reason: string) => void} onError Called with a message when a request fails.
+ * @param {() => void} [onNoToken] Called when the server requires a token. By default, the browser
+ *   prompts for it.
  * @returns {() => void} A function that polls immediately.
  */
-export function follow(address, show, onError) {
+export function follow(address, show, onError, onNoToken) {
   let timer = 0;
   let isPolling = false;
   let isPollQueued = false;
@@ -21,11 +25,15 @@ export function follow(address, show, onError) {
     isPolling = true;
     const startMs = performance.now();
     try {
-      const headers = { accept: "application/json" };
-      const response = await fetch(address(), { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+      const response = await fetch(address(), {
+        headers: { accept: "application/json", ...authorization() },
+        credentials: onNoToken ? "omit" : "same-origin",
+        signal: AbortSignal.timeout(TIMEOUT_MS),
+      });
       const body = await response.json();
       const time = new Date(response.headers.get("date") ?? Date.now()).toISOString();
       if (response.ok) show(body, time);
+      else if (response.status === 401 && onNoToken) onNoToken();
       else onError(body.detail ?? `The server responded with status ${response.status}.`);
     } catch (error) {
       // Log bugs in the page. Any other error means that the server is unreachable.

@@ -5,12 +5,16 @@ import { follow } from "./follow.js";
 import { clock } from "./format.js";
 import { clusterPanels, facts, demoButton } from "./panels.js";
 import { frame, healthPanel } from "./parts.js";
+import { authorization, tokenField } from "./token.js";
 import { TrafficCharts } from "./traffic.js";
 
 /** @typedef {import("./parts.js").Content} Content */
 /** @typedef {import("../src/gateway/administration/page-state.ts").PageState} State */
 
 const MAX_EVENTS = 200;
+const NO_TOKEN =
+  "Open the link that `up` printed, or enter a token. That of `up` is in the file admin-token " +
+  "in its data directory.";
 
 /**
  * Renders the dashboard with optional custom panels, and updates it every second.
@@ -56,6 +60,10 @@ export function showCluster({
       trouble = reason;
       show();
     },
+    () => {
+      trouble = NO_TOKEN;
+      show();
+    },
   );
   const changes = new Changes(() => {
     show();
@@ -82,15 +90,26 @@ export function showCluster({
       name,
       time: last?.time,
       trouble,
-      links: html`${links} <a href="${prefix}/metrics">Metrics</a>`,
+      links: html`${links} <a href="${prefix}/metrics" @click=${openWithToken}>Metrics</a>`,
     };
-    const buttons = html`${last ? demoButton(last, actions) : nothing} ${changes.notice}`;
+    const buttons =
+      trouble === NO_TOKEN
+        ? tokenField(refresh)
+        : html`${last ? demoButton(last, actions) : nothing} ${changes.notice}`;
     const rest = last
       ? html`${traffic.elements(last.services.length > 0)}
         ${clusterPanels(last, events, actions, panels(last), settings, deadLetters.panel)}`
       : nothing;
     render(frame(head, html`${healthPanel(health, buttons)} ${rest}`), document.body);
   }
+}
+
+/** Follows a link with the tab's token, which a navigation cannot send. @param {Event} event */
+async function openWithToken(event) {
+  event.preventDefault();
+  const { href } = /** @type {HTMLAnchorElement} */ (event.currentTarget);
+  const response = await fetch(href, { headers: authorization(), credentials: "omit" });
+  location.assign(URL.createObjectURL(await response.blob()));
 }
 
 /**
@@ -100,6 +119,8 @@ export function showCluster({
  */
 function connectionHealth(time, trouble) {
   if (!trouble) return { level: "good", headline: "Connecting to the gateway…", explanation: "" };
+  if (trouble === NO_TOKEN)
+    return { level: "warning", headline: "The dashboard needs a token", explanation: trouble };
   const since = time ? ` The data shown is from ${clock(time)} UTC.` : "";
   return { level: "bad", headline: "The gateway is not responding", explanation: trouble + since };
 }

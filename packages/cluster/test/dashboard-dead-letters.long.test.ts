@@ -7,6 +7,7 @@ import { Access, generateToken } from "../src/nodes/machines/access.ts";
 import { gatewayWithQueue } from "./dead-jobs.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)><b>bold</b>";
+const PUBLIC = { config: { forwarded: { isPublic: true } } };
 const STATE = {
   time: "2030-01-01T12:00:00.000Z",
   health: { level: "good", headline: "All is well", explanation: "" },
@@ -33,15 +34,15 @@ it.skipIf(!CHROMIUM)(
       nodeParts: partsOf((await nodes.status()).nodes),
     }));
     for (const [path, { headers, body }] of await dashboardFiles())
-      gateway.get(path, (_, reply) => reply.headers(headers).send(body));
+      gateway.get(path, PUBLIC, (_, reply) => reply.headers(headers).send(body));
     await fail([`${MARKUP}\u202e`], { deadLetters: "failed-jobs" });
     const browser = await launch();
     onTestFinished(() => browser.close());
-    const httpCredentials = { username: "", password: reader.token };
-    const page = await browser.newPage({ httpCredentials });
+    const page = await browser.newPage();
     let lists = 0;
     page.on("request", (request) => void (lists += Number(request.url().includes("/jobs/dead"))));
-    await page.goto(await gateway.listen({ host: "127.0.0.1", port: 0 }));
+    const url = await gateway.listen({ host: "127.0.0.1", port: 0 });
+    await page.goto(`${url}/#token=${reader.token}`);
     const panel = page.getByRole("region", { name: "Dead letters" });
 
     await panel.getByText("need a token with the admin role").waitFor();
