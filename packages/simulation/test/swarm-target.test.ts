@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import {
   reportFailure,
   type SimulationTarget,
@@ -76,13 +76,11 @@ describe("swarmTarget", () => {
     },
   );
 
-  it.each(["check", "checkEnd"])("warns once if %s returns false", async (name) => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    expect(await failureOf(idleTarget(() => ({ [name]: async () => false })))).toBeUndefined();
-    expect(warn.mock.calls).toEqual([
-      [expect.stringContaining(`${name}() returned false`), expect.anything()],
-    ]);
+  it.each(["check", "checkEnd"])("fails the run if %s returns false", async (name) => {
+    for (const check of [() => false, async () => false])
+      expect(await failureOf(idleTarget(() => ({ [name]: check })))).toContain(
+        `${name}() returned false`,
+      );
   });
 
   it("fails the run if isSettled returns a promise", async () => {

@@ -1,5 +1,4 @@
 import { inspect } from "node:util";
-import { emitWarning } from "@quorate/runtime/internal";
 import { seededRandom, shuffled } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { createSimulation } from "../create-simulation.ts";
@@ -46,7 +45,7 @@ export interface SwarmDefinition<T> {
   begin(context: SwarmContext<T>): SwarmRun<T>;
 }
 
-/** The callbacks of one run. If one throws, the run fails. A check that returns `false` does not. */
+/** The callbacks of one run. The run fails if one throws, or if a check returns `false`. */
 export interface SwarmRun<T> {
   /** Starts the program on one node. */
   boot(environment: NodeEnvironment): Promise<T>;
@@ -201,7 +200,7 @@ class SwarmRunner<T> {
       requireSynchronous("isSettled()", this.#target.isSettled(core));
     await this.#runChecked(isSettled, SETTLE_WITHIN_MS);
     const checking = this.#target.checkEnd(core);
-    warnIfFalse(
+    failIfFalse(
       "checkEnd",
       isThenable(checking) ? await this.#world.settled(Promise.resolve(checking)) : checking,
     );
@@ -229,7 +228,7 @@ class SwarmRunner<T> {
       }
       await this.#world.run(CHECK_EVERY_MS);
       const checking = this.#target.check();
-      warnIfFalse(
+      failIfFalse(
         "check",
         isThenable(checking) ? await this.#world.settled(Promise.resolve(checking)) : checking,
       );
@@ -290,22 +289,8 @@ class SwarmRunner<T> {
   }
 }
 
-/** Not a failure, because a correct check such as `() => isReady && verify()` can return false. */
-function warnIfFalse(callback: string, result: unknown): void {
-  if (result !== false) return;
-  emitWarningOnce(
-    "QUORATE_CHECK_RETURNED_FALSE",
-    `${callback}() returned false, which does not fail the run; throw an error instead`,
-  );
-}
-
-const emittedWarnings = new Set<string>();
-
-/** Emits a warning once per process. `message` must come from a small, fixed set. */
-function emitWarningOnce(code: string, message: string): void {
-  if (emittedWarnings.has(message)) return;
-  emittedWarnings.add(message);
-  emitWarning(code, message);
+function failIfFalse(callback: string, result: unknown): void {
+  if (result === false) throw new SimulationError("not-reached", `${callback}() returned false`);
 }
 
 function formatWithCauses(error: unknown): string {
