@@ -20,7 +20,8 @@ const PAYLOAD = { to: "ada@example.com", text: "x".repeat(64) };
 /** One empty queue of a system. Every call resolves when its effect is durable. */
 interface JobQueue {
   add(jobId?: string): Promise<unknown>;
-  addBulk(count: number): Promise<unknown>;
+  /** Only our system has keys. The others ignore them, and keep no order. */
+  addBulk(count: number, keys?: number): Promise<unknown>;
   /** Runs an empty handler until this many jobs have been recorded as completed. */
   process(count: number): Promise<void>;
   remove(): Promise<unknown>;
@@ -34,6 +35,8 @@ type Defer = (cleanup: () => unknown) => void;
 
 interface Workload {
   readonly name: string;
+  /** The part of the usual number of jobs that a slow workload has. */
+  readonly share?: number;
   /** Not timed. */
   readonly prepare?: (queue: JobQueue, count: number) => Promise<unknown>;
   readonly run: (queue: JobQueue, count: number) => Promise<unknown>;
@@ -50,6 +53,17 @@ const WORKLOADS: readonly Workload[] = [
   },
   { name: "publish in batches of 1,000", run: fill },
   { name: "process, concurrency 100", prepare: fill, run: (queue, count) => queue.process(count) },
+  {
+    name: "process 1,000 keys in order, concurrency 100",
+    prepare: (queue, count) => fill(queue, count, BULK_SIZE),
+    run: (queue, count) => queue.process(count),
+  },
+  {
+    name: "process one key in order, concurrency 100",
+    share: 0.05,
+    prepare: (queue, count) => fill(queue, count, 1),
+    run: (queue, count) => queue.process(count),
+  },
   {
     name: "publish and process together, concurrency 100",
     run: (queue, count) => Promise.all([queue.process(count), addAll(count, () => queue.add())]),
@@ -70,7 +84,7 @@ export default defineBench(async (options) => {
 
     const rows: (Row | undefined)[] = [];
     for (const workload of WORKLOADS) {
-      const runOn = (system: System): Run => timed(system, workload, count);
+      const runOn = (system: System): Run => timed(system, workload, count * (workload.share ?? 1));
       const row = await measured<string>(options, {
         case: `jobs: ${workload.name}`,
         unit: "jobs/s",
@@ -105,9 +119,9 @@ function addAll(count: number, add: () => Promise<unknown>): Promise<unknown> {
   return Promise.all(Array.from({ length: CONCURRENCY }, loop));
 }
 
-async function fill(queue: JobQueue, count: number): Promise<void> {
+async function fill(queue: JobQueue, count: number, keys?: number): Promise<void> {
   for (let left = count; left > 0; left -= BULK_SIZE)
-    await queue.addBulk(Math.min(left, BULK_SIZE));
+    await queue.addBulk(Math.min(left, BULK_SIZE), keys);
 }
 
 async function startOurs(defer: Defer): Promise<System> {
@@ -124,13 +138,22 @@ async function startOurs(defer: Defer): Promise<System> {
     async createQueue(name) {
       await client.createTopic(name);
       const topic = client.topic(name);
-      const add = async (jobId?: string): Promise<void> => {
-        const outcome = await topic.publish({ value: PAYLOAD, ...(jobId && { jobId }) });
+      const add = async (jobId?: string, key?: string): Promise<void> => {
+        const outcome = await topic.publish({
+          value: PAYLOAD,
+          ...(jobId && { jobId }),
+          ...(key && { key }),
+        });
         if (outcome.kind !== "committed") throw new Error(outcome.message);
       };
       return {
         add,
-        addBulk: (count) => Promise.all(Array.from({ length: count }, () => add())),
+        addBulk: (count, keys) =>
+          Promise.all(
+            Array.from({ length: count }, (_, at) =>
+              add(undefined, keys ? `${at % keys}` : undefined),
+            ),
+          ),
         process(count) {
           let started = 0;
           const worker = topic.work({ group: name, concurrency: CONCURRENCY }, (): void => {

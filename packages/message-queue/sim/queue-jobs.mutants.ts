@@ -145,12 +145,12 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a late success leaves the job leased to its next worker",
       file: "packages/message-queue/src/core/job-leases.ts",
-      original: "if (!leases?.isOrdered) leases?.held.delete(id);",
+      original: "if (!leases?.isOrdered || isKeyless) leases?.held.delete(id);",
       planted: "void leases;",
     },
     {
       bug: "retention removes the jobs of a group that a Kafka tool has joined",
-      file: "packages/message-queue/src/core/positions.ts",
+      file: "packages/message-queue/src/core/worker-groups.ts",
       original: 'protocolType !== "worker" && !dispatches?.has(topic)',
       planted: 'protocolType !== "worker"',
     },
@@ -171,6 +171,24 @@ const mutants: MutantsOfTarget = {
       file: "packages/message-queue/src/core/job-ids.ts",
       original: "if (owner && retains(owner)) continue;",
       planted: "",
+    },
+    {
+      bug: "a waiting job loses its ID after its window",
+      file: "packages/message-queue/src/core/producers.ts",
+      original: "owner && holdsId?.(owner)",
+      planted: "owner && !holdsId",
+    },
+    {
+      bug: "workers do not keep the order of a key by default",
+      file: "packages/message-queue/src/client/worker.ts",
+      original: "ordered: true,",
+      planted: "ordered: false,",
+    },
+    {
+      bug: "the keys of stored messages are not recorded",
+      file: "packages/message-queue/src/core/message-keys.ts",
+      original: "partition.hasKeys = true;",
+      planted: "void batch;",
     },
   ],
 };

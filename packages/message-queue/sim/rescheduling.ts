@@ -1,5 +1,6 @@
 // Two clients replace the same jobs while all wall clocks advance by weeks, and the workers of two
 // groups fail, stop and die. Both groups must run the last stored version of each job, and no other.
+// One job is published repeatedly without `replace`, and must keep its ID for as long as it waits.
 import { integerBetween, pause, pick } from "@quorate/runtime";
 import type { NodeEnvironment, SimulatedNode, SwarmContext } from "@quorate/simulation";
 import { withoutFrames } from "@quorate/test-kit/without-frames";
@@ -27,6 +28,8 @@ export class Rescheduling {
   readonly #acknowledged = new Map<number, string>();
   #versions = 0;
   #day = 0;
+  /** The first acknowledgement of the repeated job. */
+  #repeated: { readonly location: string; readonly day: number } | undefined;
 
   constructor(context: SwarmContext<MessageQueue>, connect: Connect, ordered: boolean) {
     this.#context = context;
@@ -105,6 +108,7 @@ export class Rescheduling {
         ),
       ]);
       assert(isStored, "a job that is not due cannot be replaced");
+      await this.#publishAgain(queue);
       const jobId = pick(random, [...this.#acknowledged.values()]);
       const job = await persistently(() => topic.jobs({ group: pick(random, GROUPS) }).get(jobId));
       assert(DISTANT_IDS.includes(jobId) ? job?.state === "delayed" : job, `${jobId} is not found`);
@@ -112,24 +116,39 @@ export class Rescheduling {
     }
   }
 
+  async #publishAgain(queue: QueueClient): Promise<void> {
+    const message = { value: this.#versions++, jobId: "repeated", delayMs: 2 * DAYS * DAY_MS };
+    const outcome = await queue.topic<number>(TOPIC).publish(message);
+    if (outcome.kind !== "committed") return;
+    const location = `${outcome.partition}/${outcome.offset}`;
+    const first = (this.#repeated ??= { location, day: this.#day });
+    assert(location === first.location, "a waiting job has lost its ID");
+    if (this.#day > first.day + 1) this.#context.cover("duplicates after the window");
+  }
+
   async #work(environment: NodeEnvironment, ordered: boolean): Promise<QueueClient> {
     const { name: group, clock, random } = environment;
     const { world } = this.#context;
     const queue = await this.#connect(environment);
     const timeouts = { backoffMs: 500, stopTimeoutMs: 100, sessionTimeoutMs: 3_000 };
-    const worker = queue
-      .topic<number>(TOPIC)
-      .work(
-        { group, ordered, concurrency: 4, attempts: 100, onWarning: () => {}, ...timeouts },
-        async ({ jobId = "", value, attempt }) => {
-          const run = this.#runs.get(jobId) ?? { version: value, groups: new Set() };
-          this.#runs.set(jobId, run);
-          run.groups.add(group);
-          if (run.version !== value) world.fail(new Error(`two versions of ${jobId} have run`));
-          await pause(clock, 400 * random.next(), []);
-          if (attempt === 1 && random.next() < 0.3) throw withoutFrames(new Error("failed"));
-        },
-      );
+    const worker = queue.topic<number>(TOPIC).work(
+      {
+        group,
+        ...(!ordered && { ordered }),
+        concurrency: 4,
+        attempts: 100,
+        onWarning: () => {},
+        ...timeouts,
+      },
+      async ({ jobId = "", value, attempt }) => {
+        const run = this.#runs.get(jobId) ?? { version: value, groups: new Set() };
+        this.#runs.set(jobId, run);
+        run.groups.add(group);
+        if (run.version !== value) world.fail(new Error(`two versions of ${jobId} have run`));
+        await pause(clock, 400 * random.next(), []);
+        if (attempt === 1 && random.next() < 0.3) throw withoutFrames(new Error("failed"));
+      },
+    );
     worker.done.catch((error: unknown) => world.fail(error));
     return queue;
   }

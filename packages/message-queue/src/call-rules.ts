@@ -63,6 +63,7 @@ const APPEND_JOBS: Fields = {
   windowsMs: listOf(COUNT),
   digests: is.bytes,
   flags: is.optional(listOf(is.integer({ min: 0, max: 255 }))),
+  longDelaysMs: is.optional(listOf(COUNT)),
 };
 const DIGEST: Rule = {
   expected: `${DIGEST_BYTES} bytes`,
@@ -90,7 +91,10 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     request: TEXT,
     key: TEXT,
     letters: listOf(
-      objectWith({ offset: COUNT, retry: is.optional(objectWith({ key: TEXT, batch: is.bytes })) }),
+      objectWith({
+        offset: COUNT,
+        retry: is.optional(objectWith({ key: TEXT, batch: is.bytes, group: is.optional(TEXT) })),
+      }),
     ),
   },
   deleteGroup: { group: TEXT },

@@ -26,6 +26,7 @@ export type {
   DeadLetterResult,
   DeadLetters,
   DeadLetterSelection,
+  RetryOptions,
 } from "./client/dead-letters.ts";
 export { PermanentJobError } from "./client/job-failure.ts";
 export type { JobInfo, JobReference, Jobs, JobsOptions } from "./client/jobs.ts";

@@ -19,7 +19,7 @@ import {
   type QueueNodeOptions,
   queueSettings,
 } from "./node/queue-options.ts";
-import { namedDirectoryError, startLog } from "./node/start-log.ts";
+import { startLog } from "./node/start-log.ts";
 import { createVersionGate } from "./node/version-gate.ts";
 import { hasCode, validate } from "./queue-error.ts";
 import type { QueueMachine } from "./storage/queue-machine.ts";
@@ -28,9 +28,6 @@ import { Upkeep } from "./upkeep.ts";
 /**
  * Starts a queue node in this process. With `join`, it resolves once the node is a member.
  * Otherwise it does not wait for the other nodes; calls on the queue do.
- *
- * A directory that was created without an address keeps its named node. Without `peers` and `join`,
- * that node starts with a warning, ignores `listen`, and has only the methods of `MessageQueue`.
  *
  * @throws {QueueError} `invalid-option`, `damaged`.
  * @throws {FileSystemError} `in-use` if another node has locked the directory.
@@ -83,14 +80,7 @@ async function startNode(
     const release = (): Promise<void> => cleanup.run();
     const { link, broker } = parts;
     const queue = new MessageQueue(link, broker, cleanEveryMs, release, member, given);
-    if (member) return asQueueNode(queue, link, member);
-    if (!settings.member) return queue;
-    // An undefined address in another node's `join` would start a separate queue.
-    return Object.defineProperty(queue, "address", {
-      get() {
-        throw namedDirectoryError(directory);
-      },
-    });
+    return member ? asQueueNode(queue, link, member) : queue;
   } catch (error) {
     await cleanup.run();
     throw error;

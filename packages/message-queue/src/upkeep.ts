@@ -3,7 +3,7 @@ import { emitWarning } from "@quorate/runtime/internal";
 import { pause, type Timer } from "@quorate/runtime";
 import type { Broker } from "./broker.ts";
 import { MAX_REPLACED_RANGES } from "./core/job-owners.ts";
-import { oldestJob, unreadOf } from "./core/positions.ts";
+import { oldestJob } from "./core/positions.ts";
 import {
   keysOf,
   type PartitionKey,
@@ -130,7 +130,7 @@ export class Upkeep {
     const idle = this.#idle;
     const isUnchanged = idle.revision === revision && idle.wasLeader === leads;
     if (isUnchanged && env.clock.wallTime() < idle.untilMs) return;
-    const problems = new Set(leads ? this.#reportJobLimits() : []);
+    const problems = new Set(leads ? this.#reportReplacedLimits() : []);
     let untilMs = Infinity;
     for (const topic of Array.from(state.topics.values())) {
       const { ageMs, bytes, byKey } = topic.retention;
@@ -213,22 +213,13 @@ export class Upkeep {
     return this.#warn("QUORATE_QUEUE_RETENTION", problem, { topic: name, group });
   }
 
-  /** Reports the partitions with too many replaced jobs, or too many unfinished ones of a group. */
-  *#reportJobLimits(): Generator<string> {
-    const { state, maxUnfinishedJobs } = this.#broker;
+  /** Reports the partitions with too many replaced jobs. */
+  *#reportReplacedLimits(): Generator<string> {
+    const { state } = this.#broker;
     for (const { replaced = [], topic, index } of state.partitions.values()) {
       if (replaced.length < MAX_REPLACED_RANGES) continue;
       const problem = `partition ${index} of "${topic}" has ${MAX_REPLACED_RANGES} ranges of replaced jobs and evicts the oldest, which a new or rewound group would run; shorten the topic's retention, or start new groups with from: "latest"`;
       yield this.#warn("QUORATE_QUEUE_REPLACED_LIMIT", problem, { topic });
-    }
-    for (const [group, { positions }] of state.groups) {
-      for (const [key, position] of positions) {
-        if ((position.jobs?.size ?? 0) < maxUnfinishedJobs) continue;
-        const partition = partitionOf(state, key);
-        if (unreadOf(partition, position) === 0) continue;
-        const problem = `the group ${JSON.stringify(group)} has ${maxUnfinishedJobs} unfinished jobs in partition ${partition.index} of "${partition.topic}", so further ones may start late; publish with maxLag, or spread them over more partitions`;
-        yield this.#warn("QUORATE_QUEUE_JOB_LIMIT", problem, { topic: partition.topic, group });
-      }
     }
   }
 

@@ -246,7 +246,7 @@ describe("a backup", () => {
     await topic.publish({ value: "retrying" });
     const options = { group: "g", attempts: 3, backoffMs: 0, concurrency: 2, onWarning() {} };
     let isRetrying = false;
-    topic.work(options, async ({ value, attempt, signal }) => {
+    topic.work({ ...options, graceMs: 0 }, async ({ value, attempt, signal }) => {
       if (value === "retrying" && attempt === 2) {
         isRetrying = true;
         await new Promise((resolve) => signal.addEventListener("abort", resolve));

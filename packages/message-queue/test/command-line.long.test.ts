@@ -1,5 +1,8 @@
-import { startServer } from "@quorate/servers";
-import { spawnSync } from "node:child_process";
+import { freePort, startServer } from "@quorate/servers";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { printable } from "../src/commands/output.ts";
@@ -103,6 +106,7 @@ it("lists, retries and discards dead letters, and escapes their contents", async
     status: 2,
     stderr: expect.stringContaining(first.id),
   });
+  expect(run("dead-letters retry t --all --to-group misspelled").stderr).toContain("would not run");
   expect(run("dead-letters retry t --all --json").stdout).toBe('{"resolved":1,"skipped":[]}\n');
   expect(await valuesOf(topic.read())).toEqual([...values, values[1]]);
 });
@@ -120,6 +124,45 @@ it("counts, shows and cancels jobs", async () => {
   expect(JSON.parse(run("jobs count t --group g --json").stdout)).toMatchObject({ waiting: 1 });
   for (const wrong of ["cancel t no-such-id --group g", "get t --group g", "count t --group h"])
     expect(run(`jobs ${wrong}`).status).toBe(2);
+});
+
+async function threeNames() {
+  const root = mkdtempSync(join(tmpdir(), "quorate-queue-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const entries = [];
+  for (const name of ["n1", "n2", "n3"]) entries.push(`${name}=127.0.0.1:${await freePort()}`);
+  const argsOf = (count, args) => [COMMAND, "--nodes", entries.slice(0, count).join(), ...args];
+  const serve = (name, count, ...flags) => {
+    const args = ["serve", "--name", name, "--data", join(root, name), "--port", "0", ...flags];
+    const child = spawn(process.execPath, argsOf(count, args));
+    const exited = once(child, "close");
+    const node = { output: "", exited, stop: () => (child.kill("SIGKILL"), exited) };
+    for (const stream of [child.stdout, child.stderr])
+      stream.on("data", (text) => (node.output += text));
+    onTestFinished(node.stop);
+    return node;
+  };
+  const createTopic = (count) =>
+    spawnSync(process.execPath, argsOf(count, ["topics", "create", "t"])).status;
+  return { serve, createTopic };
+}
+
+it("names that are added to --nodes do not start a separate queue", async () => {
+  const { serve, createTopic } = await threeNames();
+  const alone = serve("n1", 1);
+  await until(() => expect(createTopic(1)).toBe(0));
+  await alone.stop();
+  const [first, second] = ["n1", "n2", "n3"].map((name) => serve(name, 3));
+  await first.exited;
+  await until(() => expect(second.output).toContain("n1"));
+  expect(first.output).toContain("original --nodes");
+  expect(createTopic(3)).toBe(2);
+});
+
+it("a majority of --nodes creates the queue with --no-wait-for-all-peers", async () => {
+  const { serve, createTopic } = await threeNames();
+  for (const name of ["n2", "n3"]) serve(name, 3, "--no-wait-for-all-peers");
+  await until(() => expect(createTopic(3)).toBe(0));
 });
 
 it("escapes the characters that control a terminal or reorder text", () => {

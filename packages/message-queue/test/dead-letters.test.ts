@@ -20,7 +20,7 @@ async function collect(items) {
 
 /** Writes dead letters as workers do that record no stack. */
 async function addLetters(queue, values, { origin = "t", group = "g", topic = "t.dead" } = {}) {
-  await queue.createTopic(origin);
+  await queue.createTopic(origin, { groups: [group] });
   await queue.createTopic(topic);
   const headersOf = (offset) => ({
     "quorate-origin": `${origin}/0/${offset}`,
@@ -170,7 +170,7 @@ describe("dead letters", () => {
     for (const queue of [restarted, restored]) {
       const letters = await collect(queue.topic("t").deadLetters().list());
       expect(letters.map(({ id }) => id)).toEqual([ids[1], ids[4]]);
-      expect(await queue.groups()).toEqual([]);
+      expect(await queue.groups()).toMatchObject([{ name: "g" }]);
     }
   });
 
@@ -178,6 +178,7 @@ describe("dead letters", () => {
     const queue = await started();
     await addLetters(queue, [1]);
     const [letter] = await collect(queue.topic("t.dead").read());
+    await queue.createTopic("t.dead", { groups: ["alerts"] });
     await queue.createTopic("t.dead.dead");
     const second = { "quorate-origin": "t.dead/0/0", "quorate-group": "alerts" };
     const headers = [...encodeHeaders(letter.headers), ...encodeHeaders(second)];

@@ -1,17 +1,8 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { createMessageQueue } from "../src/index.ts";
 
 const until = (check) => vi.waitFor(check, { timeout: 60_000, interval: 5 });
-
-async function scratch() {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-programs-"));
-  onTestFinished(() => rm(directory, { recursive: true }));
-  return directory;
-}
 
 function processWarnings() {
   const spy = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
@@ -62,27 +53,4 @@ it("a retired group that holds back retention is named in a warning, with a reme
   await until(async () =>
     expect((await events.read().next()).value?.offset ?? Infinity).toBeGreaterThan(1),
   );
-});
-
-it.each(["127.0.0.1:9092", { port: 9_092 }, 9_092])(
-  "a directory that was created while listen %j was ignored opens with a warning",
-  async (listen) => {
-    const warnings = processWarnings();
-    const directory = await scratch();
-    const created = await createMessageQueue({ directory });
-    await created.createTopic("orders");
-    await created.topic("orders").publish({ value: "soup" });
-    await created.close();
-
-    await using queue = await createMessageQueue({ directory, listen });
-    expect(await queue.topic("orders").read().next()).toMatchObject({ value: { value: "soup" } });
-    expect(warnings()).toEqual([expect.stringMatching(/ignores listen.*restore a backup/)]);
-  },
-);
-
-it("a queue in memory ignores listen with a warning", async () => {
-  const warnings = processWarnings();
-  await using queue = await createMessageQueue({ listen: "127.0.0.1:9092" });
-  expect(await queue.topics()).toEqual([]);
-  expect(warnings()).toEqual([expect.stringMatching(/ignores listen.*directory/)]);
 });

@@ -178,11 +178,9 @@ it("a PermanentJobError dead-letters its job in the first attempt", async () => 
 });
 
 describe("a group at its limit of unfinished jobs", () => {
-  it("runs due jobs past the long delays, reports the limit, and runs each job once", async () => {
-    const world = await withJobs({}, { cleanEveryMs: 1_000 });
-    const { clock, connect, publish, broker, queue, counts, lag } = world;
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
+  it("runs due jobs past the long delays, and runs each job once", async () => {
+    const world = await withJobs();
+    const { clock, connect, publish, broker, counts, lag } = world;
     broker.maxUnfinishedJobs = 5;
     const started = [];
     const options = { concurrency: 3, sessionTimeoutMs: 60_000 };
@@ -195,10 +193,8 @@ describe("a group at its limit of unfinished jobs", () => {
     await clock.advance(1_000);
     expect(started.splice(0)).toEqual(upTo(30).map((value) => `urgent ${value}`));
     expect([await counts(), await lag()]).toMatchObject([{ delayed: 30, waiting: 0 }, 30]);
-    expect(queue.explain()).toEqual([expect.stringContaining("5 unfinished jobs")]);
-    expect(warn).toHaveBeenCalledOnce();
     await clock.advance(70_000);
-    expect([started, await lag(), queue.explain()]).toEqual([upTo(30), 0, []]);
+    expect([started, await lag()]).toEqual([upTo(30), 0]);
   });
 
   it("makes publish reject only the messages with that maxLag, and frees their job IDs", async () => {

@@ -224,7 +224,7 @@ describe.each([{ ageMs: 100 }, { bytes: 1 }, { byKey: true }])("the retention %j
     (await connect()).work({}, handle);
     await clock.advance(6_000);
     expect([done.map((value) => value.slice(0, 8)), await lag()]).toEqual([
-      ["unread", "xxxxxxxx", "retrying", "delayed"],
+      ["retrying", "unread", "xxxxxxxx", "delayed"],
       0,
     ]);
     await publish(["y".repeat(20_000)], { key: "k" });

@@ -140,12 +140,8 @@ it("a directory opens only in the way that created it, and stays whole", async (
   await named.createTopic("kept");
   await named.close();
   disks.set("a:1", fileSystem);
-  for (const others of [{ peers: ["a:1", "b:1"] }, { join: "b:1" }])
+  for (const others of [{}, { peers: ["a:1", "b:1"] }, { join: "b:1" }])
     await expect(start("a:1", others)).rejects.toThrow("created without listen");
-  const alone = await start("a:1");
-  // `join: undefined` would start a separate queue.
-  expect(() => alone.address).toThrow("created without listen");
-  await stop("a:1");
   await using reopened = await createMessageQueue({ directory: "/q" }, { fileSystem });
   expect(await reopened.topics()).toMatchObject([{ name: "kept" }]);
 

@@ -4,7 +4,7 @@ import { QueueClient } from "../src/client/queue-client.ts";
 import { upTo } from "./fixtures.ts";
 import { never, virtualQueue } from "./worker-fixtures.ts";
 
-const ordered = { ordered: true, concurrency: 10 };
+const ordered = { concurrency: 10 };
 
 describe("ordered workers", () => {
   it.each([1, 2, 3])(
@@ -151,6 +151,7 @@ describe("ordered workers", () => {
     const grow = () => run(queue.changeTopic("t", { partitions: 2 }));
     const app = await connect();
     const first = app.work(ordered, () => {});
+    await publish([0], { key: "k" });
     await clock.advance(100);
     await expect(grow()).rejects.toMatchObject({ code: "group-in-use" });
     await run(first.stop());

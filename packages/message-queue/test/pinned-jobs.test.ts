@@ -9,7 +9,7 @@ import { never, virtualQueue } from "./worker-fixtures.ts";
 
 describe("jobs with an explicit partition", () => {
   it.each([1, 2, 3])(
-    "run in order and one at a time, as do the jobs of each key, with seed %i",
+    "run in order and one at a time, as do the keys of unordered workers, with seed %i",
     async (seed) => {
       const { clock, connect, publish, sleep, lag } = await virtualQueue({ partitions: 3 });
       const random = seededRandom(seed);
@@ -18,7 +18,7 @@ describe("jobs with an explicit partition", () => {
       const lastOffsets = new Map();
       const problems = [];
       const start = async () =>
-        (await connect()).work({ graceMs: 1_000 }, async ({ value, partition, offset }) => {
+        (await connect()).work({ ordered: false }, async ({ value, partition, offset }) => {
           for (const lane of value) {
             if (running.has(lane)) problems.push(`two jobs of ${lane} overlap`);
             if (offset < lastOffsets.get(`${lane}/${partition}`))

@@ -5,7 +5,6 @@ import { captureState } from "../src/backup/captured-state.ts";
 import { queueBackup } from "../src/backup/queue-backup.ts";
 import { QueueClient } from "../src/client/queue-client.ts";
 import { recordBuried, REMEMBERED_DEAD_LETTERS, wasBuried } from "../src/core/buried-jobs.ts";
-import { MAX_JOB_IDS } from "../src/core/job-ids.ts";
 import { MAX_REPLACED_RANGES } from "../src/core/job-owners.ts";
 import { addReplaced, countReplaced, isReplaced } from "../src/core/replaced-ranges.ts";
 import { PermanentJobError, QueueError } from "../src/index.ts";
@@ -62,25 +61,6 @@ describe.each([undefined, 1])("with deduplicateForMs %s, an ID", (deduplicateFor
     await skipDays(20);
     expect(partition.jobIdTable).toBeUndefined();
   });
-});
-
-it("the default window is a day even for a longer delay, and the ID names the latest job", async () => {
-  const { publish, skipDays, run, jobs, lag } = await withJobs();
-  for (const days of [0, 0.5, 2]) {
-    await skipDays(days);
-    await publish([days], { jobId: "id", delayMs: 7 * DAY_MS });
-  }
-  expect([await lag(), await run(jobs.get("id"))]).toMatchObject([2, { value: 2 }]);
-});
-
-it("expired IDs yield to new ones in a full table, except those of replacements", async () => {
-  const { publish, replace, run, clock, partition, jobs } = await withJobs();
-  await publish([1], { jobId: "old", deduplicateForMs: 1 });
-  await run(replace(2, { deduplicateForMs: 1 }));
-  partition.jobIdTable.count = MAX_JOB_IDS;
-  await clock.advance(1_000);
-  expect(await publish([3], { jobId: "new" })).toMatchObject([{ kind: "committed" }]);
-  expect(await run(jobs.get("id"))).toMatchObject({ value: 2 });
 });
 
 describe("publish with replace", () => {
@@ -149,7 +129,7 @@ describe("publish with replace", () => {
   it("does not grow the leader's index of the jobs that wait for a key", async () => {
     const { replace, publish, run, work, clock } = await withJobs();
     await publish(["running"], { key: "k" });
-    await work({ ordered: true, concurrency: 2 }, never);
+    await work({ concurrency: 2 }, never);
     const load = vi.spyOn(JobPlanner.prototype, "load");
     onTestFinished(() => load.mockRestore());
     for (const round of upTo(8)) {
@@ -267,7 +247,12 @@ it("a restored ID names the latest unfinished job", async () => {
   await source.backup("/first");
   const copy = await started({ directory: "/copy" }, { fileSystem });
   await copy.restore("/first");
-  await copy.topic("t").publish({ value: 1, jobId: "id", partition: 0 });
+  const again = { value: 1, jobId: "id", partition: 0 };
+  expect(await copy.topic("t").publish(again)).toMatchObject({ duplicate: true });
+  // Before command version 7, a second job could take the ID of an unfinished one.
+  for (const partition of QueueClient.linkOf(copy).options.broker.state.partitions.values())
+    delete partition.jobIdTable;
+  await copy.topic("t").publish(again);
   await copy.topic("t").publish({ value: 2, jobId: "cancelled" });
   await copy.topic("t").jobs({ group: "g" }).cancel("cancelled");
   await copy.backup("/second");

@@ -44,9 +44,9 @@ function operationsOn({ queue, sleep, connect }) {
     async work(pick) {
       const ran = [];
       const options = pick(
-        { group: "g" },
+        { group: "g", ordered: false },
         { group: "h", from: "latest" },
-        { group: "i", ordered: true },
+        { group: "i" },
       );
       const worker = topic.work({ ...options, attempts: 1, onWarning() {} }, (each) => {
         ran.push(`${each.partition}/${each.offset}`);
@@ -91,6 +91,7 @@ const OMITTED = new Set(
     producers: ["producers", "lastProducer", "forgottenProducer"],
     members: ["epoch", "protocol", "dispatches", "lease", "change"],
     repeatedRequests: ["resolveRequests", "restoredEnd"],
+    summaries: ["delayRuns"],
     finishedJobs: ["jobIdTable", "buried"],
   }).flat(),
 );

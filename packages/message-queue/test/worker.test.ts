@@ -356,7 +356,9 @@ describe("stop", () => {
     const { clock, connect, publish, run } = await virtualQueue();
     await publish([1]);
     const app = await connect();
-    const worker = app.work({ timeoutMs: 60_000, attempts: 1 }, (job) => untilAborted(job.signal));
+    const worker = app.work({ graceMs: 0, timeoutMs: 60_000, attempts: 1 }, (job) =>
+      untilAborted(job.signal),
+    );
     await clock.advance(100);
     await run(worker.stop());
     expect(app.warnings).toEqual([]);

@@ -81,8 +81,8 @@ export function decodeLetter<T>(letter: StoredLetter, codec: Codec<T>): DeadLett
   }
 }
 
-/** Returns the job's original record, without its delay and addressed to the group that failed. */
-export function retryRecordOf({ record, group }: StoredLetter): NewRecord {
+/** Returns the job's original record, without its delay and addressed to `group`. */
+export function retryRecordOf({ record }: StoredLetter, group: string): NewRecord {
   const kept = jobHeadersOf(record).filter(([name]) => !DROPPED_ON_RETRY.has(nameOf(name)));
   return { ...record, headers: [...kept, ...encodeHeaders({ [RETRY_GROUP_HEADER]: group })] };
 }

@@ -32,6 +32,12 @@ export interface DeadLetterOptions {
   readonly group?: string;
 }
 
+/** Options for `DeadLetters.retry`. */
+export interface RetryOptions {
+  /** The group that runs the jobs, as after a rename. @default the group in which each failed */
+  readonly toGroup?: string | undefined;
+}
+
 /** The ID of a dead letter, several IDs, or `"all"` for the letters that exist at the call. */
 export type DeadLetterSelection = string | readonly string[];
 
@@ -47,6 +53,7 @@ const OPTION_RULES: OptionRules<DeadLetterOptions> = {
   topic: is.string,
   group: is.nonEmptyString,
 };
+const RETRY_RULES: OptionRules<RetryOptions> = { toGroup: is.nonEmptyString };
 const SELECTION = is.either(is.string, is.arrayOf(is.string));
 /** `PARTITION-OFFSET-CHECKSUM`. */
 const ID = /^(\d{1,5})-(\d{1,15})-[\da-f]{8}$/;
@@ -92,13 +99,16 @@ export class DeadLetters<T> {
 
   /**
    * Publishes each letter's job to its original partition again, without delay and with fresh
-   * attempts. Only the group in which it failed runs it. A letter is retried and leaves the list
-   * atomically and at most once, so the call can be repeated after any error.
+   * attempts. Only the group in which it failed runs it, or `toGroup`. A letter is retried and
+   * leaves the list atomically and at most once, so the call can be repeated after any error.
    *
    * @throws {QueueError} `invalid-option`, also if the topic is compacted; `unknown-topic`;
-   * `too-many`; `unavailable`; `unknown`. Some letters may have been retried before an error.
+   * `unknown-group` if that group was deleted or has never had a worker for the topic, in which
+   * case the letter stays; `too-many`; `unavailable`; `unknown`.
+   * Some letters may have been retried before an error.
    */
-  async retry(selection: DeadLetterSelection): Promise<DeadLetterResult> {
+  async retry(selection: DeadLetterSelection, options?: RetryOptions): Promise<DeadLetterResult> {
+    const { toGroup } = validate.options("retry", options, RETRY_RULES);
     const ids = idsOf(selection);
     const origin = await this.#link.call("topic", { name: this.#origin });
     if (origin.retention.byKey) {
@@ -112,7 +122,8 @@ export class DeadLetters<T> {
       retry: {
         // A recreated topic may have fewer partitions.
         key: keyOf(origin.id, letter.origin.partition % origin.partitions),
-        batch: encodeBatch([retryRecordOf(letter)]),
+        batch: encodeBatch([retryRecordOf(letter, toGroup ?? letter.group)]),
+        group: toGroup ?? letter.group,
       },
     }));
   }

@@ -91,8 +91,11 @@ export class JobRunner {
     };
   }
 
-  isActive(key: PartitionKey, offset: number): boolean {
-    return [...this.#active].some(([ownKey, ownOffset]) => ownKey === key && ownOffset === offset);
+  /** Whether this job is active and has a message key. */
+  isActiveWithKey(key: PartitionKey, offset: number): boolean {
+    return [...this.#active].some(
+      ([ownKey, ownOffset, , message]) => ownKey === key && ownOffset === offset && message?.[0],
+    );
   }
 
   /** Takes over a leased job. It is given back if the worker has no slot for it. */
@@ -145,14 +148,19 @@ export class JobRunner {
 
   /** Aborts the signals of the running jobs, and starts none of the others. */
   abortAll(): void {
-    const { settings, topic, warn } = this.#context;
     this.#returnUnstarted();
+    for (const run of this.#runs) run.abort();
+  }
+
+  /** Same as `abortAll`, with a warning that `graceMs` was too short. */
+  endGrace(): void {
+    const { settings, topic, warn } = this.#context;
     if (settings.graceMs > 0 && this.#runs.size > 0) {
       const cut = `stop() aborts jobs of "${topic}" (${this.#runs.size}), which may run again`;
       const message = `${cut}; graceMs, which is ${settings.graceMs}, can extend the wait`;
       warn("QUORATE_DRAIN_INCOMPLETE", new Error(message));
     }
-    for (const run of this.#runs) run.abort();
+    this.abortAll();
   }
 
   /** Stops waiting for the running jobs. */

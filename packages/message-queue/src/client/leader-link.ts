@@ -132,6 +132,8 @@ export class LeaderLink {
   /** Distinguishes this run of the process from earlier runs with the same node ID. */
   readonly incarnation: string;
   readonly users: Set<LinkUser> = new Set();
+  /** Called with the `stopTimeoutMs` of each worker that starts. */
+  onWorker: ((stopTimeoutMs: number) => void) | undefined;
   readonly lookups: LookupLimiter = new LookupLimiter();
   readonly #closed = sharedController();
   readonly #overdue: OverdueRequests;

@@ -34,7 +34,7 @@ export interface GroupOptions {
    * Time that a subscriber has to hand a partition over, in ms. At least 1,000. For a worker, it
    * only sets the default of `stopTimeoutMs`.
    *
-   * @default 300_000
+   * @default 300_000, or 5_000 for a worker
    */
   readonly rebalanceTimeoutMs?: number;
   /** Aborting it makes the member leave the group. */

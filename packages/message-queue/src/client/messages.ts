@@ -38,12 +38,13 @@ export interface NewMessage<T> {
   /** Workers wait this long before they run the job. Other readers get it immediately. @default 0 */
   readonly delayMs?: number;
   /**
-   * Prevents duplicates. If the topic has stored a message with this ID within that message's
-   * `deduplicateForMs`, nothing is stored. From 1 to 1,024 characters.
+   * Prevents duplicates. Nothing is stored while the topic has a job with this ID that is
+   * unfinished, or within its `deduplicateForMs`. From 1 to 1,024 characters.
    */
   readonly jobId?: string;
   /**
-   * How long `jobId` prevents duplicates, counted from when the message is stored.
+   * How long `jobId` prevents duplicates even if its job has finished, counted from when the
+   * message is stored.
    *
    * @default a day; with `replace`, `delayMs` plus a day
    */
@@ -54,8 +55,7 @@ export interface NewMessage<T> {
    */
   readonly replace?: boolean;
   /**
-   * Rejects the message if a group of workers has this many unfinished jobs in its partition. With
-   * 250,000 or less, a delayed job that is accepted is never held back by others.
+   * Rejects the message if a group of workers has this many unfinished jobs in its partition.
    *
    * @default no limit
    */

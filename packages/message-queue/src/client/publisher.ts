@@ -3,8 +3,9 @@ import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { DIGEST_BYTES, JOB_FLAGS, MAX_JOB_IDS } from "../core/job-ids.ts";
 import { MAX_REPLACED_RANGES } from "../core/job-owners.ts";
-import { isDeferrable } from "../core/job-reading.ts";
-import { type AppendedJobs, SEQUENCES, tooLarge } from "../core/producers.ts";
+import { isDeferrable, MAX_UNFINISHED_JOBS } from "../core/job-reading.ts";
+import { delayMsOf } from "../core/job-state.ts";
+import { type AppendedJobs, SEQUENCES, type Skipped, tooLarge } from "../core/producers.ts";
 import { boundOf, encodeBatch, HEADER_BYTES, type NewRecord } from "../core/record-batch.ts";
 import { keyOf, type PartitionKey, splitKey, type TopicState } from "../core/state.ts";
 import { NEEDS_KEY } from "../core/topics.ts";
@@ -49,6 +50,8 @@ interface Pending {
   readonly windowMs: number;
   /** A combination of `JOB_FLAGS`. */
   readonly flags: number;
+  /** The delay if it is over a minute, or 0. */
+  readonly longDelayMs: number;
   /** 0 for no limit. */
   readonly maxLag: number;
   /** The size without `traceHeaders`, which must not count toward a limit. */
@@ -119,6 +122,7 @@ export class Publisher {
         message: `more than ${MAX_PENDING_BYTES} bytes are waiting to be sent to "${this.#name}"; await earlier calls first`,
       });
     }
+    const longDelayMs = longDelayMsOf(message, record);
     return new Promise((resolve, reject) => {
       this.#pendingBytes += bytes;
       this.#waiting.push({
@@ -127,7 +131,8 @@ export class Publisher {
         partition,
         jobId,
         windowMs: jobId === undefined ? 0 : windowMsOf(message),
-        flags: jobId === undefined ? 0 : flagsOf(message, record),
+        flags: jobId === undefined ? 0 : flagsOf(message, longDelayMs),
+        longDelayMs,
         maxLag,
         bytes,
         deadlineMs: clock.now() + timeoutMs,
@@ -273,7 +278,8 @@ export class Publisher {
   ): Promise<AppendedJobs> {
     const options = this.#timeLeftFor(messages);
     const isLimited = messages.some(({ maxLag }) => maxLag > 0);
-    if (!isLimited && messages.every(({ jobId }) => jobId === undefined)) {
+    const hasLongDelay = messages.some(({ longDelayMs }) => longDelayMs > 0);
+    if (!isLimited && !hasLongDelay && messages.every(({ jobId }) => jobId === undefined)) {
       const offset = await this.#link.call("append", { key, batch }, options);
       return { offset, skipped: NOTHING_SKIPPED };
     }
@@ -286,6 +292,7 @@ export class Publisher {
       ...(messages.some(({ flags }) => flags !== 0) && {
         flags: messages.map(({ flags }) => flags),
       }),
+      ...(hasLongDelay && { longDelaysMs: messages.map(({ longDelayMs }) => longDelayMs) }),
     };
     const isReplacing = messages.some(replaces);
     if (!isLimited && !isReplacing) return this.#link.call("appendJobs", request, options);
@@ -303,14 +310,8 @@ export class Publisher {
         this.#resolve(pending, { kind: "committed", partition, offset: offset++, replaced: true });
       } else if (!skipped) {
         this.#resolve(pending, { kind: "committed", partition, offset: offset++ });
-      } else if (skipped === "full") {
-        const message = `topic "${this.#name}" has ${MAX_JOB_IDS} unexpired job IDs; wait until some expire, and use a shorter deduplicateForMs`;
-        this.#resolve(pending, { kind: "rejected", reason: "too-many", message });
-      } else if (skipped === "fragmented") {
-        const message = `a partition of "${this.#name}" has ${MAX_REPLACED_RANGES} separate ranges of replaced jobs that a group has not read; start its workers, or delete the group`;
-        this.#resolve(pending, { kind: "rejected", reason: "too-many", message });
-      } else if (skipped === "lagging") {
-        const message = `a group of workers has at least ${pending.maxLag} unfinished jobs (maxLag) in partition ${partition} of "${this.#name}"`;
+      } else if (typeof skipped === "string") {
+        const message = describeLimit(skipped, this.#name, partition, pending.maxLag);
         this.#resolve(pending, { kind: "rejected", reason: "too-many", message });
       } else {
         const earlier = { partition: skipped[0], offset: skipped[1] };
@@ -358,12 +359,30 @@ function windowMsOf({ deduplicateForMs, delayMs, replace }: NewMessage<unknown>)
   return deduplicateForMs ?? Math.min(DEFAULT_DEDUPLICATION_MS + extraMs, Number.MAX_SAFE_INTEGER);
 }
 
-function flagsOf(message: NewMessage<unknown>, record: NewRecord): number {
-  const { delayMs, headers, replace } = message;
-  let flags = replace ? JOB_FLAGS.replaces : 0;
+function longDelayMsOf({ delayMs, headers }: NewMessage<unknown>, record: NewRecord): number {
   // Forwarded headers can carry a delay too.
-  if ((delayMs || headers) && isDeferrable(newJobOf(record))) flags |= JOB_FLAGS.longDelay;
-  return flags;
+  const job = (delayMs || headers) && newJobOf(record);
+  if (!job || !isDeferrable(job)) return 0;
+  return Math.min(Math.ceil(delayMsOf(job)), Number.MAX_SAFE_INTEGER);
+}
+
+function flagsOf({ replace }: NewMessage<unknown>, longDelayMs: number): number {
+  return (replace ? JOB_FLAGS.replaces : 0) | (longDelayMs > 0 ? JOB_FLAGS.longDelay : 0);
+}
+
+function describeLimit(
+  limit: Extract<Skipped, string>,
+  topic: string,
+  partition: number,
+  maxLag: number,
+): string {
+  const place = `partition ${partition} of "${topic}"`;
+  return {
+    full: `topic "${topic}" has ${MAX_JOB_IDS} job IDs in use; wait until jobs finish and their IDs expire, and use a shorter deduplicateForMs`,
+    fragmented: `a partition of "${topic}" has ${MAX_REPLACED_RANGES} separate ranges of replaced jobs that a group has not read; start its workers, or delete the group`,
+    lagging: `a group of workers has at least ${maxLag} unfinished jobs (maxLag) in ${place}`,
+    late: `the job could start late, behind ${MAX_UNFINISHED_JOBS} delayed jobs in ${place}; add partitions, or use one topic for each length of delay`,
+  }[limit];
 }
 
 function replaces({ flags }: Pending): boolean {

@@ -142,7 +142,7 @@ export class QueueClient implements AsyncDisposable {
    * and keys then map to different partitions.
    *
    * @throws {QueueError} `unknown-topic`, `invalid-option`, `invalid-partitions`, `too-many`;
-   * `group-in-use` for more partitions while the topic has ordered workers or their jobs.
+   * `group-in-use` for more partitions while a topic with keys has ordered workers or their jobs.
    */
   async changeTopic(name: string, settings: TopicSettings): Promise<void> {
     validate.argument("the topic's name", name, is.string);
@@ -245,6 +245,11 @@ export class QueueClient implements AsyncDisposable {
     } finally {
       this.#link.close();
     }
+  }
+
+  /** Sets the function that gets the `stopTimeoutMs` of each worker that starts. @internal */
+  observeWorkers(observer: (stopTimeoutMs: number) => void): void {
+    this.#link.onWorker = observer;
   }
 
   /** Stops the workers, as `close` does. The client and its subscribers continue. @internal */

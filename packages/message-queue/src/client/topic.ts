@@ -98,9 +98,9 @@ export class Topic<T, Input = T> {
 
   /**
    * Runs each message as a job until an attempt succeeds, or dead-letters it after the last attempt.
-   * With `ordered`, the jobs of one `key` run one at a time and in order. Otherwise, jobs with the
-   * same `key` or the same explicit `partition` go to one worker at a time, where they may overlap.
-   * Others run in no fixed order, and a delayed job does not block any.
+   * The jobs of one `key` run one at a time and in order, unless `ordered` is false. Jobs with the
+   * same explicit `partition` go to one worker at a time, where they may overlap. Others run in no
+   * fixed order, and a delayed job does not block any.
    */
   work(options: WorkOptions, handle: (job: Job<T>) => unknown): Worker {
     return startWorker(this.#link, this.name, this.#codec, options, handle);

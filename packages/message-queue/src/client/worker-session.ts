@@ -192,7 +192,7 @@ export class WorkerSession {
   #isReported([key, offset, result, member]: PendingResult): boolean {
     if (member === this.#identity.member) return true;
     const { settings, runner } = this.#context;
-    return result === null && !(settings.ordered && runner.isActive(key, offset));
+    return result === null && !(settings.ordered && runner.isActiveWithKey(key, offset));
   }
 
   #accept({ jobs, missed = [] }: ExchangeResponse): void {

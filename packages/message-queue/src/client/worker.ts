@@ -21,8 +21,9 @@ export interface WorkOptions extends GroupOptions {
   /**
    * Runs the jobs of one `key` one at a time and in the order in which they were published. A job
    * that fails or is interrupted holds back the later ones until it succeeds or is dead-lettered.
+   * With `false`, they can overlap on one worker, and a retry loses its place.
    *
-   * @default false
+   * @default true
    */
   readonly ordered?: boolean;
   /**
@@ -48,13 +49,17 @@ export interface WorkOptions extends GroupOptions {
    * @default Infinity
    */
   readonly timeoutMs?: number;
-  /** Time between `stop()` and the abort of `job.signal`, in ms. @default 0 */
+  /**
+   * Time that running jobs have after `stop()` until `job.signal` aborts, in ms.
+   *
+   * @default 20_000, but at most four fifths of a given `stopTimeoutMs`
+   */
   readonly graceMs?: number;
   /**
    * Maximum time that `stop()` waits for running jobs, in ms, including `graceMs`. Jobs that are
    * still running then are abandoned, and run again without losing an attempt.
    *
-   * @default graceMs + rebalanceTimeoutMs
+   * @default graceMs + rebalanceTimeoutMs, which is 25_000
    */
   readonly stopTimeoutMs?: number;
   /** The dead-letter topic, which is created when needed. @default the topic's name plus `.dead` */
@@ -87,6 +92,9 @@ export interface Worker extends AsyncDisposable {
 }
 
 const MAX_CONCURRENCY = 10_000;
+/** With these two, a stop takes under the 30 s of Kubernetes, even if the queue is unreachable. */
+const GRACE_MS = 20_000;
+const ABORT_TIMEOUT_MS = 5_000;
 /** Time to commit results after `stopTimeoutMs`. */
 const LAST_COMMIT_MS = 2_000;
 /** Time to commit results after the last job has ended. It is longer than an election. */
@@ -109,17 +117,19 @@ const WORK_RULES: OptionRules<WorkOptions> = {
 export type WorkSettings = WorkOptions & Required<Omit<WorkOptions, "signal" | "onWarning">>;
 
 function settingsOf(topic: string, options: WorkOptions): WorkSettings {
+  const given = validate.options("work", options, WORK_RULES);
   const settings = {
     ...GROUP_DEFAULTS,
+    rebalanceTimeoutMs: ABORT_TIMEOUT_MS,
     concurrency: 1,
-    ordered: false,
+    ordered: true,
     attempts: 5,
     backoffMs: 1_000,
     maxBackoffMs: 3_600_000,
     timeoutMs: Infinity,
-    graceMs: 0,
+    graceMs: Math.min(GRACE_MS, Math.floor(0.8 * (given.stopTimeoutMs ?? Infinity))),
     deadLetters: defaultDeadLetterTopic(topic),
-    ...validate.options("work", options, WORK_RULES),
+    ...given,
   };
   const { graceMs, rebalanceTimeoutMs, stopTimeoutMs = graceMs + rebalanceTimeoutMs } = settings;
   requireGroupName(settings.group);
@@ -193,6 +203,8 @@ export function startWorker<T>(
   const run = async (): Promise<void> => {
     await session.run().catch((error: unknown) => stopping.signal.aborted || failures.push(error));
     startStopping();
+    // The session has ended, so another worker may get the jobs that are still running.
+    runner.abortAll();
     await idle;
     await session.leave();
     stopped.abort();
@@ -212,6 +224,7 @@ export function startWorker<T>(
     explain: () => explainAbandoned(runner, settings.group, topic),
   };
   link.users.add(user);
+  link.onWorker?.(settings.stopTimeoutMs);
   const done = ended.then(() => {
     if (failures.length > 0) throw failures[0];
   });
@@ -228,7 +241,7 @@ async function drain(
 ): Promise<void> {
   const deadline = wait(stopTimeoutMs);
   if (graceMs > 0) await wait(graceMs);
-  runner.abortAll();
+  runner.endGrace();
   await deadline;
   runner.abandonAll();
   await wait(LAST_COMMIT_MS);

@@ -10,6 +10,7 @@ import type { WithQueue } from "./topics.ts";
 
 interface Flags extends JsonFlag, LetterFilter {
   readonly all?: true;
+  readonly toGroup?: string;
 }
 
 const ACTIONS = [
@@ -26,7 +27,10 @@ export function addDeadLetterCommands(program: Command, withQueue: WithQueue): v
     .option("--json", "print one JSON object per line, with full values and stack traces")
     .action((name: string, flags: Flags) => withQueue((queue) => list(queue, name, flags)));
   for (const { action, done, description } of ACTIONS) {
-    withCommonFlags(parent.command(`${action} <topic> [ids...]`))
+    const command = withCommonFlags(parent.command(`${action} <topic> [ids...]`));
+    if (action === "retry")
+      command.option("--to-group <group>", "run the jobs in this group instead", parseNonEmpty);
+    command
       .description(description)
       .option("--all", `${action} all dead letters instead of the given IDs`)
       .option("--json", "print the result as a JSON object")
@@ -34,7 +38,8 @@ export function addDeadLetterCommands(program: Command, withQueue: WithQueue): v
         if (flags.all ? ids.length > 0 : ids.length === 0)
           throw new Error("give either IDs from `dead-letters list` or --all");
         await withQueue(async (queue) => {
-          const result = await deadLettersOf(queue, name, flags)[action](flags.all ? "all" : ids);
+          const letters = deadLettersOf(queue, name, flags);
+          const result = await letters[action](flags.all ? "all" : ids, { toGroup: flags.toGroup });
           if (result.resolved === 0) await requireKnownNames(queue, flags);
           const printed = printLine(
             flags.json ? JSON.stringify(result) : `${result.resolved} ${done}`,

@@ -42,8 +42,9 @@ export async function serve(flags: ServeFlags, signal: AbortSignal): Promise<voi
   try {
     await run(flags, signal, cleanup);
   } catch (error) {
-    const isLost = error instanceof ReplicationError && error.code === "data-lost";
-    throw isLost && !flags.listen ? new Error(describeLostDisk(flags), { cause: error }) : error;
+    const advice =
+      !flags.listen && error instanceof ReplicationError && describeNamed(error, flags);
+    throw advice ? new Error(advice, { cause: error }) : error;
   } finally {
     await cleanup.run();
   }
@@ -119,7 +120,8 @@ async function startNamed(flags: ServeFlags, cleanup: CleanupStack): Promise<Mes
   requireSafe(own, flags);
   const transport = await startTransport({ ...flags, nodes, name });
   cleanup.add(() => transport.stop());
-  const queue = await createMessageQueue({ directory, voters }, { transport });
+  const start = !flags.waitForAllPeers && { bootstrap: true };
+  const queue = await createMessageQueue({ directory, voters, ...start }, { transport });
   cleanup.add(() => queue.close());
   return queue;
 }
@@ -129,12 +131,20 @@ function requireSafe({ host }: TcpAddress, flags: ServeFlags): void {
     throw new Error(`listening on ${host} requires --ca, --cert and --key, or --insecure`);
 }
 
-function describeLostDisk({ data }: ServeFlags): string {
+/** Raft's own advice is for programs that can change the voters, which named nodes here cannot. */
+function describeNamed(
+  { code, message }: ReplicationError,
+  { data }: ServeFlags,
+): string | undefined {
+  const move =
+    "stop the clients, run `quorate-queue backup FILE` against a majority, start new nodes with " +
+    "--listen, --peers and empty directories, and run `quorate-queue restore FILE` against them";
+  if (code === "wrong-directory" && message.includes("a cluster of the voters"))
+    return `${data} was created with other names. Start it with its original --nodes. To grow the queue, ${move}`;
+  if (code !== "data-lost") return undefined;
   return (
     `${data} no longer has the data that this node voted with. Mount its original disk. If that ` +
-    "is lost, move the queue to nodes that replace a lost disk by themselves: stop the clients, " +
-    "run `quorate-queue backup FILE` against the remaining majority, start new nodes with " +
-    "--listen, --peers and empty directories, and run `quorate-queue restore FILE` against them"
+    `is lost, move the queue to nodes that replace a lost disk by themselves: ${move}`
   );
 }
 

@@ -4,9 +4,9 @@ import { QueueError } from "../queue-error.ts";
 import { releaseJobId } from "./job-ids.ts";
 import { type GroupJob, leaseId } from "./job-leases.ts";
 import { isDeferrable, isUnfinished } from "./job-reading.ts";
-import { hasJobsIn, workersOf } from "./positions.ts";
 import { isReplaced } from "./replaced-ranges.ts";
 import { type JobState, partitionOf, type Position, type Step } from "./state.ts";
+import { hasJobsIn, workersOf } from "./worker-groups.ts";
 
 /** Per group and partition. It is reached only while the group has not read the oldest of them. */
 const MAX_CANCELLATIONS = 50_000;

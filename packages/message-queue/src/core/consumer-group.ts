@@ -2,7 +2,7 @@ import { QueueError } from "../queue-error.ts";
 import { rebalance } from "./classic-group.ts";
 import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
 import { interruptJobs } from "./job-leases.ts";
-import { markAsJobs, startAtEnd } from "./positions.ts";
+import { startAtEnd } from "./positions.ts";
 import {
   type Consumer,
   type Group,
@@ -18,6 +18,7 @@ import {
   type Step,
   topicOf,
 } from "./state.ts";
+import { markAsJobs } from "./worker-groups.ts";
 
 // Kafka's consumer group protocol (KIP-848), which Quorate's subscribers use too. The queue computes
 // a target assignment, and each heartbeat moves one member toward it. A member gets a partition only

@@ -16,6 +16,7 @@ import {
   type QueueState,
   type Step,
 } from "./state.ts";
+import { hasJobsIn } from "./worker-groups.ts";
 
 /** The reserved group. It never has members, and is not shown to users. */
 export const DEAD_LETTER_GROUP = "__quorate_dead_letters";
@@ -33,8 +34,14 @@ export type OffsetRange = readonly [first: number, end: number];
 export interface Resolution {
   /** Offset of the dead letter. */
   readonly offset: number;
-  /** A batch of one record and the partition to store it in. Absent to discard the letter. */
-  readonly retry?: { readonly key: PartitionKey; readonly batch: Buffer };
+  /** Absent to discard the letter. */
+  readonly retry?: {
+    /** A batch of one record, and the partition to store it in. */
+    readonly batch: Buffer;
+    readonly key: PartitionKey;
+    /** The group to which the record is addressed. Versions before 7 ignore it. */
+    readonly group?: string | undefined;
+  };
 }
 
 interface ResolveRequest {
@@ -109,6 +116,7 @@ export function resolveDeadLetters(
     ({ offset }) => offset >= partition.start && nextUnresolved(before, offset) === offset,
   );
   if (open.length === 0) return [];
+  if (step.version >= 7) for (const { retry } of open) requireWorkers(state, retry);
   const offsets = open.map(({ offset }) => offset);
   const jobs = mergeRanges([...before, ...offsets.map((each) => [each, each + 1] as const)]);
   if (jobs.size > MAX_RESOLVED_RANGES) {
@@ -126,6 +134,17 @@ export function resolveDeadLetters(
   const requests = (partition.resolveRequests ??= new Map()).set(request, offsets);
   if (requests.size > REMEMBERED_REQUESTS) requests.delete(requests.keys().next().value!);
   return offsets;
+}
+
+/** A retry for a deleted group would never run, and its letter would be gone. */
+function requireWorkers(state: QueueState, retry: Resolution["retry"]): void {
+  if (retry?.group === undefined) return;
+  const group = state.groups.get(retry.group);
+  if (group && hasJobsIn(state, group, retry.key)) return;
+  throw new QueueError(
+    "unknown-group",
+    `the group ${JSON.stringify(retry.group)} was deleted or has never had a worker for "${partitionOf(state, retry.key).topic}", so a retry would not run; name another group in toGroup (--to-group), or discard the dead letters`,
+  );
 }
 
 function requireResolutions(

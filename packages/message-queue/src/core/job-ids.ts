@@ -10,7 +10,7 @@ import {
   splitKey,
 } from "./state.ts";
 
-/** Unexpired IDs per topic. A job with a further ID is rejected. */
+/** IDs in use per topic. A job with a further ID is rejected. */
 export const MAX_JOB_IDS = 1_000_000;
 /** An ID is sent and stored as this many bytes of its SHA-256 digest. */
 export const DIGEST_BYTES = 16;
@@ -60,23 +60,27 @@ interface Bucket {
 
 export type StoredAt = readonly [partition: number, offset: number];
 
-/** Returns the topic's table, creating or pruning it if necessary before `added` IDs are added. */
+/**
+ * Returns the topic's table, creating or pruning it if necessary before `added` IDs are added.
+ *
+ * @param retainsIfFull Replaces `retains` in a full table. Command versions before 7 have none.
+ */
 export function jobIdsOf(
   state: QueueState,
   topicId: string,
   nowMs: number,
   added: number,
   retains?: Retains,
+  retainsIfFull?: Retains,
 ): JobIdTable {
   const first = partitionOf(state, keyOf(topicId, 0));
   const table = (first.jobIdTable ??= { count: 0, prunedAtMs: nowMs, buckets: new Map() });
-  const intervalMs = table.count + added > MAX_JOB_IDS ? FULL_PRUNE_INTERVAL_MS : PRUNE_INTERVAL_MS;
+  const isFull = (): boolean => table.count + added > MAX_JOB_IDS;
+  const intervalMs = isFull() ? FULL_PRUNE_INTERVAL_MS : PRUNE_INTERVAL_MS;
   // A new leader's clock may be behind the previous leader's.
   if (Math.abs(nowMs - table.prunedAtMs) < intervalMs) return table;
-  prune(table, nowMs, retains);
-  // A full table also drops the expired IDs that `retains` kept, except those of jobs with
-  // `replaces`. Otherwise, `MAX_JOB_IDS` would limit the backlog, however short the windows are.
-  if (retains && table.count + added > MAX_JOB_IDS)
+  prune(table, nowMs, (isFull() && retainsIfFull) || retains);
+  if (retains && !retainsIfFull && isFull())
     prune(table, nowMs, (owner) => (owner.flags & JOB_FLAGS.replaces) !== 0);
   return table;
 }
@@ -169,7 +173,8 @@ export function ownerOfJobId(
 /**
  * The expiry gives an ID one of three states:
  * - In its window (a future time): it names its job, and rejects duplicates.
- * - Expired (a past time): it only names its job, until it is pruned. A restored ID starts here.
+ * - Expired (a past time): it names its job until it is pruned, and rejects duplicates while that
+ *   job is unfinished. A restored ID starts here.
  * - `RELEASED`: it names no job.
  */
 function expiryAt(entries: Buffer, at: number): number {

@@ -145,10 +145,12 @@ function applyReport({ atMs, version }: Step, group: Group, report: Report): Job
     const isHolder = lease !== undefined && grantOf(lease) <= report.received;
     // A worker that had lost the job has finished it, so any other worker's lease ends too: that
     // worker may not have received the job yet, and then need not run it. An ordered worker keeps
-    // its lease, because it may be running the job, and the key's next job must wait for that.
+    // its lease of a job with a key: it may be running it, and the key's next job must wait.
     if (isFinished && (version >= 4 ? !isHolder : !lease))
-      for (const { leases } of group.consumers.values())
-        if (!leases?.isOrdered) leases?.held.delete(id);
+      for (const { leases } of group.consumers.values()) {
+        const isKeyless = version >= 7 && leases?.held.get(id)?.[2] === 0;
+        if (!leases?.isOrdered || isKeyless) leases?.held.delete(id);
+      }
     if (!held || !isHolder) continue;
     held.delete(id);
     if (result === null || !jobs?.has(offset)) continue;

@@ -1,7 +1,7 @@
 import { type IdOwner, JOB_FLAGS } from "./job-ids.ts";
 import { leaseId } from "./job-leases.ts";
 import { hasStarted } from "./job-state.ts";
-import { hasJobsIn, nextOffsetOf } from "./positions.ts";
+import { nextOffsetOf } from "./positions.ts";
 import { addReplaced } from "./replaced-ranges.ts";
 import {
   type Group,
@@ -12,6 +12,7 @@ import {
   type QueueState,
   type Step,
 } from "./state.ts";
+import { hasJobsIn } from "./worker-groups.ts";
 
 /** Separate ranges of replaced messages per partition. */
 export const MAX_REPLACED_RANGES = 50_000;
@@ -40,12 +41,23 @@ export class JobOwners {
    * version that did not record long delays, so in that range it counts as unread.
    */
   mayBeUnfinished(owner: IdOwner): boolean {
+    // A flag shows that the message may be meant for workers, which have yet to join.
+    return this.#isUnfinished(owner, owner.flags !== 0, owner.flags !== 0);
+  }
+
+  /**
+   * Whether the job is unfinished, so that its ID stays in use after its window. In doubt it is not,
+   * because a topic that only has subscribers would otherwise reject the ID forever.
+   */
+  holdsId(owner: IdOwner): boolean {
+    return this.#isUnfinished(owner, true, (owner.flags & ~JOB_FLAGS.restored) !== 0);
+  }
+
+  #isUnfinished(owner: IdOwner, hasFlags: boolean, awaitsWorkers: boolean): boolean {
     const [index, offset] = owner.location;
-    const hasFlags = owner.flags !== 0;
     const { key, partition, groups } = this.#placeOf(index);
     if (offset < partition.start) return false;
-    // A flag shows that the message is meant for workers, which have yet to join.
-    if (groups.length === 0) return hasFlags;
+    if (groups.length === 0) return awaitsWorkers;
     return groups.some(({ positions }) => {
       const position = positions.get(key);
       if (position?.jobs?.has(offset)) return true;

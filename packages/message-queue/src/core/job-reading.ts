@@ -8,7 +8,7 @@ import type { JobState, Position } from "./state.ts";
  */
 export const MAX_UNFINISHED_JOBS = 250_000;
 /** A shorter delay frees its place soon enough to count like any other job. */
-const LONG_DELAY_MS = 60_000;
+export const LONG_DELAY_MS = 60_000;
 
 /** Whether a group that is at its limit reads past this job, and returns to it later. */
 export function isDeferrable(job: JobState): boolean {

@@ -14,6 +14,7 @@ import {
   releaseJobId,
 } from "./job-ids.ts";
 import { JobOwners } from "./job-owners.ts";
+import { LongDelays } from "./long-delays.ts";
 import { largestJobLag } from "./positions.ts";
 import {
   type BatchHeader,
@@ -63,6 +64,8 @@ interface AppendJobs {
   readonly digests: Buffer;
   /** The `JOB_FLAGS` of each record. Versions before 5 ignore them. */
   readonly flags?: readonly number[] | undefined;
+  /** The delay of each record if it is long, or 0. Versions before 7 ignore them. */
+  readonly longDelaysMs?: readonly number[] | undefined;
 }
 
 interface AppendLimitedJobs extends AppendJobs {
@@ -78,8 +81,8 @@ export interface AppendedJobs {
   readonly replacements?: readonly number[];
 }
 
-/** The earlier job with the same ID, or the limit on IDs, on lag or on replaced ranges. */
-type Skipped = StoredAt | "full" | "lagging" | "fragmented";
+/** The earlier job with the same ID, or the limit on IDs, on lag, on replaced ranges or on delays. */
+export type Skipped = StoredAt | "full" | "lagging" | "fragmented" | "late";
 
 /** Returns an unused producer ID. */
 export function newProducer({ state }: Step, _none: object): number {
@@ -138,8 +141,12 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
   requireNextSequence(state, partition, header);
 
   const [topicId] = splitKey(key);
-  const table = jobIdsOf(state, topicId, atMs, digests.length / DIGEST_BYTES, retainsOf(step, key));
   const owners = new JobOwners(state, topicId);
+  const holdsId = step.version >= 7 ? (owner: IdOwner) => owners.holdsId(owner) : undefined;
+  const added = digests.length / DIGEST_BYTES;
+  const table = jobIdsOf(state, topicId, atMs, added, retainsOf(step, key), holdsId);
+  const longDelaysMs = step.version >= 7 ? request.longDelaysMs : undefined;
+  const delays = longDelaysMs && new LongDelays(state, key, atMs);
   const offset = partition.end;
   const skipped = new Map<number, Skipped>();
   const replacements: number[] = [];
@@ -148,11 +155,15 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
   /** Returns the reason for which a record must not be stored, if any. */
   const admit = (index: number, digest: Buffer | undefined): Skipped | undefined => {
     const isLagging = lag + index - skipped.size >= (maxLags[index] || Infinity);
-    if (!digest) return isLagging ? "lagging" : undefined;
+    const delayMs = longDelaysMs?.[index];
+    const late = delayMs && delays?.wouldStartLate(atMs + delayMs) ? "late" : undefined;
+    const limit = isLagging ? "lagging" : late;
+    if (!digest) return limit;
     const flags = step.version >= 5 ? (request.flags?.[index] ?? 0) : 0;
     const owner = ownerOfJobId(state, topicId, digest);
     const replaces = (flags & JOB_FLAGS.replaces) !== 0;
     if (owner && replaces && owners.isUnstarted(owner)) {
+      if (late) return late;
       const [oldIndex, oldOffset] = owner.location;
       if (!owners.withdraw(step, owner)) return "fragmented";
       releaseJobId(state, keyOf(topicId, oldIndex), oldOffset, digest);
@@ -161,8 +172,10 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
     } else if (owner && replaces && owners.mayBeUnfinished(owner)) {
       // A worker may have held the old job, so it stays, and the new one counts as its duplicate.
       return owner.location;
-    } else if (isLagging) {
-      return locateJobId(state, topicId, digest, atMs) ?? "lagging";
+    } else if (owner && holdsId?.(owner)) {
+      return owner.location;
+    } else if (limit) {
+      return locateJobId(state, topicId, digest, atMs) ?? limit;
     }
     const location = [partition.index, offset + index - skipped.size] as const;
     const result = registerJobId(table, digest, location, atMs, windowsMs[index]!, flags);
@@ -175,6 +188,7 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
       windowMs > 0 ? digests.subarray(digestAt, (digestAt += DIGEST_BYTES)) : undefined;
     const reason = admit(index, digest);
     if (reason) skipped.set(index, reason);
+    else if (longDelaysMs?.[index]) delays?.add(atMs + longDelaysMs[index]);
   }
   partition.end += header.span - skipped.size;
   if (partition.end > offset) step.store(key, offset, withoutRecords(batch, skipped));

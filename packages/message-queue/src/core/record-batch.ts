@@ -117,6 +117,26 @@ export function countOf(batch: Buffer): number {
   return batch.readInt32BE(AT.count);
 }
 
+/** Whether a message of the batch has a key. True if its records are compressed or malformed. */
+export function hasKeys(batch: Buffer): boolean {
+  const attributes = batch.readInt16BE(AT.attributes);
+  if (attributes & (CONTROL | CODEC)) return (attributes & CONTROL) === 0;
+  const reader = new Varints(batch, HEADER_BYTES);
+  try {
+    while (reader.at < batch.length) {
+      // The key follows the record's length, attributes, timestamp and offset.
+      const end = reader.read() + reader.at++;
+      reader.read();
+      reader.read();
+      if (reader.read() >= 0 || end < reader.at) return true;
+      reader.at = end;
+    }
+    return false;
+  } catch {
+    return true;
+  }
+}
+
 /** Returns a copy of the batch that belongs to no producer and no transaction. */
 export function withoutProducer(batch: Buffer): Buffer {
   const copy = Buffer.from(batch);

@@ -3,7 +3,6 @@
 // Topics are restored under temporary names, so no group reads one that is incomplete.
 import { QueueError } from "../queue-error.ts";
 import { type RestoredJobId, restoreJobId } from "./job-ids.ts";
-import { markAsJobs } from "./positions.ts";
 import { headerOf, splitBatches } from "./record-batch.ts";
 import {
   groupOf,
@@ -21,6 +20,7 @@ import {
   topicOf,
 } from "./state.ts";
 import { deleteTopic, requireName, requireSettings, reassignGroups } from "./topics.ts";
+import { markAsJobs } from "./worker-groups.ts";
 
 /** Returns the name that a topic has until `finishRestore`. */
 export function temporaryNameOf(topicId: string): string {

@@ -101,7 +101,15 @@ export interface Partition {
   resolveRequests?: Map<string, readonly number[]>;
   /** In ascending order. Use it through `replaced-ranges.ts`. */
   replaced?: ReplacedRange[];
+  /** Use it through `long-delays.ts`. */
+  delayRuns?: DelayRun[];
+  /** Whether a message from `keysKnownFrom` on has had a key. Use it through `message-keys.ts`. */
+  hasKeys?: true;
+  keysKnownFrom?: number;
 }
+
+/** A number of consecutive jobs with a long delay, and the latest of their due times. */
+export type DelayRun = readonly [count: number, latestDueAtMs: number];
 
 /**
  * Jobs that later ones have replaced, from `first` up to but not including `end`, and how many of
@@ -276,7 +284,7 @@ export interface BrokerAddress {
 }
 
 /** The highest version that this node can apply. Log entries without a version have version 1. */
-export const COMMAND_VERSION = 6;
+export const COMMAND_VERSION = 7;
 
 export const MAX_GROUPS = 100_000;
 const MAX_MEMBERS = 1_000;

@@ -1,6 +1,7 @@
 import { QueueError, requireInteger } from "../queue-error.ts";
 import { reassign } from "./consumer-group.ts";
-import { hasJobsIn, jobLagOf } from "./positions.ts";
+import { mayHaveKeys } from "./message-keys.ts";
+import { jobLagOf, oldestJob } from "./positions.ts";
 import {
   type BrokerAddress,
   keysOf,
@@ -20,6 +21,7 @@ import {
 } from "./topic-configs.ts";
 
 export { DEFAULT_TOMBSTONE_MS } from "./topic-configs.ts";
+import { hasJobsIn } from "./worker-groups.ts";
 
 /** Maximum number of partitions in all topics together. */
 const MAX_PARTITIONS = 10_000;
@@ -80,7 +82,8 @@ export function requireSettings(settings: TopicSettings): void {
 }
 
 /** Creates a topic. The caller generates a random `id`, which makes a retry idempotent. */
-export function createTopic({ state }: Step, wanted: Wanted & { readonly id: string }): TopicState {
+export function createTopic(step: Step, wanted: Wanted & { readonly id: string }): TopicState {
+  const { state } = step;
   const { id, name } = wanted;
   requireName(name);
   // By its ID first, because a restore renames the topics that it has created.
@@ -88,15 +91,16 @@ export function createTopic({ state }: Step, wanted: Wanted & { readonly id: str
   if (known?.id === id) return known;
   if (known) throw new QueueError("topic-exists", `the topic "${name}" already exists`);
   const empty = { id, name, partitions: 0, retention: {}, maxMessageBytes: DEFAULT_MESSAGE_BYTES };
-  return changed(state, empty, { partitions: 1, ...wanted });
+  return changed(step, empty, { partitions: 1, ...wanted });
 }
 
 /** Replaces the given settings. Partitions can be added but not removed. */
-export function changeTopic({ state }: Step, wanted: Wanted): TopicState {
-  return changed(state, topicOf(state, wanted.name), wanted);
+export function changeTopic(step: Step, wanted: Wanted): TopicState {
+  return changed(step, topicOf(step.state, wanted.name), wanted);
 }
 
-function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicState {
+function changed(step: Step, before: TopicState, wanted: Wanted): TopicState {
+  const { state } = step;
   requireSettings(wanted);
   const { id, name } = before;
   const { partitions = before.partitions } = wanted;
@@ -108,10 +112,10 @@ function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicSt
       `"${name}" has ${before.partitions} partitions, and partitions cannot be removed`,
     );
   }
-  if (before.partitions > 0 && partitions > before.partitions && hasOrderedJobs(state, before)) {
+  if (before.partitions > 0 && partitions > before.partitions && hasOrderedJobs(step, before)) {
     throw new QueueError(
       "group-in-use",
-      `"${name}" has ordered workers or their unfinished jobs, and more partitions would change the order of a key's jobs; stop its publishers, and then its workers once they have finished`,
+      `"${name}" has keys, and ordered workers or their unfinished jobs, so more partitions would change the order of a key's jobs; stop its publishers, and then its workers once they have finished`,
     );
   }
   if (state.partitions.size + partitions - before.partitions > MAX_PARTITIONS) {
@@ -147,7 +151,10 @@ function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicSt
   return topic;
 }
 
-function hasOrderedJobs(state: QueueState, topic: TopicState): boolean {
+function hasOrderedJobs({ state, version }: Step, topic: TopicState): boolean {
+  const isKeyed = (key: PartitionKey): boolean =>
+    mayHaveKeys(partitionOf(state, key), oldestJob(state, key)?.offset ?? Infinity);
+  if (version >= 7 && !keysOf(topic).some(isKeyed)) return false;
   return [...state.groups.values()].some((group) => {
     for (const { leases, topics } of group.consumers.values())
       if (leases?.isOrdered && topics.includes(topic.name)) return true;

@@ -8,7 +8,7 @@ import { leasesOn } from "../core/job-leases.ts";
 import { JobOwners } from "../core/job-owners.ts";
 import { isUnfinished } from "../core/job-reading.ts";
 import { attemptsOf, dueAtMsOf, remainingWaitMs } from "../core/job-state.ts";
-import { deferredOf, nextOffsetOf, workersOf } from "../core/positions.ts";
+import { deferredOf, nextOffsetOf } from "../core/positions.ts";
 import type { StoredRecord } from "../core/record-batch.ts";
 import { countReplaced, isReplaced, nextUnreplaced } from "../core/replaced-ranges.ts";
 import {
@@ -22,6 +22,7 @@ import {
   stableOf,
   topicOf,
 } from "../core/state.ts";
+import { workersOf } from "../core/worker-groups.ts";
 import { RETRY_GROUP_HEADER } from "../records.ts";
 import { JobReader } from "./job-reader.ts";
 

@@ -24,6 +24,7 @@ import {
   NEW_JOB,
   remainingWaitMs,
 } from "../core/job-state.ts";
+import { mayHaveKeys } from "../core/message-keys.ts";
 import { nextOffsetOf } from "../core/positions.ts";
 import type { NewRecord, StoredRecord } from "../core/record-batch.ts";
 import { isReplaced } from "../core/replaced-ranges.ts";
@@ -88,6 +89,8 @@ export class JobPlanner {
   /** The jobs that were replaced after they were read. The indexes may still list them. */
   #replaced = 0;
   #isDueFirst = false;
+  /** Whether a job that this planner has indexed may have a message key. */
+  #hasKeys = false;
 
   constructor(broker: Broker, group: string, topic: string, trials: Trials) {
     const { state, env } = broker;
@@ -119,11 +122,15 @@ export class JobPlanner {
     const pace = pacer(this.#broker.env.clock);
     const leased = new Set([...this.workers.values()].flatMap(({ held }) => [...held.keys()]));
     for (const key of this.unread) {
+      const partition = this.#broker.state.partitions.get(key);
       let count = 0;
       for (const [offset, state] of this.group.positions.get(key)?.jobs ?? []) {
         if (!leased.has(leaseId(key, offset))) {
           const job = { key, offset, state };
-          if (this.#keys && !this.#isStillDelayed(job)) this.#keys.unexamined.push(job);
+          const mayHaveKey = !partition || mayHaveKeys(partition, offset);
+          this.#hasKeys ||= mayHaveKey;
+          if (mayHaveKey && this.#keys && !this.#isStillDelayed(job))
+            this.#keys.unexamined.push(job);
           else this.waiting.add(job);
         }
         if (++count % 1_000 === 0) await pace(1_000);
@@ -194,6 +201,7 @@ export class JobPlanner {
       const job = await this.#withRecord(next);
       if (job && this.#hasTurn(keys, job)) this.#enqueue(next);
     }
+    if (!this.#hasKeys) return;
     for (let job; (job = this.waiting.takeDue());) this.waiting.ready.push(job);
   }
 
@@ -230,8 +238,8 @@ export class JobPlanner {
     grant.slots = this.#isIsolated(grant.member) ? 0 : this.#fairShare(grant.slots);
     await this.#offerAll(grant, () => waiting.ready.pop());
     if (this.#keys && this.#hasRoom(grant)) await this.#offerOverdue(this.#keys, grant);
-    // Retries and new jobs take turns, so that neither can starve the other. Ordered workers have
-    // taken the due ones already.
+    // Retries and new jobs take turns, so that neither can starve the other. Where keys must
+    // stay in order, the due ones have been taken already.
     if (grant.slots > 0) this.#isDueFirst = !this.#isDueFirst;
     if (this.#isDueFirst) await this.#offerAll(grant, () => waiting.takeDue());
     await this.#unblock(grant);
@@ -337,6 +345,7 @@ export class JobPlanner {
       if (this.group.positions.get(key)?.cancelled?.has(job.offset)) continue;
       if (isReplaced(this.#broker.state.partitions.get(key), job.offset)) continue;
       intake.jobs.push([job.offset, job.state]);
+      if (record.key) this.#hasKeys = true;
       if (record.isPinned) await this.#lanes.load(key);
       this.#admitOverdue(key, record.timestampMs);
       if (this.#isStillDelayed(job)) this.waiting.add(job);

@@ -2,7 +2,6 @@ import type { RaftOptions } from "@quorate/raft";
 import { NODE_OPTION_RULES } from "@quorate/replication/internal";
 import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
 import type { MemberDependencies, MemberOptions } from "@quorate/replication/member";
-import { emitWarning } from "@quorate/runtime/internal";
 import type { FileSystem } from "@quorate/runtime";
 import { CLOCK_AND_RANDOM, is, type OptionRules, secret } from "@quorate/runtime/options/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
@@ -17,6 +16,7 @@ export interface MessageQueueOptions
     Pick<RaftOptions, "electionTimeoutMs" | "heartbeatMs" | "bootstrap"> {
   /**
    * Data directory. Each node needs its own; it is created if missing and locked while the node runs.
+   * An explicit `undefined` throws, because it is usually an environment variable that is not set.
    *
    * @default none: everything is in memory, and is lost when the node stops
    */
@@ -85,7 +85,6 @@ const VOTERS = is.arrayOf(is.nonEmptyString);
 const MEMBER_RULES: Partial<OptionRules<AllOptions>> = {
   ...SHARED_RULES,
   ...ADDRESS_RULES,
-  listen: { ...ADDRESS_RULES.listen, accepts: () => true }, // Validated only if it is used.
   log: LOG,
 };
 const NEEDS_ADDRESS = secret({
@@ -118,6 +117,8 @@ export function queueSettings(
 ): QueueSettings {
   const given: MessageQueueOptions = Object(options);
   const transport = dependencies?.transport;
+  if ("directory" in given && given.directory === undefined)
+    reject("directory is undefined; set it to a path, or omit the option for a queue in memory");
   if (given.join && transport && !given.voters)
     reject("join requires listen instead of a transport in the second argument");
   const hasAddress = (given.listen ?? given.advertise ?? given.join ?? given.peers) !== undefined;
@@ -157,11 +158,7 @@ export function queueSettings(
   };
   if (isMember) {
     if (directory) return settings;
-    if (hasOtherNodes(checked)) reject("listen, peers and join require a directory");
-    warnOfIgnoredListen(
-      "a node with an address needs a directory. Set directory, or remove listen",
-    );
-    return { ...settings, member: undefined };
+    reject("listen, advertise, peers and join require a directory; set one, or remove them");
   }
   if (!voters && rest.peers === undefined) return settings;
   if (!transport || !directory) {
@@ -174,15 +171,6 @@ export function queueSettings(
   validate.argument("peers", rest.peers, VOTERS);
   const peers = rest.peers as readonly string[];
   return { ...settings, voters: [...new Set([transport.nodeId, ...peers])].sort() };
-}
-
-/** A node that is meant to be one of several must never start as a separate queue. */
-export function hasOtherNodes({ peers, join }: Pick<MemberOptions, "peers" | "join">): boolean {
-  return (peers ?? join) !== undefined;
-}
-
-export function warnOfIgnoredListen(reason: string): void {
-  emitWarning("QUORATE_QUEUE_LISTEN", `the queue ignores listen, and runs alone: ${reason}`);
 }
 
 function reject(message: string): never {

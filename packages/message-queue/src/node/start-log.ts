@@ -4,23 +4,16 @@
  */
 import { createRaftNode, type RaftNode, type RaftOptions, WalStorage } from "@quorate/raft";
 import { type Consensus, type Member, startMember } from "@quorate/replication/member";
-import { MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
 import { ReplicationError } from "@quorate/replication";
 import type { CleanupStack } from "@quorate/runtime/internal";
 import { type Clock, type FileSystem, makeDurableDirectory, type Random } from "@quorate/runtime";
 import { lockDataDirectory } from "@quorate/runtime/directory-lock/internal";
-import { is } from "@quorate/runtime/options/internal";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
-import { QueueError, validate } from "../queue-error.ts";
+import { QueueError } from "../queue-error.ts";
 import { DiskAlarms } from "../storage/disk-alarms.ts";
 import { QueueMachine } from "../storage/queue-machine.ts";
 import { Reserve } from "../storage/reserve.ts";
-import {
-  hasOtherNodes,
-  type MessageQueueDependencies,
-  type QueueSettings,
-  warnOfIgnoredListen,
-} from "./queue-options.ts";
+import type { MessageQueueDependencies, QueueSettings } from "./queue-options.ts";
 
 /** Name of a node that has neither an address nor a transport. */
 export const ONLY_NODE = "n1";
@@ -62,25 +55,18 @@ export async function startLog(
   // `log` without `hard-state` is the directory of a named node. With both, it belongs to a member
   // that has lost `member.json`, which `startMember` reports.
   if (!isMember && settings.member && names.includes("log") && !names.includes("hard-state")) {
-    const error = namedDirectoryError(directory);
-    if (hasOtherNodes(settings.member)) throw error;
-    warnOfIgnoredListen(error.message);
-  } else if (settings.member) return startAsMember(settings, parts);
+    throw new ReplicationError(
+      "wrong-directory",
+      `${directory} belongs to a node that was created without listen, and it keeps its name. ` +
+        "Start it without listen, peers and join. To change to addresses, restore a backup into nodes with empty directories",
+    );
+  }
+  if (settings.member) return startAsMember(settings, parts);
   await startNamed(settings, parts);
   return undefined;
 }
 
-/** Explains why a node with this directory has no address. */
-export function namedDirectoryError(directory: string): ReplicationError {
-  return new ReplicationError(
-    "wrong-directory",
-    `${directory} belongs to a node that was created without listen, and it keeps its name. ` +
-      "Start it without listen, peers and join. To change to addresses, restore a backup into nodes with empty directories",
-  );
-}
-
 async function startAsMember(settings: Settings, parts: Parts): Promise<Member<QueueMachine>> {
-  validate.argument("listen", settings.member?.listen, is.optional(MEMBER_OPTION_RULES.listen));
   const { clock, random, fileSystem, createTransport } = parts;
   // A member that joins again replaces its Raft node.
   let current: RaftNode<QueueMachine>;

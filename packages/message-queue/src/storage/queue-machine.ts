@@ -5,6 +5,7 @@ import { serialQueue } from "@quorate/runtime/internal";
 import { COMMAND_VERSIONS, LAST_UNAGREED_VERSION } from "../core/command-versions.ts";
 import * as commands from "../core/commands.ts";
 import type { GroupJob } from "../core/job-leases.ts";
+import { recordKeys } from "../core/message-keys.ts";
 import {
   COMMAND_VERSION,
   emptyState,
@@ -167,6 +168,7 @@ export class QueueMachine implements StateMachine {
       const version = Math.max(proposed, this.agreedVersion);
       if (version > LAST_UNAGREED_VERSION) this.state.agreedVersion = version;
       const store: Step["store"] = (key, offset, bytes) => {
+        if (version >= 7) recordKeys(partitionOf(this.state, key), offset, bytes);
         this.logOf(key).tail.push(batchAt(offset, bytes, atMs));
         this.unwrittenBytes += bytes.length;
         this.onChange(key);
