@@ -37,16 +37,16 @@ const hotel = await defineCluster({
   processes: {
     cleaner: { start: async ({ id, stores }) => void (await stores.rooms.put("cleaned-by", id)) },
     porter: {
-      stopTimeoutMs: 60_000,
       start: async ({ stores, queue, signal }) => {
         await queue.createTopic("luggage");
         await queue.topic("luggage").publish({ value: "trunk" });
         const carrying = new EventTarget();
-        queue.topic("luggage").work({ group: "porter", graceMs: 50_000 }, async () => {
+        queue.topic("luggage").work({ group: "porter" }, async () => {
           carrying.dispatchEvent(new Event("start"));
           while (!signal.aborted) await sleep(50);
           console.log("the porter waits for the last guest");
           while (!(await stores.rooms.get("last"))) await sleep(50);
+          await sleep(6_000); // Longer than a process without workers has to stop.
           console.log("the job has ended");
         });
         await once(carrying, "start");

@@ -23,7 +23,12 @@ it("dead letters are found in any topic, and each is retried or discarded once",
     out: `{"resolved":1,"skipped":["${b}"]}\n`,
     error: expect.stringContaining(`not found or already resolved: ${b}`),
   });
-  expect((await run("retry", "mail", "--all", "--group", "send")).out).toBe("1 retried\n");
+  expect((await run("retry", "mail", "--all", "--to-group", "snd")).error).toContain(
+    "would not run",
+  );
+  expect((await run("retry", "mail", "--all", "--group", "send", "--to-group", "send")).out).toBe(
+    "1 retried\n",
+  );
   expect((await list()).letters).toEqual([]);
   const ran = [];
   topic.work({ group: "send", concurrency: 1 }, ({ value }) => ran.push(value));

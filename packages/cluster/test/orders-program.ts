@@ -32,11 +32,10 @@ const inn = await defineCluster({
   },
   processes: {
     counts: {
-      stopTimeoutMs: 20_000,
       start: async ({ stores, queue, fail }) => {
         for (const name of ["reminders", "bills"])
           await queue.createTopic(name, { groups: ["desk"] });
-        const options = { ...GROUP, concurrency: 32, graceMs: 10_000 };
+        const options = { ...GROUP, concurrency: 32 };
         const worker = queue.topic<string>("bills").work(options, async ({ value }) => {
           committed(await stores.rooms.put(`bill/${value}`, ""));
           await sleep(300); // The rest of the job, so that every stop meets some.

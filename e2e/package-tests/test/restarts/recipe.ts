@@ -39,10 +39,10 @@ const ADDITIONS: Record<string, readonly (readonly [after: string, added: string
     ["stores: STORES,", "queue: true,"],
     [
       "processes: {",
-      `worker: { stopTimeoutMs: 30_000, async start({ queue, signal }) {
+      `worker: { async start({ queue, signal }) {
         watch(signal);
         await queue.createTopic("jobs", { groups: ["all"] });
-        const options = { group: "all", graceMs: 20_000, stopTimeoutMs: 25_000 };
+        const options = { group: "all" };
         queue.topic("jobs").work(options, async ({ value }) => {
           await workSlowly(value);
           console.log("done " + value);

@@ -32,6 +32,9 @@ import type { InstanceState, RestartTarget } from "./rolling-restart.ts";
 import { storeRoutes } from "./store-routes.ts";
 import { withoutParts } from "./stored-parts.ts";
 
+/** The default `stopTimeoutMs` of a job worker. */
+const WORKER_STOP_MS = 25_000;
+
 /** The parts of the context that differ between one machine and several. */
 interface Environment extends Omit<GatewayContext, "balance" | "createGateway"> {
   /** The instances that each service should have, by its declared name. */
@@ -157,7 +160,8 @@ function standardGateway(
     // The time that a service may take to stop. It deregisters first, so it looks down for all of
     // that time. A background process deregisters last, and needs no such allowance.
     (service) =>
-      plan.declaration.services?.[service]?.stopTimeoutMs || requestTimeoutMs + STOP_GRACE_MS,
+      plan.declaration.services?.[service]?.stopTimeoutMs ||
+      requestTimeoutMs + STOP_GRACE_MS + (plan.declaration.queue ? WORKER_STOP_MS : 0),
   );
   const administration = new Administration(server, {
     isRestarting: (instance) => restarts.explains(instance),

@@ -152,11 +152,12 @@ export interface InstanceOptions {
   readonly maxBlockedMs?: number;
   /**
    * The time that an instance has to stop, in ms, after which it is ended with a message. It applies
-   * to SIGTERM, Ctrl-C, `restart` and `--watch`. Under `up`, a background process that sets it stops
-   * before the gateway and the services, unless it `listens`. 0 means the default.
+   * to SIGTERM, Ctrl-C, `restart` and `--watch`. Under `up`, a background process that sets it or has
+   * job workers stops before the gateway and the services, unless it `listens`. 0 means the default.
    *
    * @default 5_000 when `up` stops or reloads, but 1_000 to reload a service; `requestTimeoutMs`
-   *   plus 8_000 for `restart`; no limit for a signal to the instance itself
+   *   plus 8_000 for `restart`; no limit for a signal to the instance itself. The longest
+   *   `stopTimeoutMs` of the instance's job workers is added
    */
   readonly stopTimeoutMs?: number;
 }

@@ -11,6 +11,7 @@ import { setUseLogger } from "../supervisor/application-logger.ts";
 import { spareOutsideRequests } from "../supervisor/spared-work.ts";
 import {
   declareStopTimeout,
+  declareWorkersStop,
   handleUncaught,
   hooksOf,
   type SupervisedProgram,
@@ -24,6 +25,8 @@ import { startRun } from "./start-run.ts";
 import { withoutParts } from "./stored-parts.ts";
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
+/** Leaves room in a timer for the limit that it extends. */
+const MAX_WORKER_STOP_MS = 2 ** 30;
 /** Default timeout of a store operation. The gateway waits longer, so the service responds first. */
 const STORE_TIMEOUT_MS = 5_000;
 /** After an uncaught exception, a request with the default timeout still gets its response. */
@@ -45,6 +48,11 @@ export function declaredPart(
   const { stopTimeoutMs: declaredMs } = service ?? process;
   const stopTimeoutMs = declaredMs ? Math.min(declaredMs, MAX_TIMER_MS) : undefined;
   declareStopTimeout(stopTimeoutMs);
+  const limits = { stopTimeoutMs, requestTimeoutMs: plan.requestTimeoutMs, workersStopMs: 0 };
+  const coverWorker = (timeoutMs: number): void => {
+    limits.workersStopMs = Math.min(Math.max(limits.workersStopMs, timeoutMs), MAX_WORKER_STOP_MS);
+    declareWorkersStop(limits.workersStopMs);
+  };
   const part = pauseDuringRestore<object>(async (cluster) => {
     const cleanup = new CleanupStack();
     const stopping = new AbortController();
@@ -58,12 +66,11 @@ export function declaredPart(
       // locks, which its running jobs may need.
       const opened = plan.declaration.queue ? await openQueue(cluster.nodes, cleanup) : undefined;
       Object.assign(context, opened);
-      // With `stopTimeoutMs`, the workers finish their jobs before the program's `stop`, which may
-      // close what those jobs use. Without it the order is reversed, because a job may be waiting
-      // for that `stop`.
+      opened?.queue.observeWorkers(coverWorker);
+      // The workers finish their jobs before the program's `stop`, which may close what they use.
       const addStop = (program: void | { stop?(): unknown }): void => {
         cleanup.add(() => program?.stop?.());
-        if (stopTimeoutMs !== undefined) cleanup.add(() => opened?.queue.stopWorkers());
+        cleanup.add(() => opened?.queue.stopWorkers());
       };
       // The watchdog starts after `start`, which may block while it loads data. Its cleanup is
       // added now, so that it runs after the program's `stop` and that is watched too.
@@ -90,7 +97,7 @@ export function declaredPart(
       throw error;
     }
   });
-  return restartOnRequest(part, { stopTimeoutMs, requestTimeoutMs: plan.requestTimeoutMs });
+  return restartOnRequest(part, limits);
 }
 
 /**

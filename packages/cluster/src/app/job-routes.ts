@@ -1,5 +1,5 @@
 /** The routes of the `jobs dead` commands. They need the admin role, because jobs are stored data. */
-import type { DeadLetterResult } from "@quorate/message-queue";
+import type { DeadLetterResult, RetryOptions } from "@quorate/message-queue";
 import {
   type LetterFilter,
   requireKnownNames,
@@ -50,7 +50,10 @@ const querystring = scopeWith({
   limit: { type: "string", pattern: "^[1-9]\\d*$", description: "a positive integer" },
 });
 /** The queue validates `ids`. */
-const body = scopeWith({ ids: {} }, "ids");
+const BODIES = {
+  retry: scopeWith({ ids: {}, toGroup: NAME }, "ids"),
+  discard: scopeWith({ ids: {} }, "ids"),
+};
 
 /** The routes always have the admin prefix, so that they cannot collide with those of a service. */
 export function jobRoutes(
@@ -121,16 +124,18 @@ export function jobRoutes(
       },
     );
     for (const action of ["retry", "discard"] as const) {
-      routes.post<{ Body: Scope & { readonly ids: string | readonly string[] } }>(
+      routes.post<{ Body: Scope & RetryOptions & { readonly ids: string | readonly string[] } }>(
         `${DEAD_JOBS_PATH}/${action}`,
-        { schema: { body } },
-        async ({ body: { ids, ...scope } }): Promise<DeadLetterResult> => {
+        { schema: { body: BODIES[action] } },
+        async ({ body: { ids, toGroup, ...scope } }): Promise<DeadLetterResult> => {
           const { queue, sources } = await open(scope);
           let resolved = 0;
           let skipped: readonly string[] | undefined;
           for (const source of sources) {
             // Each source gets only the IDs that the earlier ones have skipped.
-            const result = await source[action](ids === "all" ? ids : (skipped ?? ids));
+            const result = await source[action](ids === "all" ? ids : (skipped ?? ids), {
+              toGroup,
+            });
             resolved += result.resolved;
             skipped = result.skipped;
           }

@@ -272,13 +272,14 @@ async function startProcesses(
   // These run in reverse order: the gateway drains, then the instances stop, then the nodes.
   cleanup.add(() => Promise.all(all.map((each) => each.stop())));
   cleanup.add(() => gateway.stop());
-  // Before all of that, the background processes with a `stopTimeoutMs` stop, because their
-  // remaining work may call a service. One that `listens` stays up, since a service may call it.
-  const draining = background.flatMap(([name, each]) => {
-    const { stopTimeoutMs, listens } = plan.kind(name).process!;
-    return !stopTimeoutMs || listens ? [] : each;
-  });
+  // Before all of that, the background processes with a `stopTimeoutMs` or with job workers stop,
+  // because their remaining work may call a service. One that `listens` stays up, since a service
+  // may call it.
   cleanup.add(() => {
+    const draining = background.flatMap(([name, each]) => {
+      const { stopTimeoutMs, listens } = plan.kind(name).process!;
+      return listens ? [] : each.filter(({ workersStopMs }) => stopTimeoutMs || workersStopMs > 0);
+    });
     for (const each of draining) monitored.splice(monitored.indexOf(each), 1);
     const closing = draining.length > 0 && drainConnections(gateway.server.server);
     return Promise.all([closing, ...draining.map((each) => each.stop())]);

@@ -1,5 +1,5 @@
 /** The commands that need the standard gateway of a declared cluster. */
-import type { DeadLetterResult } from "@quorate/message-queue";
+import type { DeadLetterResult, RetryOptions } from "@quorate/message-queue";
 import { formatLetter, type LetterFilter } from "@quorate/message-queue/internal";
 import { ADMIN_PATH } from "../gateway/http/service-protocol.ts";
 import {
@@ -20,7 +20,9 @@ import type { ShownEntry } from "./store-routes.ts";
 
 type Flags = GatewayOptions & { readonly json?: true };
 type RestartFlags = Flags & { readonly wait?: number; readonly allowDowntime?: true };
-type JobFlags = Flags & LetterFilter & { readonly limit?: number; readonly all?: true };
+type JobFlags = Flags &
+  LetterFilter &
+  RetryOptions & { readonly limit?: number; readonly all?: true };
 
 /** The gateway limits the wait for each instance. Ctrl-C ends the command, but not the restart. */
 const RESTART_TIMEOUT_MS = 24 * 3_600_000;
@@ -139,14 +141,17 @@ function addJobs(program: Command, format: FileFormat<string>): void {
     ["retry", "retried", "Run jobs again, in the group that failed."],
     ["discard", "discarded", "Remove dead letters from the list."],
   ] as const) {
-    command(action, description)
+    const resolve = command(action, description);
+    if (action === "retry")
+      resolve.option("--to-group <group>", "run the jobs in this group instead");
+    resolve
       .argument("[ids...]", "IDs from `jobs dead list`")
       .option("--all", `${action} all dead letters instead of the given IDs`)
       .action(async (topic: string, ids: readonly string[], flags: JobFlags) => {
-        const { group, deadLetters, all, json } = flags;
+        const { group, deadLetters, toGroup, all, json } = flags;
         if (all ? ids.length > 0 : ids.length === 0)
           throw invalid("give either IDs from `jobs dead list` or --all");
-        const body = { topic, group, deadLetters, ids: all ? "all" : ids };
+        const body = { topic, group, deadLetters, toGroup, ids: all ? "all" : ids };
         const call = { ...limits, method: "POST", body };
         const path = `/jobs/dead/${action}`;
         const result = await askGateway<DeadLetterResult>(flags, format, path, "resolved", call);

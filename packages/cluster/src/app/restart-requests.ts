@@ -9,7 +9,7 @@ import type { JoinedCluster, Part } from "../nodes/joined-cluster.ts";
 import { describeCut, hooksOf, isSupervised, send } from "../supervisor/supervised-program.ts";
 
 export const RESTART_REQUESTS = "quorate/restart/";
-/** An instance that stops on request writes its declared `stopTimeoutMs` here, with the request's lease. */
+/** An instance that stops on request writes its limit here, if it has declared one or has job workers. */
 export const STOP_TIMEOUTS = "quorate/stop-timeout/";
 /** An instance whose requested stop exceeds its limit writes a message here, with that lease. */
 export const CUT_STOPS = "quorate/stop-cut/";
@@ -31,7 +31,12 @@ const EXIT_FAILED = 1;
 /** Makes a part stop its process when a gateway asks for a restart, and limits its stop. */
 export function restartOnRequest<S>(
   part: Part<S>,
-  limits: { readonly stopTimeoutMs: number | undefined; readonly requestTimeoutMs: number },
+  limits: {
+    readonly stopTimeoutMs: number | undefined;
+    readonly requestTimeoutMs: number;
+    /** Grows when a job worker starts. */
+    readonly workersStopMs: number;
+  },
 ): Part<S> {
   const { stopTimeoutMs, requestTimeoutMs } = limits;
   return async (cluster) => {
@@ -40,11 +45,11 @@ export function restartOnRequest<S>(
     // Set once a restart is requested. The keys that this process writes expire with the request.
     let requestLease: number | undefined;
     const restart = (lease: number): void => {
-      if (stopTimeoutMs !== undefined) {
-        void cluster.coordination.put(STOP_TIMEOUTS + cluster.id, String(stopTimeoutMs), { lease });
-      }
+      timeoutMs ??= requestTimeoutMs + STOP_GRACE_MS + limits.workersStopMs;
+      if (stopTimeoutMs !== undefined || limits.workersStopMs > 0)
+        void cluster.coordination.put(STOP_TIMEOUTS + cluster.id, String(timeoutMs), { lease });
       requestLease = lease;
-      stopForRestart((timeoutMs ??= requestTimeoutMs + STOP_GRACE_MS));
+      stopForRestart(timeoutMs);
     };
     const stopping = new AbortController();
     let upSinceMs = Infinity;

@@ -193,7 +193,7 @@ class RollingRestart {
   ): Promise<void> {
     const { signal } = this.#options;
     const startMs = this.#clock.now();
-    // The instance publishes this when it starts to stop, and only if it declares a limit.
+    // The instance publishes this when it starts to stop, and only if it has a limit of its own.
     let stopTimeoutMs: string | undefined;
     for (;;) {
       const hasSucceeded = await isDone();

@@ -111,6 +111,8 @@ export class SupervisedProcess implements AsyncDisposable {
    * if it has reported nothing because it has no such option.
    */
   #stopTimeoutMs: number | null | undefined;
+  /** The time that the program's job workers may need to stop, or 0 if it has none. @internal */
+  workersStopMs = 0;
   #isReloading = false;
   #observer: Observer | undefined;
 
@@ -321,7 +323,7 @@ export class SupervisedProcess implements AsyncDisposable {
     const child = this.#child?.process;
     if (!child) return;
     if (this.#isPaused) this.resume();
-    const timeoutMs = this.#stopTimeoutMs ?? defaultTimeoutMs;
+    const timeoutMs = this.#stopTimeoutMs ?? defaultTimeoutMs + this.workersStopMs;
     const timeout = this.#clock.setTimer(timeoutMs, () => {
       const cut = describeCut("it", timeoutMs, this.#stopTimeoutMs !== undefined);
       // The process may have ended itself at the same limit.
@@ -406,6 +408,7 @@ export class SupervisedProcess implements AsyncDisposable {
     }
     if ("halt" in message) this.#halted = message.halt;
     if ("stopTimeoutMs" in message) this.#stopTimeoutMs = message.stopTimeoutMs;
+    if ("workersStopMs" in message) this.workersStopMs = message.workersStopMs;
     if ("restartsWithinMs" in message) {
       this.#requestedRestart = { step: "stop", untilMs: atMs + message.restartsWithinMs };
     }

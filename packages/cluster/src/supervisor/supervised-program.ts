@@ -20,6 +20,8 @@ export type ProgramMessage =
   | { readonly restartsWithinMs: number }
   /** The program has the option `stopTimeoutMs`, which is null if it is not set. */
   | { readonly stopTimeoutMs: number | null }
+  /** The time that the program's job workers may need to stop. It extends the default limits. */
+  | { readonly workersStopMs: number }
   | { readonly answer: unknown; readonly to: number }
   | { readonly failure: string; readonly to: number };
 
@@ -91,7 +93,9 @@ export async function runSupervised(
   if (isSupervised()) {
     for (const out of [process.stdout, process.stderr]) prepareOutput(out);
     // A supervisor that has died cannot kill a program whose `stop` hangs.
-    process.once("disconnect", () => setTimeout(() => process.exit(EXIT_FAILED), stopTimeoutMs));
+    process.once("disconnect", () =>
+      setTimeout(() => process.exit(EXIT_FAILED), stopTimeoutMs ?? STOP_TIMEOUT_MS + workersStopMs),
+    );
   }
   // A program that is still starting exits immediately: it may be waiting for peers indefinitely.
   void stopped.then(() => isUp || process.exit(0));
@@ -112,15 +116,22 @@ export async function runSupervised(
   process.exit(0);
 }
 
-let stopTimeoutMs = STOP_TIMEOUT_MS;
+let stopTimeoutMs: number | undefined;
+let workersStopMs = 0;
 
 /**
  * Applies this program's option `stopTimeoutMs`, and sends it to the supervisor, which may have
  * loaded an older version of the declaration.
  */
 export function declareStopTimeout(declaredMs: number | undefined): void {
-  stopTimeoutMs = declaredMs ?? STOP_TIMEOUT_MS;
+  stopTimeoutMs = declaredMs;
   if (isSupervised()) void send({ stopTimeoutMs: declaredMs ?? null });
+}
+
+/** Extends the default limits of a stop by the time that this program's job workers may need. */
+export function declareWorkersStop(timeoutMs: number): void {
+  workersStopMs = timeoutMs;
+  if (isSupervised()) void send({ workersStopMs });
 }
 
 /** Describes a stop that exceeded its limit. */

@@ -5,13 +5,10 @@ const queue = connectMessageQueue({ nodes: [serverAddress] });
 const limits = neverExpiring("sessionTimeoutMs", "rebalanceTimeoutMs");
 const worker = queue
   .topic("orders")
-  .work(
-    { group: "senders", concurrency: 20, graceMs: 20_000, stopTimeoutMs: 25_000, ...limits },
-    async ({ value, signal }) => {
-      await work(value, signal);
-      record("done", value);
-    },
-  );
+  .work({ group: "senders", concurrency: 20, ...limits }, async ({ value, signal }) => {
+    await work(value, signal);
+    record("done", value);
+  });
 ready();
 
 process.once("SIGTERM", () => void worker.stop());
