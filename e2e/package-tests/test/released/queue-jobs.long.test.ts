@@ -149,9 +149,29 @@ describe.each(releases("restored-groups"))("a restored group, written by $releas
       const stored = await storedData(recording);
       await using queue = await createMessageQueue({ directory: join(stored, name) });
       if (name === "empty") await queue.restore(join(stored, "backup"));
-      const job = { value: "third", jobId: "reminder", replace: true };
+      const job = { value: "third", key: "ada", jobId: "reminder", replace: true };
       expect(await queue.topic("mail").publish(job)).toMatchObject({ replaced: true });
       await expect(queue.changeTopic("mail", { partitions: 2 })).rejects.toThrow(/ordered/);
     },
   );
 });
+
+describe.each(releases("lasting-jobs"))(
+  "a queue with lasting IDs, written by $release",
+  (recording) => {
+    it.each(["logged", "checkpointed"])("has its %s IDs, keys and due times", async (name) => {
+      await using queue = await createMessageQueue({
+        directory: join(await storedData(recording), name),
+      });
+      const mail = queue.topic("mail");
+      expect(await mail.publish({ value: "again", jobId: "reminder" })).toMatchObject({
+        duplicate: true,
+      });
+      expect(await all(mail.read())).toMatchObject([{ value: "first" }]);
+      await queue.changeTopic("mail", { partitions: 2 });
+      await expect(queue.changeTopic("keyed", { partitions: 2 })).rejects.toThrow(/has keys/);
+      const [partition] = queue.constructor.partsOf(queue).broker.state.partitions.values();
+      expect(partition.delayRuns).toEqual([[1, expect.any(Number)]]);
+    });
+  },
+);
