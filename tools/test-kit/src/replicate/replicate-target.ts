@@ -155,7 +155,7 @@ class ReplicateRun implements SwarmRun<Instance> {
   #lastId = 0;
   #isDeployed = false;
   #agreedSinceMs: number | undefined;
-  /** The nodes that have had a state at some point. */
+  /** The nodes that have had a state and a vote. One that missed the creation gets its vote last. */
   readonly #initialized = new Set<string>();
   #healedAtMs: number | undefined;
 
@@ -319,8 +319,9 @@ class ReplicateRun implements SwarmRun<Instance> {
   check(): void {
     for (const { name, instance } of this.#context.running()) {
       const { node, version, hasRunMigration } = instance!;
-      if (node.status().version > 0) this.#initialized.add(name);
-      if (!hasRunMigration() && node.status().version < version && node.health().isCaughtUp) {
+      const { version: stored, voters } = node.status();
+      if (stored > 0 && voters.includes(addressOf(name))) this.#initialized.add(name);
+      if (!hasRunMigration() && stored < version && node.health().isCaughtUp) {
         throw new Error(`${name} lets the deployment continue without having tried its migration`);
       }
     }
