@@ -42,6 +42,7 @@ interface Options {
   readonly shards?: readonly string[];
   readonly hasList?: boolean;
   readonly placement?: unknown;
+  readonly isEncrypted?: boolean;
   /** Whether the gateway has only the routes for single shards. */
   readonly isOldGateway?: boolean;
 }
@@ -86,8 +87,9 @@ export class BackedUpCluster implements AsyncDisposable {
     const sections = async () => (hasList ? [settings, list] : [settings]);
     const highestToken = async () =>
       Number((await this.stores.get("stock")?.getString("fence")) ?? 0);
+    const isEncrypted = () => options.isEncrypted === true;
     this.backup = new ConnectedCluster(
-      { shards: this.stores, coordination: this.coordination, sections },
+      { shards: this.stores, coordination: this.coordination, sections, isEncrypted },
       { placement, derivedPrefixes: ["derived/"], notIncluded: ["the cat"], highestToken },
     );
     this.#gateway.get("/status", () => ({ shards: shards.map((name) => ({ name })) }));

@@ -240,6 +240,18 @@ describe("`backup create` and `backup restore`", () => {
     expect(readdirSync(`${own}.before-restore-1`)).toEqual(["run-1"]);
   });
 
+  it("of an encrypted cluster need --keys or --plaintext", async () => {
+    await using cluster = await BackedUpCluster.start({ isEncrypted: true });
+    for (const flags of [[], ["--full"], ["--follow"]]) {
+      expect(await create(cluster, ...flags)).toMatch(/the cluster is encrypted.*--plaintext/);
+    }
+    expect(pathsOf(/\./)).toEqual([]);
+    expect(await create(cluster, "--plaintext")).toMatch(/Created restore point/);
+    const keys = join(directory, "keys");
+    await createKey(keys);
+    expect(await create(cluster, "--full", "--keys", keys)).toMatch(/Created restore point/);
+  });
+
   it("encrypt with --keys, and add no plaintext to encrypted backups", async () => {
     await using cluster = await BackedUpCluster.start();
     const keys = join(directory, "keys");
@@ -264,7 +276,11 @@ describe("`backup create` and `backup restore`", () => {
     expect(await create(copy, "--keys", keys)).toMatch(/^stock: .*: the last backup is of another/);
     vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 86_400_000 });
     const prune = (...flags: string[]) => run("prune", directory, "--days", "0", ...flags);
-    expect(await prune("--dry-run")).toMatch(/^Warning: .* were not checked; pass --keys/);
+    const objects = pathsOf(/\./);
+    expect(await prune()).toMatch(/cannot be checked; nothing was removed; pass --keys/);
+    expect(await run("prune", directory, "--days", "9")).toMatch(/cannot be checked/);
+    expect(pathsOf(/\./)).toEqual(objects);
+    expect(await prune("--dry-run", "--no-verify")).toMatch(/^3 restore points would be removed/);
     expect(await prune("--keys", otherKeys)).toMatch(/^shop: .*decrypt/);
     expect(await prune("--keys", keys)).toMatch(/^3 restore points removed/);
     expect(await run("verify", directory, "--keys", keys)).toMatch(/All backups can be restored/);

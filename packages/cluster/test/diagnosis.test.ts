@@ -54,7 +54,7 @@ function statusOf(nodes, more = {}) {
 
 /** Returns the alerts after each status has lasted a minute. */
 function alertsOf(...statuses) {
-  const rules = new AlertRules(healthRules({ deadLetters: 1, stalledSeconds: 300 }));
+  const rules = new AlertRules(healthRules());
   for (let second = 0; second < 60 * statuses.length; second += 2) {
     const sample = sampleOf(statuses[Math.floor(second / 60)]);
     rules.look(sample, { nowMs: second * 1_000, time: "" });
@@ -323,7 +323,7 @@ describe("the alerts for jobs", () => {
     });
   });
 
-  it("follow their thresholds, and are off without them", () => {
+  it("follow their thresholds, and are on by default", () => {
     const sample = sampleOf(having({ deadLetters: 2, ...old(1) }));
     const found = (limits) =>
       healthRules(limits).flatMap(({ name, find }) =>
@@ -331,6 +331,7 @@ describe("the alerts for jobs", () => {
       );
     expect(found({ deadLetters: 2, stalledSeconds: 300 })).toEqual(["dead-letters", "stalled"]);
     expect(found({ deadLetters: 3, stalledSeconds: 301 })).toEqual([]);
-    expect(found({})).toEqual([]);
+    expect(found({ deadLetters: Infinity, stalledSeconds: Infinity })).toEqual([]);
+    expect(found({})).toEqual(["dead-letters", "stalled"]);
   });
 });

@@ -102,14 +102,17 @@ describe("the roles of a service's routes", () => {
     ]);
   });
 
-  it("cause a warning only if they name no route", async () => {
-    const { warnings } = await start({
+  it("stop the start if one names no route, and otherwise cause no warning", async () => {
+    const roles = {
       "GET /stores/:id": "read",
       "DELETE /keys/:id": "admin",
       "POST /files/mine": "write",
-      "POST /order": "admin",
+    };
+    expect((await start(roles)).warnings).toEqual([]);
+    await expect(start({ ...roles, "POST /order": "admin" })).rejects.toMatchObject({
+      code: "invalid-option",
+      message: expect.stringContaining("no route table has POST /order,"),
     });
-    expect(warnings).toEqual([expect.stringContaining("POST /order has no effect")]);
   });
 
   it("apply to every request that the route serves", async () => {

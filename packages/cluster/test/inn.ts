@@ -109,8 +109,8 @@ export class Inn {
     return child.output();
   }
 
-  backup(verb: string): Promise<string> {
-    return this.run("backup", verb, join(this.directory, "backups"), "--port", this.port);
+  backup(verb: string, ...flags: readonly string[]): Promise<string> {
+    return this.run("backup", verb, join(this.directory, "backups"), "--port", this.port, ...flags);
   }
 
   nodes(...args: readonly string[]): Promise<string> {

@@ -20,6 +20,7 @@ import { MAX_BLOCKED_MS, startWatchdog, type WatchdogOptions } from "../supervis
 import { type ClusterPlan, hasRun, invalid } from "./cluster-plan.ts";
 import type { ProcessContext, Route, RouteRequest } from "./declaration.ts";
 import { openQueue } from "./open-queue.ts";
+import { recordingWrites } from "./request-writes.ts";
 import { restartOnRequest } from "./restart-requests.ts";
 import { startRun } from "./start-run.ts";
 import { withoutParts } from "./stored-parts.ts";
@@ -187,7 +188,8 @@ async function startService(
       warn(`unhandled rejection: ${(error instanceof Error && error.stack) || messageOf(error)}`);
     process.on("unhandledRejection", log);
     cleanup.add(() => process.off("unhandledRejection", log));
-    const handle = (request: Request): ReturnType<typeof fetch> => fetch(request, context);
+    const handle = (request: Request): ReturnType<typeof fetch> =>
+      recordingWrites(() => fetch(request, context));
     const instance = await serveFetch(
       { id, name, handle, timeoutMs: plan.fetchTimeoutMs, warn },
       address,
@@ -207,7 +209,7 @@ export function bindRoute(name: string, route: Route, context: ProcessContext): 
   return {
     schemas,
     handle: async (request) => {
-      const response = await handle(request as RouteRequest, context);
+      const response = await recordingWrites(() => handle(request as RouteRequest, context));
       if (Number.isInteger(response?.status) && response.headers) return response;
       const expected = "respond(status, value) or problem(status, detail)";
       throw new TypeError(`${name} must return ${expected}, not ${describeValue(response)}`);

@@ -5,6 +5,7 @@ import {
   UncommittedWrite,
   unknownOutcome,
 } from "../gateway/http/answers.ts";
+import { hasOtherWrite } from "./request-writes.ts";
 
 interface Uncommitted {
   readonly kind: "rejected" | "unknown";
@@ -50,14 +51,15 @@ export function committed<Result = Published>(
 
 /**
  * Returns the response for a write that did not commit: 503 if it was rejected and will never be
- * applied, 413 or 422 if the store would reject it again, or 504 if its outcome is unknown. If the
- * handler has already committed another write, a rejection would mislead the client; respond with
- * `problem(504, ...)` instead.
+ * applied, 413 or 422 if the store would reject it again, or 504 if its outcome is unknown. A
+ * rejection gives 504 too if the request has made another write to a store or the queue.
  */
 export function uncommitted(outcome: Uncommitted): ApiResponse {
   const { kind, reason } = outcome;
-  if (kind === "rejected")
+  if (kind === "rejected") {
+    if (hasOtherWrite(reason)) return unknownOutcome(`one of several writes failed: ${reason}`);
     return problem(PERMANENT[reason] ?? 503, `the write was not applied: ${reason}`);
+  }
   if (kind !== "unknown") {
     throw new TypeError(`uncommitted takes a rejected or unknown outcome, not ${String(kind)}`);
   }

@@ -15,6 +15,8 @@ const DEFAULTS = {
   quotaPercent: 80,
   errorPercent: 5,
   restarts: 3,
+  deadLetters: 1,
+  stalledSeconds: 300,
 };
 
 export const HEALTH_LIMIT_RULES: OptionRules<HealthLimits> = {
@@ -31,7 +33,7 @@ type HealthRule = AlertRule<ClusterHealth>;
 
 /**
  * Returns the standard alert rules: `no-leader`, `no-instance`, `down`, `keeps-dying`, `lag`, `disk`,
- * `errors` and `quota`, and also `dead-letters` and `stalled` if their limits are set.
+ * `errors`, `quota`, `dead-letters` and `stalled`.
  *
  * @throws {ClusterError} `invalid-option`
  */
@@ -46,8 +48,8 @@ export function healthRules(limits: HealthLimits = {}): readonly AlertRule<Clust
     diskRule(all.diskFreePercent),
     errorRule(all.errorPercent),
     quotaRule(all.quotaPercent),
-    ...(all.deadLetters === undefined ? [] : [deadLetterRule(all.deadLetters)]),
-    ...(all.stalledSeconds === undefined ? [] : [stalledRule(all.stalledSeconds)]),
+    deadLetterRule(all.deadLetters),
+    stalledRule(all.stalledSeconds),
   ];
 }
 

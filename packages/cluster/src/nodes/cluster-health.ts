@@ -50,9 +50,9 @@ export interface HealthLimits {
   readonly errorPercent?: number;
   /** Number of crashes of one process within five minutes that raises an alert. @default 3 */
   readonly restarts?: number;
-  /** Number of dead letters in one topic that raises an alert. @default no alert */
+  /** Number of dead letters in one topic that raises an alert, or `Infinity`. @default 1 */
   readonly deadLetters?: number;
-  /** Maximum time that a job may wait for a worker while the backlog does not shrink. @default no alert */
+  /** Maximum time that a job may wait for a worker while the backlog does not shrink. @default 300 */
   readonly stalledSeconds?: number;
 }
 

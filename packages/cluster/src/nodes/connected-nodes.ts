@@ -86,6 +86,8 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   #sections: Promise<readonly NamedSection[]> | undefined;
   /** Whether any node has ever responded to `#findParts`. */
   #hasReport = false;
+  /** Whether any node has reported that it encrypts its files. */
+  #isEncrypted = false;
   readonly #isQueueDeclared: boolean;
   /** Whether an undeclared queue cannot elect a leader. It must not block the other parts. */
   #isQueueLost = false;
@@ -127,6 +129,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
       sections,
       knowsLeaderless,
       isQueueLost,
+      isEncrypted: () => this.#isEncrypted,
       refresh,
     };
     this.backup = new ConnectedCluster(data, options.backup);
@@ -201,6 +204,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     const report = await Promise.any(requests).catch(() => undefined);
     if (report?.parts?.queue && !this.#isQueueDeclared)
       this.#isQueueLost = await this.#lacksQueueMajority();
+    if (report?.isEncrypted) this.#isEncrypted = true;
     if (report?.parts) this.#include(report.parts);
     return (this.#hasReport ||= report !== undefined);
   }

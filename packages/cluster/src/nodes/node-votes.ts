@@ -29,6 +29,8 @@ export interface Standing {
   readonly voters?: readonly string[];
   /** Only for the register: the parts that the node started with. */
   readonly parts?: PartList | undefined;
+  /** Only for the register: whether the node encrypts its files. */
+  readonly isEncrypted?: boolean;
 }
 
 /**
@@ -61,6 +63,7 @@ export function serveVotes(
   config: Pick<ConfigNode, "votes" | "changeMembers">,
   transport: Transport,
   parts: PartList,
+  isEncrypted = false,
 ): Unsubscribe {
   const respond = async (
     from: string,
@@ -88,7 +91,7 @@ export function serveVotes(
           { timeoutMs: REMOVE_TIMEOUT_MS, signal },
         );
       case "look":
-        return log ? standingOf(log) : { votes: config.votes, term: 0, parts };
+        return log ? standingOf(log) : { votes: config.votes, term: 0, parts, isEncrypted };
       default:
         return { votes: false, reason: "unknown request kind" };
     }

@@ -1,5 +1,6 @@
 import { emitWarning } from "@quorate/runtime/internal";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { ClusterError } from "../../cluster-error.ts";
 import type { Access, Role } from "../../nodes/machines/access.ts";
 import { DEAD_JOBS_PATH, withoutAdminPath } from "../http/service-protocol.ts";
 import { sendProblem } from "../http/answers.ts";
@@ -28,6 +29,7 @@ export function guard(
   roles: RouteRoles = {},
 ): void {
   gateway.addHook("onReady", async () => {
+    requireRoutes(gateway, roles);
     for (const warning of roleWarnings(gateway, roles)) {
       if (log) log.warn(warning);
       else emitWarning("QUORATE_ROUTE_ROLE", warning);
@@ -99,12 +101,25 @@ function isAdministration(method: string, route: string): boolean {
   return ADMIN_PATHS.some((each) => route === each || route.startsWith(`${each}/`));
 }
 
+const ROLES_SETTING = "[route_roles] in cluster.toml, or the routeRoles of Administration";
+
+/** @throws {ClusterError} `invalid-option` if a role would protect nothing. */
+function requireRoutes(gateway: FastifyInstance, roles: RouteRoles): void {
+  const names = new Set(tableRoutesOf(gateway).map(({ method, url }) => `${method} ${url}`));
+  const unknown = Object.keys(roles).filter((name) => !names.has(name));
+  if (unknown.length === 0) return;
+  throw new ClusterError(
+    "invalid-option",
+    `no route table has ${unknown.join(" or ")}, so its role would have no effect; correct or ` +
+      `remove it in ${ROLES_SETTING}. A service with fetch must check such a role itself`,
+  );
+}
+
 /** Finds routes that their owner may believe to be protected. */
 function roleWarnings(gateway: FastifyInstance, roles: RouteRoles): string[] {
   const routes = tableRoutesOf(gateway);
   const names = routes.map(({ method, url }) => `${method} ${url}`);
-  const setting = "[route_roles] in cluster.toml, or the routeRoles of Administration";
-  const undecided = routes
+  return routes
     .filter(({ method, url, isPublic }) => !isPublic && isAdministration(method, url))
     .filter(({ method, url }) => chosenRole(roles, method, url) === undefined)
     .filter(({ method, url }) => method !== "HEAD" || !names.includes(`GET ${url}`))
@@ -112,15 +127,7 @@ function roleWarnings(gateway: FastifyInstance, roles: RouteRoles): string[] {
       const role = isReadMethod(method) ? "read" : "write";
       return (
         `${method} ${url} is under an admin path, but belongs to a service, so any ${role} token ` +
-        `can call it; add "${method} ${url}" = "admin" or "${role}" to ${setting}`
+        `can call it; add "${method} ${url}" = "admin" or "${role}" to ${ROLES_SETTING}`
       );
     });
-  const unknown = Object.keys(roles)
-    .filter((name) => !names.includes(name))
-    .map(
-      (name) =>
-        `the role of ${name} has no effect, because no service has this route in its route ` +
-        `table; correct it in ${setting}`,
-    );
-  return [...undecided, ...unknown];
 }

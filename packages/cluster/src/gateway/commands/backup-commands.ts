@@ -1,4 +1,4 @@
-import { type Command, InvalidArgumentError } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import type { PruneOptions } from "../../nodes/backup/prune-backups.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
 import { gatewayCommand, wholeNumber } from "./ask-gateway.ts";
@@ -38,6 +38,9 @@ ${S3_HELP}`,
     .option("--differential", "copy the changes since the last full backup")
     .option("--follow", "add a restore point every second, until Ctrl-C")
     .option(...KEYS)
+    .addOption(
+      new Option("--plaintext", "back up an encrypted cluster without keys").conflicts("keys"),
+    )
     .action((place: string, options: CreateOptions) =>
       run(({ create }) => create(format, place, options)),
     );
@@ -71,6 +74,7 @@ ${S3_HELP}`,
     .requiredOption("--days <number>", "retain all backups of this many days", wholeNumber(0))
     .option("--daily <number>", "retain one backup a day for this many days", wholeNumber(0), 0)
     .option("--dry-run", "only print what would be removed")
+    .option("--no-verify", "do not read the newest restore point first, which needs its keys")
     .option(...KEYS)
     .action((place: string, options: PruneOptions & KeyOptions) =>
       run(({ prune }) => prune(place, options)),

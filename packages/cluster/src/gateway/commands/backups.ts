@@ -40,6 +40,7 @@ export interface CreateOptions extends GatewayOptions, KeyOptions {
   readonly full?: true;
   readonly differential?: true;
   readonly follow?: true;
+  readonly plaintext?: true;
 }
 
 export interface RestoreOptions extends GatewayOptions, KeyOptions {
@@ -65,7 +66,7 @@ const FULL_REASONS: Readonly<Record<string, string>> = {
 export async function create(
   format: FileFormat<string>,
   location: string,
-  { full, differential, follow, keys, ...gateway }: CreateOptions,
+  { full, differential, follow, keys, plaintext, ...gateway }: CreateOptions,
 ): Promise<void> {
   if ([full, differential, follow].filter(Boolean).length > 1) {
     const message = "only one of --full, --differential and --follow can be used";
@@ -76,10 +77,11 @@ export async function create(
   const shards = await cluster.onlyShards();
   const place = await openPlace(location, keys);
   if (shards) return backUpShards(shards, place, follow ? "follow" : kind);
-  if (follow) return untilStopped((signal) => followCluster(cluster, place, signal));
+  if (follow) return untilStopped((signal) => followCluster(cluster, place, plaintext, signal));
   const progress = await Progress.on(process.stderr);
   await using writer = new BackupWriter(cluster, place, {
     kind,
+    plaintext,
     onProgress: progress.report,
     onWarning: printWarning,
   });
@@ -120,11 +122,13 @@ async function untilStopped(work: (signal: AbortSignal) => Promise<unknown>): Pr
 async function followCluster(
   cluster: GatewayCluster,
   place: Place,
+  plaintext: boolean | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   const onFailure = (error: unknown): void => print(`A consolidation failed: ${messageOf(error)}`);
   await using writer = new BackupWriter(cluster, place, {
     isFollowing: true,
+    plaintext,
     onFailure,
     onWarning: printWarning,
   });
@@ -327,11 +331,8 @@ export async function prune(
   { keys, ...options }: PruneOptions & KeyOptions,
 ): Promise<void> {
   const place = await openPlace(location, keys);
-  const { manifests, parts, isUnchecked } = await pruneBackups(place, options);
+  const { manifests, parts } = await pruneBackups(place, options);
   if (!manifests && parts.size === 0) printWarning(`No backups were found in ${location}.`);
-  if (isUnchecked) {
-    printWarning("The retained backups are encrypted and were not checked; pass --keys.");
-  }
   const removed = options.dryRun ? "would be removed" : "removed";
   if (manifests) print(`${grouped(manifests.length)} restore points ${removed}`);
   for (const [name, objects] of parts) {

@@ -109,6 +109,11 @@ export function problem(
   return { status, headers, body: JSON.stringify(document) };
 }
 
+/** An error whose status and message are sent to the client. */
+export function clientError(message: string, statusCode = 400): Error {
+  return Object.assign(new Error(message), { statusCode, expose: true });
+}
+
 /** The response to a write that may or may not have been applied. */
 export function unknownOutcome(reason: string): ApiResponse {
   const detail = `the outcome is unknown (${reason}): the write may have been applied, or may still be applied`;
@@ -159,16 +164,15 @@ interface FailedRoute {
 export function responseToError(error: unknown, route: FailedRoute): ApiResponse {
   if (error instanceof UncommittedWrite) return error.response;
   const { method, isReadOnly = false } = route;
-  const { code, statusCode } = Object(error) as { code?: unknown; statusCode?: unknown };
+  const { code, statusCode, expose } = Object(error) as Readonly<Record<string, unknown>>;
   const isRead = isReadOnly || isReadMethod(method);
   // Checks the name instead of the class, so that this module does not load the queue package.
   const isQueueError = error instanceof QuorateError && error.name === "QueueError";
   if (isQueueError && code === "too-large") return problem(413, error.message);
   const isStoreFailure =
     (isQueueError && !QUEUE_USAGE_ERRORS.includes(code)) ||
-    code === "unavailable" ||
     isTransientLockError(error) ||
-    (error instanceof QuorateError && code === "unknown") ||
+    (error instanceof QuorateError && (code === "unavailable" || code === "unknown")) ||
     (error instanceof KvError && code !== "invalid-option");
   if (isStoreFailure) {
     // An outage shows in the cluster's status. A closed or full queue does not, so it is logged.
@@ -186,7 +190,9 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
   if (code === "FST_ERR_CTP_INVALID_MEDIA_TYPE") {
     return problem(415, "unsupported media type; send JSON with Content-Type: application/json");
   }
-  if (typeof statusCode === "number" && statusCode >= 400 && statusCode < 500) {
+  // An SDK's error has the status and the text of another server's response.
+  const isForClient = expose === true || String(code).startsWith("FST_");
+  if (isForClient && typeof statusCode === "number" && statusCode >= 400 && statusCode < 500) {
     return problem(statusCode, messageOf(error));
   }
   logFailure(error, route);
@@ -207,7 +213,7 @@ function logFailure(error: unknown, { method, url, log }: FailedRoute): void {
  * Converts what a handler threw into a problem document. If a store, the queue or a lock is
  * unavailable, a read gets 503, and a write gets 504 because it may have been applied. A message that
  * is too large for the queue gives 413. An error with a `getResponse` method, such as Hono's
- * `HTTPException`, supplies its own response. Any other error is logged and gives 500.
+ * `HTTPException`, supplies its own response, and one with `expose: true` its 4xx `statusCode`. Any other error is logged and gives 500.
  *
  * @example
  * ```ts fragment

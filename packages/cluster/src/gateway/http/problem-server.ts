@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 import { validate } from "../../cluster-error.ts";
 import type { Log } from "../../supervisor/log.ts";
-import { problem, responseToError, sendAnswer, sendProblem } from "./answers.ts";
+import { clientError, problem, responseToError, sendAnswer, sendProblem } from "./answers.ts";
 import { trackConnections } from "./connections.ts";
 import { forwardingOf } from "./forwarded-route.ts";
 import { traceRequests } from "./request-tracing.ts";
@@ -65,6 +65,7 @@ export function createProblemServer(
     request: FastifyRequest,
     reply: FastifyReply,
   ): FastifyReply => {
+    if (error === request.raw.errored) return sendProblem(reply, 400, "the upload was interrupted");
     const { url = "(no route)", config } = request.routeOptions;
     const isReadOnly = Reflect.get(Object(config), "isReadOnly") === true;
     return sendAnswer(
@@ -164,7 +165,7 @@ function rejectOtherEncodings(server: FastifyInstance): void {
     { parseAs: "buffer" },
     (request, body, done) => {
       if (isUtf8(body)) return parse(request, body.toString(), done);
-      done(Object.assign(new Error("the body is not valid UTF-8"), { statusCode: 400 }));
+      done(clientError("the body is not valid UTF-8"));
     },
   );
 }

@@ -7,6 +7,8 @@ export interface ClusterLayout {
   readonly sections: readonly SectionLayout[];
   /** Same as `BackupOptions.placement`. */
   readonly placement?: unknown;
+  /** Whether the nodes encrypt their files. */
+  readonly isEncrypted?: boolean | undefined;
   /** Descriptions of the data that a restore does not bring back. */
   readonly notIncluded: readonly string[];
 }

@@ -37,6 +37,8 @@ export interface WriterOptions {
   readonly kind?: BackupKind;
   /** Whether `add` is called continuously. Sections may then lag, and stores are consolidated. */
   readonly isFollowing?: boolean;
+  /** Whether an encrypted cluster may be backed up without keys. */
+  readonly plaintext?: boolean | undefined;
   readonly onProgress?: (name: string, bytes: number, about: number) => void;
   /** Called when a consolidation fails in the background. */
   readonly onFailure?: (error: unknown) => void;
@@ -203,6 +205,11 @@ export class BackupWriter implements AsyncDisposable {
   async #load(): Promise<ClusterLayout> {
     const loadedAtMs = this.#clock.wallTime();
     const layout = await this.#cluster.layout();
+    if (layout.isEncrypted && !this.#place.hasKeys && !this.#options.plaintext) {
+      const advice = "pass --keys DIRECTORY, or --plaintext if the place encrypts by itself";
+      const message = `the cluster is encrypted, and its backup would not be; ${advice}`;
+      throw new ClusterError("invalid-option", message);
+    }
     const catalog = await Catalog.of(this.#place.plain);
     const storeParts = await catalog.storeParts();
     const [newestPart] = storeParts.toSorted((one, other) => other.madeAtMs - one.madeAtMs);

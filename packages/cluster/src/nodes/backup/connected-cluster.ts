@@ -55,6 +55,7 @@ export interface ClusterData {
   readonly knowsLeaderless?: () => boolean;
   /** True if the nodes run a queue that `sections` omits, because it cannot elect a leader. */
   readonly isQueueLost?: () => boolean;
+  readonly isEncrypted?: () => boolean;
 }
 
 const RULES: OptionRules<BackupOptions> = {
@@ -104,6 +105,7 @@ export class ConnectedCluster implements BackupCluster {
         storesChanges,
       })),
       placement: this.#options.placement,
+      isEncrypted: this.#data.isEncrypted?.(),
       notIncluded: [
         ...NOT_INCLUDED,
         ...(this.#data.knowsLeaderless?.() === false ? [UNLISTED_STORES] : []),

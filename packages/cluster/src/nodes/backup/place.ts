@@ -8,7 +8,7 @@ export interface Place {
   /** The path or URL, for messages. */
   readonly name: string;
   readonly hasKeys: boolean;
-  /** The objects as stored. Manifests are never encrypted, so that `prune` needs no keys. */
+  /** The objects as stored. Manifests are never encrypted, so that `list` needs no keys. */
   readonly plain: ObjectStore;
   /** Reads encrypted and unencrypted parts. */
   readonly reading: ObjectStore;

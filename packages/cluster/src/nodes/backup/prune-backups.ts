@@ -4,7 +4,7 @@ import { type Clock, FileSystemError, systemClock } from "@quorate/runtime";
 import { ClusterError } from "../../cluster-error.ts";
 import { Catalog, type DatedObject, type StoredManifest } from "./catalog.ts";
 import { isoTime } from "./output.ts";
-import { isMissingKeys, type Place } from "./place.ts";
+import { findOtherKey, isMissingKeys, type Place } from "./place.ts";
 import { readManifest } from "./restore-point.ts";
 import { checkSectionPart } from "./verify-backups.ts";
 
@@ -14,6 +14,8 @@ export interface PruneOptions {
   /** Retains the last restore point of each day (UTC) for this many past days. */
   readonly daily: number;
   readonly dryRun?: boolean;
+  /** Whether to read the newest restore point before any is removed. @default true */
+  readonly verify?: boolean;
 }
 
 /** The objects that were removed, or would be. */
@@ -22,8 +24,6 @@ export interface Pruned {
   readonly manifests: readonly StoredObject[] | undefined;
   /** By the name of the store or section. */
   readonly parts: ReadonlyMap<string, readonly StoredObject[]>;
-  /** Whether restore points were removed although encrypted parts could not be checked. */
-  readonly isUnchecked: boolean;
 }
 
 /** This period is always retained, because a running backup may extend any restore point in it. */
@@ -35,16 +35,20 @@ const CONCURRENT_READS = 16;
  * Removes the restore points that the retention policy does not need, and then the parts that no
  * other restore point needs. An interruption therefore leaves no manifest without its parts.
  *
- * @throws {ClusterError} `bad-input` if a retained restore point is broken. Nothing was removed.
+ * @throws {ClusterError} `bad-input` if a retained restore point is broken, and
+ *   `invalid-option` if the newest one needs keys. Nothing was removed.
  */
 export async function pruneBackups(
   place: Place,
-  { days, daily, dryRun = false }: PruneOptions,
+  { days, daily, dryRun = false, verify = true }: PruneOptions,
   clock: Clock = systemClock,
 ): Promise<Pruned> {
   const nowMs = clock.wallTime();
   const objects = place.plain;
   const catalog = await Catalog.of(place.hasKeys ? place.reading : objects);
+  // This also fails a job at its first run, while it has nothing to remove yet.
+  const unread = verify && !place.hasKeys ? await catalog.newestFullParts() : [];
+  if (await findOtherKey(place, unread, "")) throw missingKeys();
   const hasPoints = catalog.startMs !== Infinity;
   const windowMs = Math.max(days * DAY_MS, hasPoints ? GRACE_MS : 0);
   // The state at the start of the period is in the last restore point before it.
@@ -60,8 +64,7 @@ export async function pruneBackups(
   // Evidence: the policy does not retain it, and the newest restore point was read and is intact.
   const manifests = catalog.manifests.filter((manifest) => !retained.has(manifest));
   const newest = catalog.manifests.at(-1);
-  const isUnchecked =
-    !!newest && manifests.length > 0 && !(await checkPoint(place, catalog, newest));
+  if (verify && newest && manifests.length > 0) await checkPoint(place, catalog, newest);
   await remove(manifests);
 
   // Evidence: the part is older than a retained restore point that is itself past the grace period,
@@ -78,26 +81,22 @@ export async function pruneBackups(
     const policy = { days: windowMs / DAY_MS, daily, dryRun, positions };
     parts.set(store, [...(await catalog.archive(store, clock).prune(policy))]);
   }
-  return { manifests: hasPoints ? manifests : undefined, parts, isUnchecked };
+  return { manifests: hasPoints ? manifests : undefined, parts };
 }
 
 /**
- * Reads all parts of a restore point. Returns false if some were skipped because they need keys.
+ * Reads all parts of a restore point.
  *
- * @throws {ClusterError} `bad-input` if it cannot be restored.
+ * @throws {ClusterError} `bad-input` if it cannot be restored, `invalid-option` if it needs keys.
  */
 async function checkPoint(
   place: Place,
   catalog: Catalog,
   { name, madeAtMs }: StoredManifest,
-): Promise<boolean> {
+): Promise<void> {
   const { stores, sections } = await readManifest(place.plain, name);
-  let isChecked = true;
   const onError = (cause: unknown): void => {
-    if (isMissingKeys(cause)) {
-      isChecked = false;
-      return;
-    }
+    if (isMissingKeys(cause)) throw missingKeys();
     if (!isBroken(cause)) throw cause;
     const problem = `the newest restore point, ${isoTime(madeAtMs)}, cannot be restored`;
     const advice = "nothing was removed; run `backup create --full`, and prune again";
@@ -113,7 +112,12 @@ async function checkPoint(
     const archive = catalog.archive(store, systemClock, place.reading);
     await archive.restore(new KvStateMachine(), moment).catch(onError);
   }
-  return isChecked;
+}
+
+function missingKeys(): ClusterError {
+  const advice = "nothing was removed; pass --keys DIRECTORY, or --no-verify";
+  const message = `the newest backup is encrypted, and cannot be checked; ${advice}`;
+  return new ClusterError("invalid-option", message);
 }
 
 /** Whether an error is about the contents of the backups, and not a transient failure. */
