@@ -5,6 +5,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { ROOT } from "@quorate/packaging/workspace";
+import { adminHeaders } from "@quorate/test-kit/operator";
 import { expect, it, onTestFinished } from "vitest";
 import { startCollector } from "./collector.ts";
 import { drawTrace } from "./draw-trace.ts";
@@ -61,7 +62,8 @@ async function startRecipe(env) {
   onTestFinished(stop, WAIT.timeout);
   for await (const line of createInterface(child.stdout)) {
     const [url] = /http:\S+/.exec(line) ?? [];
-    if (url) return (child.stdout.resume(), { gateway: url, stop });
+    if (url)
+      return (child.stdout.resume(), { gateway: url, data: join(options.cwd, ".hotels"), stop });
   }
   throw new Error("the recipe did not start");
 }
@@ -71,7 +73,7 @@ it(
   { timeout: 600_000 },
   async () => {
     const { spans, env } = await startCollector();
-    const { gateway, stop } = await startRecipe(env);
+    const { gateway, data, stop } = await startRecipe(env);
     const traceIdOf = (guest) => String(guest).padStart(32, "0");
     const put = async (guest) => {
       const headers = { traceparent: `00-${traceIdOf(guest)}-${"1".repeat(16)}-01` };
@@ -113,7 +115,8 @@ it(
       for (let guest = 101; guest <= 400; guest++) await put(guest);
       await expect.poll(() => outline(400), WAIT).toEqual(OUTLINE);
     }
-    const status = await (await fetch(new URL("/_cluster/status", gateway))).json();
+    const headers = adminHeaders(data);
+    const status = await (await fetch(new URL("/_cluster/status", gateway), { headers })).json();
 
     // Every process exports its last spans when the cluster stops.
     await put(500);

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { ROOT } from "@quorate/packaging/workspace";
 import { freePort, hasProgram } from "@quorate/servers";
+import { adminHeaders } from "@quorate/test-kit/operator";
 import { expect, it, onTestFinished } from "vitest";
 import { run } from "../src/command.ts";
 import { compileRecipe } from "./recipe-project.ts";
@@ -47,6 +48,7 @@ async function startPrometheus(directory, gateway) {
   const job = {
     job_name: "hotels",
     metrics_path: "/_cluster/metrics",
+    authorization: { credentials_file: "data/admin-token" },
     static_configs: [{ targets: [gateway.host] }],
   };
   const global = { scrape_interval: "3s", evaluation_interval: "1s" };
@@ -72,7 +74,8 @@ it(
     }
     const directory = temporaryDirectory(join(tmpdir(), "quorate-prometheus-"));
     const gateway = await startRecipe(join(directory, "data"));
-    const call = (path, method = "GET") => fetch(new URL(path, gateway), { method });
+    const headers = adminHeaders(join(directory, "data"));
+    const call = (path, method = "GET") => fetch(new URL(path, gateway), { method, headers });
     const book = async (room) => (await call(`/book/ritz/${room}/ada`, "PUT")).status;
     await expect.poll(() => book(101), WAIT).toBe(200);
 

@@ -72,6 +72,8 @@ it("the README's reminder follows its booking through crashes and a restore", as
     path("backup"),
     "--port",
     new URL(cluster.url).port,
+    "--data",
+    cluster.dataDirectory,
   ];
   const { exitCode, report } = await run(process.execPath, backup, {
     cwd: recipe.project,

@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,6 +15,7 @@ import { compileRecipe, withJob } from "./recipe-project.ts";
 const SOON = { timeout: 120_000, interval: 200 };
 const PACE_MS = 100;
 const EXIT_RESTART = 75;
+const TOKEN = "operator";
 const HOTELS = ["ritz", "plaza", "savoy", "adlon"];
 const COMMANDS = {
   n: "node",
@@ -58,7 +60,10 @@ async function createCluster() {
     return `${name} = { ${entries.join(", ")} }`;
   });
   const config = join(directory, "cluster.toml");
-  writeFileSync(config, ['cluster = "hotels"', ...tables].join("\n"));
+  const sha256 = createHash("sha256").update(TOKEN).digest("hex");
+  const tokens = `tokens = [{ name = "operator", role = "admin", sha256 = "${sha256}" }]`;
+  const file = ['cluster = "hotels"', tokens, ...tables].join("\n");
+  writeFileSync(config, file);
 
   const running = new Map();
   const output = Object.fromEntries(MACHINES.flat().map((id) => [id, ""]));
@@ -94,13 +99,18 @@ async function createCluster() {
     await expect.poll(() => output[id].slice(offset), SOON).toContain('"started"');
   };
   const command = async (project, gateway, ...args) => {
-    const all = ["app.mjs", ...args, "--port", String(ports[gateway])];
-    const result = await run(process.execPath, all, { cwd: project, timeoutMs: SOON.timeout });
+    // A command calls the first gateway of its file.
+    const own = join(directory, `${gateway}.toml`);
+    const only = `gateways = { ${gateway} = "127.0.0.1:${ports[gateway]}" }`;
+    writeFileSync(own, file.replace(/^gateways = .*/m, only));
+    const options = { cwd: project, timeoutMs: SOON.timeout, env: { QUORATE_TOKEN: TOKEN } };
+    const result = await run(process.execPath, ["app.mjs", ...args, "--config", own], options);
     expect(result.exitCode, result.report).toBe(0);
     return result.stdout;
   };
   const send = async (gateway, method, path) => {
-    const response = await fetch(`http://127.0.0.1:${ports[gateway]}${path}`, { method });
+    const headers = { authorization: `Bearer ${TOKEN}` };
+    const response = await fetch(`http://127.0.0.1:${ports[gateway]}${path}`, { method, headers });
     return { status: response.status, body: await response.text() };
   };
   return { directory, output, start, stop, command, send };

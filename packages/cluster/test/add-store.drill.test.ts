@@ -15,14 +15,14 @@ describe("a store that is added to an application", { timeout: 600_000 }, () => 
       await inn.up("data", "--keys", join(inn.directory, "keys"));
     };
     expect(await inn.put("rooms/1")).toBe(200);
-    expect(await inn.run("nodes", "replace", "n1", "--port", inn.port)).toContain("n2");
+    expect(await inn.run("nodes", "replace", "n1", ...inn.gateway)).toContain("n2");
 
     await restart("rooms,guests");
     expect(await inn.put("guests/ada")).toBe(200);
 
     await restart("rooms");
     expect(inn.output("up")).toContain("does not declare: guests");
-    expect(await inn.run("nodes", "replace", "n2", "--port", inn.port)).toContain("n3");
+    expect(await inn.run("nodes", "replace", "n2", ...inn.gateway)).toContain("n3");
     expect(await inn.backup("create")).toContain("the cluster is encrypted");
     expect(await inn.backup("create", "--plaintext")).toContain("guests: everything");
 

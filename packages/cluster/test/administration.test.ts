@@ -1,7 +1,7 @@
 import { KvError } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
 import { VirtualClock } from "@quorate/runtime/testing";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, InjectOptions } from "fastify";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import {
   type AdministeredNodes,
@@ -14,11 +14,13 @@ import { ChangeRejected, ClusterError } from "../src/cluster-error.ts";
 import { statusTables } from "../src/gateway/commands/status-tables.ts";
 import { drainConnections } from "../src/gateway/http/connections.ts";
 import { createProblemServer } from "../src/gateway/http/problem-server.ts";
+import { generateToken } from "../src/nodes/machines/access.ts";
 import type { ClusterStatus } from "../src/nodes/cluster-status.ts";
 import type { ConnectedNodes } from "../src/nodes/connected-nodes.ts";
 import type { ServiceStatus } from "../src/gateway/service-balancer.ts";
 import { type ConfigRules, freeSettings } from "../src/nodes/shared-config.ts";
 
+const { token, known: localToken } = generateToken("up", "admin");
 const SHARD = { name: "shard-1", leader: "n1", term: 3, commitIndex: 9 };
 const LED: ClusterStatus = { leader: "n1", term: 3, shards: [SHARD], nodes: [] };
 const RULES: ConfigRules<object> = {
@@ -78,15 +80,20 @@ describe("Administration", () => {
   });
 
   const administer = (more: Partial<AdministrationOptions> = {}) =>
-    new Administration(gateway, { nodes, ...more });
+    new Administration(gateway, { nodes, localToken, ...more });
+  const inject = (request: string | InjectOptions) => {
+    const options = typeof request === "string" ? { url: request } : request;
+    const headers = { ...options.headers, authorization: `Bearer ${token}` };
+    return gateway.inject({ ...options, headers });
+  };
   const post = async (url: string, payload?: object) =>
-    (await gateway.inject({ method: "POST", url, ...(payload && { payload }) })).json();
+    (await inject({ method: "POST", url, ...(payload && { payload }) })).json();
 
   it("with a prefix has no route, and no file of the dashboard, outside it", async () => {
     const urls: string[] = [];
     gateway.addHook("onRoute", ({ url }) => void urls.push(url));
     administer({ isPrefixed: true, isDemo: true });
-    const { body } = await gateway.inject("/_cluster/");
+    const { body } = await inject("/_cluster/");
     const files = [...body.matchAll(/"(\/[^"]*\.(?:js|css))"/g)].map(([, url]) => url);
     expect(files).toContain("/_cluster/dashboard/frame/cluster-page.js");
     expect(urls).toEqual(expect.arrayContaining([...files, "/_cluster/healthz"]));
@@ -113,23 +120,23 @@ describe("Administration", () => {
     gateway.get("/dashboards", (_, reply) => reply.code(500).send());
     for (status of [LED, { term: 0, shards: [], nodes: [] }]) {
       for (const path of ["/", "/healthz", "/status", "/metrics", "/alerts", "/dashboard"])
-        await gateway.inject(prefix + path);
+        await inject(prefix + path);
     }
-    await gateway.inject({ method: "HEAD", url: `${prefix}/healthz` });
-    await gateway.inject("/health/ready");
-    await gateway.inject("/dashboards");
+    await inject({ method: "HEAD", url: `${prefix}/healthz` });
+    await inject("/health/ready");
+    await inject("/dashboards");
     expect(traffic.totals).toEqual({ answered: 1, failed: 1 });
-    expect((await gateway.inject(`${prefix}/metrics`)).body).toContain(`route="${prefix}/healthz"`);
+    expect((await inject(`${prefix}/metrics`)).body).toContain(`route="${prefix}/healthz"`);
   });
 
   it("alerts when the queue has no leader, but passes its health check", async () => {
     const otherParts = [{ name: "queue", log: { nodeId: "n1", role: "candidate", term: 2 } }];
     status = { ...LED, nodes: [{ id: "n1", state: "up", report: { shards: [], otherParts } }] };
     const clock = new VirtualClock();
-    await using administration = new Administration(gateway, { nodes }, clock);
+    await using administration = new Administration(gateway, { nodes, localToken }, clock);
     await administration.start();
     await clock.advance(10_000);
-    const get = async (url: string) => (await gateway.inject(url)).json();
+    const get = async (url: string) => (await inject(url)).json();
     expect(await get("/alerts")).toMatchObject({
       alerts: [{ rule: "no-leader", subject: "queue" }],
     });
@@ -140,9 +147,9 @@ describe("Administration", () => {
 
   it("fails its health check as soon as the gateway drains", async () => {
     administer();
-    expect((await gateway.inject("/healthz")).statusCode).toBe(200);
+    expect((await inject("/healthz")).statusCode).toBe(200);
     void drainConnections(gateway.server);
-    expect((await gateway.inject("/healthz")).statusCode).toBe(503);
+    expect((await inject("/healthz")).statusCode).toBe(503);
   });
 
   it("repairs a node, with 400 if it is intact and 503 if it is not ready", async () => {
@@ -162,7 +169,7 @@ describe("Administration", () => {
     const set = () => Promise.reject(new ClusterError("not-ready", "no majority"));
     administer({ nodes: { ...nodes, config: { ...nodes.config, set } } });
     const payload = { name: "features.acceptOrders", value: "false" };
-    const patched = await gateway.inject({ method: "PATCH", url: "/config", payload });
+    const patched = await inject({ method: "PATCH", url: "/config", payload });
     expect(patched.json()).toMatchObject({ status: 504, outcome: "unknown" });
     expect(await post("/nodes/n4/repair")).toMatchObject({ status: 504, outcome: "unknown" });
   });
@@ -172,9 +179,9 @@ describe("Administration", () => {
     backupRoutes(gateway, new Map([["a", { exportFrom: fail, importFrom: fail }]]));
     const url = "/stores/a/backup";
     const headers = { "content-type": "application/octet-stream" };
-    const restored = await gateway.inject({ method: "PUT", url, headers, payload: "part" });
+    const restored = await inject({ method: "PUT", url, headers, payload: "part" });
     expect(restored.json()).toMatchObject({ status: 504, outcome: "unknown" });
-    expect((await gateway.inject(`${url}?from=0`)).statusCode).toBe(503);
+    expect((await inject(`${url}?from=0`)).statusCode).toBe(503);
   });
 
   it("limits the request rate and validates the limit", async () => {
@@ -184,7 +191,7 @@ describe("Administration", () => {
     administer({ rateLimit: { requests: 1, windowMs: 3_600_000 } });
     const statuses = [];
     for (const url of ["/status", "/status", "/healthz"])
-      statuses.push((await gateway.inject(url)).statusCode);
+      statuses.push((await inject(url)).statusCode);
     expect(statuses).toEqual([200, 429, 200]);
   });
 
@@ -206,11 +213,11 @@ describe("Administration", () => {
 
   it("is healthy as long as every shard has a leader, and names those that have none", async () => {
     administer();
-    expect((await gateway.inject("/healthz")).json()).toEqual({ status: "ok", leader: "n1" });
+    expect((await inject("/healthz")).json()).toEqual({ status: "ok", leader: "n1" });
     const { leader: _, ...led } = LED;
     const { leader: __, ...second } = { ...SHARD, name: "shard-2" };
     status = { ...led, shards: [SHARD, second] };
-    const answer = await gateway.inject("/healthz");
+    const answer = await inject("/healthz");
     expect(answer.statusCode).toBe(503);
     expect(answer.json()).toMatchObject({ detail: "no leader for shard-2" });
   });
@@ -220,25 +227,25 @@ describe("Administration", () => {
     const latencySums = () => ({ count: 0, queueMs: 0, processingMs: 0, transmissionMs: 0 });
     const seen = () => states.map((state) => ({ state }) as ServiceStatus);
     administer({ services: { status: seen, latencySums, processes: [] } });
-    expect((await gateway.inject("/healthz")).statusCode).toBe(503);
+    expect((await inject("/healthz")).statusCode).toBe(503);
     states = ["unhealthy", "healthy"];
-    expect((await gateway.inject("/healthz")).statusCode).toBe(200);
+    expect((await inject("/healthz")).statusCode).toBe(200);
   });
 
   /** Monitors a cluster of one node for 20 seconds, and returns what an operator then sees. */
   const observe = async (more: Partial<AdministrationOptions>) => {
     status = { ...LED, nodes: [{ id: "n1", state: "up", pid: 1, restarts: 0 }] };
     const clock = new VirtualClock();
-    await using administration = new Administration(gateway, { nodes, ...more }, clock);
+    await using administration = new Administration(gateway, { nodes, localToken, ...more }, clock);
     await administration.start();
     await clock.advance(20_000);
-    const get = async (url: string) => (await gateway.inject(url)).json();
-    const healthz = await gateway.inject("/healthz");
+    const get = async (url: string) => (await inject(url)).json();
+    const healthz = await inject("/healthz");
     return {
       status: await get("/status"),
       printed: statusTables(await get("/status")),
       healthz: [healthz.statusCode, healthz.json()],
-      metrics: (await gateway.inject("/metrics")).body,
+      metrics: (await inject("/metrics")).body,
       alerts: (await get("/alerts")).alerts,
       headline: (await get("/dashboard")).health.headline,
     };
@@ -290,33 +297,33 @@ describe("Administration", () => {
 
   it("shows the configuration, and changes one setting of it", async () => {
     administer();
-    const found = await gateway.inject("/config");
+    const found = await inject("/config");
     expect(found.json()).toEqual({});
     const payload = { name: "bar", value: "open" };
-    const changed = await gateway.inject({ method: "PATCH", url: "/config", payload });
+    const changed = await inject({ method: "PATCH", url: "/config", payload });
     expect(changed.json()).toEqual({ bar: "open" });
   });
 
   it("responds 400 to a setting that the rules reject", async () => {
     administer();
     const payload = { name: "teleport", value: "true" };
-    const answer = await gateway.inject({ method: "PATCH", url: "/config", payload });
+    const answer = await inject({ method: "PATCH", url: "/config", payload });
     expect(answer.statusCode).toBe(400);
     expect(answer.body).toContain("teleport is not a setting");
-    expect((await gateway.inject("/config")).json()).toEqual({});
+    expect((await inject("/config")).json()).toEqual({});
   });
 
   it("reports status, locks, and metrics per route and node", async () => {
     administer();
-    expect((await gateway.inject("/status")).json()).toEqual({
+    expect((await inject("/status")).json()).toEqual({
       ...LED,
       services: [],
       backgroundProcesses: [],
       unavailableServices: [],
     });
-    expect((await gateway.inject("/locks")).json()).toEqual({ locks: [] });
+    expect((await inject("/locks")).json()).toEqual({ locks: [] });
     status = { ...LED, nodes: [{ id: "n2", state: "down", pid: undefined, restarts: 4 }] };
-    const { headers, body } = await gateway.inject("/metrics");
+    const { headers, body } = await inject("/metrics");
     expect(headers["content-type"]).toContain("text/plain");
     expect(body).toContain('_duration_seconds_count{method="GET",route="/locks",status="200"} 1');
     expect(body).toContain('quorate_up{node="n2"} 0');
@@ -328,7 +335,7 @@ describe("Administration", () => {
     const series = async (...states) => {
       const members = states.map((state, at) => ({ id: `n${at + 1}`, state, restarts: 0 }));
       status = { ...LED, nodes: [...members, { id: "n4", state: "down", isAwaited: true }] };
-      return (await gateway.inject("/metrics")).body.match(/^quorate_(up|has_majority).*/gm);
+      return (await inject("/metrics")).body.match(/^quorate_(up|has_majority).*/gm);
     };
     expect(await series("down", "up", "up")).toEqual([
       "quorate_has_majority 1",
@@ -358,25 +365,26 @@ describe("Administration", () => {
   it("serves the dashboard and its state, with drills only in a demo", async () => {
     status = { ...LED, nodes: [{ id: "n1", state: "up", pid: 1, restarts: 0 }] };
     administer({ page: { title: "Stock", state: async () => ({ noodles: 40 }) } });
-    const page = await gateway.inject("/");
+    const page = await inject("/");
     expect(page.body).toContain("<title>Stock</title>");
     const [, module = ""] = /<script type="module" src="([^"]+)"/.exec(page.body) ?? [];
-    expect((await gateway.inject(module)).statusCode).toBe(200);
-    const state = (await gateway.inject("/dashboard")).json();
+    expect((await inject(module)).statusCode).toBe(200);
+    const state = (await inject("/dashboard")).json();
     expect(state).toMatchObject({ noodles: 40, health: { level: "good" }, isDemo: false });
     expect(await post("/processes/n1/kill")).toMatchObject({ status: 404 });
   });
 
-  it.each(["/processes/n1/kill", "/nodes/n1/remove", "/nodes"])(
-    "allows %s from its own page or a non-browser client, but not cross-site",
-    async (url) => {
-      administer({ isDemo: true });
-      const from = async (headers: Record<string, string>) =>
-        (await gateway.inject({ method: "POST", url, headers })).statusCode;
-      expect(await from({ origin: "http://elsewhere.example" })).toBe(403);
-      const own = { host: "127.0.0.1:8080", origin: "http://127.0.0.1:8080" };
-      const known = url.startsWith("/processes") ? 404 : 200;
-      expect([await from(own), await from({})]).toEqual([known, known]);
-    },
-  );
+  it("without any token closes its admin routes, and leaves the application's open", async () => {
+    administer({ localToken: undefined, isDemo: true });
+    gateway.post("/config/mine", () => "done");
+    for (const url of ["/processes/n1/kill", "/nodes/n1/remove", "/nodes"]) {
+      expect(await post(url)).toMatchObject({
+        status: 401,
+        detail: expect.stringContaining("this gateway has no tokens"),
+      });
+    }
+    expect((await inject("/status")).statusCode).toBe(401);
+    expect((await inject("/healthz")).statusCode).toBe(200);
+    expect((await inject({ method: "POST", url: "/config/mine" })).body).toBe("done");
+  });
 });

@@ -4,6 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { adminHeaders } from "@quorate/test-kit/operator";
 import { expect, it, onTestFinished } from "vitest";
 
 const PROGRAM = fileURLToPath(new URL("hotel-program.ts", import.meta.url));
@@ -24,10 +25,11 @@ async function up(directory: string, nodeFlags: readonly string[]) {
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
   await expect.poll(() => output, POLL).toContain("hotel is up at");
   const url = /is up at (\S+)\/ /.exec(output)?.[1];
-  const get = async <T>(path: string) => (await (await fetch(url + path)).json()) as T;
+  const headers = adminHeaders(directory);
+  const get = async <T>(path: string) => (await (await fetch(url + path, { headers })).json()) as T;
   const book = async (room: string, guest: string) => {
-    const headers = { "content-type": "application/json" };
-    const request = { method: "PUT", headers, body: JSON.stringify(guest) };
+    const json = { "content-type": "application/json" };
+    const request = { method: "PUT", headers: json, body: JSON.stringify(guest) };
     return (await fetch(`${url}/rooms/${room}`, request)).status;
   };
   return { url, get, book, stop, output: () => output };
@@ -51,7 +53,9 @@ it(
     await expect.poll(() => hotel.get("/rooms/1"), POLL).toBe(winner);
     await expect.poll(hotel.output, POLL).toContain("is down: its process ended by SIGKILL");
 
-    expect((await fetch(`${hotel.url}/metrics`)).status).toBe(200);
+    expect((await fetch(`${hotel.url}/metrics`, { headers: adminHeaders(directory) })).status).toBe(
+      200,
+    );
     expect(await hotel.get("/health")).toMatchObject({ detail: "the payment provider is down" });
     expect((await fetch(`${hotel.url}/broken`)).status).toBe(500);
     await expect.poll(hotel.output, POLL).toContain("the minibar is empty");

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { adminHeaders, fetchAsAdmin, flagsFor, operate } from "@quorate/test-kit/operator";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { ShownStatus } from "../src/gateway/commands/status-tables.ts";
 import { generateToken } from "../src/nodes/machines/access.ts";
@@ -49,13 +50,15 @@ async function openShop(env: Readonly<Record<string, string>> = {}) {
     return { code, output };
   };
   const url = `http://127.0.0.1:${ports[0]}`;
-  const ask = (...args: string[]) => run([...args, "--port", String(ports[0])]);
+  const dataDirectory = join(directory, "data");
+  operate({ url, dataDirectory });
+  const ask = (...args: string[]) => run([...args, ...flagsFor(url)]);
   const up = async (...flags: string[]) => {
-    const exited = ask("up", "--nodes", "1", "--data", join(directory, "data"), ...flags);
+    const exited = ask("up", "--nodes", "1", ...flags);
     await expect.poll(() => log, SOON).toContain("shop is up at");
     return { exited };
   };
-  const status = async (headers = {}) =>
+  const status = async (headers = adminHeaders(dataDirectory)) =>
     (await (await fetch(`${url}/_cluster/status`, { headers })).json()) as Required<ShownStatus>;
   /** Sends requests until the result is called, which returns the distinct responses. */
   const load = (method: string, path: string, headers = {}) => {
@@ -96,7 +99,7 @@ it("up serves while background processes hang and throw, and names them", DRILL,
   expect((await fetch(shop.url)).status).toBe(200);
   await expect.poll(shop.log, SOON).toContain("throws-1 could not start: no mail server");
   await expect.poll(shop.log, SOON).toContain("hangs-1 is still starting");
-  const alerts = async () => (await fetch(`${shop.url}/_cluster/alerts`)).text();
+  const alerts = async () => (await fetchAsAdmin(`${shop.url}/_cluster/alerts`)).text();
   await expect.poll(alerts, SOON).toContain("hangs-1 is down: its process is starting");
   await expect.poll(alerts, SOON).toMatch(/throws-1 is down: [^"]*no mail server/);
 });
@@ -299,13 +302,13 @@ it("an operator reads and writes keys, and recovers a full store", DRILL, async 
   expect(await store("get", "items", "a/b &c")).toBe("x\\u001b[2J\n");
   const body = JSON.stringify({ value: "x".repeat(450_000) });
   const put = (key: string) =>
-    fetch(`${shop.url}/_cluster/stores/items/key?key=${key}`, {
+    fetchAsAdmin(`${shop.url}/_cluster/stores/items/key?key=${key}`, {
       method: "PUT",
       headers: { "content-type": "application/json" },
       body,
     });
   for (const key of ["1", "2"]) expect((await put(key)).status).toBe(200);
-  const read = async (path: string) => (await fetch(`${shop.url}/_cluster/${path}`)).text();
+  const read = async (path: string) => (await fetchAsAdmin(`${shop.url}/_cluster/${path}`)).text();
   await expect.poll(() => read("alerts"), SOON).toContain("items uses 85.9 % of its quota");
   expect(await read("metrics")).toMatch(/quorate_kv_bytes\{node="n1",shard="items"\} 900\d{3}/);
   expect((await put("3")).status).toBe(503);

@@ -7,7 +7,7 @@ import { Access, generateToken } from "../src/nodes/machines/access.ts";
 import { gatewayWithQueue } from "./dead-jobs.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)><b>bold</b>";
-const PUBLIC = { config: { forwarded: { isPublic: true } } };
+const PUBLIC = { config: { audience: "public" } };
 const STATE = {
   time: "2030-01-01T12:00:00.000Z",
   health: { level: "good", headline: "All is well", explanation: "" },

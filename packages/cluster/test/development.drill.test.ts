@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { adminHeaders } from "@quorate/test-kit/operator";
 import { expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../src/supervisor/free-ports.ts";
 
@@ -94,7 +95,8 @@ async function develop(envFlags: readonly string[], flags: readonly string[] = [
   const logs = (text: string, times = 1) => expect.poll(() => count(text), SOON).toBe(times);
   await logs("is up at");
   const url = /is up at (\S+)/.exec(log)![1]!;
-  const get = async (path = "") => (await fetch(url + path)).text();
+  const headers = adminHeaders(join(cwd, ".shop"));
+  const get = async (path = "") => (await fetch(url + path, { headers })).text();
   const serves = (text: string, path = "") => expect.poll(() => get(path), SOON).toContain(text);
   return { data: join(cwd, ".shop"), save, count, logs, get, serves, closed };
 }

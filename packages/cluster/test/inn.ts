@@ -5,11 +5,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { createKey } from "@quorate/encryption";
+import { adminHeaders } from "@quorate/test-kit/operator";
 import { expect, onTestFinished } from "vitest";
 import type { ClusterStatus } from "../src/nodes/cluster-status.ts";
+import { generateToken } from "../src/nodes/machines/access.ts";
 import { freePorts } from "../src/supervisor/free-ports.ts";
 
 const COMMANDS: Readonly<Record<string, string>> = { n: "node", d: "desk", g: "gateway" };
+const ADMIN = generateToken("operator", "admin");
 const EXIT_RESTART = 75;
 export const SOON = { timeout: 120_000, interval: 200 };
 
@@ -31,6 +34,8 @@ export class Inn {
   readonly longestStartMs = new Map<string, number>();
   readonly directory: string;
   readonly #ports: readonly number[];
+  /** The data directory of the latest `up`. */
+  #data: string | undefined;
   readonly #running = new Map<string, Child>();
 
   private constructor(directory: string, ports: readonly number[]) {
@@ -56,6 +61,11 @@ export class Inn {
     return String(this.#ports[0]);
   }
 
+  /** The flags with which a command reaches the gateway. */
+  get gateway(): readonly string[] {
+    return this.#data ? ["--port", this.port, "--data", this.#data] : this.#config;
+  }
+
   get #config(): readonly string[] {
     return ["--config", join(this.directory, "cluster.toml")];
   }
@@ -70,19 +80,21 @@ export class Inn {
       desk = { d1 = ${at(6)}, d2 = ${at(7)} }
       counts = { counts = "127.0.0.1" }
       cleaner = { cleaner = "127.0.0.1" }
-      gateways = { g1 = ${at(0)} }`;
+      gateways = { g1 = ${at(0)} }
+      tokens = [{ name = "operator", role = "admin", sha256 = "${ADMIN.known.sha256}" }]`;
     await writeFile(join(this.directory, "cluster.toml"), file);
   }
 
   /** Starts processes from the cluster file. */
   async start(...ids: readonly string[]): Promise<void> {
+    this.#data = undefined;
     for (const id of ids) this.#supervise(id);
     for (const id of ids) await untilPrinted(() => this.output(id), '"started"');
   }
 
   async up(data: string, ...flags: readonly string[]): Promise<void> {
-    const args = ["--data", join(this.directory, data), "--port", this.port, ...flags];
-    this.#running.set("up", this.#spawn("up", ...args));
+    this.#data = join(this.directory, data);
+    this.#running.set("up", this.#spawn("up", ...this.gateway, ...flags));
     await untilPrinted(() => this.output("up"), "inn is up at");
   }
 
@@ -110,7 +122,7 @@ export class Inn {
   }
 
   backup(verb: string, ...flags: readonly string[]): Promise<string> {
-    return this.run("backup", verb, join(this.directory, "backups"), "--port", this.port, ...flags);
+    return this.run("backup", verb, join(this.directory, "backups"), ...this.gateway, ...flags);
   }
 
   nodes(...args: readonly string[]): Promise<string> {
@@ -118,7 +130,10 @@ export class Inn {
   }
 
   fetch(path: string, method = "GET"): Promise<Response> {
-    return fetch(`http://127.0.0.1:${this.port}${path}`, { method });
+    const headers = this.#data
+      ? adminHeaders(this.#data)
+      : { authorization: `Bearer ${ADMIN.token}` };
+    return fetch(`http://127.0.0.1:${this.port}${path}`, { method, headers });
   }
 
   async put(path: string): Promise<number> {
@@ -173,7 +188,7 @@ export class Inn {
       ],
       {
         stdio: ["ignore", "pipe", "pipe"],
-        env: { ...process.env, STORES: this.stores, FORM: this.form },
+        env: { ...process.env, STORES: this.stores, FORM: this.form, QUORATE_TOKEN: ADMIN.token },
       },
     );
     const onOutput: Child["onOutput"] = (listener) => {

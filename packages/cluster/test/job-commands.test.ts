@@ -1,6 +1,6 @@
 import { QueueError } from "@quorate/message-queue";
 import { expect, it, vi } from "vitest";
-import { guard, rejectCrossSite } from "../src/gateway/administration/guard.ts";
+import { guard } from "../src/gateway/administration/guard.ts";
 import { Access, generateToken } from "../src/nodes/machines/access.ts";
 import { gatewayWithQueue } from "./dead-jobs.ts";
 import { commandLine } from "./job-command-line.ts";
@@ -108,10 +108,4 @@ it("the job routes need the admin role, and an application's own /jobs routes do
     for (const ids of [undefined, null, 1, [1], ""])
       expect(await statusOf(url, admin, { topic: "mail", ids })).toBe(400);
   }
-});
-
-it("without tokens, another website cannot call the job routes", async () => {
-  const { gateway } = await gatewayWithQueue(rejectCrossSite);
-  const headers = { "sec-fetch-site": "cross-site" };
-  expect((await gateway.inject({ url: LIST, headers })).statusCode).toBe(403);
 });

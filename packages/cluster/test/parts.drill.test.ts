@@ -42,14 +42,14 @@ describe("every part keeps its data", { timeout: 600_000 }, () => {
       const early = ["rooms", ...initial.filter((part) => part !== "carts")];
       await inn.up("data", "--nodes", "1");
       await write(inn, early);
-      expect(await inn.run("nodes", "replace", "n1", "--port", inn.port)).toContain("n2 vote");
+      expect(await inn.run("nodes", "replace", "n1", ...inn.gateway)).toContain("n2 vote");
       await expectWritten(inn, early);
 
       await inn.stop("up");
       Object.assign(inn, { form: second, stores: "rooms,guests" });
       await inn.up("data");
       await write(inn, ["guests", ...added]);
-      expect(await inn.run("nodes", "replace", "n2", "--port", inn.port)).toContain("n3 vote");
+      expect(await inn.run("nodes", "replace", "n2", ...inn.gateway)).toContain("n3 vote");
       await write(inn, late);
       const token = (await inn.get("locks")) as number;
       expect(await inn.backup("create")).toContain("queue: everything");
@@ -101,7 +101,7 @@ describe("a cluster without a record of its initial stores", { timeout: 600_000 
     const inn = Object.assign(await create("stores only"), { stores: "rooms,keys" });
     await inn.up("data", "--nodes", "1");
     await write(inn, ["rooms", "keys"]);
-    expect(await inn.run("nodes", "replace", "n1", "--port", inn.port)).toContain("n2 vote");
+    expect(await inn.run("nodes", "replace", "n1", ...inn.gateway)).toContain("n2 vote");
     await inn.stop("up");
     await removeRecord(join(inn.directory, "data/cluster.json"));
     await rmdir(join(inn.directory, "data/n2/raft/snapshots/keys"));
@@ -110,7 +110,7 @@ describe("a cluster without a record of its initial stores", { timeout: 600_000 
     await inn.up("data");
     expect(inn.output("up")).toContain("existed before the nodes changed: rooms;");
     await write(inn, ["guests"]);
-    expect(await inn.run("nodes", "replace", "n2", "--port", inn.port)).toContain("n3 vote");
+    expect(await inn.run("nodes", "replace", "n2", ...inn.gateway)).toContain("n3 vote");
     await inn.stop("up");
     await inn.up("data");
     await expectWritten(inn, ["rooms", "keys", "guests"]);

@@ -61,7 +61,7 @@ it("a replaced machine, ten deployments and a backup under load raise only the m
   const firstOfDeployments = placed;
   for (let round = 0; round < DEPLOYMENTS; round++) {
     for (const name of ["desk", "counts"]) {
-      expect(await inn.run("restart", name, "--port", inn.port)).toContain("restarted");
+      expect(await inn.run("restart", name, ...inn.gateway)).toContain("restarted");
     }
   }
   const beforeBackup = [...acknowledged];

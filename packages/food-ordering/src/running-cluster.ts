@@ -49,6 +49,8 @@ export interface RunningCluster extends OrderStores {
   /** The gateway's URL, without a trailing slash. */
   readonly url: string;
   readonly dataDirectory: string;
+  /** The token for the admin routes. It is stored in the data directory, as `admin-token`. */
+  readonly adminToken: string;
   /** The current members. */
   readonly nodeIds: readonly string[];
   readonly dispatcherIds: readonly string[];

@@ -65,6 +65,7 @@ function status(nodes: readonly NodeStatus[], leaderless: number): ClusterStatus
 function view(nodes: readonly NodeStatus[], leaderless = 0): readonly string[] {
   const state: ViewState = {
     url: "http://127.0.0.1:65535",
+    link: `http://127.0.0.1:65535/#token=${"x".repeat(43)}`,
     dataDirectory: `/${"long/".repeat(40)}`,
     exampleId: "01a1fde5-7601-7506-95fa-2f55a4bfd037",
     status: status(nodes, leaderless),

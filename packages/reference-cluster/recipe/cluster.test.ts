@@ -30,8 +30,10 @@ await test("no acknowledged change is lost with its leader", { timeout: 180_000 
   }
 
   async function killLeader(shard: string) {
+    const headers = { authorization: `Bearer ${cluster.adminToken}` };
     for (; ; await pause()) {
-      const { shards, nodes } = (await (await call("/_cluster/status")).json()) as ClusterStatus;
+      const response = await fetch(`${cluster.url}/_cluster/status`, { headers });
+      const { shards, nodes } = (await response.json()) as ClusterStatus;
       const leader = shards.find(({ name }) => name === shard)?.leader;
       const pid = nodes.find(({ id }) => id === leader)?.pid;
       // Waits for the node that was killed before, so that a majority remains.

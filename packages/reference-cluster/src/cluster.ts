@@ -74,11 +74,12 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 }
 
 function clusterHandle(cluster: LocalCluster<OrderSettings, Gateway>): Cluster {
-  const { url, dataDirectory, settings, nodes, gateway, instances } = cluster;
+  const { url, dataDirectory, adminToken, settings, nodes, gateway, instances } = cluster;
   const idsOf = (name: string): string[] => (instances[name] ?? []).map(({ id }) => id);
   return {
     url,
     dataDirectory,
+    adminToken,
     get nodeIds() {
       return nodes.processes.directory.nodeIds;
     },

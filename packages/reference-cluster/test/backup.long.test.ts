@@ -1,3 +1,4 @@
+import { fetchAsAdmin, flagsFor } from "@quorate/test-kit/operator";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { LiveStatus } from "@quorate/food-ordering/live/internal";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
@@ -35,16 +36,15 @@ describe("a backup of a running cluster", { timeout: TIMEOUT_MS }, () => {
     ];
     const cluster = up(original);
     const url = await cluster.url();
-    const { port } = new URL(url);
     const placed: string[] = [];
     const ending = new AbortController();
     const placing = (async () => {
       while (!ending.signal.aborted) placed.push((await place(url)).id);
     })();
     const create = async (): Promise<string> =>
-      (await quorate.run("backup", "create", backups.path, "--port", port)).stdout;
+      (await quorate.run("backup", "create", backups.path, ...flagsFor(url))).stdout;
     expect(await create()).toMatch(/^shard-1: everything to revision /);
-    const { nodes } = (await (await fetch(`${url}/status`)).json()) as {
+    const { nodes } = (await (await fetchAsAdmin(`${url}/status`)).json()) as {
       readonly nodes: readonly { readonly pid: number }[];
     };
     process.kill(nodes[0]!.pid, "SIGKILL");

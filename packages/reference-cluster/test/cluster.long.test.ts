@@ -1,3 +1,4 @@
+import { fetchAsAdmin, flagsFor } from "@quorate/test-kit/operator";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ClusterStatus } from "../src/index.ts";
 import type { LockStatus } from "@quorate/cluster/gateway/internal";
@@ -17,14 +18,14 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
   let directory: TemporaryDirectory;
   let cluster: Child;
   let url: string;
-  let at: readonly ["--port", string];
+  let at: readonly string[];
 
   beforeAll(async () => {
     directory = await temporaryDirectory();
     const options = ["--no-workload", "--shards", "5", "--services", "2"];
     cluster = quorate.start("up", "--port", "0", "--data", directory.path, ...options);
     url = await cluster.url();
-    at = ["--port", new URL(url).port];
+    at = flagsFor(url);
   }, TIMEOUT_MS);
 
   afterAll(async () => {
@@ -234,7 +235,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     await vi.waitFor(async () => expect(await healthz()).toBe(200), SOON);
     await place(url);
     // One of the two may still be starting, and only nodes that respond have counters.
-    const metrics = async (): Promise<string> => (await fetch(`${url}/metrics`)).text();
+    const metrics = async (): Promise<string> => (await fetchAsAdmin(`${url}/metrics`)).text();
     for (const sample of [
       /log_committed_total\{node="n1",shard="shard-3"\} \d+/,
       /restarts_total\{node="n\d"\} 1/,

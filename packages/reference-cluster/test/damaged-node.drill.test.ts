@@ -1,3 +1,4 @@
+import { flagsFor } from "@quorate/test-kit/operator";
 import { describe, expect, it, vi } from "vitest";
 import type { Child } from "@quorate/test-kit/built-command";
 import { commandInDirectory } from "./command-in-directory.ts";
@@ -33,7 +34,7 @@ describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
     expect(second.stderr).toContain(
       `n1 cannot vote or serve requests: ${LOGS.join(", ")} are damaged in ${file}`,
     );
-    const { stdout } = await quorate.run("status", "--port", new URL(url).port);
+    const { stdout } = await quorate.run("status", ...flagsFor(url));
     expect(stdout).toMatch(/n1 .*│ down [^]*\nn1: .*quorate nodes repair n1\n/);
     expect(await second.interrupt()).toBe(0);
   });
@@ -50,9 +51,9 @@ describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
       for (const log of logs) await flipBit(quorate.path("n1", log, SEGMENT), 100);
 
       const second = quorate.up();
-      const port = new URL(await second.url()).port;
+      const urlNow = await second.url();
       const repair = (node: string): Promise<Child> =>
-        quorate.run("nodes", "repair", node, "--port", port);
+        quorate.run("nodes", "repair", node, ...flagsFor(urlNow));
       expect((await repair("n2")).stderr).toContain("n2 is not damaged");
       const { process, stderr, stdout } = await repair("n1");
       expect([process.exitCode, stderr]).toEqual([0, ""]);
@@ -62,16 +63,16 @@ describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
       expect((await repair("n1")).stderr).toContain("n1 is not damaged, and votes everywhere");
 
       // With another node down, every write and every election needs n1.
-      const { nodes } = await statusOf(`http://127.0.0.1:${port}`);
+      const { nodes } = await statusOf(urlNow);
       globalThis.process.kill(nodes[2]!.pid!, "SIGSTOP");
       try {
         await vi.waitFor(async () => {
-          const status = await statusOf(`http://127.0.0.1:${port}`);
+          const status = await statusOf(urlNow);
           const [n1, n2] = status.nodes.map(({ report }) => report?.shards);
           expect(n1?.map(({ state }) => state)).toEqual(n2?.map(({ state }) => state));
-          await place(`http://127.0.0.1:${port}`);
+          await place(urlNow);
         }, SOON);
-        const set = ["config", "set", "features.acceptOrders", "false", "--port", port];
+        const set = ["config", "set", "features.acceptOrders", "false", ...flagsFor(urlNow)];
         expect((await quorate.run(...set)).stderr).toBe("");
       } finally {
         globalThis.process.kill(nodes[2]!.pid!, "SIGCONT");
@@ -95,7 +96,7 @@ describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
       // Some shards may have lost their leader with it.
       const repair = (): Promise<Child> =>
         vi.waitFor(async () => {
-          const child = await quorate.run("nodes", "repair", "n1", "--port", new URL(url).port);
+          const child = await quorate.run("nodes", "repair", "n1", ...flagsFor(url));
           expect(child.stderr).not.toContain("try again");
           return child;
         }, SOON);

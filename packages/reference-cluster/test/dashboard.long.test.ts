@@ -1,3 +1,5 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { dashboardFiles, type PageState } from "@quorate/cluster/gateway/internal";
 import fastify, { type FastifyInstance } from "fastify";
 import { CHROMIUM, complaintsOf, launch, WHERE_CHROMIUM } from "@quorate/test-kit/browser";
@@ -192,7 +194,10 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       const cluster = quorate.start("up", "--port", "0", "--rate", "20", "--data", directory.path);
       page = await browser.newPage();
       page.setDefaultTimeout(60_000);
-      await page.goto(await cluster.url());
+      const sent: string[] = [];
+      page.on("request", (each) => void sent.push(each.url(), each.headers()["referer"] ?? ""));
+      await cluster.url();
+      await page.goto(/See it in a browser: (\S+)/.exec(cluster.stdout)![1]!);
       const button = page.getByRole("button", { name: /^Kill n\d, which leads/ });
       const [, leader] = /Kill (n\d)/.exec(await button.innerText())!;
       await button.click();
@@ -207,6 +212,20 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
         await health.getByText(words).first().waitFor();
       }
       expect(await health.innerText()).toMatch(/n\d( and n\d)? took over from n\d after/);
+      const token = (await readFile(join(directory.path, "admin-token"), "utf8")).trim();
+      expect([page.url(), ...sent, cluster.stdout, cluster.stderr].join()).not.toContain(token);
+      await page.reload();
+      await page.getByRole("link", { name: "Metrics" }).click();
+      await page.getByText("quorate_has_majority").waitFor();
+
+      // Another tab has no token.
+      await page.close();
+      page = await browser.newPage();
+      await page.goto(await cluster.url());
+      await page.getByText("The dashboard needs a token").waitFor();
+      await page.getByLabel("Token").fill(token);
+      await page.keyboard.press("Enter");
+      await page.getByRole("button", { name: /^Kill n\d, which leads/ }).waitFor();
       expect(await cluster.interrupt()).toBe(0);
     } finally {
       await quorate.killAll();

@@ -1,5 +1,6 @@
 import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { flagsFor } from "@quorate/test-kit/operator";
 import { describe, expect, it, vi } from "vitest";
 import type { Child } from "@quorate/test-kit/built-command";
 import { commandInDirectory } from "./command-in-directory.ts";
@@ -98,7 +99,7 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     };
     await more();
     await createKey();
-    const at = ["--port", new URL(url).port];
+    const at = flagsFor(url);
     const interrupted = quorate.run("keys", "rotate", ...at);
     process.kill((await statusOf(url)).nodes[1]!.pid!, "SIGKILL");
     const { stdout, stderr, process: first } = await interrupted;
@@ -141,7 +142,7 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     const url = await up("--keys", keys(), ...SMALL).url();
     const [n1] = (await statusOf(url)).nodes;
     expect(n1!.damages).toMatchObject([{ part: "shard-1", file: damaged }]);
-    const at = ["--port", new URL(url).port];
+    const at = flagsFor(url);
     await vi.waitFor(async () => {
       const { stdout } = await quorate.run("nodes", "repair", "n1", ...at);
       expect(stdout).toContain("n1 has rejoined the cluster");

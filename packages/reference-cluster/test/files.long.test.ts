@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { flagsFor } from "@quorate/test-kit/operator";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { firstOrders } from "@quorate/food-ordering/load/internal";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
@@ -27,7 +28,7 @@ it(
       local("keys"),
     );
     const url = await cluster.url();
-    const run = (...args) => quorate.run(...args, "--port", new URL(url).port);
+    const run = (...args) => quorate.run(...args, ...flagsFor(url));
     const put = (path, body) =>
       fetch(url + path, { method: "PUT", body, headers: { "content-type": "application/json" } });
     const health = async () => JSON.parse((await run("fs", "health", "--json")).stdout);

@@ -1,3 +1,4 @@
+import { fetchAsAdmin } from "@quorate/test-kit/operator";
 import { expect } from "vitest";
 import type { ClusterStatus } from "../src/index.ts";
 import { firstOrders } from "@quorate/food-ordering/load/internal";
@@ -25,7 +26,7 @@ export async function putOrder(url: string, id: string, delivery?: true): Promis
 }
 
 export async function statusOf(url: string): Promise<ClusterStatus> {
-  return (await (await fetch(`${url}/status`)).json()) as ClusterStatus;
+  return (await (await fetchAsAdmin(`${url}/status`)).json()) as ClusterStatus;
 }
 
 /** Returns the number of stored orders, which includes all acknowledged ones. */

@@ -1,6 +1,7 @@
 import { Api, createProblemServer, healthRoutes } from "@quorate/cluster/http/internal";
 import { BalancedServices } from "@quorate/cluster/gateway/internal";
 import { MemoryServices } from "@quorate/test-kit/memory-services";
+import { createHash } from "node:crypto";
 import type { FastifyInstance } from "fastify";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { firstOrders } from "@quorate/food-ordering/load/internal";
@@ -12,6 +13,13 @@ import { memoryNodes } from "./memory-nodes.ts";
 import { MemoryShards } from "./memory-shards.ts";
 import type { Order } from "@quorate/food-ordering";
 
+const TOKEN = "secret";
+const localToken = {
+  name: "up",
+  role: "admin",
+  sha256: createHash("sha256").update(TOKEN).digest("hex"),
+} as const;
+const ADMIN = { headers: { authorization: `Bearer ${TOKEN}` } };
 const [ORDER] = firstOrders("gateway", 1);
 describe("the gateway and an order service", () => {
   let kv: MemoryShards;
@@ -31,7 +39,8 @@ describe("the gateway and an order service", () => {
     const endpoint = { id: "s1", host: "127.0.0.1", port: 1, metadata: { transportPort: "1" } };
     const services = new BalancedServices([endpoint], memory);
     const rank = async () => rankInMemory(kv.reviews.all());
-    whole = createGateway({ nodes: memoryNodes(kv.stores), ring: kv.ring, services, rank });
+    const nodes = memoryNodes(kv.stores);
+    whole = createGateway({ nodes, ring: kv.ring, services, rank, localToken });
     gateway = whole.server;
   });
 
@@ -298,7 +307,7 @@ describe("the gateway and an order service", () => {
     await whole.start();
     const { id } = (await place(ORDER)).json<Order>();
     const payload = { name: "features.acceptOrders", value: "false" };
-    await gateway.inject({ method: "PATCH", url: "/config", payload });
+    await gateway.inject({ method: "PATCH", url: "/config", payload, ...ADMIN });
     const refused = await vi.waitFor(async () => {
       const answer = await place(ORDER);
       expect(answer.statusCode).toBe(503);
@@ -310,7 +319,9 @@ describe("the gateway and an order service", () => {
   });
 
   it("reports each shard's order count and share in the status", async () => {
-    const { leader, shards, services } = (await gateway.inject("/status")).json<ClusterStatus>();
+    const { leader, shards, services } = (
+      await gateway.inject({ url: "/status", ...ADMIN })
+    ).json<ClusterStatus>();
     expect([leader, services.map(({ id }) => id)]).toEqual(["n1", ["s1"]]);
     const third = expect.closeTo(1 / 3) as number;
     const counts = { orders: 2, keys: 5, shareOfOrders: third, shareOfRing: expect.any(Number) };
@@ -326,7 +337,7 @@ describe("the gateway and an order service", () => {
   it("exposes metrics by route, not by path", async () => {
     const { id } = (await place(ORDER)).json<Order>();
     await gateway.inject(`/orders/${id}`);
-    expect((await gateway.inject("/metrics")).body).toContain(
+    expect((await gateway.inject({ url: "/metrics", ...ADMIN })).body).toContain(
       '_duration_seconds_count{method="GET",route="/orders/:id",status="200"} 1',
     );
   });

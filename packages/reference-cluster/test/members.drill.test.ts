@@ -1,4 +1,5 @@
 import { readFile, rename, rm } from "node:fs/promises";
+import { flagsFor } from "@quorate/test-kit/operator";
 import { describe, expect, it, vi } from "vitest";
 import type { ChangedMembers } from "@quorate/cluster/nodes";
 import type { Child } from "@quorate/test-kit/built-command";
@@ -57,7 +58,7 @@ describe.each(["raft", "paxos"])("the nodes of a cluster on %s", (consensus) => 
   const quorate = commandInDirectory("--no-workload", "--services", "1", "--consensus", consensus);
 
   async function nodes(url: string, ...args: readonly string[]): Promise<Child> {
-    return quorate.run("nodes", ...args, "--port", new URL(url).port);
+    return quorate.run("nodes", ...args, ...flagsFor(url));
   }
 
   async function changed(url: string, ...args: readonly string[]): Promise<ChangedMembers> {
@@ -107,7 +108,7 @@ describe.each(["raft", "paxos"])("the nodes of a cluster on %s", (consensus) => 
       expect(members).toHaveLength(3);
       expect(members).not.toContain(leader);
       for (const founder of ["n1", "n2", "n3"]) expect(members).not.toContain(founder);
-      const config = await quorate.run("config", "get", "--port", new URL(url).port, "--json");
+      const config = await quorate.run("config", "get", ...flagsFor(url), "--json");
       expect(JSON.parse(config.stdout)).toMatchObject({ shards: { "shard-1": members } });
       expect(await first.interrupt()).toBe(0);
       const urlNow = await quorate.up("--nodes", "3", ...SMALL).url();

@@ -1,4 +1,5 @@
 import { readdir } from "node:fs/promises";
+import { flagsFor } from "@quorate/test-kit/operator";
 import { describe, expect, it, vi } from "vitest";
 import { isAlive } from "./child.ts";
 import { commandInDirectory } from "./command-in-directory.ts";
@@ -15,7 +16,7 @@ describe("a cluster that is restarted on its data directory", { timeout: TIMEOUT
     const first = quorate.up();
     const url = await first.url();
     const order = await place(url);
-    const at = ["--port", new URL(url).port];
+    const at = flagsFor(url);
     await quorate.run("config", "set", "features.acceptOrders", "false", ...at);
     const { nodes, services } = await statusOf(url);
     const pids = [...nodes, ...services].map(({ pid }) => pid!);
@@ -29,7 +30,7 @@ describe("a cluster that is restarted on its data directory", { timeout: TIMEOUT
     const second = quorate.up("--nodes", "3", ...SMALL);
     const urlNow = await second.url();
     expect(await (await fetch(`${urlNow}/orders/${order.id}`)).json()).toEqual(order);
-    const got = await quorate.run("config", "get", "--port", new URL(urlNow).port, "--json");
+    const got = await quorate.run("config", "get", ...flagsFor(urlNow), "--json");
     expect(JSON.parse(got.stdout)).toMatchObject({
       revision: 2,
       features: { acceptOrders: false },
@@ -51,7 +52,7 @@ describe("a cluster that is restarted on its data directory", { timeout: TIMEOUT
     const urlNow = await quorate.up(...SMALL).url();
     expect(await (await fetch(`${urlNow}/orders/${order.id}`)).json()).toEqual(order);
     // It was started without live counts, and reports that.
-    const { stderr, process } = await quorate.run("live", "--port", new URL(urlNow).port);
+    const { stderr, process } = await quorate.run("live", ...flagsFor(urlNow));
     const why = "quorate: live counts are disabled: the cluster runs with --no-live\n";
     expect([process.exitCode, stderr]).toEqual([2, why]);
   });

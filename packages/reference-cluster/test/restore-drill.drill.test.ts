@@ -3,6 +3,7 @@ import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { randomBytes, randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { fetchAsAdmin, flagsFor, operate } from "@quorate/test-kit/operator";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type Cluster, startCluster } from "../src/cluster.ts";
 import type { LiveStatus } from "@quorate/food-ordering/live/internal";
@@ -25,7 +26,7 @@ interface Written {
 
 async function send(url: string, method: string, body: object): Promise<boolean> {
   const isBytes = body instanceof Buffer;
-  const response = await fetch(url, {
+  const response = await fetchAsAdmin(url, {
     method,
     headers: { "content-type": isBytes ? "image/png" : "application/json" },
     body: isBytes ? body : JSON.stringify(body),
@@ -35,7 +36,7 @@ async function send(url: string, method: string, body: object): Promise<boolean>
 }
 
 async function read<T>(url: string): Promise<T> {
-  const response = await fetch(url);
+  const response = await fetchAsAdmin(url);
   expect(response.status, url).toBe(200);
   return (await response.json()) as T;
 }
@@ -168,14 +169,7 @@ describe("the restore drill", { timeout: TIMEOUT_MS }, () => {
         SOON,
       );
     }
-    const follower = quorate.start(
-      "backup",
-      "create",
-      backups,
-      "--follow",
-      "--port",
-      new URL(url).port,
-    );
+    const follower = quorate.start("backup", "create", backups, "--follow", ...flagsFor(url));
     const written = nothingWritten();
     const load = new AbortController();
     const repeat = async (work: () => Promise<void>): Promise<void> => {
@@ -231,15 +225,8 @@ describe("the restore drill", { timeout: TIMEOUT_MS }, () => {
 
     // This copy is restored through its gateway, while its services are running.
     await using earlier = await startEmpty(join(directory.path, "earlier"));
-    const restore = [
-      "backup",
-      "restore",
-      backups,
-      "--at",
-      earlyTime,
-      "--port",
-      new URL(earlier.url).port,
-    ];
+    operate(earlier);
+    const restore = ["backup", "restore", backups, "--at", earlyTime, ...flagsFor(earlier.url)];
     const restored = await quorate.run(...restore);
     expect(restored.stderr).toBe("");
     expect(restored.stdout).toContain(`Restoring the backup of ${earlyTime}.`);

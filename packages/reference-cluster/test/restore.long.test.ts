@@ -1,6 +1,7 @@
 import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { flagsFor, operate } from "@quorate/test-kit/operator";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { startCluster } from "../src/cluster.ts";
 import { COMMAND, temporaryDirectory } from "./child.ts";
@@ -20,8 +21,9 @@ it("a failed restore never starts as a cluster, and an idle cluster adds no back
     shards: 2,
     directory: join(path, "a"),
   });
+  operate(original);
   const { id } = await place(original.url);
-  const create = ["backup", "create", restore, "--port", new URL(original.url).port];
+  const create = ["backup", "create", restore, ...flagsFor(original.url)];
   const quorate = new BuiltCommand(COMMAND);
   await vi.waitFor(
     async () => expect((await quorate.run(...create)).stdout).toMatch(/Nothing changed since/),

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { signalTree } from "@quorate/servers";
+import { operate } from "./operator.ts";
 
 /** A process of the `quorate` command, with its output so far. */
 export class Child {
@@ -27,7 +28,12 @@ export class Child {
   async url(): Promise<string> {
     for (;;) {
       const [, url] = /Try it, at (\S+):\n/.exec(this.stdout) ?? [];
-      if (url !== undefined) return url;
+      if (url !== undefined) {
+        const { spawnargs } = this.process;
+        const at = spawnargs.indexOf("--data");
+        if (at >= 0) operate({ url, dataDirectory: spawnargs[at + 1]! });
+        return url;
+      }
       const { exitCode, signalCode } = this.process;
       if ((exitCode ?? signalCode) !== null) throw new Error(`the process exited: ${this.stderr}`);
       await Promise.race([once(this.process.stdout!, "data"), this.#ended]);

@@ -1,4 +1,5 @@
-import { readFile, writeFile } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePorts } from "@quorate/cluster/internal";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
@@ -24,12 +25,16 @@ it.each(releases("added-parts"))(
   async (recording) => {
     const config = join(await storedData(recording), "cluster.toml");
     const url = await moveToFreePorts(config);
+    const sha256 = createHash("sha256").update("secret").digest("hex");
+    await appendFile(config, `\n[[tokens]]\nname = "test"\nrole = "write"\nsha256 = "${sha256}"\n`);
+    const headers = { authorization: "Bearer secret" };
     const program = new BuiltCommand(join(recording.folder, "program.mjs"));
     const children: Child[] = [];
     const output = () => children.map(({ stdout, stderr }) => stdout + stderr).join("");
     const start = (kind: string, id: string) =>
       children.push(program.start(kind, "--config", config, "--id", id));
-    const get = (path: string) => expect.poll(async () => (await fetch(url + path)).json(), WAIT);
+    const get = (path: string) =>
+      expect.poll(async () => (await fetch(url + path, { headers })).json(), WAIT);
     onTestFinished(() => program.killAll());
     onTestFailed(() => console.error(output()));
 
@@ -45,7 +50,7 @@ it.each(releases("added-parts"))(
     onTestFinished(() => void vi.unstubAllEnvs());
     start("desk", "d1");
     await get("/guests").toEqual({ guests: ["ada"], waiting: 1 });
-    expect((await fetch(`${url}/guests/bob`, { method: "PUT" })).status).toBe(200);
+    expect((await fetch(`${url}/guests/bob`, { method: "PUT", headers })).status).toBe(200);
     await get("/guests").toEqual({ guests: ["ada", "bob"], waiting: 2 });
     // A node that had not found them in `node.json` would have added them again.
     expect(output()).not.toContain("was added");

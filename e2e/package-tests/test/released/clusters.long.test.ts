@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { fetchAsAdmin } from "@quorate/test-kit/operator";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND } from "../../src/all-in-one.ts";
@@ -131,7 +132,7 @@ function idOf(at: number): string {
 }
 
 async function get(url: string, path: string): Promise<unknown> {
-  return (await fetch(url + path)).json();
+  return (await fetchAsAdmin(url + path)).json();
 }
 
 async function send(

@@ -4,6 +4,7 @@ import { utf8, withPrefix } from "@quorate/kv";
 import { Archive, directoryObjects, storesIn } from "@quorate/kv/archive";
 import { startLocalKv } from "@quorate/kv/local";
 import { createShardAdmin, createShardedKv } from "@quorate/sharding";
+import { fetchAsAdmin, flagsFor } from "@quorate/test-kit/operator";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND } from "../../src/all-in-one.ts";
@@ -39,19 +40,13 @@ it(
     );
     const url = await cluster.url();
     const backups = join(folder, "backups");
-    const { process, stderr } = await quorate.run(
-      "backup",
-      "create",
-      backups,
-      "--port",
-      new URL(url).port,
-    );
+    const { process, stderr } = await quorate.run("backup", "create", backups, ...flagsFor(url));
     expect([process.exitCode, stderr]).toEqual([0, ""]);
     const ids = Array.from({ length: 120 }, (_, at) => `released-${String(at).padStart(3, "0")}`);
     const orders = await Promise.all(
       ids.map(async (id) => (await fetch(`${url}/orders/${id}`)).json()),
     );
-    const status = (await (await fetch(`${url}/status`)).json()) as {
+    const status = (await (await fetchAsAdmin(`${url}/status`)).json()) as {
       readonly shards: readonly { readonly keys: number }[];
     };
     const keys = status.shards.reduce((sum, shard) => sum + shard.keys, 0);

@@ -1,4 +1,5 @@
 /** The command line of a declared cluster: `up`, one command per process, and the admin commands. */
+import { dashboardLink } from "../gateway/admin-token.ts";
 import {
   addClusterCommands,
   addProcesses,
@@ -27,7 +28,10 @@ interface App {
   runOnMachine(name: string, options: MachineOptions): Promise<void>;
 }
 
-type RunningCluster = Pick<LocalCluster, "url" | "dataDirectory" | "instances" | "stop"> & {
+type RunningCluster = Pick<
+  LocalCluster,
+  "url" | "dataDirectory" | "adminToken" | "instances" | "stop"
+> & {
   readonly nodes: { readonly processes: { readonly processes: readonly SupervisedProcess[] } };
 };
 
@@ -93,9 +97,9 @@ async function up(app: App, { data, nodes, rateLimit, demo, ...flags }: UpFlags)
       signal: starting.signal,
     });
     isUp = true;
+    const page = `${cluster.url}${app.format.adminPath ?? ""}/`;
     process.stdout.write(`${app.name} is up at ${cluster.url}/ (data: ${cluster.dataDirectory})\n`);
-    const { adminPath } = app.format;
-    if (adminPath) process.stdout.write(`dashboard: ${cluster.url}${adminPath}/\n`);
+    process.stdout.write(`dashboard: ${dashboardLink(page, cluster)}\n`);
     await runUntil(signal.received, cluster, flags.watch ?? false);
   } catch (error) {
     // Ctrl-C also reaches the children, and kills those that are still loading.

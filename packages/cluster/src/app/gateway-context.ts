@@ -23,7 +23,7 @@ export interface AppGateway {
 /** Options for `Administration` that come from `StartOptions` or `cluster.toml`. */
 export type GatewayAccess = Pick<
   AdministrationOptions,
-  "others" | "isDemo" | "tokens" | "routeRoles" | "alerts" | "log" | "rateLimit"
+  "others" | "isDemo" | "tokens" | "localToken" | "routeRoles" | "alerts" | "log" | "rateLimit"
 >;
 
 /** Customizes a load balancer. `defaults` has the endpoints, the health check and the limits. */
@@ -43,7 +43,7 @@ export interface GatewayContext<Settings extends object = object> {
   readonly settings: Settings;
   /** Set if the gateway must serve HTTPS. */
   readonly tls: TlsFiles | undefined;
-  /** A custom gateway must pass these to `Administration`, or it has no authentication. */
+  /** A custom gateway must pass these to `Administration`, or its admin routes accept no token. */
   readonly administration: GatewayAccess;
   /** The background processes by their declared name. */
   readonly processes: Readonly<Record<string, readonly HelperProcess[]>>;

@@ -5,6 +5,7 @@ import { pause, systemClock } from "@quorate/runtime";
 import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkPackageFile } from "@quorate/runtime/package-files/internal";
 import { ClusterError } from "../cluster-error.ts";
+import { openAdminToken, writeLoginPage } from "../gateway/admin-token.ts";
 import { RATE_LIMIT_RULES } from "../gateway/administration/rate-limit.ts";
 import { drainConnections } from "../gateway/http/connections.ts";
 import type { Restore } from "../nodes/backup/restore.ts";
@@ -16,6 +17,7 @@ import {
 } from "../nodes/cluster-directory.ts";
 import { ClusterNodes } from "../nodes/cluster-nodes.ts";
 import { requireNoRestore } from "../nodes/backup/restore-marker.ts";
+import { knownToken } from "../nodes/machines/access.ts";
 import { lockDirectory } from "../supervisor/directory-lock.ts";
 import { rereadEnvFiles } from "../supervisor/env-files.ts";
 import { listenLocally, requireFree } from "../supervisor/free-ports.ts";
@@ -45,6 +47,8 @@ export interface LocalCluster<
   readonly url: string;
   /** Absolute path. */
   readonly dataDirectory: string;
+  /** The token for the admin routes. It is stored in the data directory, as `admin-token`. */
+  readonly adminToken: string;
   readonly settings: Settings;
   /** The nodes, with clients for the stores, membership changes and backups. */
   readonly nodes: ClusterNodes<Settings>;
@@ -257,13 +261,15 @@ async function startProcesses(
   const monitored = [...others];
   const reloader =
     watch && new (await import("./reloader.ts")).Reloader(plan, dataDirectory, watched);
+  const adminToken = await openAdminToken(dataDirectory);
+  const localToken = knownToken("up", "admin", adminToken);
   const gateway = await createAppGateway(plan, {
     nodes,
     settings,
     instances,
     tls: undefined,
     processes: Object.fromEntries(background),
-    administration: { others: monitored, isDemo, rateLimit },
+    administration: { others: monitored, isDemo, rateLimit, localToken },
     local: { dataDirectory, nodes },
     watched: watch ? services : undefined,
     inspected: inspected?.name,
@@ -292,6 +298,7 @@ async function startProcesses(
   if (areNodesFirst) await waitForStart(nodes.start(), nodes.processes.processes, signal);
   if (backup) await restoreInto(nodes, backup);
   const url = await listenLocally(gateway.server, port);
+  await writeLoginPage(dataDirectory, `${url}${plan.format.adminPath ?? ""}/`, adminToken);
   const started = Promise.all([
     areNodesFirst ? undefined : nodes.start(),
     ...services.map((each) => each.start()),
@@ -323,7 +330,7 @@ async function startProcesses(
     const names = known.map((each) => each.id).join(", ");
     throw invalid(`unknown process ${id}; the cluster has ${names}`);
   };
-  const cluster = { url, dataDirectory, nodes, gateway, instances, process, stop };
+  const cluster = { url, dataDirectory, adminToken, nodes, gateway, instances, process, stop };
   return {
     ...cluster,
     settings: withoutParts(settings),

@@ -10,6 +10,8 @@ import type { OrderRequest } from "../orders.ts";
 /** The data that the live view shows. */
 export interface ViewState {
   readonly url: string;
+  /** The link to the dashboard, which fills a line. */
+  readonly link: string;
   readonly dataDirectory: string;
   /** The ID of an existing order, for the example commands. */
   readonly exampleId: string;
@@ -34,10 +36,10 @@ export const EXAMPLE_ORDER: OrderRequest = {
 /** Renders the live view. It fits 24 lines of 80 columns with up to seven nodes. */
 export function screen(state: ViewState): string {
   return [
-    `${pc.bold("Quorate")}   see it in a browser: ${pc.bold(`${state.url}/`)}`,
+    `${pc.bold("Quorate")}   see it in a browser:`,
+    pc.bold(state.link),
     pc.dim(columns(HEADINGS)),
     ...state.status.nodes.map(nodeLine),
-    "",
     leadersLine(state),
     ringLine(state),
     servicesLine(state),

@@ -1,6 +1,6 @@
 import { ClusterError } from "@quorate/cluster";
 import { stopSignal } from "@quorate/cluster/internal";
-import { showRedrawn } from "@quorate/cluster/commands/internal";
+import { dashboardLink, showRedrawn } from "@quorate/cluster/commands/internal";
 import { systemClock } from "@quorate/runtime";
 import pc from "picocolors";
 import type { RunningCluster, StartOptions } from "../running-cluster.ts";
@@ -62,7 +62,7 @@ export async function up(options: UpOptions, startCluster: StartCluster): Promis
     try {
       if (!process.stdout.isTTY) {
         const lines = [
-          `See it in a browser: ${cluster.url}/`,
+          `See it in a browser: ${dashboardLink(`${cluster.url}/`, cluster)}`,
           ...exampleCommands(cluster.url, exampleId),
         ];
         process.stdout.write(`${lines.join("\n")}\n`);
@@ -105,7 +105,8 @@ async function readViewState(
   workload: Workload | undefined,
 ): Promise<ViewState> {
   const { url, dataDirectory } = cluster;
-  const state = { url, dataDirectory, exampleId, traffic: cluster.traffic() };
+  const link = dashboardLink(`${url}/`, cluster);
+  const state = { url, link, dataDirectory, exampleId, traffic: cluster.traffic() };
   const status = await cluster.status();
   return workload ? { ...state, status, workload: workload.counts } : { ...state, status };
 }

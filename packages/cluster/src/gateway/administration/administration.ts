@@ -24,7 +24,7 @@ import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { ADMIN_PATH } from "../http/service-protocol.ts";
 import { excludeFromTraces, isApplicationRequest } from "../http/request-tracing.ts";
 import { backupRoutes } from "./backup-routes.ts";
-import { guard, rejectCrossSite } from "./guard.ts";
+import { guard, markRoutes } from "./guard.ts";
 import { sampleOf } from "./health-sample.ts";
 import type { HealthSummary } from "./health-summary.ts";
 import { drillRoutes, PAGE_RULES, type PageOptions, pageRoutes } from "./page-routes.ts";
@@ -85,8 +85,13 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
   readonly page?: PageOptions;
   /** Adds dashboard buttons that kill, pause and cut off locally supervised processes. */
   readonly isDemo?: boolean;
-  /** API tokens and their roles. Without tokens there is no authentication. */
+  /**
+   * API tokens and their roles. Without any, the application's routes need no token, and the admin
+   * routes accept only `localToken`.
+   */
   readonly tokens?: readonly KnownToken[];
+  /** The admin token that `up` creates. Unlike `tokens`, it leaves the application's routes open. */
+  readonly localToken?: KnownToken;
   /**
    * The roles that routes of a route table need, such as `{ "DELETE /keys/:id": "admin" }`. A GET
    * route's role also applies to HEAD.
@@ -117,6 +122,7 @@ const RULES: OptionRules<AdministrationOptions<never>> = {
   page: is.options(PAGE_RULES),
   isDemo: is.boolean,
   tokens: secret(is.arrayOf(is.object("a KnownToken"))),
+  localToken: secret(is.object("a KnownToken")),
   routeRoles: ROUTE_ROLES_RULE,
   rateLimit: is.options(RATE_LIMIT_RULES),
   alerts: is.options({ ...HEALTH_LIMIT_RULES, webhook: secret(is.string) }),
@@ -183,10 +189,9 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     this.events.onEvent(({ level, text }) => log?.[level === "warning" ? "warn" : level](text));
     this.#watchProcesses();
 
-    const access = new Access(tokens);
+    const access = new Access(options.localToken ? [...tokens, options.localToken] : tokens);
     if (rateLimit) limitRate(gateway, rateLimit, access);
-    if (tokens.length > 0) guard(gateway, access, log, routeRoles);
-    else rejectCrossSite(gateway, routeRoles);
+    guard(gateway, access, log, routeRoles, tokens.length === 0);
     const states = new PageStates({
       status: this.#status,
       locks: this.locks,
@@ -206,6 +211,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     const durations = this.#recordResponses(gateway);
     const routes = async (scope: FastifyInstance): Promise<void> => {
       excludeFromTraces(scope);
+      markRoutes(scope, "operators");
       statusRoutes(scope, {
         status: this.#status,
         backgroundProcesses: () => this.#backgroundProcesses(),

@@ -8,6 +8,7 @@ import {
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Readable } from "node:stream";
 import { sendProblem } from "../http/answers.ts";
+import { markRoutes } from "./guard.ts";
 
 /** The response of `GET /files/list`. The listing of a file contains only that file. */
 export interface FileList {
@@ -71,6 +72,9 @@ export function fileRoutes(
       if (!(error instanceof DfsError)) throw error;
       return sendProblem(reply, STATUSES[error.code], error.message);
     });
+    // These come first, because they belong to the application.
+    more?.(scope);
+    markRoutes(scope, "operators");
     scope.get("/files/health", async () => {
       const health = await files.health();
       // The `fs health` command of 0.2.0 reads `tooFew`.
@@ -100,7 +104,6 @@ export function fileRoutes(
       const existed = await files.remove(path, { recursive: recursive === "true" });
       return existed ? { path } : sendProblem(reply, 404, `${path} does not exist`);
     });
-    more?.(scope);
   });
 }
 

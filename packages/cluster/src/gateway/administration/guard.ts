@@ -2,13 +2,18 @@ import { emitWarning } from "@quorate/runtime/internal";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { ClusterError } from "../../cluster-error.ts";
 import type { Access, Role } from "../../nodes/machines/access.ts";
-import { DEAD_JOBS_PATH, withoutAdminPath } from "../http/service-protocol.ts";
+import { ADMIN_PATH, DEAD_JOBS_PATH, withoutAdminPath } from "../http/service-protocol.ts";
 import { sendProblem } from "../http/answers.ts";
 import { forwardingOf, tableRoutesOf } from "../http/forwarded-route.ts";
 import { isReadMethod } from "../http/route-name.ts";
 import type { Log } from "../../supervisor/log.ts";
-import { isFromOwnPage } from "../own-page.ts";
 import { chosenRole, type RouteRoles } from "./route-roles.ts";
+
+type Audience = "operators" | "public";
+
+const NO_TOKENS =
+  "this gateway has no tokens, so its admin routes are closed: add one to cluster.toml with the " +
+  "token command, or pass context.administration or tokens to Administration";
 
 /** Routes for load balancers and monitoring. They need no token and expose no stored data. */
 const PUBLIC_ROUTES = ["/healthz"];
@@ -21,22 +26,26 @@ const BACKUPS = /^\/(stores\/|backup(\/|$))/;
 /**
  * Requires a token with the role that each route needs. Other requests get 401 or 403. A service
  * never receives a cluster token.
+ *
+ * @param isApplicationOpen Whether the application's routes need no token, unless `roles` lists them.
  */
 export function guard(
   gateway: FastifyInstance,
   access: Access,
   log?: Pick<Log, "info" | "warn">,
   roles: RouteRoles = {},
+  isApplicationOpen = false,
 ): void {
   gateway.addHook("onReady", async () => {
     requireRoutes(gateway, roles);
+    if (isApplicationOpen) return;
     for (const warning of roleWarnings(gateway, roles)) {
       if (log) log.warn(warning);
       else emitWarning("QUORATE_ROUTE_ROLE", warning);
     }
   });
   gateway.addHook("onRequest", (request, reply, done) => {
-    const needed = roleFor(request, roles);
+    const needed = roleFor(request, roles, isApplicationOpen);
     const permission = access.check(request.headers.authorization, needed ?? "read");
     if (permission.kind === "granted" && forwardingOf(request))
       delete request.headers.authorization;
@@ -63,31 +72,36 @@ export function guard(
     sendProblem(
       reply,
       401,
-      `this request requires a token with the ${needed} role: send "Authorization: Bearer TOKEN"`,
+      access.isEmpty
+        ? NO_TOKENS
+        : `this request requires a token with the ${needed} role: send "Authorization: Bearer TOKEN"`,
     );
   });
 }
 
-/** Blocks cross-site browser requests to admin routes, for a gateway without tokens. */
-export function rejectCrossSite(gateway: FastifyInstance, roles: RouteRoles = {}): void {
-  gateway.addHook("onRequest", (request, reply, done) => {
-    // A cross-site PATCH needs a CORS preflight, which the gateway never approves.
-    const isExempt = request.method === "PATCH" || roleFor(request, roles) !== "admin";
-    if (isExempt || isFromOwnPage(request.headers)) return done();
-    sendProblem(reply, 403, "cross-site requests to admin routes are not allowed");
+/**
+ * Marks the routes that are added to `scope` from now on as the cluster's own, which always need a
+ * token, or as public. A nested scope overrides its parent.
+ */
+export function markRoutes(scope: FastifyInstance, audience: Audience): void {
+  scope.addHook("onRoute", (route) => {
+    route.config = Object.assign({}, route.config, { audience });
   });
 }
 
 /** Uses the matched route, because the same path can be encoded in many ways. */
-function roleFor(request: FastifyRequest, roles: RouteRoles): Role | undefined {
+function roleFor(request: FastifyRequest, roles: RouteRoles, isOpen: boolean): Role | undefined {
   const { method } = request;
-  const { url = "" } = request.routeOptions;
+  const { url = "", config } = request.routeOptions;
   const usual = isReadMethod(method) ? "read" : "write";
   const forwarded = forwardingOf(request);
   if (forwarded) {
     const chosen = forwarded.isRaw ? undefined : chosenRole(roles, method, url);
-    return chosen ?? (forwarded.isPublic ? undefined : usual);
+    return chosen ?? (forwarded.isPublic || isOpen ? undefined : usual);
   }
+  const { audience } = Object(config) as { readonly audience?: Audience };
+  const isOwn = audience === "operators" || url.startsWith(`${ADMIN_PATH}/`);
+  if (audience === "public" || (isOpen && !isOwn)) return undefined;
   // Jobs are stored data. Without the prefix, the same path would belong to the application.
   if (url.startsWith(DEAD_JOBS_PATH)) return "admin";
   const route = withoutAdminPath(url);

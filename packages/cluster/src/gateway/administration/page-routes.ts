@@ -3,6 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { dashboardFiles, type DashboardOptions } from "../../dashboard.ts";
 import { type Drill, DRILLS, type Drills } from "../drills.ts";
 import { sendProblem } from "../http/answers.ts";
+import { markRoutes } from "./guard.ts";
 import type { PageStates } from "./page-state.ts";
 import { SINGLE_CHANGE } from "./routes.ts";
 
@@ -43,7 +44,7 @@ const ONE_PROCESS = {
 
 /**
  * Serves the dashboard at `/` and its state at `GET /dashboard?event=ID&second=TIME`. The state
- * includes only events and traffic newer than the query.
+ * includes only events and traffic newer than the query. The page and its files need no token.
  */
 export function pageRoutes(
   gateway: FastifyInstance,
@@ -59,6 +60,7 @@ export function pageRoutes(
     },
   );
   void gateway.register(async (pages) => {
+    markRoutes(pages, "public");
     const { prefix } = pages;
     for (const [path, { headers, body }] of await dashboardFiles({ ...options, prefix })) {
       pages.get(path, (_request, reply) => reply.headers(headers).send(body));

@@ -8,6 +8,7 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { ClusterError } from "../../cluster-error.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
+import { readAdminToken } from "../admin-token.ts";
 import type { Problem } from "../http/answers.ts";
 import { printable } from "./terminal.ts";
 
@@ -15,6 +16,8 @@ import { printable } from "./terminal.ts";
 export interface GatewayOptions {
   /** Port of a gateway on this machine. Ignored if `config` is set. */
   readonly port: number;
+  /** Data directory of `up`, which has its admin token. Ignored if `config` is set. */
+  readonly data: string;
   /**
    * Path of a cluster file that lists the gateways. The token is then read from `QUORATE_TOKEN`,
    * because every user of a machine can see command-line arguments.
@@ -50,11 +53,14 @@ const MAX_PORT = 65_535;
 /** Statuses of a gateway that is rate limiting, unavailable or has timed out. */
 const NOT_READY_STATUSES: ReadonlySet<number> = new Set([429, 503, 504]);
 
-/** Adds a subcommand with the options `--port` and `--config`, which select a gateway. */
+/** Adds a subcommand with the options `--port`, `--data` and `--config`, which select a gateway. */
 export function gatewayCommand(parent: Command, name: string): Command {
+  let program = parent;
+  while (program.parent) program = program.parent;
   return parent
     .command(name)
     .option("--port <number>", "port of the gateway on this machine", parsePort, DEFAULT_PORT)
+    .option("--data <directory>", "data directory of up, for its token", `.${program.name()}`)
     .option("--config <file>", "cluster file, for a cluster on several machines");
 }
 
@@ -116,11 +122,8 @@ export async function sendToGateway(
   path: string,
   call: GatewayCall = {},
 ): Promise<GatewayAnswer> {
-  const answer = await sendToFirst(
-    await gatewaysOf(options, format),
-    `${format.adminPath ?? ""}${path}`,
-    call,
-  );
+  const gateways = await gatewaysOf(options, format);
+  const answer = await sendToFirst(gateways, `${format.adminPath ?? ""}${path}`, call);
   const { url, response } = answer;
   const status = response.statusCode ?? 0;
   if (status === 200) return answer;
@@ -131,8 +134,7 @@ export async function sendToGateway(
     throw new ClusterError("invalid-option", detail, { cause: new NotFound(url) });
   }
   if ((status === 401 || status === 403) && detail) {
-    const hint = `with --config, this command sends the token in ${TOKEN_VARIABLE}`;
-    throw new ClusterError("invalid-option", `${detail}; ${hint}`);
+    throw new ClusterError("invalid-option", gateways.explainDenial(detail));
   }
   if (NOT_READY_STATUSES.has(status) && detail) throw new ClusterError("not-ready", detail);
   if (status === 409 && detail) throw new Conflict(detail, problem as Problem);
@@ -162,17 +164,19 @@ async function bodyOf({ url, response }: GatewayAnswer, call: GatewayCall): Prom
 
 interface Gateways {
   readonly origins: readonly string[];
-  /** The API token. It is sent only to the gateways of a cluster file. */
+  /** The API token. That of `QUORATE_TOKEN` is sent only to the gateways of a cluster file. */
   readonly token?: string | undefined;
+  /** Returns the error message for a response with status 401 or 403. */
+  readonly explainDenial: (detail: string) => string;
   /** The certificate of the cluster's certificate authority. */
   readonly ca?: Buffer;
 }
 
 async function gatewaysOf(
-  { port, config }: GatewayOptions,
+  { port, data, config }: GatewayOptions,
   format: FileFormat<string>,
 ): Promise<Gateways> {
-  if (config === undefined) return { origins: [`http://127.0.0.1:${port}`] };
+  if (config === undefined) return localGateway(port, data);
   const { readClusterFile } = await import("../../nodes/machines/cluster-file.ts");
   const { places, certificates } = await readClusterFile(config, format);
   const scheme = certificates === undefined ? "http" : "https";
@@ -180,9 +184,24 @@ async function gatewaysOf(
     (place) => `${scheme}://${isIPv6(place.host) ? `[${place.host}]` : place.host}:${place.port}`,
   );
   const token = process.env[TOKEN_VARIABLE];
-  if (certificates === undefined) return { origins, token };
+  const explainDenial = (detail: string): string =>
+    `${detail}; with --config, this command sends the token in ${TOKEN_VARIABLE}`;
+  if (certificates === undefined) return { origins, token, explainDenial };
   const { readAuthority } = await import("../../nodes/machines/certificates.ts");
-  return { origins, token, ca: await readAuthority(certificates) };
+  return { origins, token, explainDenial, ca: await readAuthority(certificates) };
+}
+
+/** A missing token is no error yet, because "no cluster is running" is the more useful message. */
+async function localGateway(port: number, data: string): Promise<Gateways> {
+  let problem = `rejected the token in ${data}`;
+  const token = await readAdminToken(data).catch(({ code, path }: NodeJS.ErrnoException) => {
+    problem = `requires a token, and ${path} cannot be read (${code})`;
+    return undefined;
+  });
+  const explainDenial = (): string =>
+    `the gateway on port ${port} ${problem}: pass the data directory of its up with --data, as the ` +
+    "user who runs it, or its cluster file with --config";
+  return { origins: [`http://127.0.0.1:${port}`], token, explainDenial };
 }
 
 async function sendToFirst(

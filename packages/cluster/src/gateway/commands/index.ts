@@ -18,6 +18,7 @@ export {
   sendToGateway,
   wholeNumber,
 } from "./ask-gateway.ts";
+export { dashboardLink } from "../admin-token.ts";
 export { timeOf } from "./backup-commands.ts";
 export { addProcesses } from "./machine-commands.ts";
 export { asJson, grouped, printable, show, showRedrawn, tableOf } from "./terminal.ts";

@@ -38,7 +38,11 @@ export function generateToken(
   role: Role,
 ): { readonly token: string; readonly known: KnownToken } {
   const token = randomBytes(TOKEN_BYTES).toString("base64url");
-  return { token, known: { name, role, sha256: hashOf(token).toString("hex") } };
+  return { token, known: knownToken(name, role, token) };
+}
+
+export function knownToken(name: string, role: Role, token: string): KnownToken {
+  return { name, role, sha256: hashOf(token).toString("hex") };
 }
 
 /** Authorizes requests by bearer token (RFC 6750). */
@@ -47,6 +51,10 @@ export class Access {
 
   constructor(tokens: readonly KnownToken[]) {
     this.#tokens = tokens.map((token) => ({ ...token, hash: Buffer.from(token.sha256, "hex") }));
+  }
+
+  get isEmpty(): boolean {
+    return this.#tokens.length === 0;
   }
 
   /**
