@@ -1,6 +1,7 @@
 /**
  * Simulates a cluster on several machines, with the real nodes and the part of two gateways that
- * looks after them. An operator wipes and corrupts disks, changes the members and adds a store.
+ * looks after them. An operator wipes and corrupts disks, stops nodes, changes the members and adds
+ * a store.
  */
 import { pause, pick } from "@quorate/runtime";
 import {
@@ -22,6 +23,7 @@ import { RemoteCluster } from "../src/nodes/machines/remote-cluster.ts";
 import { fetchStanding, type ShardNode } from "../src/nodes/node-votes.ts";
 import { toleratedLosses, type WantedChange } from "../src/nodes/plan-change.ts";
 import { CONFIG } from "../src/nodes/shared-config.ts";
+import { STOP_TIMEOUT_MS } from "../src/supervisor/supervised-program.ts";
 import { checkHealth, requireHealthy } from "./health-check.ts";
 import { ADDRESS, DATA, ownProcess, simulatedTransport } from "./simulated-process.ts";
 import { Volume } from "./volume.ts";
@@ -30,6 +32,8 @@ import { Workload } from "./workload.ts";
 interface Process {
   /** A node's logs, by name. */
   readonly logs: Map<string, ShardNode>;
+  /** Set once a node has started. */
+  node?: MachineNode<object>;
   /** Set once a gateway has found the cluster. */
   cluster?: RemoteCluster;
   /** True while the operator waits for a command that this gateway runs. */
@@ -52,6 +56,7 @@ const GATEWAYS = 2;
 const MIN_NODES = 3;
 const MAX_NODES = 5;
 const OPERATOR_INTERVAL_MS = 1_500;
+const STOP_INTERVAL_MS = 6_000;
 /** Longer than `checkHealth` tolerates a wrong diagnosis. */
 const OUTAGE_MS = 13_000;
 
@@ -115,6 +120,7 @@ class ClusterRun implements SwarmRun<Process> {
 
   async startUsers(): Promise<void> {
     const { world, random, nemesis, nodes } = this.#context;
+    if (this.#disturbs) void this.#stopNodes().catch((error: unknown) => world.fail(error));
     if (this.#opening) await this.#open(this.#opening);
     for (; !this.#context.core; await world.sleep(2 * OPERATOR_INTERVAL_MS * random.next())) {
       const whole = await this.#wholeMembers();
@@ -388,6 +394,23 @@ class ClusterRun implements SwarmRun<Process> {
     }
   }
 
+  /** In some runs, stops a node cleanly now and then, whatever it is doing, and starts it again. */
+  async #stopNodes(): Promise<void> {
+    const { world } = this.#context;
+    const random = this.#context.random.fork("stops");
+    if (random.next() >= 0.4) return;
+    for (;;) {
+      await world.sleep(2 * STOP_INTERVAL_MS * random.next());
+      if (this.#context.core) return;
+      const { name, state, instance } = this.#node(pick(random, this.#members.nodeIds));
+      if (state !== "running" || !instance?.node) continue;
+      // The stop of a node that crashes never settles.
+      const stopped = instance.node.stop().then(() => this.#context.cover("clean stops"));
+      await Promise.race([stopped, world.sleep(STOP_TIMEOUT_MS)]);
+      this.#context.replace(name, (process) => process === instance);
+    }
+  }
+
   #addStore(): void {
     this.#laterShards = [ADDED_STORE];
     this.#restart(pick(this.#context.random, this.#gateways));
@@ -477,7 +500,8 @@ class ClusterRun implements SwarmRun<Process> {
     this.#context.nemesis.boot(node);
   }
 
-  async #runNode({ logs }: Process, environment: NodeEnvironment): Promise<void> {
+  async #runNode(own: Process, environment: NodeEnvironment): Promise<void> {
+    const { logs } = own;
     const { world } = this.#context;
     const { name, clock } = environment;
     const mayRun = (): boolean =>
@@ -518,6 +542,7 @@ class ClusterRun implements SwarmRun<Process> {
       leave: exit,
     });
     await node.start();
+    own.node = node;
   }
 
   async #runGateway(process: Process, environment: NodeEnvironment): Promise<void> {
@@ -554,6 +579,7 @@ export function clusterTarget(
       "wiped disks",
       "corrupt disks",
       "recovered nodes",
+      "clean stops",
       "membership changes",
       "added stores",
       "reported losses of a majority",

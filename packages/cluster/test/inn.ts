@@ -30,8 +30,6 @@ export class Inn {
   program = "inn-program.ts";
   /** How `parts-program.ts` declares its other parts from now on. */
   form = "";
-  /** By process, the longest time from an exit for `restart` until its successor had started. */
-  readonly longestStartMs = new Map<string, number>();
   readonly directory: string;
   readonly #ports: readonly number[];
   /** The data directory of the latest `up`. */
@@ -167,13 +165,7 @@ export class Inn {
     this.#running.set(id, child);
     void child.closed.then(([code]) => {
       if (code !== EXIT_RESTART || this.#running.get(id) !== child) return;
-      const exitedMs = performance.now();
       this.#supervise(id);
-      this.#running.get(id)!.onOutput((text) => {
-        if (!text.includes('"started"')) return;
-        const longestMs = Math.max(this.longestStartMs.get(id) ?? 0, performance.now() - exitedMs);
-        this.longestStartMs.set(id, longestMs);
-      });
     });
   }
 

@@ -8,11 +8,6 @@ import { Inn, SOON } from "./inn.ts";
 
 const DEPLOYMENTS = 10;
 const PACE_MS = 100;
-/**
- * The gateway reports an instance that is absent for 10 s after its stop. That time also includes
- * the predecessor's exit and the successor's discovery, which the test cannot measure.
- */
-const SLOW_START_MS = 7_000;
 
 /** Repeats `step` until the returned function is called. */
 function repeat(step: () => Promise<unknown>): () => Promise<void> {
@@ -73,13 +68,8 @@ it("a replaced machine, ten deployments and a backup under load raise only the m
   expect(inn.output("g1").match(/(?<="alert: )[^:"]+/g)).toEqual(["n1 is down"]);
   expect([...views]).toContainEqual(expect.stringMatching(/^Healthy: d1 is restarting/));
   expect([...views]).toContainEqual(expect.stringMatching(/^All is well: counts is restarting/));
-  // On a busy machine, a start can be so slow that the report is right.
-  const isSlowStart = (view: string): boolean => {
-    const id = /(\w+) is (out of|down)/.exec(view)?.[1] ?? "";
-    return (inn.longestStartMs.get(id) ?? 0) > SLOW_START_MS;
-  };
   const untrue = /majority can|majority 0|accepted|n4 (is|are) down|out of|counts is down/;
-  expect([...views].filter((view) => untrue.test(view) && !isSlowStart(view))).toEqual([]);
+  expect([...views].filter((view) => untrue.test(view))).toEqual([]);
   expect(failed.filter((id) => Number(id) >= firstOfDeployments)).toEqual([]);
   await expect.poll(() => inn.get(acknowledged.at(-1)), SOON).toMatchObject({ bills: 1 });
   for (const id of acknowledged.filter((each) => Number(each) >= firstOfDeployments)) {

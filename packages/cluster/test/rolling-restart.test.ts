@@ -2,7 +2,12 @@ import { startLocalKv } from "@quorate/kv/local";
 import { pause } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
-import { CUT_STOPS, RESTART_REQUESTS, STOP_TIMEOUTS } from "../src/app/restart-requests.ts";
+import {
+  CUT_STOPS,
+  RESTART_REQUESTS,
+  STOP_TIMEOUTS,
+  STOPPED,
+} from "../src/app/restart-requests.ts";
 import { restartInTurn } from "../src/app/rolling-restart.ts";
 
 const WAIT_MS = 5_000;
@@ -14,6 +19,7 @@ interface Stop {
   readonly takesMs: number;
   readonly stopTimeoutMs?: number;
   readonly isCut?: boolean;
+  readonly isKilled?: boolean;
 }
 
 /** Restarts the instances w1, w2 and so on, which stop as given. Returns the outcome as text. */
@@ -25,7 +31,7 @@ async function restart(stops: readonly Stop[]): Promise<string> {
   const { signal } = stopping;
   const ids = stops.map((_, at) => `w${at + 1}`);
   const states = new Map(ids.map((id) => [id, { isReady: true, restarts: 0 }]));
-  const runInstance = async (id: string, { takesMs, stopTimeoutMs, isCut }: Stop) => {
+  const runInstance = async (id: string, { takesMs, stopTimeoutMs, isCut, isKilled }: Stop) => {
     let request;
     while (!request) {
       await pause(clock, POLL_INTERVAL_MS, [signal]);
@@ -37,6 +43,7 @@ async function restart(stops: readonly Stop[]): Promise<string> {
     if (stopTimeoutMs) await coordination.put(STOP_TIMEOUTS + id, String(stopTimeoutMs), { lease });
     await pause(clock, takesMs, [signal]);
     if (isCut) await coordination.put(CUT_STOPS + id, `${id} was cut`, { lease });
+    else if (!isKilled) await coordination.put(RESTART_REQUESTS + id + STOPPED, "", { lease });
     states.set(id, { isReady: true, restarts: 1 });
     await coordination.delete(RESTART_REQUESTS + id);
   };
@@ -85,6 +92,11 @@ it.each<[string, Stop[], RegExp]>([
     "succeeds with a warning if the default limit cuts a stop",
     [{ takesMs: 2_000, isCut: true }, slow],
     /^restarted w1, w2; warning: w1 was cut$/,
+  ],
+  [
+    "warns of an instance that was killed during its stop",
+    [slow, { takesMs: 2_000, isKilled: true }],
+    /^restarted w1, w2; warning: w2 did not report the end of its stop: the watchdog/,
   ],
 ])("a rolling restart %s", async (_, stops, expected) => {
   expect(await restart(stops)).toMatch(expected);

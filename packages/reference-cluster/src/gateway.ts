@@ -13,6 +13,7 @@ import type {
   GatewayAccess,
   GatewayContext,
 } from "@quorate/cluster/app";
+import { awaitQuietPort } from "@quorate/cluster/http/internal";
 import type { TlsFiles } from "@quorate/cluster/machines";
 import type { ConnectedNodes } from "@quorate/cluster/nodes";
 import type { LiveStatus, pipelineProcess } from "@quorate/food-ordering/live/internal";
@@ -117,6 +118,7 @@ export function createGateway(options: GatewayOptions): Gateway {
     },
     stop: async () => {
       await administration.stop();
+      await awaitQuietPort(server.server);
       await server.close();
       await services.stop();
     },

@@ -8,6 +8,7 @@ import {
   type AdministrationOptions,
 } from "../gateway/administration/administration.ts";
 import { fileRoutes } from "../gateway/administration/file-routes.ts";
+import { awaitQuietPort } from "../gateway/http/connections.ts";
 import { createProblemServer } from "../gateway/http/problem-server.ts";
 import { RECEIVERS, traceAsService } from "../gateway/http/request-tracing.ts";
 import type { ServiceBalancer, ServiceProcess } from "../gateway/service-balancer.ts";
@@ -26,14 +27,10 @@ import { connectCoordination } from "../nodes/coordination.ts";
 import { holdRequests } from "./hold-requests.ts";
 import { jobRoutes } from "./job-routes.ts";
 import { RequestedRestarts } from "./requested-restarts.ts";
-import { STOP_GRACE_MS } from "./restart-requests.ts";
 import { restartRoute } from "./restart-route.ts";
 import type { InstanceState, RestartTarget } from "./rolling-restart.ts";
 import { storeRoutes } from "./store-routes.ts";
 import { withoutParts } from "./stored-parts.ts";
-
-/** The default `stopTimeoutMs` of a job worker. */
-const WORKER_STOP_MS = 25_000;
 
 /** The parts of the context that differ between one machine and several. */
 interface Environment extends Omit<GatewayContext, "balance" | "createGateway"> {
@@ -157,14 +154,9 @@ function standardGateway(
   );
   const restarts = new RequestedRestarts(
     connectCoordination(nodes.known.ids, nodes.known.transport),
-    // The time that a service may take to stop. It deregisters first, so it looks down for all of
-    // that time. A background process deregisters last, and needs no such allowance.
-    (service) =>
-      plan.declaration.services?.[service]?.stopTimeoutMs ||
-      requestTimeoutMs + STOP_GRACE_MS + (plan.declaration.queue ? WORKER_STOP_MS : 0),
   );
   const administration = new Administration(server, {
-    isRestarting: (instance) => restarts.explains(instance),
+    isRestarting: (id) => restarts.explains(id),
     ...extensions,
     ...context.administration,
     ...(balancers.size > 0 && { services: combined(balancers) }),
@@ -199,6 +191,7 @@ function standardGateway(
     stop: async () => {
       await stopRestarts();
       await administration.stop();
+      await awaitQuietPort(server.server);
       await server.close();
       await restarts.stop();
       await Promise.all([...balancers.values()].map((balancer) => balancer.stop()));

@@ -23,7 +23,7 @@ const POLL_INTERVAL_MS = 1_000;
  */
 const SETTLE_MS = 2_000;
 /** By default, a stop may take this much longer than a request. The process then exits anyway. */
-export const STOP_GRACE_MS = 8_000;
+const STOP_GRACE_MS = 8_000;
 /** `EX_TEMPFAIL`. systemd's `Restart=on-failure` does not restart a process that exits with 0. */
 const EXIT_RESTART = 75;
 const EXIT_FAILED = 1;

@@ -8,7 +8,7 @@ import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { CUT_STOPS, RESTART_REQUESTS, STOP_TIMEOUTS } from "./restart-requests.ts";
+import { CUT_STOPS, RESTART_REQUESTS, STOP_TIMEOUTS, STOPPED } from "./restart-requests.ts";
 
 /** An instance as the gateway sees it now. `restarts` is always 0 on several machines. */
 export interface InstanceState {
@@ -37,7 +37,7 @@ export interface RestartOptions {
   readonly allowDowntime: boolean;
   /** Aborts when the gateway stops. */
   readonly signal: AbortSignal;
-  /** Receives a stop that the default limit has cut. One that a declared limit cuts is an error. */
+  /** Receives a stop that was not clean, unless a declared limit cut it, which is an error. */
   readonly warn?: (message: string) => void;
 }
 
@@ -162,7 +162,7 @@ class RollingRestart {
 
   async #restart(id: string): Promise<void> {
     const { stateOf } = this.#target;
-    const before = stateOf(id).restarts;
+    const { restarts: before, isReady: wasReady } = stateOf(id);
     await this.#request(id);
     await this.#until(id, "did not come back", async () => {
       const { isReady, restarts, reason = "it exited again" } = stateOf(id);
@@ -174,6 +174,10 @@ class RollingRestart {
       const request = await this.#coordination.get(RESTART_REQUESTS + id).catch(() => true);
       return isReady && !request;
     });
+    const reports = [RESTART_REQUESTS + id + STOPPED, CUT_STOPS + id].map((key) => this.#read(key));
+    if (!wasReady || (await Promise.all(reports)).some((each) => each !== undefined)) return;
+    const causes = "the watchdog has killed it, it has crashed, or it has called process.exit";
+    this.#options.warn?.(`${id} did not report the end of its stop: ${causes}; see its log`);
   }
 
   async #request(id: string): Promise<void> {

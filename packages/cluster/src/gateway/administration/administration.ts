@@ -108,7 +108,7 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
   /** Puts all routes under `/_cluster`, to leave the others to a service. @internal */
   readonly isPrefixed?: boolean;
   /** Whether an instance has been asked to restart, wherever it runs. @internal */
-  readonly isRestarting?: (instance: Instance) => boolean;
+  readonly isRestarting?: (id: string) => boolean;
 }
 
 const RULES: OptionRules<AdministrationOptions<never>> = {
@@ -280,7 +280,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
   }
 
   #withRestart<const T extends Instance>(status: T): T {
-    return this.#options.isRestarting?.(status) ? { ...status, isRestarting: true } : status;
+    return this.#options.isRestarting?.(status.id) ? { ...status, isRestarting: true } : status;
   }
 
   #supervised(): readonly SupervisedProcess[] {

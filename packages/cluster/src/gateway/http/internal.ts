@@ -4,3 +4,4 @@ export { Api, type ApiRoutes } from "./api.ts";
 export { createProblemServer } from "./problem-server.ts";
 export { healthRoutes } from "./registered-api.ts";
 export { ajv, describeSchemaErrors } from "./schemas.ts";
+export { awaitQuietPort } from "./connections.ts";
