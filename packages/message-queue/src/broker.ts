@@ -167,7 +167,7 @@ export class Broker {
     if (name === "waitForJobs") return this.dispatchers.of(argument).waitForJobs(argument, signal);
     if (name === "countJobs") return countJobs(this, argument);
     if (name === "findJob") return findJob(this, argument);
-    if (name === "captureBackup") return captureBackup(this, timeoutMs);
+    if (name === "captureBackup") return captureBackup(this, argument, timeoutMs);
     if (name === "retainBackup") return retainBackup(this, timeoutMs, randomId(this.env.random));
     if (name === "fetchBackup") return fetchBackup(this, argument["token"]);
     if (name === "readBackup") return readBackup(this, argument);

@@ -14,6 +14,12 @@ export function usesSystemPaths(fileSystem: FileSystem): boolean {
   return underlying ? usesSystemPaths(underlying) : fileSystem === systemFileSystem;
 }
 
+/** Whether a file system, or one below it, encrypts its files. */
+export function encrypts(fileSystem: FileSystem | undefined): boolean {
+  if (!fileSystem) return false;
+  return fileSystem.isEncrypted === true || encrypts(fileSystem.underlying);
+}
+
 /**
  * Call this before reporting a file as corrupt, because callers replace or delete corrupt files.
  *

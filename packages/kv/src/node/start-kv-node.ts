@@ -7,7 +7,8 @@ import {
   startMember,
 } from "@quorate/replication/member";
 import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
-import { type FileSystem, systemClock } from "@quorate/runtime";
+import { systemClock } from "@quorate/runtime";
+import { encrypts } from "@quorate/runtime/internal";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
 import type { NetworkAddress } from "@quorate/transport/tcp";
@@ -155,11 +156,6 @@ export async function startKvNode(
     backup: (path: string) => backUpNode(member, path, shared),
     restore: (path: string) => restoreNode(member, path, shared),
   });
-}
-
-function encrypts(fileSystem: FileSystem | undefined): boolean {
-  if (!fileSystem) return false;
-  return fileSystem.isEncrypted === true || encrypts(fileSystem.underlying);
 }
 
 /** Reports the options that have no effect, because the store has recorded other values. */

@@ -1,8 +1,7 @@
 /** A backup file is one full part, as in a cluster's backup. */
-import { createFile } from "@quorate/runtime/internal";
+import { createFile, encrypts, readChunks } from "@quorate/runtime/internal";
 import type { FileSystem } from "@quorate/runtime";
 import { BackupRecordsError } from "@quorate/runtime/backup-records/internal";
-import { readChunks } from "@quorate/runtime/internal";
 import type { LeaderLink } from "../client/leader-link.ts";
 import { hasCode, QueueError } from "../queue-error.ts";
 import { parseState } from "./captured-state.ts";
@@ -14,10 +13,15 @@ export function backUpToFile(
   link: LeaderLink,
   fileSystem: FileSystem,
   path: string,
+  plaintext: boolean,
 ): Promise<void> {
   const { clock, random } = link.options;
+  const request = { needsPlainQueue: !plaintext && !encrypts(fileSystem) };
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield* writePart(exportRecords(link, parseState(await capture(link)), undefined), clock);
+    yield* writePart(
+      exportRecords(link, parseState(await capture(link, request)), undefined),
+      clock,
+    );
   }
   return createFile(fileSystem, path, chunks(), random);
 }

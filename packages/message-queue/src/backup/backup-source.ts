@@ -1,5 +1,6 @@
 import { promisify } from "node:util";
 import { deflateRaw } from "node:zlib";
+import { encrypts } from "@quorate/runtime/internal";
 import type { Broker } from "../broker.ts";
 import type { PartitionKey } from "../core/state.ts";
 import type { Fetched } from "../fetch.ts";
@@ -14,12 +15,17 @@ import {
 /** The calls that the leader serves for a backup. */
 export interface BackupCalls {
   /** Returns the `CapturedState` as deflated JSON. */
-  captureBackup(_: unknown, none: object): Uint8Array;
+  captureBackup(_: unknown, request: CaptureRequest): Uint8Array;
   /** Same as `captureBackup`, but the leader retains the state, and returns a token for it. */
   retainBackup(_: unknown, none: object): string;
   /** Returns null if this node does not have the token's state. */
   fetchBackup(_: unknown, request: { readonly token: string }): Uint8Array | null;
   readBackup(_: unknown, request: PageRequest): BackupPage;
+}
+
+export interface CaptureRequest {
+  /** Set for a file that is not encrypted, unless the user has accepted that. */
+  readonly needsPlainQueue?: boolean;
 }
 
 interface PageRequest {
@@ -47,7 +53,17 @@ const PAGE_BYTES = 1_024 * 1_024;
 /** Half of the transport's default limit for a message. */
 const MAX_CAPTURE_BYTES = 8 * 1_024 * 1_024;
 
-export async function captureBackup(broker: Broker, timeoutMs: number): Promise<Uint8Array> {
+export async function captureBackup(
+  broker: Broker,
+  { needsPlainQueue }: CaptureRequest,
+  timeoutMs: number,
+): Promise<Uint8Array> {
+  if (needsPlainQueue && encrypts(broker.raft.machine.options.fileSystem)) {
+    throw new QueueError(
+      "invalid-option",
+      "the queue is encrypted, and its backup would not be; call backup on a node or on a client with an encrypting fileSystem, or pass plaintext: true (--plaintext)",
+    );
+  }
   return compress(await (await copyState(broker, timeoutMs))(broker.env.clock));
 }
 

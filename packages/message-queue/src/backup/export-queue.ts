@@ -14,7 +14,7 @@ import { countOf, headerOf, splitBatches, withoutProducer } from "../core/record
 import { keyOf, type PartitionKey } from "../core/state.ts";
 import { hasCode, QueueError } from "../queue-error.ts";
 import { isAborted } from "../records.ts";
-import type { BackupPage } from "./backup-source.ts";
+import type { BackupPage, CaptureRequest } from "./backup-source.ts";
 import {
   type CapturedPartition,
   type CapturedState,
@@ -28,8 +28,8 @@ import { digestOf, type PartRecord } from "./part-records.ts";
 const MAX_RESTARTS = 3;
 
 /** Reads the queue's state atomically, as JSON that `parseState` accepts. */
-export async function capture(link: LeaderLink): Promise<unknown> {
-  return inflate(link, await link.call("captureBackup", {}));
+export async function capture(link: LeaderLink, request: CaptureRequest = {}): Promise<unknown> {
+  return inflate(link, await link.call("captureBackup", request));
 }
 
 /**

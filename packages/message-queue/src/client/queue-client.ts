@@ -214,11 +214,16 @@ export class QueueClient implements AsyncDisposable {
    *
    * @throws {FileSystemError} `already-exists`, or the failure of a write.
    * @throws {QueueError} `unavailable`, `too-large`; `out-of-range` or `unknown-topic` if messages
-   * that the backup needs were removed while it ran.
+   * that the backup needs were removed while it ran; `invalid-option` if the queue is encrypted and
+   * this client's `fileSystem` is not, unless `plaintext` is set.
    */
-  async backup(path: string): Promise<void> {
+  async backup(
+    path: string,
+    options?: { readonly plaintext?: boolean | undefined },
+  ): Promise<void> {
     validate.argument("path", path, is.nonEmptyString);
-    await backUpToFile(this.#link, this.#fileSystem, path);
+    const { plaintext = false } = validate.options("backup", options, { plaintext: is.boolean });
+    await backUpToFile(this.#link, this.#fileSystem, path, plaintext);
   }
 
   /**

@@ -11,9 +11,10 @@ export function addBackupCommands(program: Command, withQueue: WithQueue): void 
   program
     .command("backup <file>")
     .description("Write the running queue to a new file.")
-    .action((file: string) =>
+    .option("--plaintext", "back up an encrypted queue, although the file is not encrypted")
+    .action((file: string, { plaintext }: { readonly plaintext?: true }) =>
       withQueue(async (queue) => {
-        await queue.backup(file);
+        await queue.backup(file, { plaintext });
         await printLine(`backed up to ${file}`);
       }),
     );
