@@ -38,6 +38,7 @@ const STORE_RETRY_MS = 15 * 60_000;
  * deadline has passed, it starts no round but the first.
  */
 const RELEASE_TIMEOUT_MS = 1_000;
+const LAST_WRITE_MS = 100;
 /** SQLSTATE classes for invalid data, missing tables or rights, and exceeded limits. */
 const PERMANENT_SQL_STATE = /^(22|42|54)[0-9A-Z]{3}$/;
 
@@ -178,8 +179,9 @@ export class SagaEnvironment {
       await unlessAborted(deadline, this.#inFlight.settled()).catch(() => {});
     }
     this.#stopped.abort(new TransactionsError("unavailable", "the coordinator has stopped"));
-    // Yields, so that the sagas that the abort has ended can start to release their claims.
-    if (this.#inFlight.size > 0) await pause(this.clock, 0);
+    // A saga that the abort ends may be writing to its journal before it releases its claim.
+    if (this.#inFlight.size > 0)
+      await pause(this.clock, LAST_WRITE_MS, [], this.#inFlight.settled());
     for (let before = Infinity; releases.size > 0 && releases.size < before;) {
       before = releases.size;
       await pause(this.clock, RELEASE_TIMEOUT_MS, [], releases.settled());
