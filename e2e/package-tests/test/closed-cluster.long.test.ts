@@ -46,7 +46,7 @@ it("without a token, the demo serves only its own API, the page and the probe", 
   const directory = temporaryDirectory();
   await using cluster = await startCluster({ ...small, directory, queue: true, isDemo: true });
   expect(routes.map(({ url }) => url)).toEqual(
-    expect.arrayContaining(["/files", "/backup", "/processes/:id/:drill"]),
+    expect.arrayContaining(["/files", "/backup", "/processes/:id/:drill", "/_cluster/jobs/dead"]),
   );
   const open = await openPaths(cluster.url, routes);
   expect([...new Set(open.map((path) => path.replace(/\/:.*/, "")))]).toEqual([

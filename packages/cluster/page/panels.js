@@ -4,14 +4,18 @@ import { button, eventList, panel, processName, replica, table, toggle } from ".
 
 /** @typedef {import("../src/gateway/administration/page-state.ts").PageState} State */
 /** @typedef {import("../src/gateway/administration/page-state.ts").ProcessView} Process */
+/** @typedef {import("./changes.js").Changes} Changes */
 /**
  * @typedef {object} Actions
- * @property {(id: string, fault: string) => void} drill
- * @property {(name: string, value: boolean) => void} set
+ * @property {(control: string) => Changes} changesOf
+ * @property {(changes: Changes, id: string, drill: string, action: string) => void} drill
+ * @property {(changes: Changes, name: string, value: boolean, action: string) => void} set
  */
 
 /** The column of buttons has no heading. */
 const BUTTONS = { name: "", className: "buttons" };
+/** With more shards, the table of nodes takes the full width of the page. */
+const MAX_SHARDS_BESIDE_EVENTS = 4;
 
 /**
  * Renders all panels except health and traffic.
@@ -28,7 +32,7 @@ export function clusterPanels(state, events, actions, own, labels, deadLetters) 
   const { services, others, nodeParts = [] } = state;
   const queue = nodeParts.find(({ name }) => name === "queue");
   return html`
-    ${panel("Nodes", nodeTable(state, actions), { className: "wide" })}
+    ${panel("Nodes", nodeTable(state, actions), { className: state.shards.length > MAX_SHARDS_BESIDE_EVENTS ? "full" : "wide" })}
     ${panel("Alerts and events", alertsAndEvents(state, events), { className: "narrow tall", note: "UTC" })}
     ${
       services.length > 0
@@ -64,23 +68,27 @@ export function facts({ nodes, shards, services }) {
  * @param {State} state
  * @param {Actions} actions
  */
-export function demoButton({ isDemo, nodes }, { drill }) {
+export function demoButton({ isDemo, nodes }, { drill, changesOf }) {
   const [first] = nodes.toSorted((one, other) => ledBy(other) - ledBy(one));
   if (!isDemo || !first) return nothing;
   const hasLeader = ledBy(first) > 0;
-  const isHealthy = hasLeader && nodes.every(({ state }) => state === "up");
+  const isHealthy =
+    hasLeader && nodes.every(({ state, faults }) => state === "up" && !faults?.length);
+  const changes = changesOf("leader");
   const target = `${first.id}, which leads ${counted(ledBy(first), "shard")}`;
   const label = `Kill ${hasLeader ? target : "the leader"}`;
   return html`
     <p class="actions">
-      ${button(label, () => drill(first.id, "kill"), { className: "main", isOff: !isHealthy })}
+      ${button(label, () => drill(changes, first.id, "kill", `Kill ${first.id}`), { className: "main", isOff: !isHealthy })}
       <span class="hint">It restarts automatically.</span>
     </p>
+    ${changes.notice}
   `;
 }
 
 /** @param {State["nodes"][number]} node */
-function ledBy({ replicas }) {
+function ledBy({ replicas, faults }) {
+  if (faults?.length) return 0;
   return Object.values(replicas).filter(({ role }) => role === "leader").length;
 }
 
@@ -93,11 +101,21 @@ function nodeTable({ nodes, shards, isDemo }, actions) {
   const columns = ["Node", ...groups, { name: "Restarts", isNumber: true, className: "spare" }];
   const rows = nodes.map((node) => [
     nameOf(node),
-    ...shards.map(({ name }) => replica(node.replicas[name])),
+    ...shards.map(({ name }) => replicaOf(node, name)),
     whole(node.restarts),
-    ...(isDemo ? [faults(node, actions)] : []),
+    ...(isDemo ? [drillButtons(node, actions)] : []),
   ]);
   return table(isDemo ? [...columns, BUTTONS] : columns, rows);
+}
+
+/**
+ * @param {State["nodes"][number]} node
+ * @param {string} shard
+ */
+function replicaOf({ state, faults = [], replicas }, shard) {
+  // The last report of a paused node is outdated at once.
+  const excuse = state === "starting" ? state : faults[0];
+  return excuse ? html`<span class="replica">${excuse}</span>` : replica(replicas[shard]);
 }
 
 /**
@@ -116,7 +134,7 @@ function serviceTable({ services, isDemo }, actions) {
       requests,
       ...[failures, retries].map(whole),
       ...[queueMs, processingMs, transmissionMs, p99Ms].map(milliseconds),
-      ...(isDemo ? [faults(service, actions)] : []),
+      ...(isDemo ? [drillButtons(service, actions)] : []),
     ];
   });
   return table(isDemo ? [...columns, BUTTONS] : columns, rows);
@@ -169,7 +187,7 @@ function lockTable({ locks }) {
 function otherTable({ others, isDemo }, actions) {
   const rows = others.map((process) => [
     nameOf(process),
-    ...(isDemo ? [faults(process, actions)] : []),
+    ...(isDemo ? [drillButtons(process, actions)] : []),
   ]);
   return table(isDemo ? ["Process", BUTTONS] : ["Process"], rows);
 }
@@ -181,13 +199,18 @@ function otherTable({ others, isDemo }, actions) {
  * @param {Actions} actions
  * @param {Readonly<Record<string, string>>} labels
  */
-function settings({ config }, { set }, labels) {
+function settings({ config }, { set, changesOf }, labels) {
   if (config === undefined) return html`<p class="empty">The settings have not been read yet.</p>`;
   const all = settingsIn(config).map(([name, value]) => {
     const label = labels[name] ?? name;
-    return typeof value === "boolean"
-      ? toggle(label, value, (isOn) => set(name, isOn))
-      : html`<p>${label}: ${value}</p>`;
+    if (typeof value !== "boolean") return html`<p>${label}: ${value}</p>`;
+    const changes = changesOf(`setting ${name}`);
+    const action = `Turn ${value ? "off" : "on"} "${label}"`;
+    const progress = changes.isPending ? `Turning ${value ? "off" : "on"}…` : "";
+    return html`<div>
+      ${toggle(label, value, (isOn) => set(changes, name, isOn, action))}
+      <span class="hint" aria-live="polite">${progress}</span> ${changes.notice}
+    </div>`;
   });
   return html`${all.length > 0 ? all : "None. "}
     <p class="empty">These settings apply to all processes.</p>`;
@@ -213,21 +236,27 @@ function settingsIn(config, prefix = "") {
  * @param {Process} process
  * @param {string} [healthy] The state that counts as healthy.
  */
-function nameOf({ id, state, drill }, healthy = "up") {
-  return processName(id, drill ? "warning" : state === healthy ? "good" : "bad", drill ?? state);
+function nameOf({ id, state, faults = [] }, healthy = "up") {
+  if (faults.length > 0) return processName(id, "warning", faults.join(" and "));
+  const isPlanned = state === "starting" || state === "restarting";
+  return processName(id, state === healthy ? "good" : isPlanned ? "warning" : "bad", state);
 }
 
 /**
  * @param {Process} process
  * @param {Actions} actions
  */
-function faults({ id, drill: present }, { drill }) {
-  /** @type {(label: string, fault: string) => unknown} */
-  const fault = (label, name) =>
-    button(label, () => drill(id, name), { describes: `${label} ${id}` });
+function drillButtons({ id, faults = [] }, { drill, changesOf }) {
+  const changes = changesOf(`process ${id}`);
+  /** @type {(label: string, name: string, className?: string) => unknown} */
+  const one = (label, name, className = "") => {
+    const describes = `${label} ${id}`;
+    return button(label, () => drill(changes, id, name, describes), { describes, className });
+  };
   return html`<div class="actions">
-    ${fault("Kill", "kill")}
-    ${present === "paused" ? fault("Resume", "resume") : fault("Pause", "pause")}
-    ${present === "cut off" ? fault("Reconnect", "reconnect") : fault("Cut off", "cut-off")}
-  </div>`;
+      ${one("Kill", "kill")}
+      ${faults.includes("paused") ? one("Resume", "resume", "undo") : one("Pause", "pause")}
+      ${faults.includes("cut off") ? one("Reconnect", "reconnect", "undo") : one("Cut off", "cut-off")}
+    </div>
+    ${changes.notice}`;
 }

@@ -191,12 +191,13 @@ export function replica(of) {
  *   accessible name, for a label that is ambiguous on its own.
  */
 export function button(label, press, { describes, className = "", isOff = false } = {}) {
+  // With `disabled`, the button would lose the focus.
   return html`<button
     type="button"
     class=${className}
     aria-label=${describes ?? nothing}
-    ?disabled=${isOff}
-    @click=${press}
+    aria-disabled=${isOff ? "true" : nothing}
+    @click=${isOff ? nothing : press}
   >
     ${label}
   </button>`;

@@ -45,10 +45,15 @@ export function showCluster({
   const traffic = new TrafficCharts();
   const { prefix = "" } = document.documentElement.dataset;
   const deadLetters = new DeadLetters(show);
+  /** The requests of each control, which reports beside itself. @type {Map<string, Changes>} */
+  const controls = new Map();
 
   const refresh = follow(
     () => `${prefix}/dashboard?event=${events[0]?.id ?? 0}&second=${traffic.lastSecond}`,
     (/** @type {S} */ state) => {
+      const hasRecovered =
+        state.health.level !== "bad" && (trouble || last?.health.level === "bad");
+      if (hasRecovered) for (const changes of controls.values()) changes.dismiss();
       trouble = undefined;
       last = state;
       events = [...state.events.toReversed(), ...events].slice(0, MAX_EVENTS);
@@ -65,18 +70,22 @@ export function showCluster({
       show();
     },
   );
-  const changes = new Changes(() => {
-    show();
-    refresh();
-  });
-  /** Handlers of the buttons. */
+  /** @type {import("./panels.js").Actions} */
   const actions = {
-    /** @type {(id: string, fault: string) => void} */
-    drill: (id, fault) =>
-      void changes.send("POST", `${prefix}/processes/${encodeURIComponent(id)}/${fault}`),
-    /** @type {(name: string, value: boolean) => void} */
-    set: (setting, value) =>
-      void changes.send("PATCH", `${prefix}/config`, { name: setting, value: String(value) }),
+    changesOf(control) {
+      const changes = controls.get(control) ?? new Changes(() => (show(), refresh()));
+      controls.set(control, changes);
+      return changes;
+    },
+    drill(changes, id, drill, action) {
+      const path = `${prefix}/processes/${encodeURIComponent(id)}/${drill}`;
+      void changes.send("POST", path, undefined, action);
+    },
+    set(changes, setting, value, action) {
+      const body = { name: setting, value: String(value) };
+      void changes.send("PATCH", `${prefix}/config`, body, action);
+      show();
+    },
   };
 
   function show() {
@@ -93,9 +102,7 @@ export function showCluster({
       links: html`${links} <a href="${prefix}/metrics" @click=${openWithToken}>Metrics</a>`,
     };
     const buttons =
-      trouble === NO_TOKEN
-        ? tokenField(refresh)
-        : html`${last ? demoButton(last, actions) : nothing} ${changes.notice}`;
+      trouble === NO_TOKEN ? tokenField(refresh) : last ? demoButton(last, actions) : nothing;
     const rest = last
       ? html`${traffic.elements(last.services.length > 0)}
         ${clusterPanels(last, events, actions, panels(last), settings, deadLetters.panel)}`

@@ -1,5 +1,6 @@
 import { TimeChart } from "./charts.js";
 import { milliseconds, whole } from "./format.js";
+import { withGaps } from "./gaps.js";
 
 /** @typedef {import("../src/gateway/administration/traffic.ts").TrafficPoint} Point */
 /** @typedef {import("../src/gateway/administration/page-state.ts").PageState["events"]} Events */
@@ -51,17 +52,14 @@ export class TrafficCharts {
    */
   add(points, events) {
     this.#points = [...this.#points, ...points].slice(-MAX_SECONDS);
-    const times = this.#points.map(({ at }) => at);
+    const shown = withGaps(this.#points);
+    const times = shown.map(({ at }) => at);
     const marks = events
       .filter(({ level }) => level !== "info")
       .map(({ time }) => ({ time: Date.parse(time) / 1_000, color: "--warning" }));
-    /** @param {(point: Point) => number | undefined} value */
-    const line = (value) => this.#points.map((point) => value(point) ?? null);
-    const counts = [
-      this.#points.map(({ answered }) => answered),
-      this.#points.map(({ failed }) => failed),
-    ];
-    this.#rate.show(times, counts, marks);
+    /** @param {(point: Partial<Point>) => number | undefined} value */
+    const line = (value) => shown.map((point) => value(point) ?? null);
+    this.#rate.show(times, [line((point) => point.answered), line((point) => point.failed)], marks);
     this.#latency.show(
       times,
       [line((point) => point.latency?.p50Ms), line((point) => point.latency?.p99Ms)],

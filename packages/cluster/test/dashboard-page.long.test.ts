@@ -1,6 +1,6 @@
 import { CHROMIUM, launch } from "@quorate/test-kit/browser";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { dashboardFiles } from "../src/dashboard.ts";
 import type { PageState } from "../src/gateway/administration/page-state.ts";
 import { createProblemServer } from "../src/gateway/http/problem-server.ts";
@@ -56,12 +56,24 @@ describe.skipIf(!CHROMIUM)("the dashboard (requires Chromium on the PATH)", () =
   const server = createProblemServer();
   let browser: Browser;
   let page: Page;
+  /** Replaces fields of `STATE`. */
+  let changed: Partial<PageState> = {};
+  let isReachable = true;
+  /** Delays the response to a change of the settings. */
+  let held: Promise<unknown> | undefined;
+  let kills = 0;
 
   beforeAll(async () => {
-    server.get<{ Querystring: { readonly event: string } }>("/dashboard", ({ query }) =>
-      query.event === "0" ? STATE : { ...STATE, events: [], traffic: [] },
-    );
-    server.patch("/config", (_, reply) => sendProblem(reply, 504, "timeout"));
+    server.get<{ Querystring: { readonly event: string } }>("/dashboard", ({ query }, reply) => {
+      if (!isReachable) return sendProblem(reply, 503, "stopping");
+      return { ...STATE, ...(query.event !== "0" && { events: [], traffic: [] }), ...changed };
+    });
+    server.patch("/config", async (_, reply) => {
+      await held;
+      return sendProblem(reply, 504, "timeout");
+    });
+    server.post("/processes/n2/kill", (_, reply) => (kills++, reply.code(204).send()));
+    server.post("/processes/s1/pause", (_, reply) => sendProblem(reply, 503, "s1 is not running"));
     for (const [path, { headers, body }] of await dashboardFiles()) {
       server.get(path, (_, reply) => reply.headers(headers).send(body));
     }
@@ -71,12 +83,24 @@ describe.skipIf(!CHROMIUM)("the dashboard (requires Chromium on the PATH)", () =
     await page.getByText("All is well").waitFor();
   }, 60_000);
 
+  beforeEach(async () => {
+    [changed, isReachable] = [{}, true];
+    await page.setViewportSize({ width: 1_440, height: 800 });
+  });
+
+  /** Serves a changed state, and resolves when the page shows it. */
+  async function show(fields: Partial<PageState>, level: "good" | "bad" = "good"): Promise<void> {
+    const explanation = crypto.randomUUID();
+    changed = { ...fields, health: { level, headline: "Changed", explanation } };
+    await page.getByText(explanation).waitFor();
+  }
+
   afterAll(async () => {
     await browser.close();
     await server.close();
   });
 
-  it.each([390, 800, 1_241, 1_280, 1_360, 1_440])(
+  it.each([375, 800, 1_241, 1_280, 1_360, 1_440])(
     "keeps every button inside its card at %i px",
     async (width) => {
       await page.setViewportSize({ width, height: 800 });
@@ -84,8 +108,56 @@ describe.skipIf(!CHROMIUM)("the dashboard (requires Chromium on the PATH)", () =
     },
   );
 
-  it("does not claim that nothing changed after a timeout", async () => {
-    await page.getByRole("switch").click();
-    expect(await page.getByRole("alert").innerText()).toBe("The change was not confirmed: timeout");
+  it.each([8, 32])("keeps the buttons of five nodes with %i shards in view", async (length) => {
+    const shards = Array.from({ length }, (_, at) => ({ name: `shard-${at + 1}`, term: 12 }));
+    const nodes = [1, 2, 3, 4, 5].map((at) => ({ ...STATE.nodes[0]!, id: `n${at}` }));
+    await show({ shards, nodes });
+    expect(await page.evaluate(OVERFLOWING_BUTTONS)).toEqual([]);
+  });
+
+  it("offers to undo each fault of a process", async () => {
+    await show({ others: [{ id: "d1", state: "up", faults: ["paused", "cut off"] }] });
+    const buttons = page.getByRole("region", { name: "Other processes" }).getByRole("button");
+    expect(await buttons.allInnerTexts()).toEqual(["Kill", "Resume", "Reconnect"]);
+  });
+
+  it("shows a pending change and its unknown outcome beside the switch, until the recovery", async () => {
+    await show({}, "bad");
+    const settings = page.getByRole("region", { name: "Settings" });
+    let release = (): void => {};
+    held = new Promise<void>((resolve) => (release = resolve));
+    await settings.getByRole("switch").click();
+    await settings.getByText("Turning off…").waitFor();
+    release();
+    expect(await settings.getByRole("alert").innerText()).toBe(
+      'Turn off "features.acceptOrders". The change was not confirmed: timeout',
+    );
+    expect(await settings.innerText()).not.toContain("Turning off…");
+    await show({});
+    expect(await page.getByRole("alert").count()).toBe(0);
+  });
+
+  it("shows the error of a drill in the row of its process", async () => {
+    const row = page.getByRole("row", { name: /^s1/ });
+    await row.getByRole("button", { name: "Pause s1" }).click();
+    expect(await row.getByRole("alert").innerText()).toMatch(/^Pause s1\. .*s1 is not running/);
+  });
+
+  it("keeps the focus on the main button while that is disabled", async () => {
+    await show({});
+    await page.getByRole("button", { name: /^Kill n2, which leads/ }).press("Enter");
+    await show({ nodes: STATE.nodes.map((node) => ({ ...node, state: "down", replicas: {} })) });
+    expect(await page.locator("button.main:focus").getAttribute("aria-disabled")).toBe("true");
+    await page.keyboard.press("Enter");
+    await show({});
+    expect(kills).toBe(1);
+    expect(await page.getByRole("region", { name: "Health" }).getByRole("alert").count()).toBe(0);
+  });
+
+  it("does not fade its text while the gateway is unreachable", async () => {
+    isReachable = false;
+    await page.getByText("The gateway is not responding").waitFor();
+    const opacities = `[...document.querySelectorAll("main > *")].map((each) => getComputedStyle(each).opacity)`;
+    expect(new Set(await page.evaluate<string[]>(opacities))).toEqual(new Set(["1"]));
   });
 });

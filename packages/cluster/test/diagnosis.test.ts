@@ -74,6 +74,7 @@ async function pageOf({ backgroundProcesses, ...status }, alerts) {
     locks: async () => [],
     own: async () => ({}),
     notice: () => undefined,
+    startedMs: () => -Infinity,
     config: { seen: undefined },
     traffic: { after: () => [] },
     events: new EventLog(clock),

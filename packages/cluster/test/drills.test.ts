@@ -9,6 +9,7 @@ import type { ProcessEvent } from "../src/supervisor/supervised-process.ts";
 class Watched {
   readonly id: string;
   pid: number | undefined = 1;
+  isUp = true;
   readonly done: unknown[] = [];
   tellAll: (event: ProcessEvent) => void = () => {};
 
@@ -34,7 +35,7 @@ function watched() {
   const [one, two] = [new Watched("n1"), new Watched("n2")];
   for (const process of [one, two]) outages.watch(process);
   const texts = (): readonly string[] => events.after().map(({ text }) => text);
-  return { clock, one, two, texts, drills: new Drills(() => [one, two], outages) };
+  return { clock, one, two, texts, outages, drills: new Drills(() => [one, two], outages) };
 }
 
 describe("drills", () => {
@@ -60,21 +61,42 @@ describe("drills", () => {
   it("stay active until they are undone or the process restarts", () => {
     const { one, drills } = watched();
     drills.run("cut-off", "n1");
-    expect(drills.stateOf("n1")).toBe("cut off");
+    expect(drills.faultsOf("n1")).toEqual(["cut off"]);
     drills.run("reconnect", "n1");
-    expect([drills.stateOf("n1"), one.done]).toEqual([
-      undefined,
+    expect([drills.faultsOf("n1"), one.done]).toEqual([
+      [],
       [{ isCutOff: true }, { isCutOff: false }],
     ]);
     drills.run("pause", "n1");
-    expect(drills.stateOf("n1")).toBe("paused");
+    expect(drills.faultsOf("n1")).toEqual(["paused"]);
     one.pid = 2;
-    expect(drills.stateOf("n1")).toBeUndefined();
+    expect(drills.faultsOf("n1")).toEqual([]);
+  });
+
+  it.each([
+    ["pause", "cut-off", "reconnect", "paused", "resume"],
+    ["cut-off", "pause", "resume", "cut off", "reconnect"],
+    ["pause", "cut-off", "resume", "cut off", "reconnect"],
+  ] as const)("after %s, %s and %s, leave the process %s", (first, second, undo, left, last) => {
+    const { drills, outages } = watched();
+    for (const drill of [first, second, undo, undo]) drills.run(drill, "n1");
+    expect(drills.faultsOf("n1")).toEqual([left]);
+    expect(outages.outages).toEqual([{ id: "n1", cause: `is ${left}`, sinceMs: 0, led: [] }]);
+    drills.run(last, "n1");
+    expect(outages.outages).toMatchObject([{ backAfterMs: 0 }]);
+  });
+
+  it("do not end the outage of a killed process when its pause is undone", () => {
+    const { drills, outages } = watched();
+    for (const drill of ["pause", "kill", "resume"] as const) drills.run(drill, "n1");
+    expect(outages.outages).toEqual([{ id: "n1", cause: "was killed", sinceMs: 0, led: [] }]);
   });
 
   it("are rejected for a process that is unknown or not running", () => {
     const { one, drills } = watched();
     expect(() => drills.run("kill", "n9")).toThrow("unknown process n9");
+    one.isUp = false;
+    expect(() => drills.run("cut-off", "n1")).toThrow("n1 is still starting");
     one.pid = undefined;
     expect(() => drills.run("kill", "n1")).toThrow("n1 is not running");
   });

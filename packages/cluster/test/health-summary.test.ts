@@ -28,10 +28,14 @@ function outage(more: Partial<Outage>): Outage {
   return { id: "n1", cause: "was killed", sinceMs: 0, led: [{ group: "shard-1" }], ...more };
 }
 
+function paused(id: string): Outage {
+  return outage({ id, cause: "is paused", led: [] });
+}
+
 function summary(of: AdministeredStatus, context: Partial<HealthContext> = {}): string {
   const { level, headline, explanation } = summarizeHealth(of, {
     outages: [],
-    downOthers: [],
+    nowMs: 0,
     writes: "orders",
     own: undefined,
     alerts: [],
@@ -92,5 +96,35 @@ describe("the health summary", () => {
     expect(summary(statusWith([]), { alerts })).toMatch(
       /^warning: .*alert is firing\. the disk is nearly full\. 1 more below\./,
     );
+  });
+
+  it("does not say that writes continue while the application has switched them off", () => {
+    const own = { level: "warning", headline: "Closed", explanation: "" } as const;
+    for (const id of ["n1", "s1", "d1"]) {
+      const text = summary(statusWith([]), { own, outages: [paused(id)] });
+      expect(text).toMatch(new RegExp(`^warning: ${id} is [a-z ]+\\. Closed\\.`));
+      expect(text).not.toContain("continue");
+    }
+  });
+
+  it("reports a paused majority while the remaining node still knows a leader", () => {
+    const status = statusWith([], ["n3"]);
+    const log = { voters: ["n1", "n2", "n3"], leader: "n3", term: 1, lastIndex: 1 };
+    const report = { shards: [{ name: "shard-1", log }] };
+    const led = { ...status, nodes: status.nodes.map((node) => ({ ...node, report })) };
+    expect(summary(led, { outages: [paused("n1"), paused("n2")] })).toMatch(
+      /^bad: n1 and n2 are down: no orders are accepted/,
+    );
+    // The gateway may be the one that is cut off from silent nodes.
+    const outages = ["n1", "n2"].map((id) => ({ ...paused(id), cause: "is not responding: x" }));
+    expect(summary(led, { outages })).toMatch(/^warning: .*the nodes still have a leader/);
+  });
+
+  it("gives a resumed node ten seconds to rejoin before it suggests replacing it", () => {
+    const outages = [{ ...paused("n1"), backAfterMs: 20_000 }];
+    const at = (nowMs: number): string => summary(statusWith(["n1"]), { outages, nowMs });
+    expect(at(29_999)).toMatch(/^warning: n1 is rejoining/);
+    expect(at(29_999)).not.toContain("replace");
+    expect(at(30_000)).toContain("nodes replace n1");
   });
 });

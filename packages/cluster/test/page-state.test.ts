@@ -1,6 +1,7 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
 import { PageStates } from "../src/gateway/administration/page-state.ts";
+import type { Alert } from "../src/gateway/core/alert-rules.ts";
 import { EventLog } from "../src/gateway/event-log.ts";
 import { OutageLog } from "../src/gateway/outage-log.ts";
 
@@ -13,11 +14,14 @@ function states(ids: string[], storeMs = 0) {
   const outages = new OutageLog(events, clock);
   const slowly = (): Promise<never[]> =>
     new Promise((resolve) => void clock.setTimer(storeMs, () => resolve([])));
+  const now = { down: [] as string[], alerts: [] as Alert[], startedMs: 0 as number | undefined };
   const status = async () => ({
     term: 1,
     shards: [],
     services: [],
-    nodes: ids.map((id) => ({ id, state: "up", pid: 1, restarts: 0 }) as const),
+    nodes: ids.map(
+      (id) => ({ id, state: now.down.includes(id) ? "down" : "up", pid: 1, restarts: 0 }) as const,
+    ),
   });
   const sources = {
     status,
@@ -28,13 +32,47 @@ function states(ids: string[], storeMs = 0) {
     config: { current: undefined },
     writes: "orders",
     notice: () => undefined,
-    alerts: () => [],
+    alerts: () => now.alerts,
+    startedMs: () => now.startedMs,
     outages: () => outages.outages,
     traffic: { after: () => [] },
     processes: () => ids.map((id) => ({ id, isUp: true, downReason: undefined })),
   };
-  return { clock, events, outages, states: new PageStates(sources) };
+  const own = new PageStates(sources);
+  const current = async () => (await Promise.all([own.current(SEEN), clock.advance(10)]))[0];
+  return { clock, events, outages, now, current, states: own };
 }
+
+it("shows a start as such, however long it takes, and for 15 s after the gateway's", async () => {
+  const { clock, now, current } = states(["n1", "n2", "n3"]);
+  Object.assign(now, { down: ["n1", "n2", "n3"], startedMs: undefined });
+  await clock.advance(60_000);
+  expect(await current()).toMatchObject({
+    health: { level: "warning", headline: "Starting", explanation: "Waiting for n1, n2 and n3." },
+    nodes: [{ state: "starting" }, { state: "starting" }, { state: "starting" }],
+  });
+  Object.assign(now, { down: ["n3"], startedMs: clock.now() });
+  expect((await current()).health.explanation).toBe("Waiting for n3.");
+  await clock.advance(15_000);
+  expect((await current()).health.headline).toBe("n3 is down: orders continue");
+});
+
+it.each(["a crash", "a healthy moment"])("ends the start at %s", async (end) => {
+  const { outages, now, current } = states(["n1", "n2", "n3"]);
+  if (end === "a crash") outages.failed("n1", "was killed");
+  else await current();
+  now.down = ["n1"];
+  expect((await current()).health.headline).toBe("n1 is down: orders continue");
+});
+
+it("shows the alert that a process is down only while it is", async () => {
+  const { now, current } = states(["n1", "n2", "n3"]);
+  const alerts = [{ rule: "down", subject: "n2", text: "n2 is down", since: "" }];
+  Object.assign(now, { down: ["n2"], alerts });
+  expect((await current()).alerts).toEqual(alerts);
+  now.down = [];
+  expect(await current()).toMatchObject({ health: { headline: "All is well" }, alerts: [] });
+});
 
 it("shows an outage's events until two minutes after it ends", async () => {
   const { clock, outages, states: own } = states(["n1", "n2", "n3"]);

@@ -176,6 +176,21 @@ describe("a gateway over its services", () => {
     }
   });
 
+  it("continues the counters of an instance that leaves the registry and returns", async () => {
+    const memory = new MemoryServices();
+    memory.add("s1", new Api({ "GET /a": { schemas: {}, handle: async () => respond(200, {}) } }));
+    const endpoint = { id: "s1", host: "127.0.0.1", port: 1, metadata: { transportPort: "1" } };
+    const services = new BalancedServices([endpoint], memory, [{ id: "s1" }]);
+    cleanUps.push(() => services.stop());
+    for (const picks of [1, 2, 3]) {
+      services.balancer.update([endpoint]);
+      await services.forward("GET /a", { params: {}, query: {}, headers: {} }, true);
+      expect(services.status()).toMatchObject([{ state: "healthy", picks }]);
+      services.balancer.update([]);
+      expect(services.status()).toMatchObject([{ state: "unregistered", picks }]);
+    }
+  });
+
   it("calls prepare only for a POST that will not be retried", async () => {
     const { gateway } = await gatewayOver(201);
     await post(gateway, { "idempotency-key": "k" });

@@ -1,5 +1,6 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
+import { withGaps } from "../page/gaps.js";
 import { Traffic } from "../src/gateway/administration/traffic.ts";
 
 const NOTHING = { count: 0, queueMs: 0, processingMs: 0, transmissionMs: 0 };
@@ -9,11 +10,11 @@ it("retains one point per second for five minutes, with that second's means", as
   let sums = NOTHING;
   const history = new Traffic(clock, () => sums);
   history.start();
-  history.record(4, 201);
-  history.record(20, 503);
+  history.record(4, false);
+  history.record(20, true);
   sums = { count: 2, queueMs: 1, processingMs: 20, transmissionMs: 3 };
   await clock.advance(1_000);
-  history.record(8, 200);
+  history.record(8, false);
   sums = { count: 3, queueMs: 1, processingMs: 26, transmissionMs: 5 };
   await clock.advance(2_000);
   const [first, second, third] = history.after(0);
@@ -29,4 +30,9 @@ it("retains one point per second for five minutes, with that second's means", as
   await clock.advance(600_000);
   expect(history.after(0)).toHaveLength(300);
   history.stop();
+});
+
+it("the charts' lines are interrupted where the gateway recorded nothing", () => {
+  const points = [1, 2.1, 62, 63].map((at) => ({ at, answered: 5 }));
+  expect(withGaps(points)).toEqual([points[0], points[1], { at: 3.1 }, points[2], points[3]]);
 });

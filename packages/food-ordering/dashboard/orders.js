@@ -74,12 +74,13 @@ export function minutesPanel({ minutes }, time) {
 export function describeCounting({ process, checkpoint: newest }, time) {
   const { state, reason = "startup has not finished", checkpoint, restarts } = process;
   const stay = "The counts will not change until it resumes.";
-  if (state !== "up") {
+  const isStarting = state === "down" && restarts === 0 && process.reason === undefined;
+  if (state !== "up" && !isStarting) {
     const headline =
       state === "down" ? "The counting process is down" : "The counting process is not responding";
     return { level: "bad", headline, explanation: `Reason: ${reason}. ${stay}` };
   }
-  if (!checkpoint && newest > 0) {
+  if (!checkpoint && newest > 0 && !isStarting) {
     const explanation = "Each order is counted once. The time of the last checkpoint is unknown.";
     return { level: "good", headline: "Orders are being counted", explanation };
   }
@@ -149,7 +150,9 @@ function districtTable({ districts, minutes, courierDelays }, time) {
       minutes.filter((each) => each.district === district),
       starts,
     );
-    const delays = courierDelays.filter((each) => each.district === district);
+    const delays = courierDelays.filter(
+      (each) => each.district === district && Date.parse(each.start) >= starts[0],
+    );
     const [before, now] = own.slice(-2).map(formatSales);
     const counts = [whole(orders), money(revenueCents), before, now];
     return [district, ...counts, columns(own), ...formatDelays(delays)];
@@ -209,6 +212,6 @@ function dishTable({ topDishes }) {
   return table(
     ["Dish", { name: "Ordered", isNumber: true }],
     topDishes.map(({ dish, quantity }) => [dish, whole(quantity)]),
-    "No orders yet.",
+    "No orders in the last five minutes.",
   );
 }

@@ -122,9 +122,11 @@ describe("the live counts in the store", () => {
     );
     const late = total("late", "Altona", { orders: 4, revenueCents: 1 });
     await writer.commit(await prepared(1, ...rows, ...dishes, late));
-    const report = await liveReport(kv, 2);
+    const report = await liveReport(kv, 2, minute(2.5));
     expect(report.minutes.map(({ orders }) => orders)).toEqual([1, 2]);
     expect(report.topDishes).toEqual([{ dish: "-2", quantity: 1 }]); // from 11:58 to 12:03
+    expect((await liveReport(kv, 2, minute(4.5))).topDishes).toEqual([{ dish: "0", quantity: 1 }]);
+    expect((await liveReport(kv, 2, minute(5))).topDishes).toEqual([]);
     expect(report.courierDelays[0]).toEqual({
       start: "2026-11-22T12:01:00.000Z",
       district: "Altona",

@@ -14,6 +14,7 @@ import type {
   GatewayContext,
 } from "@quorate/cluster/app";
 import { awaitQuietPort } from "@quorate/cluster/http/internal";
+import { jobRoutes } from "@quorate/cluster/gateway/internal";
 import type { TlsFiles } from "@quorate/cluster/machines";
 import type { ConnectedNodes } from "@quorate/cluster/nodes";
 import type { LiveStatus, pipelineProcess } from "@quorate/food-ordering/live/internal";
@@ -63,7 +64,7 @@ export interface Gateway extends AppGateway, GatewayReports {
 /** Builds the gateway from the topology's context, on one machine or on several. */
 export function orderGateway(context: GatewayContext<OrderSettings>): Gateway {
   const { nodes, settings, processes, local, tls } = context;
-  return createGateway({
+  const gateway = createGateway({
     ...context.administration,
     nodes,
     tls,
@@ -77,6 +78,8 @@ export function orderGateway(context: GatewayContext<OrderSettings>): Gateway {
       return (await startRanking(local.nodes)).result;
     },
   });
+  jobRoutes(gateway.server, nodes);
+  return gateway;
 }
 
 /**

@@ -45,7 +45,12 @@ const STATE: PageState & { live: LiveStatus } = {
     orders: 77,
     revenueCents: 12_345,
     late: 0,
-    minutes: [],
+    minutes: [0, 60_000].map((agoMs) => ({
+      start: new Date(NOW - (NOW % 60_000) - agoMs).toISOString(),
+      district: NASTY,
+      orders: 1_246,
+      revenueCents: 11_207_860,
+    })),
     courierDelays: [],
     districts: [
       { district: NASTY, orders: 77, revenueCents: 12_345, late: { orders: 0, revenueCents: 0 } },
@@ -121,7 +126,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
     it.each([
       ["at a desk", 1_440, "light"],
       ["at a desk", 1_440, "dark"],
-      ["on a phone", 390, "light"],
+      ["on a phone", 375, "light"],
       ["on a phone", 390, "dark"],
     ] as const)(
       "fits %s (%i px, %s), and renders user input as text",
@@ -132,6 +137,8 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
         await page.getByText("All is well").waitFor();
         await page.locator("canvas").nth(2).waitFor();
         expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(width);
+        const overflowing = `[...document.querySelectorAll("td.number")].filter((cell) => cell.scrollWidth > cell.clientWidth).length`;
+        expect(await page.evaluate(overflowing)).toBe(0);
         expect(await page.title()).toBe(NASTY);
         expect(await page.locator("img").count()).toBe(0);
         // Health, a node, a lock and its holder, a district, a dish, an alert, an event.

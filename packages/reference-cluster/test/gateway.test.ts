@@ -315,6 +315,7 @@ describe("the gateway and an order service", () => {
     });
     expect([refused.statusCode, refused.headers["retry-after"]]).toEqual([503, "1"]);
     expect(refused.body).toContain("features.acceptOrders is false");
+    expect(whole.traffic.totals.failed).toBe(0);
     expect((await gateway.inject(`/orders/${id}`)).statusCode).toBe(200);
   });
 

@@ -8,7 +8,14 @@ import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 export const DRILLS = ["kill", "pause", "resume", "cut-off", "reconnect"] as const;
 export type Drill = (typeof DRILLS)[number];
 
-type DrillTarget = Pick<SupervisedProcess, "id" | "pid" | "kill" | "pause" | "resume" | "send">;
+/** The faults that last until they are undone. A process can have both. */
+const FAULTS = ["paused", "cut off"] as const;
+export type Fault = (typeof FAULTS)[number];
+
+type DrillTarget = Pick<
+  SupervisedProcess,
+  "id" | "pid" | "isUp" | "kill" | "pause" | "resume" | "send"
+>;
 
 /**
  * Injects faults into supervised processes. For `cut-off` to work, a process must pass its
@@ -17,8 +24,8 @@ type DrillTarget = Pick<SupervisedProcess, "id" | "pid" | "kill" | "pause" | "re
 export class Drills {
   readonly #processes: () => readonly DrillTarget[];
   readonly #outages: Pick<OutageLog, "failed" | "returned">;
-  /** Active drills by pid, so that a restart clears them. */
-  readonly #states = new Map<number, "paused" | "cut off">();
+  /** The faults of each process, with its pid, so that a restart clears them. */
+  readonly #faults = new Map<string, { readonly pid: number; readonly all: readonly Fault[] }>();
 
   constructor(
     processes: () => readonly DrillTarget[],
@@ -33,15 +40,16 @@ export class Drills {
     return this.#processes().some((process) => process.id === id);
   }
 
-  /** Returns the drill that currently affects a running process, if any. */
-  stateOf(id: string): "paused" | "cut off" | undefined {
+  /** Returns the faults that currently affect a running process. */
+  faultsOf(id: string): readonly Fault[] {
     const pid = this.#processes().find((process) => process.id === id)?.pid;
-    return pid === undefined ? undefined : this.#states.get(pid);
+    const faults = this.#faults.get(id);
+    return faults && faults.pid === pid ? faults.all : [];
   }
 
   /**
    * @throws {ClusterError} `invalid-option`: unknown drill or process, or `pause` on Windows;
-   *   `not-ready`: the process is not running.
+   *   `not-ready`: the process is not running, or is starting and the drill is not `kill`.
    */
   run(drill: Drill, id: string): void {
     validate.argument("drill", drill, is.oneOf(...DRILLS));
@@ -49,26 +57,21 @@ export class Drills {
     if (!process) throw new ClusterError("invalid-option", `unknown process ${id}`);
     const { pid } = process;
     if (pid === undefined) throw new ChangeRejected(`${id} is not running`);
-    switch (drill) {
-      case "kill":
-        process.kill();
-        return this.#outages.failed(id, "was killed"); // The supervisor reports the restart.
-      case "pause":
-        process.pause();
-        return this.#startOutage(pid, id, "paused");
-      case "cut-off":
-        process.send({ isCutOff: true } satisfies CutOffMessage);
-        return this.#startOutage(pid, id, "cut off");
-      case "resume":
-      case "reconnect":
-        if (drill === "resume") process.resume();
-        else process.send({ isCutOff: false } satisfies CutOffMessage);
-        if (this.#states.delete(pid)) this.#outages.returned(id);
+    if (drill === "kill") {
+      process.kill();
+      this.#faults.delete(id);
+      return this.#outages.failed(id, "was killed"); // The supervisor reports the restart.
     }
-  }
-
-  #startOutage(pid: number, id: string, state: "paused" | "cut off"): void {
-    this.#states.set(pid, state);
-    this.#outages.failed(id, `is ${state}`);
+    // The end of the start would end the outage, although the fault lasts.
+    if (!process.isUp) throw new ChangeRejected(`${id} is still starting`);
+    const isInjected = drill === "pause" || drill === "cut-off";
+    const fault = drill === "pause" || drill === "resume" ? "paused" : "cut off";
+    if (fault === "paused") process[isInjected ? "pause" : "resume"]();
+    else process.send({ isCutOff: isInjected } satisfies CutOffMessage);
+    const before = this.faultsOf(id);
+    const all = FAULTS.filter((each) => (each === fault ? isInjected : before.includes(each)));
+    this.#faults.set(id, { pid, all });
+    if (all.length > 0) this.#outages.failed(id, `is ${all.join(" and ")}`);
+    else if (before.length > 0) this.#outages.returned(id);
   }
 }

@@ -40,6 +40,9 @@ export class ServiceBalancer implements AsyncDisposable {
   readonly processes: readonly ServiceProcess[];
   readonly #repeats: RepeatGuard;
   readonly #work = new Map<string, { responses: number; ms: number }>();
+  /** The counters of each expected instance: as last reported, and before its latest removal. */
+  readonly #reported = new Map<string, Counters>();
+  readonly #carried = new Map<string, Counters>();
 
   constructor(
     endpoints: readonly Endpoint[] | AsyncIterable<readonly Endpoint[]>,
@@ -58,7 +61,10 @@ export class ServiceBalancer implements AsyncDisposable {
     });
     this.#repeats = new RepeatGuard(this.balancer, (each) => check(each, HEALTH_CHECK.timeoutMs));
     this.balancer.onChange(({ type, endpoint: { id } }) => {
-      if (type === "removed") this.#work.delete(id); // The balancer resets its statistics too.
+      if (type !== "removed") return;
+      this.#work.delete(id); // The balancer resets its statistics too.
+      const reported = this.#reported.get(id);
+      if (reported) this.#carried.set(id, reported);
     });
   }
 
@@ -79,7 +85,10 @@ export class ServiceBalancer implements AsyncDisposable {
     const ids = new Set([...this.processes.map(({ id }) => id), ...registered.keys()]);
     return [...ids].map((id) => {
       const process = this.processes.find((each) => each.id === id);
-      return { id, ...(registered.get(id) ?? UNREGISTERED), ...stateOf(process) };
+      const current = registered.get(id) ?? UNREGISTERED;
+      const counters = added(current, this.#carried.get(id) ?? UNREGISTERED);
+      if (process) this.#reported.set(id, counters);
+      return { id, ...current, ...counters, ...stateOf(process) };
     });
   }
 
@@ -176,7 +185,7 @@ export interface ServiceStatus {
   readonly isRestarting?: boolean;
   /** The reason why the process is down, if known. */
   readonly reason?: string;
-  /** Number of attempts sent to this instance. */
+  /** Number of attempts sent to this instance. The counters continue when it registers again. */
   readonly picks: number;
   /** This instance's fraction of the attempts on the current instances, from 0 to 1. */
   readonly share: number;
@@ -215,6 +224,17 @@ export interface LatencySums {
 }
 
 type Registered = Omit<ServiceStatus, "id" | "pid" | "restarts" | "reason">;
+
+type Counters = Pick<ServiceStatus, "picks" | "failures" | "retries" | "ejections">;
+
+function added(one: Counters, other: Counters): Counters {
+  return {
+    picks: one.picks + other.picks,
+    failures: one.failures + other.failures,
+    retries: one.retries + other.retries,
+    ejections: one.ejections + other.ejections,
+  };
+}
 
 const UNREGISTERED: Registered = {
   state: "unregistered",

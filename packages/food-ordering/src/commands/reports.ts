@@ -128,7 +128,7 @@ export function liveTables(status: LiveStatus, columns = 100): string {
     table = districtTable(status, starts);
   }
   const dishes = topDishes.map(({ dish, quantity }) => `${dish} ${grouped(quantity)}`).join(", ");
-  const lines = [pc.bold(summary(status)), table, `top dishes of 5 minutes: ${dishes}`];
+  const lines = [pc.bold(summary(status)), table, `top dishes of 5 minutes: ${dishes || "none"}`];
   return [...lines, ...processWarnings(status.process)].join("\n");
 }
 

@@ -3,7 +3,7 @@ import type {
   Administration,
   AdministrationOptions,
 } from "@quorate/cluster/administration";
-import { fileRoutes, forwardRoutes } from "@quorate/cluster/gateway/internal";
+import { fileRoutes, forwardRoutes, markIntended } from "@quorate/cluster/gateway/internal";
 import { sendProblem } from "@quorate/cluster/http/internal";
 import type { ConnectedNodes } from "@quorate/cluster/nodes";
 import type { BalancedServices } from "@quorate/cluster/app";
@@ -164,6 +164,7 @@ export class OrderGateway {
         return void sendProblem(reply, 400, `${route} supports no If-Match or If-None-Match`);
       }
       if (this.#acceptsOrders() || !NEW_ORDER_ROUTES.includes(route)) return done();
+      markIntended(reply);
       sendProblem(reply, 503, "new orders are disabled: features.acceptOrders is false");
     });
     const orderRoutes = forwardRoutes(services, [...ORDER_ROUTES, ...PURCHASE_ROUTES, CART_ORDER], {

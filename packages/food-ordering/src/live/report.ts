@@ -57,12 +57,17 @@ type ReportKv = Pick<KvClient, "range">;
  * Reads the counts at a single revision of their store.
  *
  * @param lastMinutes The number of minutes to include, up to the newest.
+ * @param nowMs The Unix time at which the five minutes of `topDishes` end.
  * @throws {KvError} `unavailable`.
  */
-export async function liveReport(kv: ReportKv, lastMinutes: number): Promise<LiveReport> {
+export async function liveReport(
+  kv: ReportKv,
+  lastMinutes: number,
+  nowMs: number = Date.now(),
+): Promise<LiveReport> {
   const { startMs: newestMs, revision } = await TABLES.newest(kv, "minutes");
   const last = { revision, fromMs: newestMs - (lastMinutes - 1) * MINUTE_MS };
-  const dishesFromMs = newestMs + MINUTE_MS - DISHES_MS;
+  const dishesFromMs = nowMs - (nowMs % MINUTE_MS) + MINUTE_MS - DISHES_MS;
   const [checkpoint, totals, lates, minutes, delays, [dishes]] = await Promise.all([
     TABLES.checkpoint(kv, revision),
     TABLES.rows<Sales>(kv, "totals", { revision }),

@@ -40,7 +40,7 @@ import {
   type LockStatus,
   statusRoutes,
 } from "./routes.ts";
-import { Traffic } from "./traffic.ts";
+import { isIntended, Traffic } from "./traffic.ts";
 import { type AuditedWrites, WriteAudit } from "./write-audit.ts";
 
 /** A process as the dashboard and alerts see it. With `onEvent`, failures show immediately. */
@@ -147,6 +147,8 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
   readonly #alerts: HealthWatch;
   readonly #drills: Drills | undefined;
   readonly #audit: WriteAudit | undefined;
+  #startedMs: number | undefined;
+  readonly #clock: Clock;
 
   /**
    * @param gateway A server from `createProblemServer`.
@@ -160,6 +162,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     validate.options<AdministrationOptions<S>>("Administration", options, RULES);
     const { nodes, services, tokens = [], routeRoles, rateLimit, log, isDemo = false } = options;
     this.#options = options;
+    this.#clock = clock;
     const { status = () => this.#defaultStatus() as Promise<S>, isRestarting } = options;
     this.#status = async () => {
       const current = await status();
@@ -202,6 +205,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       clock,
       notice: options.notice ?? (() => undefined),
       alerts: () => this.#alerts.firing,
+      startedMs: () => this.#startedMs,
       outages: () => this.#outages.outages,
       traffic: this.traffic,
       drills: this.#drills,
@@ -234,6 +238,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
    * settings.
    */
   async start(): Promise<void> {
+    this.#startedMs = this.#clock.now();
     this.traffic.start();
     if (this.#drills) this.#outages.onOutage(() => void this.#audit?.run());
     this.#alerts.start();
@@ -312,7 +317,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       const { url: route = "unknown" } = routeOptions;
       durations.record(method, route, status, ms);
       if (!isApplicationRequest(request)) return;
-      this.traffic.record(ms, status);
+      this.traffic.record(ms, status >= 500 && !isIntended(reply));
       const location = status === 201 ? reply.getHeader("location") : undefined;
       if (typeof location === "string") this.#audit?.acknowledged(location);
     });

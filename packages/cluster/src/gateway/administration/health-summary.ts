@@ -1,3 +1,4 @@
+import type { Alert } from "../core/alert-rules.ts";
 import { diagnose, isOutage, type Observed, type Problem, subjectOf } from "../core/diagnosis.ts";
 import { majorityOf, spareVotes, type Votes } from "../core/majority.ts";
 import { listed, type Outage, seconds } from "../core/outages.ts";
@@ -16,10 +17,21 @@ export interface HealthContext {
   readonly outages: readonly Outage[];
   /** A plural noun for what clients write, such as "orders". */
   readonly writes: string;
-  /** The application's own notice. Every problem other than `reported` takes precedence. */
+  /** The application's own notice. With a problem other than `reported`, only its headline shows. */
   readonly own: HealthSummary | undefined;
-  readonly alerts: readonly { readonly text: string }[];
+  readonly alerts: readonly Alert[];
+  /** The current time, on the clock of the outages. */
+  readonly nowMs: number;
+  /** Whether the cluster has yet to complete its start. */
+  readonly isStarting?: boolean;
 }
+
+/** After its outage, a node may need this long to reconnect, and to show up in the status. */
+const REJOIN_MS = 10_000;
+/** The problems that a start does not explain. */
+const LASTING: readonly Problem["kind"][] = ["full", "corrupt", "change-stopped"];
+/** The alert rules whose subjects `diagnose` reports too. */
+const DIAGNOSED_RULES = ["down", "no-leader", "no-instance"];
 
 /** Describes the most severe current problem, or reports that the cluster is healthy. */
 export function summarizeHealth(status: Observed, context: HealthContext): HealthSummary {
@@ -29,29 +41,72 @@ export function summarizeHealth(status: Observed, context: HealthContext): Healt
   const seen = withOutages(status, context);
   const { problems, planned, votes } = diagnose(seen);
   const [worst] = problems;
+  if (worst && context.isStarting && !problems.some(({ kind }) => LASTING.includes(kind))) {
+    const awaited = problems.filter(({ kind }) => /^(nodes-down|out-of-service)$/.test(kind));
+    const ids = listed(awaited.flatMap(({ subjects }) => subjects)) || "the nodes to connect";
+    return { level: "warning", headline: "Starting", explanation: `Waiting for ${ids}.` };
+  }
   // A notice or an alert is more specific than a line of a node's `explain`, but ranks below every
   // other problem.
-  const notice = context.own ?? summarizeAlerts(context);
+  const notice = context.own ?? summarizeAlerts(currentAlerts(status, context));
   if (!worst || (notice && worst.kind === "reported")) {
     return notice ?? summarizeHealthy(votes, planned, context);
   }
+  // The other nodes take seconds to miss their leader or majority, but a supervisor knows at once.
+  const failed = awayOf(context).filter(({ cause }) => !cause.startsWith("is not responding"));
+  const missing = votes.voters.filter((voter) => failed.some(({ id }) => id === voter));
+  const isLost = !seen.change && spareVotes({ ...votes, missing }) < 0;
   // A missing leader alone is only a warning, because an election normally takes under a second.
-  const isBad = problems.some((problem) => isOutage(problem) && problem.kind !== "no-leader");
-  const [headline, explanation] = describe(worst, seen, votes, context);
+  const isBad = isLost || problems.some((each) => isOutage(each) && each.kind !== "no-leader");
+  const [problem, explanation] = isLost
+    ? describeNoMajority(votes, context)
+    : describe(worst, seen, votes, context);
+  const headline = context.own ? `${problem}. ${context.own.headline}` : problem;
   return { level: isBad ? "bad" : "warning", headline, explanation };
 }
 
+/** Omits the alerts that the status contradicts. They take some seconds to resolve. */
+export function currentAlerts(status: Observed, context: HealthContext): readonly Alert[] {
+  if (status.nodes.length === 0) return context.alerts;
+  const { problems } = diagnose(withOutages(status, context));
+  const subjects = problems.flatMap((each) =>
+    /^(slow|reported)$/.test(each.kind) ? [] : each.subjects,
+  );
+  return context.alerts.filter(
+    ({ rule, subject }) => !DIAGNOSED_RULES.includes(rule) || subjects.includes(subject),
+  );
+}
+
+function awayOf({ outages }: HealthContext): readonly Outage[] {
+  return outages.filter(({ backAfterMs }) => backAfterMs === undefined);
+}
+
+function isRejoining(id: string, { outages, nowMs }: HealthContext): boolean {
+  const { sinceMs = 0, backAfterMs } = outages.findLast((each) => each.id === id) ?? {};
+  return backAfterMs !== undefined && nowMs - sinceMs - backAfterMs < REJOIN_MS;
+}
+
+/** The application's notice may say that writes are switched off. */
+function continuing({ own, writes }: HealthContext, separator: string): string {
+  return own ? "" : `${separator}${writes} continue`;
+}
+
 /**
- * Marks the nodes and background processes with an ongoing outage as down, and as leading no shard.
- * The supervisor notices a failure before the status shows it.
+ * Marks the processes with an ongoing outage as down and as leading no shard, and the nodes that are
+ * rejoining as slow. The supervisor notices a failure, and its end, before the status shows it.
  */
-function withOutages(status: Observed, { outages }: HealthContext): Observed {
+function withOutages(status: Observed, context: HealthContext): Observed {
   const { nodes, shards, services = [], backgroundProcesses = [] } = status;
-  const away = outages.filter(({ backAfterMs }) => backAfterMs === undefined).map(({ id }) => id);
+  const away = awayOf(context).map(({ id }) => id);
   const others = away.filter((id) => ![...nodes, ...services].some((known) => known.id === id));
   return {
     ...status,
-    nodes: nodes.map((node) => (away.includes(node.id) ? { ...node, state: "down" } : node)),
+    nodes: nodes.map((node) => {
+      if (away.includes(node.id)) return { ...node, state: "down" };
+      const isLate = node.state === "down" && isRejoining(node.id, context);
+      return isLate ? { ...node, state: "up", isSlow: true } : node;
+    }),
+    services: services.map((each) => (away.includes(each.id) ? { ...each, state: "down" } : each)),
     shards: shards.map(({ leader, ...shard }) =>
       leader === undefined || away.includes(leader) ? shard : { ...shard, leader },
     ),
@@ -70,6 +125,10 @@ function describe(problem: Problem, seen: Observed, votes: Votes, context: Healt
   if (kind === "no-leader") return describeNoLeader(subjects, context);
   if (kind === "no-instance") return describeNoInstance(subjects, seen);
   if (kind === "nodes-down") return describeNodesDown(subjects, seen, votes, context);
+  const back = seen.nodes.map(({ id }) => id).filter((id) => isRejoining(id, context));
+  if (back.length > 0 && (kind === "slow" || kind === "reported")) {
+    return [`${subjectOf(back)} rejoining`, "Reconnecting and catching up takes a few seconds."];
+  }
   if (kind !== "out-of-service") return describeProblem(problem, seen);
   return describeInstancesDown(subjects, seen) ?? describeBackgroundDown(subjects, context);
 }
@@ -98,25 +157,24 @@ function describeNodesDown(
   down: readonly string[],
   { nodes, change }: Observed,
   votes: Votes,
-  { outages, writes }: HealthContext,
+  context: HealthContext,
 ): Wording {
-  const outage = outages.findLast(
-    ({ id, backAfterMs }) => down.includes(id) && backAfterMs === undefined,
-  );
+  const outage = awayOf(context).findLast(({ id }) => down.includes(id));
   return [
-    (outage && describeSuccession(outage)) ?? `${subjectOf(down)} down: ${writes} continue`,
-    `${describeMajority(votes, writes)} ` +
+    (outage && describeSuccession(outage)) ?? `${subjectOf(down)} down${continuing(context, ": ")}`,
+    `${describeMajority(votes, context)} ` +
       ((!change && describeRecovery(outage, down)) || remedyForNodes(down, nodes, change)),
   ];
 }
 
-function describeMajority(votes: Votes, writes: string): string {
+function describeMajority(votes: Votes, context: HealthContext): string {
   const spare = spareVotes(votes);
   if (spare < 0) return "This gateway reaches no majority, but the nodes still have a leader.";
   const { voters, missing } = votes;
+  const stopped = context.own ? "all writes" : "them";
   return (
-    `${voters.length - missing.length} of ${voters.length} nodes are a majority, so ${writes} continue` +
-    (spare > 0 ? `, and ${spare} more may fail.` : ", but another failure would stop them.")
+    `${voters.length - missing.length} of ${voters.length} nodes are a majority${continuing(context, ", so ")}` +
+    (spare > 0 ? `, and ${spare} more may fail.` : `, but another failure would stop ${stopped}.`)
   );
 }
 
@@ -132,6 +190,9 @@ function describeSuccession({ id, led }: Outage): string | undefined {
 function describeRecovery(outage: Outage | undefined, down: readonly string[]): string | undefined {
   if (outage?.cause === "is paused") {
     return `${outage.id} is paused. When it resumes, it will follow the new leaders.`;
+  }
+  if (outage?.cause === "is paused and cut off") {
+    return `${outage.id} is paused and cut off. It returns when it is resumed and reconnected.`;
   }
   if (outage?.cause === "is cut off") {
     return `${outage.id} is running but cannot reach the other nodes, so it cannot commit anything.`;
@@ -168,21 +229,15 @@ function describeInstancesDown(
 }
 
 /** Describes an outage of background processes. Those on other machines have no recorded cause. */
-function describeBackgroundDown(
-  ids: readonly string[],
-  { outages, writes }: HealthContext,
-): Wording {
-  const outage = outages.findLast(
-    ({ id, backAfterMs }) => backAfterMs === undefined && ids.includes(id),
-  );
+function describeBackgroundDown(ids: readonly string[], context: HealthContext): Wording {
+  const outage = awayOf(context).findLast(({ id }) => ids.includes(id));
   return [
-    `${outage ? `${outage.id} ${outage.cause}` : `${subjectOf(ids)} down`}: ${writes} continue`,
+    `${outage ? `${outage.id} ${outage.cause}` : `${subjectOf(ids)} down`}${continuing(context, ": ")}`,
     "The work of a background process waits until it returns, unless another instance takes over.",
   ];
 }
 
-function summarizeAlerts({ alerts }: HealthContext): HealthSummary | undefined {
-  const [first, ...more] = alerts;
+function summarizeAlerts([first, ...more]: readonly Alert[]): HealthSummary | undefined {
   if (!first) return undefined;
   const others = more.length === 0 ? "" : ` ${more.length} more below.`;
   return {

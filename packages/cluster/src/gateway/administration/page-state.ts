@@ -1,12 +1,13 @@
 import { type Clock, pause } from "@quorate/runtime";
+import type { Alert } from "../core/alert-rules.ts";
 import type { BackgroundStatus } from "../core/availability.ts";
 import type { Outage } from "../core/outages.ts";
-import type { Drills } from "../drills.ts";
+import type { Drills, Fault } from "../drills.ts";
 import type { ClusterEvent } from "../event-log.ts";
 import type { NodeStatus } from "../../nodes/node-status.ts";
 import { partsOf, type PartStatus } from "../part-status.ts";
 import type { ServiceProcess, ServiceStatus } from "../service-balancer.ts";
-import { type HealthSummary, summarizeHealth } from "./health-summary.ts";
+import { currentAlerts, type HealthSummary, summarizeHealth } from "./health-summary.ts";
 import type { LockStatus } from "./routes.ts";
 import type { AdministeredStatus } from "./status.ts";
 import type { TrafficPoint } from "./traffic.ts";
@@ -38,9 +39,10 @@ export interface PageState {
 
 export interface ProcessView {
   readonly id: string;
-  /** "up", or a description of the problem. */
+  /** "up", "starting", or a description of the problem. */
   readonly state: string;
-  readonly drill?: "paused" | "cut off";
+  /** The injected faults that have not been undone. Absent without drills. */
+  readonly faults?: readonly Fault[];
 }
 
 export interface NodeView extends ProcessView {
@@ -62,12 +64,14 @@ export interface StateSources {
   /** Same as in `HealthContext`. */
   readonly writes: string;
   readonly notice: () => HealthSummary | undefined;
-  readonly alerts: () => readonly { readonly text: string; readonly since: string }[];
+  readonly alerts: () => readonly Alert[];
+  /** When the gateway completed its start, on `clock`. Returns undefined until then. */
+  readonly startedMs: () => number | undefined;
   readonly events: { after(id?: number): readonly ClusterEvent[] };
   readonly outages: () => readonly Outage[];
   readonly traffic: { after(seconds: number): readonly TrafficPoint[] };
   /** Absent unless drills are enabled. */
-  readonly drills?: Pick<Drills, "stateOf"> | undefined;
+  readonly drills?: Pick<Drills, "faultsOf"> | undefined;
   readonly processes: () => readonly ServiceProcess[];
   readonly backgroundProcesses?: () => readonly BackgroundStatus[];
   readonly clock: Clock;
@@ -79,6 +83,8 @@ const MAX_WAIT_MS = 600;
 const STORY_MS = 120_000;
 /** Maximum number of events shown next to the health summary. */
 const MAX_STORY = 8;
+/** Processes may come up this long after the gateway. Then the `down` alert fires. */
+const START_MS = 15_000;
 
 /** Builds the dashboard's state. Concurrent viewers share one call to each source. */
 export class PageStates {
@@ -86,6 +92,7 @@ export class PageStates {
   readonly #status: Latest<AdministeredStatus>;
   readonly #locks: Latest<readonly LockStatus[]>;
   readonly #own: Latest<object>;
+  #hasBeenHealthy = false;
 
   constructor(sources: StateSources) {
     const { status, locks, own, clock } = sources;
@@ -107,10 +114,6 @@ export class PageStates {
       this.#own.get(),
     ]);
     const { nodes = [], shards = [], services = [] } = status ?? {};
-    const drillOf = (id: string): Pick<ProcessView, "drill"> => {
-      const drill = drills?.stateOf(id);
-      return drill ? { drill } : {};
-    };
     // Event ids restart with the gateway, so a page that was open before needs all events.
     const isFromEarlierRun = seen.event > (events.after().at(-1)?.id ?? 0);
     const firing = alerts();
@@ -118,26 +121,37 @@ export class PageStates {
     const known = new Set([...nodes, ...services].map(({ id }) => id));
     const others = processes().filter(({ id }) => !known.has(id));
     const backgroundProcesses = this.#sources.backgroundProcesses?.() ?? [];
+    const observed = { ...status, nodes, shards, services, backgroundProcesses };
+    const nowMs = clock.now();
+    const isStarting =
+      !this.#hasBeenHealthy &&
+      outages.length + firing.length === 0 &&
+      nowMs - (this.#sources.startedMs() ?? nowMs) < START_MS;
+    const context = { outages, writes, own: notice(), alerts: firing, nowMs, isStarting };
+    const health = summarizeHealth(observed, context);
+    this.#hasBeenHealthy ||= health.level === "good";
+    const view = <P extends ProcessView>(process: P): P => ({
+      ...process,
+      ...(isStarting && !/^(up|healthy)$/.test(process.state) && { state: "starting" }),
+      ...(drills && { faults: drills.faultsOf(process.id) }),
+    });
     return {
       ...own,
       time: new Date(clock.wallTime()).toISOString(),
-      health: summarizeHealth(
-        { ...status, nodes, shards, services, backgroundProcesses },
-        { outages, writes, own: notice(), alerts: firing },
-      ),
+      health,
       story,
-      nodes: nodes.map((node) => ({ ...nodeView(node, shards), ...drillOf(node.id) })),
+      nodes: nodes.map((node) => view(nodeView(node, shards))),
       shards: shards.map(({ name, term }) => ({ name, term })),
       nodeParts: partsOf(nodes),
-      services: services.map((service) => ({ ...service, ...drillOf(service.id) })),
+      services: services.map(view),
       others: others.map(({ id, isUp = true, downReason = "starting" }) => {
         const { isRestarting } = backgroundProcesses.find((each) => each.id === id) ?? {};
         const problem = isRestarting ? "restarting" : downReason;
-        return { id, state: isUp ? "up" : problem, ...drillOf(id) };
+        return view({ id, state: isUp ? "up" : problem });
       }),
       ...(locks && { locks }),
       ...(config.current !== undefined && { config: config.current }),
-      alerts: firing,
+      alerts: currentAlerts(observed, context),
       events: events.after(isFromEarlierRun ? 0 : seen.event),
       traffic: traffic.after(seen.second),
       isDemo: drills !== undefined,

@@ -7,7 +7,7 @@ export interface TrafficSample {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** Responses with status 500 or above since the start. */
+  /** Responses with status 500 or above since the start, except intended ones. */
   readonly failures: number;
   /** Responses since the start. */
   readonly answered: number;
@@ -18,7 +18,7 @@ export interface TrafficPoint {
   /** End of the second, as Unix time in seconds. */
   readonly at: number;
   readonly answered: number;
-  /** Responses with status 500 or above. */
+  /** Responses with status 500 or above, except intended ones. */
   readonly failed: number;
   readonly latency?: {
     readonly p50Ms: number;
@@ -33,6 +33,16 @@ const INTERVAL_MS = 1_000;
 /** Five minutes. */
 const MAX_POINTS = 300;
 const NO_SERVICES: LatencySums = { count: 0, queueMs: 0, processingMs: 0, transmissionMs: 0 };
+const INTENDED = new WeakSet<object>();
+
+/** Marks a reply as no failure whatever its status, as when an operator has disabled its route. */
+export function markIntended(reply: object): void {
+  INTENDED.add(reply);
+}
+
+export function isIntended(reply: object): boolean {
+  return INTENDED.has(reply);
+}
 
 /**
  * Counts a gateway's responses: in total, since the last sample, and per second for five minutes.
@@ -58,9 +68,9 @@ export class Traffic {
     this.#sumsBefore = sums();
   }
 
-  record(ms: number, status: number): void {
+  record(ms: number, isFailure: boolean): void {
     this.#answered++;
-    if (status >= 500) this.#failed++;
+    if (isFailure) this.#failed++;
     this.#sinceSample.record(ms);
     this.#second.record(ms);
   }
