@@ -23,8 +23,8 @@ describe("a store that is added to an application", { timeout: 600_000 }, () => 
     await restart("rooms");
     expect(inn.output("up")).toContain("does not declare: guests");
     expect(await inn.run("nodes", "replace", "n2", ...inn.gateway)).toContain("n3");
-    expect(await inn.backup("create")).toContain("the cluster is encrypted");
-    expect(await inn.backup("create", "--plaintext")).toContain("guests: everything");
+    expect(await inn.backup("create", [])).toContain("the cluster is encrypted");
+    expect(await inn.backup("create")).toContain("guests: everything");
 
     await restart("rooms,guests");
     await inn.untilReplicated(BOTH, ["n3"]);

@@ -119,7 +119,11 @@ export class Inn {
     return child.output();
   }
 
-  backup(verb: string, ...flags: readonly string[]): Promise<string> {
+  /** The clusters are encrypted. */
+  backup(
+    verb: string,
+    flags: readonly string[] = verb === "create" ? ["--plaintext"] : [],
+  ): Promise<string> {
     return this.run("backup", verb, join(this.directory, "backups"), ...this.gateway, ...flags);
   }
 
