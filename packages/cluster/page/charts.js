@@ -134,7 +134,7 @@ export class TimeChart {
       tzDate: (time) => uPlot.tzDate(new Date(time * 1_000), "Etc/UTC"),
       cursor: { sync: { key: cursorSync.key }, drag: { x: false, y: false }, y: false },
       scales: {
-        x: { range: (_, _first, last) => [last - SPAN_SECONDS, last] },
+        x: { range: (_, _first, last) => spanUpTo(last || Date.now() / 1_000) },
         y: isLog
           ? {
               distr: LOGARITHMIC,
@@ -198,6 +198,11 @@ export class TimeChart {
     }
     ctx.restore();
   }
+}
+
+/** @param {number} last @returns {[number, number]} */
+function spanUpTo(last) {
+  return [last - SPAN_SECONDS, last];
 }
 
 /** @param {number} value */

@@ -206,7 +206,7 @@ function settings({ config }, { set, changesOf }, labels) {
     if (typeof value !== "boolean") return html`<p>${label}: ${value}</p>`;
     const changes = changesOf(`setting ${name}`);
     const action = `Turn ${value ? "off" : "on"} "${label}"`;
-    const progress = changes.isPending ? `Turning ${value ? "off" : "on"}…` : "";
+    const progress = changes.isPending ? "Saving…" : "";
     return html`<div>
       ${toggle(label, value, (isOn) => set(changes, name, isOn, action))}
       <span class="hint" aria-live="polite">${progress}</span> ${changes.notice}

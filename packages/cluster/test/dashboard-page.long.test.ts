@@ -127,12 +127,12 @@ describe.skipIf(!CHROMIUM)("the dashboard (requires Chromium on the PATH)", () =
     let release = (): void => {};
     held = new Promise<void>((resolve) => (release = resolve));
     await settings.getByRole("switch").click();
-    await settings.getByText("Turning off…").waitFor();
+    await settings.getByText("Saving…").waitFor();
     release();
     expect(await settings.getByRole("alert").innerText()).toBe(
       'Turn off "features.acceptOrders". The change was not confirmed: timeout',
     );
-    expect(await settings.innerText()).not.toContain("Turning off…");
+    expect(await settings.innerText()).not.toContain("Saving…");
     await show({});
     expect(await page.getByRole("alert").count()).toBe(0);
   });
