@@ -41,7 +41,8 @@ export function looseName(name: string): string {
 export function columnIndex(columns: readonly string[], name: string): number {
   const index = columns.indexOf(name);
   if (index >= 0) return index;
-  const [lower, loose] = [name.trim().toLowerCase(), looseName(name)];
+  const lower = name.trim().toLowerCase();
+  const loose = looseName(name);
   const inAnyCase = columns.filter((column) => column.toLowerCase() === lower);
   const [match, ...others] =
     inAnyCase.length > 0 ? inAnyCase : columns.filter((column) => looseName(column) === loose);

@@ -1,4 +1,4 @@
-/** The admin token of a cluster on one machine. Whoever can read the data directory has it. */
+/** The admin token of a cluster on one machine. It is stored in the data directory. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -23,7 +23,7 @@ type Json =
   | readonly Json[]
   | { readonly [key: string]: Json };
 
-/** What JSON makes of a `T`: a `Date` becomes a string. A `Map` or `Set` cannot be written. */
+/** The type of a `T` after a JSON round trip: a `Date` becomes a string. A `Map` or `Set` cannot be written. */
 type Parsed<T> = T extends Json
   ? T
   : T extends { toJSON(): infer Converted }

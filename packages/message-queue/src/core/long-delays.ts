@@ -23,7 +23,7 @@ export class LongDelays {
     this.#runs = partition.delayRuns = stored?.filter(([, dueAtMs]) => dueAtMs > nowMs) ?? [];
     this.#backlog = groups.length > 0 ? largestJobLag(state, key) : unreadOf(partition, undefined);
     if (stored) return;
-    // Of the jobs from an earlier version or a backup, only those that a group has read are known.
+    // A job from an earlier version or a backup is known only if a group has read it.
     const read = groups.flatMap(({ positions }) => positions.get(key)?.jobs ?? []);
     for (const job of read.toSorted((a, b) => b.size - a.size)[0]?.values() ?? [])
       if (isDeferrable(job)) this.#record(dueAtMsOf(job));

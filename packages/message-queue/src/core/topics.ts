@@ -19,9 +19,9 @@ import {
   DEFAULT_MESSAGE_BYTES,
   remainingConfigs,
 } from "./topic-configs.ts";
+import { hasJobsIn } from "./worker-groups.ts";
 
 export { DEFAULT_TOMBSTONE_MS } from "./topic-configs.ts";
-import { hasJobsIn } from "./worker-groups.ts";
 
 /** Maximum number of partitions in all topics together. */
 const MAX_PARTITIONS = 10_000;

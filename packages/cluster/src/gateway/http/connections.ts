@@ -53,7 +53,7 @@ export async function drainConnections(server: Server, forMs: number = DRAIN_MS)
  * to use, and every connection that the kernel has accepted and the process has not.
  */
 export async function awaitQuietPort(server: Server): Promise<void> {
-  const connections = await promisify(server.getConnections).call(server);
+  const connections = await promisify(server.getConnections.bind(server))();
   if (connections > 0 && !isDraining(server)) await drainConnections(server, REUSE_MS);
   // Node.js accepts one connection in each turn of the event loop.
   let hasAccepted = false;
