@@ -4,6 +4,7 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
 import {
   CUT_STOPS,
+  EXTENDED_STOPS,
   RESTART_REQUESTS,
   STOP_TIMEOUTS,
   STOPPED,
@@ -18,6 +19,7 @@ interface Stop {
   /** The time from finding the request until the next process is ready. */
   readonly takesMs: number;
   readonly stopTimeoutMs?: number;
+  readonly extendedMs?: number;
   readonly isCut?: boolean;
   readonly isKilled?: boolean;
 }
@@ -31,7 +33,8 @@ async function restart(stops: readonly Stop[]): Promise<string> {
   const { signal } = stopping;
   const ids = stops.map((_, at) => `w${at + 1}`);
   const states = new Map(ids.map((id) => [id, { isReady: true, restarts: 0 }]));
-  const runInstance = async (id: string, { takesMs, stopTimeoutMs, isCut, isKilled }: Stop) => {
+  const runInstance = async (id: string, stop: Stop) => {
+    const { takesMs, stopTimeoutMs, extendedMs, isCut, isKilled } = stop;
     let request;
     while (!request) {
       await pause(clock, POLL_INTERVAL_MS, [signal]);
@@ -41,6 +44,7 @@ async function restart(stops: readonly Stop[]): Promise<string> {
     const { lease } = request;
     states.set(id, { isReady: false, restarts: 0 });
     if (stopTimeoutMs) await coordination.put(STOP_TIMEOUTS + id, String(stopTimeoutMs), { lease });
+    if (extendedMs) await coordination.put(EXTENDED_STOPS + id, String(extendedMs), { lease });
     await pause(clock, takesMs, [signal]);
     if (isCut) await coordination.put(CUT_STOPS + id, `${id} was cut`, { lease });
     else if (!isKilled) await coordination.put(RESTART_REQUESTS + id + STOPPED, "", { lease });
@@ -91,6 +95,11 @@ it.each<[string, Stop[], RegExp]>([
   [
     "succeeds with a warning if the default limit cuts a stop",
     [{ takesMs: 2_000, isCut: true }, slow],
+    /^restarted w1, w2; warning: w1 was cut$/,
+  ],
+  [
+    "waits for a default limit that job workers have extended, and only warns if it cuts the stop",
+    [{ takesMs: 20_000, extendedMs: 20_000, isCut: true }, slow],
     /^restarted w1, w2; warning: w1 was cut$/,
   ],
   [

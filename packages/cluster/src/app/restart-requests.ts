@@ -9,8 +9,10 @@ import type { JoinedCluster, Part } from "../nodes/joined-cluster.ts";
 import { describeCut, hooksOf, isSupervised, send } from "../supervisor/supervised-program.ts";
 
 export const RESTART_REQUESTS = "quorate/restart/";
-/** An instance that stops on request writes its limit here, if it has declared one or has job workers. */
+/** An instance that stops on request writes its declared `stopTimeoutMs` here, with the request's lease. */
 export const STOP_TIMEOUTS = "quorate/stop-timeout/";
+/** One that has declared none writes its default limit here, if its job workers have extended it. */
+export const EXTENDED_STOPS = "quorate/stop-extended/";
 /** An instance whose requested stop exceeds its limit writes a message here, with that lease. */
 export const CUT_STOPS = "quorate/stop-cut/";
 /** Once it has stopped, an instance writes a second key: that of its request with this suffix. */
@@ -46,8 +48,9 @@ export function restartOnRequest<S>(
     let requestLease: number | undefined;
     const restart = (lease: number): void => {
       timeoutMs ??= requestTimeoutMs + STOP_GRACE_MS + limits.workersStopMs;
+      const prefix = stopTimeoutMs === undefined ? EXTENDED_STOPS : STOP_TIMEOUTS;
       if (stopTimeoutMs !== undefined || limits.workersStopMs > 0)
-        void cluster.coordination.put(STOP_TIMEOUTS + cluster.id, String(timeoutMs), { lease });
+        void cluster.coordination.put(prefix + cluster.id, String(timeoutMs), { lease });
       requestLease = lease;
       stopForRestart(timeoutMs);
     };

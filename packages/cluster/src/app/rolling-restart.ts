@@ -8,7 +8,13 @@ import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { CUT_STOPS, RESTART_REQUESTS, STOP_TIMEOUTS, STOPPED } from "./restart-requests.ts";
+import {
+  CUT_STOPS,
+  EXTENDED_STOPS,
+  RESTART_REQUESTS,
+  STOP_TIMEOUTS,
+  STOPPED,
+} from "./restart-requests.ts";
 
 /** An instance as the gateway sees it now. `restarts` is always 0 on several machines. */
 export interface InstanceState {
@@ -197,8 +203,9 @@ class RollingRestart {
   ): Promise<void> {
     const { signal } = this.#options;
     const startMs = this.#clock.now();
-    // The instance publishes this when it starts to stop, and only if it has a limit of its own.
+    // The instance publishes this when it starts to stop, and only if it declares a limit.
     let stopTimeoutMs: string | undefined;
+    let extendedMs: string | undefined;
     for (;;) {
       const hasSucceeded = await isDone();
       // Checked first: losing the lease also deletes the request, which would look like success.
@@ -207,7 +214,8 @@ class RollingRestart {
       if (hasSucceeded) break;
       if (signal.aborted) throw new ClusterError("not-ready", "the gateway is stopping");
       stopTimeoutMs ??= await this.#read(STOP_TIMEOUTS + id);
-      const waitMs = this.#options.waitMs + Number(stopTimeoutMs ?? 0);
+      const limitMs = stopTimeoutMs ?? (extendedMs ??= await this.#read(EXTENDED_STOPS + id));
+      const waitMs = this.#options.waitMs + Number(limitMs ?? 0);
       if (this.#clock.now() >= startMs + waitMs) {
         const { reason = "check its log, and that something restarts it" } =
           this.#target.stateOf(id);
