@@ -357,6 +357,26 @@ describe.skipIf(noPostgres)("the outbox", () => {
     expect(await outbox.pending()).toMatchObject([{ body: "committed" }]);
   });
 
+  it("works with a wrapper that needs the values, and quotes the SQL in its errors", async () => {
+    const outbox = postgresOutbox(pool, { deliver: async () => {} });
+    const client = await pool.connect();
+    onTestFinished(() => client.release());
+    const db = {
+      query: (text, values) =>
+        client.query(text, [...values]).catch((error) => {
+          throw Object.assign(error, { message: `${text} - ${error.message}` });
+        }),
+    };
+    await expect(outbox.put(db, "t", "alone")).rejects.toThrow("needs an open transaction");
+    await client.query("begin read only");
+    const failure = await outbox.put(db, "t", "read only").catch((error) => error);
+    await client.query("rollback; begin");
+    await outbox.put(db, "t", "committed");
+    await client.query("commit");
+    expect(failure).toMatchObject({ code: "25006" });
+    expect(await outbox.pending()).toMatchObject([{ body: "committed" }]);
+  });
+
   it("rejects a message whose transaction is rolled back during put", async () => {
     const outbox = postgresOutbox(pool, { deliver: async () => {} });
     const client = await pool.connect();

@@ -34,12 +34,14 @@ export async function putMessage(
   body: string,
 ): Promise<void> {
   const client = clientOf(db);
-  if (!isHandle(client)) await client.query(MARK);
+  if (!isHandle(client)) await client.query(MARK, []);
   const insert = `insert into ${table} (topic, body) select $1::text, $2::text::json where ${CHECK}`;
   try {
     await client.query(insert, [topic, body]);
   } catch (error) {
-    const problem = [IN_TRY, NO_TRANSACTION].find((each) => reasonOf(error).includes(each));
+    // The errors of Knex quote the statement, which contains both problems.
+    const reason = reasonOf(error).replaceAll(CHECK, "");
+    const problem = [IN_TRY, NO_TRANSACTION].find((each) => reason.includes(each));
     throw problem ? new TransactionsError("invalid-option", problem) : error;
   }
 }
