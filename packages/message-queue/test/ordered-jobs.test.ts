@@ -162,4 +162,18 @@ describe("ordered workers", () => {
     await run(second.stop());
     await expect(grow()).resolves.toBeUndefined();
   });
+
+  it("name the option that allows more partitions while a delayed job waits", async () => {
+    const { clock, connect, publish, queue, run } = await virtualQueue();
+    const grow = () => run(queue.changeTopic("t", { partitions: 2 }));
+    const app = await connect();
+    const first = app.work(ordered, () => {});
+    await publish([0], { key: "k", delayMs: 86_400_000 });
+    await clock.advance(100);
+    await run(first.stop());
+    await expect(grow()).rejects.toThrow("ordered: false");
+    app.work({ ...ordered, ordered: false }, () => {});
+    await clock.advance(100);
+    await expect(grow()).resolves.toBeUndefined();
+  });
 });

@@ -115,7 +115,7 @@ function changed(step: Step, before: TopicState, wanted: Wanted): TopicState {
   if (before.partitions > 0 && partitions > before.partitions && hasOrderedJobs(step, before)) {
     throw new QueueError(
       "group-in-use",
-      `"${name}" has keys, and ordered workers or their unfinished jobs, so more partitions would change the order of a key's jobs; stop its publishers, and then its workers once they have finished`,
+      `"${name}" has keys, and ordered workers or their unfinished jobs, so more partitions would change the order of a key's jobs; stop its publishers, and then its workers once they have finished, or run them with ordered: false`,
     );
   }
   if (state.partitions.size + partitions - before.partitions > MAX_PARTITIONS) {
