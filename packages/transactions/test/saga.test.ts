@@ -822,3 +822,27 @@ describe("a step that crashes its process", () => {
     expect(await release().run()).toMatchObject({ kind: "finished" });
   });
 });
+
+describe("a pivot that gets 409", () => {
+  const respond = (...statuses: number[]) => {
+    bodies["charge"] = async () => {
+      const status = statuses.length > 1 ? statuses.shift() : statuses[0];
+      if (status !== 200) throw Object.assign(new Error(`status ${status}`), { status });
+    };
+  };
+
+  it.each([
+    [[409, 200], "undone"],
+    [[504, 409, 409, 200], "finished"],
+    [[504, 409], "undone"],
+  ])("with the responses %j ends as %s", async (statuses, kind) => {
+    respond(...statuses);
+    expect(await release().run()).toMatchObject({ kind });
+  });
+
+  it("is retried after a takeover, because the first request may still be running", async () => {
+    await crashIn("charge");
+    respond(409, 200);
+    expect(await release().run()).toMatchObject({ kind: "finished" });
+  });
+});

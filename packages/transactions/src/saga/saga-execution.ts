@@ -30,7 +30,7 @@ import {
 import { hasCompensation, type NamedStep } from "./saga-steps.ts";
 import type { Takeover } from "./saga-takeovers.ts";
 import { isUnstoredResult, splitResults, type StepAttempt, StepCalls } from "./step-calls.ts";
-import { leavesOutcomeUnknown } from "./unknown-outcome.ts";
+import { leavesOutcomeUnknown, mayBeInProgress } from "./unknown-outcome.ts";
 
 /** A saga that this process has claimed. */
 export interface ClaimedSaga {
@@ -55,6 +55,8 @@ export interface ExecutionOptions {
   readonly beforeRetry?: (error: unknown) => void;
 }
 
+/** How long a 409 after a lost response is retried. It may also be the first request's outcome. */
+const IN_PROGRESS_MS = 300_000;
 /** Characters of an error message that the journal stores. */
 const MAX_MESSAGE_CHARACTERS = 4_000;
 /** Characters up to which a result is assumed to fit into any store. */
@@ -69,6 +71,7 @@ export class SagaExecution {
   readonly #journal: SagaJournal;
   readonly #calls: StepCalls;
   readonly #inputHash: string;
+  readonly #resumedStep: string | undefined;
   /** The error that this execution last stored, to avoid writing it again. */
   #storedError: string | undefined;
   #createdSignal: AbortSignal | undefined;
@@ -95,6 +98,7 @@ export class SagaExecution {
     const keyPrefix = open.hasNamedKeys ? `${environment.name}/${keyOf(ref)}` : ref.id;
     this.#calls = new StepCalls(environment, ref, input, keyPrefix);
     this.#inputHash = hashValue(input);
+    this.#resumedStep = saga.takeover && remainingSteps(saga.progress)[0];
   }
 
   /** Returns the saga's end, or `undefined` if another process has taken the saga over. */
@@ -157,6 +161,9 @@ export class SagaExecution {
   /** Runs the step until it has succeeded, or has failed in a way that the saga can compensate. */
   async #runStep(step: NamedStep): Promise<StepAttempt> {
     const { progress } = this.#saga;
+    const { clock } = this.#environment;
+    // The process before a takeover may have sent this step's request.
+    let lostAtMs = step.name === this.#resumedStep ? clock.now() : -Infinity;
     // Counts the calls that timed out and are still running. While one of them can still succeed,
     // the failure of a retry proves nothing.
     let unsettled = 0;
@@ -173,7 +180,10 @@ export class SagaExecution {
         return this.#handleLate(step, result ? { result } : { error });
       });
       if (lateResult) return { result: lateResult };
-      const isUnknown = unsettled > 0 || leavesOutcomeUnknown(error);
+      const isLost = leavesOutcomeUnknown(error);
+      if (isLost) lostAtMs = clock.now();
+      const isRunning = clock.now() - lostAtMs < IN_PROGRESS_MS && mayBeInProgress(error);
+      const isUnknown = unsettled > 0 || isLost || isRunning;
       // Throwing retries the step. Returning the error fails it, which starts the compensation.
       if ((isUnknown && !hasCompensation(step.step)) || isPastPivot(progress)) throw error;
       return attempt;

@@ -21,12 +21,21 @@ const MAX_ERRORS = 32;
 
 /** Whether `thrown`, or one of its causes, is a network error, a timeout or a server's failure. */
 export function leavesOutcomeUnknown(thrown: unknown): boolean {
+  return hasCause(thrown, isUnknown);
+}
+
+/** Whether it has the status 409, which may mean that a request with its key is still running. */
+export function mayBeInProgress(thrown: unknown): boolean {
+  return hasCause(thrown, (error) => statusOf(error) === 409);
+}
+
+function hasCause(thrown: unknown, matches: (error: any) => boolean): boolean {
   const errors: any[] = [thrown];
   for (let at = 0; at < Math.min(errors.length, MAX_ERRORS); at++) {
     try {
       const error = errors[at];
       if (typeof error !== "object" || !error) continue;
-      if (isUnknown(error)) return true;
+      if (matches(error)) return true;
       errors.push(error.cause, ...(error instanceof AggregateError ? error.errors : []));
     } catch {
       // A getter has thrown, so this is no error of a known client.
@@ -36,13 +45,16 @@ export function leavesOutcomeUnknown(thrown: unknown): boolean {
 }
 
 function isUnknown(error: any): boolean {
-  const { code, name, message, response } = error;
-  const status = error.status ?? error.statusCode ?? response?.status ?? response?.statusCode;
+  const { code, name, message } = error;
   return (
     CODE.test(code) ||
     (error instanceof QuorateError && QUORATE_CODE.test(code)) ||
     [name, error.constructor?.name].some((each) => NAME.test(each)) ||
     [MESSAGE, GRPC_MESSAGE].some((pattern) => pattern.test(message)) ||
-    HTTP_STATUS.test(status)
+    HTTP_STATUS.test(String(statusOf(error)))
   );
+}
+
+function statusOf({ status, statusCode, response }: any): unknown {
+  return status ?? statusCode ?? response?.status ?? response?.statusCode;
 }
