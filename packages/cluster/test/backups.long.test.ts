@@ -252,6 +252,23 @@ describe("`backup create` and `backup restore`", () => {
     expect(await create(cluster, "--full", "--keys", keys)).toMatch(/Created restore point/);
   });
 
+  it("keep no plaintext once those from before the first key are pruned", async () => {
+    await using cluster = await BackedUpCluster.start();
+    await change(cluster, "a secret");
+    await create(cluster);
+    const keys = join(directory, "keys");
+    await createKey(keys);
+    expect(await create(cluster, "--keys", keys)).toMatch(/are not encrypted, so a full backup/);
+    expect(await create(cluster, "--keys", keys)).toMatch(/Nothing changed/);
+    vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 86_400_000 });
+    await run("prune", directory, "--days", "0", "--keys", keys);
+    const stored = pathsOf(/\./).map((path) => readFileSync(path, "latin1"));
+    expect(stored.filter((object) => object.includes("a secret"))).toEqual([]);
+    await using copy = await BackedUpCluster.start();
+    await restore(copy, "--keys", keys);
+    expect(await copy.all()).toEqual(await cluster.all());
+  });
+
   it("encrypt with --keys, and add no plaintext to encrypted backups", async () => {
     await using cluster = await BackedUpCluster.start();
     const keys = join(directory, "keys");

@@ -143,7 +143,7 @@ function serveRotations(transport: Transport, rotate: () => Promise<NodeKeys>): 
 async function requireUnencrypted(directory: string): Promise<void> {
   for (const path of await listDataFiles(directory)) {
     if (!(await isEncrypted(path))) continue;
-    const message = `${path} is encrypted, and the node was started without keys; set keys to its key directory`;
+    const message = `${path} is encrypted, and the node was started without keys; set keys, or --keys, to its key directory`;
     throw new ClusterError("invalid-option", message);
   }
 }

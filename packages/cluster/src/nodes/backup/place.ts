@@ -55,7 +55,10 @@ export function isMissingKeys(error: unknown): boolean {
   return error instanceof FileSystemError && error.cause instanceof MissingKeys;
 }
 
-/** Returns the ID of a key other than `current` that one of the parts needs, if there is one. */
+/** Stands for the key of a part that is not encrypted. */
+export const NO_KEY = "";
+
+/** Returns the ID of a key other than `current` that one of the parts has, if there is one. */
 export async function findOtherKey(
   place: Place,
   parts: readonly Pick<StoredObject, "name">[],
@@ -76,6 +79,7 @@ export async function findOtherKey(
     const chunks = objects.get(name)[Symbol.asyncIterator]();
     try {
       await chunks.next();
+      needed = NO_KEY;
     } catch (error) {
       if (!isMissingKeys(error) && (error as FileSystemError).code !== "damaged") throw error;
     } finally {
@@ -88,7 +92,8 @@ export async function findOtherKey(
 
 /** Explains why a backup is a full one. */
 export function describeRotation(oldKey: string): string {
-  return `The earlier backups need the old key ${oldKey}, so a full backup is made with the current key.`;
+  const state = oldKey === NO_KEY ? "are not encrypted" : `need the old key ${oldKey}`;
+  return `The earlier backups ${state}, so a full backup is made with the current key.`;
 }
 
 /**

@@ -4,7 +4,7 @@ import { type Clock, FileSystemError, systemClock } from "@quorate/runtime";
 import { ClusterError } from "../../cluster-error.ts";
 import { Catalog, type DatedObject, type StoredManifest } from "./catalog.ts";
 import { isoTime } from "./output.ts";
-import { findOtherKey, isMissingKeys, type Place } from "./place.ts";
+import { findOtherKey, isMissingKeys, NO_KEY, type Place } from "./place.ts";
 import { readManifest } from "./restore-point.ts";
 import { checkSectionPart } from "./verify-backups.ts";
 
@@ -48,7 +48,7 @@ export async function pruneBackups(
   const catalog = await Catalog.of(place.hasKeys ? place.reading : objects);
   // This also fails a job at its first run, while it has nothing to remove yet.
   const unread = verify && !place.hasKeys ? await catalog.newestFullParts() : [];
-  if (await findOtherKey(place, unread, "")) throw missingKeys();
+  if (await findOtherKey(place, unread, NO_KEY)) throw missingKeys();
   const hasPoints = catalog.startMs !== Infinity;
   const windowMs = Math.max(days * DAY_MS, hasPoints ? GRACE_MS : 0);
   // The state at the start of the period is in the last restore point before it.
