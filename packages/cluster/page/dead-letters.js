@@ -3,7 +3,7 @@ import { whole } from "./format.js";
 import { button, panel, table } from "./parts.js";
 import { authorization, tokenField } from "./token.js";
 
-/** @typedef {import("../src/app/job-routes.ts").LetterList["letters"]} Letters */
+/** @typedef {import("../src/gateway/administration/job-routes.ts").LetterList["letters"]} Letters */
 
 const MAX_TOPICS = 4;
 const LETTERS_PER_TOPIC = 5;

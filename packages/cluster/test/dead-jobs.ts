@@ -1,7 +1,7 @@
 import { createMessageQueue } from "@quorate/message-queue";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, onTestFinished } from "vitest";
-import { jobRoutes } from "../src/app/job-routes.ts";
+import { jobRoutes } from "../src/gateway/administration/job-routes.ts";
 import { createProblemServer } from "../src/gateway/http/problem-server.ts";
 import { backlogOf } from "../src/nodes/queue-backlog.ts";
 

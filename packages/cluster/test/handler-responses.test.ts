@@ -53,7 +53,7 @@ describe("a rejected write", () => {
 
 it.each([
   [{ statusCode: 401 }, 500],
-  [{ code: "unavailable" }, 500],
+  [{ code: "unavailable" }, 503],
   [{ statusCode: 404, expose: true }, 404],
   [{ statusCode: 413, code: "FST_ERR_CTP_BODY_TOO_LARGE" }, 413],
 ])("an error with %j gives %i, and its text goes to the client or the log", (fields, expected) => {
@@ -61,6 +61,6 @@ it.each([
   const log = { error: (_, { error }) => logged.push(error.message) };
   const error = Object.assign(new Error("key sk-1"), fields);
   const { status, body } = responseToError(error, { method: "GET", url: "/", log });
-  const isHidden = expected === 500;
+  const isHidden = expected >= 500;
   expect([status, body.includes("sk-1"), logged.length]).toEqual([expected, !isHidden, +isHidden]);
 });

@@ -83,8 +83,8 @@ describe("the first line of the status", () => {
   });
 
   it.each(healthRules())("gives a remedy for the alert $name", ({ name }) => {
-    expect(line({}, [{ rule: name, text: "x" }])).toMatch(
-      /^Degraded: x. (Check|Fix|Read|Free|Delete) /,
+    expect(line({}, [{ rule: name, subject: "n1", text: "x" }])).toMatch(
+      /^Degraded: x. (Check|Fix|Read|Free|Delete|Run) /,
     );
   });
 

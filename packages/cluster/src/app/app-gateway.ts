@@ -25,7 +25,7 @@ import type {
 } from "./gateway-context.ts";
 import { connectCoordination } from "../nodes/coordination.ts";
 import { holdRequests } from "./hold-requests.ts";
-import { jobRoutes } from "./job-routes.ts";
+import { jobRoutes } from "../gateway/administration/job-routes.ts";
 import { RequestedRestarts } from "./requested-restarts.ts";
 import { restartRoute } from "./restart-route.ts";
 import type { InstanceState, RestartTarget } from "./rolling-restart.ts";

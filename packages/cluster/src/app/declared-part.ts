@@ -19,7 +19,7 @@ import {
 import { MAX_BLOCKED_MS, startWatchdog, type WatchdogOptions } from "../supervisor/watchdog.ts";
 import { type ClusterPlan, hasRun, invalid } from "./cluster-plan.ts";
 import type { ProcessContext, Route, RouteRequest } from "./declaration.ts";
-import { openQueue } from "./open-queue.ts";
+import { openQueue } from "../nodes/open-queue.ts";
 import { recordingWrites } from "./request-writes.ts";
 import { restartOnRequest } from "./restart-requests.ts";
 import { startRun } from "./start-run.ts";

@@ -35,7 +35,7 @@ import {
 import type { StartOptions } from "./declaration.ts";
 import type { Development } from "./development-child.ts";
 import type { AppGateway } from "./gateway-context.ts";
-import { openQueue } from "./open-queue.ts";
+import { openQueue } from "../nodes/open-queue.ts";
 import { withoutParts } from "./stored-parts.ts";
 
 /** A cluster that runs on this machine. */

@@ -15,7 +15,7 @@ import {
 import type { FileFormat } from "../nodes/machines/cluster-file-schema.ts";
 import { escapeControls } from "../supervisor/terminal-text.ts";
 import { invalid } from "./cluster-plan.ts";
-import type { LetterList } from "./job-routes.ts";
+import type { LetterList } from "../gateway/administration/job-routes.ts";
 import type { ShownEntry } from "./store-routes.ts";
 
 type Flags = GatewayOptions & { readonly json?: true };

@@ -182,6 +182,12 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
     const prefix = isTransientLockError(error) ? "" : "the cluster is unavailable: ";
     return problem(503, prefix + messageOf(error));
   }
+  if (code === "unavailable") {
+    // Another library's message is not meant for the client.
+    logFailure(error, route);
+    const reason = "a dependency is unavailable; the server's log has the details";
+    return isRead ? problem(503, reason) : unknownOutcome(reason);
+  }
   if (error instanceof ClusterError) {
     if (CLIENT_ERROR_CODES.includes(error.code)) return problem(400, error.message);
     if (isRead) return problem(503, error.message);

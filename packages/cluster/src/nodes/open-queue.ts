@@ -1,6 +1,6 @@
+import type { QueueClient } from "@quorate/message-queue";
 import type { CleanupStack } from "@quorate/runtime/internal";
-import type { KnownNodes } from "../nodes/known-nodes.ts";
-import type { WithQueue } from "./declaration.ts";
+import type { KnownNodes } from "./known-nodes.ts";
 
 /** The gateway waits longer, so the service responds first. */
 const TIMEOUT_MS = 5_000;
@@ -9,7 +9,7 @@ const TIMEOUT_MS = 5_000;
 export async function openQueue(
   { transport, ids: nodes }: KnownNodes,
   cleanup: CleanupStack,
-): Promise<WithQueue> {
+): Promise<{ readonly queue: QueueClient }> {
   const { connectMessageQueue } = await import("@quorate/message-queue");
   const queue = connectMessageQueue({ nodes, timeoutMs: TIMEOUT_MS }, { transport });
   cleanup.add(() => queue.close());

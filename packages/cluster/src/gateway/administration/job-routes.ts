@@ -8,14 +8,13 @@ import {
 } from "@quorate/message-queue/internal";
 import { CleanupStack } from "@quorate/runtime/internal";
 import type { FastifyInstance } from "fastify";
-import { ChangeRejected } from "../cluster-error.ts";
-import { sendProblem } from "../gateway/http/answers.ts";
-import { DEAD_JOBS_PATH } from "../gateway/http/service-protocol.ts";
-import { partsOf } from "../gateway/part-status.ts";
-import type { ConnectedNodes } from "../nodes/connected-nodes.ts";
-import { QUEUE } from "../nodes/part-list.ts";
-import { invalid } from "./cluster-plan.ts";
-import { openQueue } from "./open-queue.ts";
+import { ChangeRejected, ClusterError } from "../../cluster-error.ts";
+import { sendProblem } from "../http/answers.ts";
+import { DEAD_JOBS_PATH } from "../http/service-protocol.ts";
+import { partsOf } from "../part-status.ts";
+import type { ConnectedNodes } from "../../nodes/connected-nodes.ts";
+import { QUEUE } from "../../nodes/part-list.ts";
+import { openQueue } from "../../nodes/open-queue.ts";
 
 /** The response of `GET /_cluster/jobs/dead`. */
 export interface LetterList {
@@ -74,7 +73,10 @@ export function jobRoutes(
     const parts = partsOf((await nodes.status()).nodes);
     const part = parts.find(({ name }) => name === QUEUE);
     if (!part && parts.length > 0)
-      throw invalid("this cluster has no queue, and so no jobs; declare it with `queue: true`");
+      throw new ClusterError(
+        "invalid-option",
+        "this cluster has no queue, and so no jobs; declare it with `queue: true`",
+      );
     if (part && !part.backlog && !deadLetters) {
       const problem = "the queue has no leader, or has not counted its dead letters yet";
       throw new ChangeRejected(`${problem}; try again, or name their topic with --dead-letters`);
@@ -83,7 +85,10 @@ export function jobRoutes(
     // Detects a request that names a dead-letter topic instead of the topic of the jobs.
     const origin = part?.backlog?.find((row) => row.deadLetterTopics?.includes(topic))?.topic;
     if (origin && !deadLetters && !part?.backlog?.some((row) => row.topic === topic))
-      throw invalid(`${topic} holds dead letters; name the topic of their jobs, such as ${origin}`);
+      throw new ClusterError(
+        "invalid-option",
+        `${topic} holds dead letters; name the topic of their jobs, such as ${origin}`,
+      );
     const searched = deadLetters ? [deadLetters] : [...new Set([`${topic}.dead`, ...counted])];
     const { queue } = await (opened ??= openQueue(nodes.known, cleanup));
     const jobs = queue.topic(topic, (await import("@quorate/message-queue")).bytes());
@@ -106,7 +111,10 @@ export function jobRoutes(
       async ({ query }, reply): Promise<LetterList> => {
         const limit = Number(query.limit ?? DEFAULT_LETTERS);
         if (limit > MAX_LETTERS)
-          throw invalid(`limit must be ${MAX_LETTERS} or less, not ${limit}`);
+          throw new ClusterError(
+            "invalid-option",
+            `limit must be ${MAX_LETTERS} or less, not ${limit}`,
+          );
         void reply.header("cache-control", "no-store");
         const { queue, searched, sources } = await open(query);
         const letters: ShownLetter[] = [];
