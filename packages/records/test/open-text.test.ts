@@ -68,12 +68,10 @@ describe("openText", () => {
     await expect(read(bytes.subarray(0, 30))).rejects.toMatchObject({ code: "invalid-input" });
   });
 
-  it.skipIf("createZstdDecompress" in zlib)(
-    "names the Node.js version that zstd needs",
-    async () => {
-      await expect(read(Buffer.from("28b52ffd", "hex"))).rejects.toThrow("needs Node.js 22.15");
-    },
-  );
+  it("reads zstd, or names the Node.js version that it needs", async () => {
+    const problem = "createZstdDecompress" in zlib ? /truncated|corrupt/ : "needs Node.js 22.15";
+    await expect(read(Buffer.from("28b52ffd", "hex"))).rejects.toThrow(problem);
+  });
 
   it("detects CR line ends, but not in a progress bar", async () => {
     expect((await read(Buffer.from("city\rRome\r"))).lineEnd).toBe("\r");

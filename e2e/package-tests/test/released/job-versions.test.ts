@@ -45,11 +45,12 @@ describe.each(releases("job-versions"))("MapReduce of $release", (recording) => 
     const stored = await storedData(recording);
     const record = readFileSync(join(stored, "record.json"));
     const writes: string[] = [];
-    const server = createServer(({ method, url }, response) => {
+    const server = createServer(({ method, url: target }, response) => {
+      const url = target!.replace(/[?&]x-id=\w+$/, ""); // The SDK names its operation.
       if (method !== "GET" && method !== "HEAD")
-        writes.push(`${method} ${url!.replace(/-r[\da-f]{16}/, "-RUN")}`);
+        writes.push(`${method} ${url.replace(/-r[\da-f]{16}/, "-RUN")}`);
       const listing = `<Contents><Key>out/_commit-1</Key><Size>${record.length}</Size></Contents>`;
-      const other = `<IsTruncated>false</IsTruncated>${listing}<ETag>"e"</ETag>`;
+      const other = `<Result><IsTruncated>false</IsTruncated>${listing}<ETag>"e"</ETag></Result>`;
       response.setHeader("etag", '"e"').end(url === "/data/out/_commit-1" ? record : other);
     });
     await once(server.listen(0, "127.0.0.1"), "listening");

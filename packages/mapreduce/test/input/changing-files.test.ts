@@ -65,10 +65,15 @@ describe.each(["out", "out/part-*", "."])("a job that reads %s while out is repl
     await expect(planning).rejects.toThrow("was replaced while its files were being listed");
   });
 
-  it.skipIf(path.includes("*"))("finds the new result between the two renames", async () => {
+  it("finds the new result between the two renames, or fails", async () => {
     const root = dirname(fileWith(".out.replacing", '{"job":"new"}'));
     writeResult(`${root}/.out.new.old`, "old", 1);
     writeResult(`${root}/.out.new.new`, "new", 2);
-    expect(await textLines(`${root}/${path}`).splits({ splitBytes: 1e6 })).toHaveLength(2);
+    const planning = textLines(`${root}/${path}`).splits({ splitBytes: 1e6 });
+    const found = await planning.then(
+      ({ length }) => length,
+      ({ code }) => code,
+    );
+    expect(found).toBe(path.includes("*") ? "invalid-input" : 2);
   });
 });

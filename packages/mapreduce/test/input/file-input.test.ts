@@ -178,16 +178,14 @@ describe("compressed files", () => {
   const zstd = (input: Uint8Array): Buffer => {
     return execFileSync("zstd", ["-c"], { input, maxBuffer: 1e8 });
   };
-  const hasZstd = "createZstdDecompress" in zlib && !spawnSync("zstd", ["--version"]).error;
+  const hasZstd = !spawnSync("zstd", ["--version"]).error;
   const compressions: [string, string, (input: Uint8Array) => Buffer][] = [
     ["gzip", ".gz", (input) => zlib.gzipSync(input)],
-    ["zstd", ".zst", zstd],
   ];
+  if ("createZstdDecompress" in zlib) compressions.push(["zstd", ".zst", zstd]);
 
   describe.each(compressions)("%s", (name, extension, compress) => {
-    beforeEach(({ skip }) =>
-      skip(name === "zstd" && !hasZstd, "needs the zstd command and Node.js 22.15"),
-    );
+    beforeEach(({ skip }) => skip(name === "zstd" && !hasZstd, "needs the zstd command"));
 
     it("is detected by name or content, and read as one split", async () => {
       const disk = diskWith({ [`/a${extension}`]: compress(plain), "/b": compress(plain) });
