@@ -8,7 +8,6 @@ packages:
   - docs/playground
 # Each script installs the part of the workspace that it needs.
 verifyDepsBeforeRun: false
-nodeVersion: 22.19.0
 # An install from a git URL installs the root's devDependencies, so these list only the build tools.
 # The other tools belong to packages in tools/, and are linked to the root.
 publicHoistPattern:
@@ -47,9 +46,12 @@ allowBuilds:
   protobufjs: false
   zeromq: false
 catalog:
-  "@types/node": ^20.19.0
-  "@vitest/coverage-v8": ^4.1.12
-  fast-check: ^4.10.2
-  turbo: ^2.11.0
-  typescript: ^7.0.2
-  vitest: ^4.1.12
+  "@types/node": ^26.6.13
+  "@vitest/coverage-v8": ^5.1.2
+  fast-check: ^5.0.1
+  turbo: ^2.11.20
+  typescript: ^7.1.2
+  vitest: ^5.1.2
+permissions:
+  prisma:
+    skills: false

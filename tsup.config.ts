@@ -28,7 +28,7 @@ export default defineConfig(() => {
   const common: Options = {
     entry,
     format: "esm",
-    target: "node20",
+    target: "node26",
     removeNodeProtocol: false,
     silent: true,
     esbuildPlugins: [

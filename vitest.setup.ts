@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 // oxlint-disable-next-line import/no-unassigned-import -- it must run once per worker, not per file
 import "./tools/test-runner/src/flat-equality.ts";
 

@@ -1,4 +1,4 @@
-import { type Checker, type Symbol, SymbolFlags } from "typescript/unstable/sync";
+import { type Checker, type Symbol, SymbolFlags } from "typescript/sync";
 import { markdownTable } from "./markdown-table.ts";
 import type { DocumentedExport } from "./public-surface.ts";
 

@@ -1,13 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import {
-  API,
-  type Checker,
-  type Project,
-  type Symbol,
-  SymbolFlags,
-} from "typescript/unstable/sync";
+import { API, type Checker, type Project, type Symbol, SymbolFlags } from "typescript/sync";
 import {
   documentedEntryPoints,
   isInternal,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Action, InvalidRunError } from "../src/consensus/model/action.ts";
 import type { Cluster } from "../src/consensus/model/cluster.ts";

@@ -1,5 +1,5 @@
-import { ModifierFlags } from "typescript/unstable/ast";
-import { type Checker, SignatureKind, type Symbol, type Type } from "typescript/unstable/sync";
+import { ModifierFlags } from "typescript/ast";
+import { type Checker, SignatureKind, type Symbol, type Type } from "typescript/sync";
 
 /** A value that an app can obtain from an entry point. */
 interface Value {

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, realpathSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { publicPackages, ROOT, type WorkspacePackage } from "@quorate/packaging/workspace";
-import { API, type Project } from "typescript/unstable/sync";
+import { API, type Project } from "typescript/sync";
 import { run } from "./command.ts";
 import { exportResults } from "./export-results.ts";
 

@@ -21,7 +21,7 @@ export function createExampleDirectory(): Promise<string> {
 export async function runExample({ code, language }: Example): Promise<CommandResult> {
   const cwd = await createExampleDirectory();
   try {
-    const { code: javascript } = await transform(code, { loader: language, target: "node20" });
+    const { code: javascript } = await transform(code, { loader: language, target: "node26" });
     await writeFile(join(cwd, "example.mjs"), await withOwnPorts(javascript));
     const options = { cwd, timeoutMs: EXAMPLE_TIMEOUT_MS, env: await ownPort() };
     return await run(process.execPath, ["example.mjs"], options);

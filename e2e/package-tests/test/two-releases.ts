@@ -39,7 +39,7 @@ async function bundle(program, root, outfile) {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     nodePaths: ["kv", "message-queue"].map((name) => join(ROOT, "packages", name, "node_modules")),
     plugins: [{ name: "sources", setup: (it) => it.onResolve({ filter: /^@quorate\// }, resolve) }],
   });

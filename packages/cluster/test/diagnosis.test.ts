@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
 import { VirtualClock } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { sampleOf } from "../src/gateway/administration/health-sample.ts";
 import { PageStates } from "../src/gateway/administration/page-state.ts";

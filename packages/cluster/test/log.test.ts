@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { setLogger } from "@quorate/runtime";
 import { inspect } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { boundLoads, createRing } from "../src/index.ts";
 import { ALL, names } from "./all-algorithms.ts";

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import xxhash from "xxhash-wasm";
 import { md5 } from "../src/hash/md5.ts";

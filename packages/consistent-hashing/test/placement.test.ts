@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createRing, fromJSON, type Locator } from "../src/index.ts";
 import { ALGORITHMS, ALL, COMPATIBLE, type Create, keys, names } from "./all-algorithms.ts";

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createRing, fromJSON, type LocatorState } from "../src/index.ts";
 import { ALGORITHMS, ALL, keys, names } from "./all-algorithms.ts";

@@ -21,7 +21,7 @@ function codeBlocks(path: string, language = "ts fragment"): string[] {
 async function start(source: string, env: Record<string, string>, cwd = PACKAGE) {
   const { code } = await transform(source.replaceAll('"quorate/', '"@quorate/'), {
     loader: "ts",
-    target: "node20",
+    target: "node26",
     tsconfigRaw: { compilerOptions: { experimentalDecorators: true } },
   });
   const child = spawn(process.execPath, ["--input-type=module"], {

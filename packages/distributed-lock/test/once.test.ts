@@ -1,5 +1,5 @@
 import { seededRandom } from "@quorate/runtime";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { CompletedTicks, REMEMBERED_TICKS } from "../src/core/completed-ticks.ts";
 import { createLocks } from "../src/index.ts";

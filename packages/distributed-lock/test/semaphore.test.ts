@@ -1,5 +1,5 @@
 import { setImmediate as settle } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createLocks, FencedResource, type HeldLock, type Semaphore } from "../src/index.ts";
 import { StoreError } from "../src/store/store-error.ts";

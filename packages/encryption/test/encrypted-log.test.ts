@@ -1,7 +1,7 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { lives, Machine } from "@quorate/test-kit/crashing-machine";
 import { openWal } from "@quorate/wal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { EncryptedFileSystem, secretKey } from "../src/index.ts";
 

@@ -1,5 +1,5 @@
 import { withPrefix } from "@quorate/kv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createReadStream } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { lengthOf, piecesToMerge } from "../src/core/entries.ts";

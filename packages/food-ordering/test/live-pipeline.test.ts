@@ -1,5 +1,5 @@
 import { type Crash, fromArray, MemorySink, runForTest } from "@quorate/stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   MAX_DISHES,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command, Compare, Operation, SortTarget } from "../src/index.ts";
 
 /** Few keys, so that operations collide. Some are prefixes of others. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeWatchEvents } from "../src/watch/watch-event.ts";
 import type { KeyValue } from "../src/index.ts";
 import type { WatchMessage } from "../src/watch/watch-message.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ALL_KEYS, type Command, KvStateMachine } from "../src/index.ts";
 import { MemoryEngine } from "../src/engine/memory-engine.ts";

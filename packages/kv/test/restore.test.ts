@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ALL_KEYS, type KvClient, KvStateMachine, MAX_REQUEST_BYTES, utf8 } from "../src/index.ts";
 import { LmdbEngine } from "../src/lmdb/index.ts";

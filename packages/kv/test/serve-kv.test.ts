@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { encodeCommand, MAX_LEASE_TTL_SECONDS, put } from "../src/index.ts";
 import { COMMAND_ERROR_CODES } from "../src/kv-error.ts";

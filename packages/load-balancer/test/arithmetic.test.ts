@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { CircuitBreaker } from "../src/core/circuit-breaker.ts";
 import { Gradient2 } from "../src/core/gradient2.ts";

@@ -1,5 +1,5 @@
 import { createRing } from "@quorate/consistent-hashing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { Fleet } from "../src/core/fleet.ts";
 import { HashingChooser } from "../src/core/policies/hashing.ts";

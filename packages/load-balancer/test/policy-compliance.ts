@@ -1,5 +1,5 @@
 import { seededRandom } from "@quorate/runtime";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Fleet } from "../src/core/fleet.ts";
 import type { Chooser, KeyedChooser, Policy } from "../src/core/policy.ts";

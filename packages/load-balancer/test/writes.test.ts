@@ -1,6 +1,6 @@
 import type { RequestListener, ServerResponse } from "node:http";
 import { type Clock, seededRandom, systemClock } from "@quorate/runtime";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Agent, type Dispatcher, fetch } from "undici";
 import { expect, it, onTestFinished } from "vitest";
 import { createProxyHandler } from "../src/http/index.ts";

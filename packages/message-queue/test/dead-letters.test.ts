@@ -1,5 +1,5 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeHeaders } from "../src/client/messages.ts";
 import { QueueClient } from "../src/client/queue-client.ts";

@@ -1,5 +1,5 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { QueueClient } from "../src/client/queue-client.ts";

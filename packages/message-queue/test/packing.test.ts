@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { captureForPacking, pack, Pieces, unpack, unpackInSteps } from "../src/packing.ts";
 import { upTo } from "./fixtures.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Partitioners } from "kafkajs";
 import { describe, expect, it } from "vitest";
 import { partitionFor } from "../src/client/messages.ts";

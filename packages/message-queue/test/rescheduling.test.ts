@@ -1,5 +1,5 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { captureState } from "../src/backup/captured-state.ts";
 import { queueBackup } from "../src/backup/queue-backup.ts";

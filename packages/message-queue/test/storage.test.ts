@@ -1,6 +1,6 @@
 import { systemClock } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { keyOf } from "../src/core/state.ts";
 import { recordsOf } from "../src/records.ts";

@@ -1,5 +1,5 @@
 import { seededRandom } from "@quorate/runtime";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Ballot } from "../src/index.ts";
 import { BallotSource } from "../src/core/ballot-source.ts";

@@ -1,5 +1,5 @@
 import { createEntry } from "@quorate/replication/internal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeMembership } from "../src/log/core/configuration.ts";
 import {

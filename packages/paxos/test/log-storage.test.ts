@@ -1,7 +1,7 @@
 import { createEntry, type Entry } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Ballot } from "../src/index.ts";
 import { Write } from "../src/core/persistence.ts";

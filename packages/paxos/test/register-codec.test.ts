@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeFrame, encodeFrame } from "../src/register/core/codec/frame-codec.ts";
 import type { Frame } from "../src/register/core/frame.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { KeptState } from "../src/register/core/kept-state.ts";
 import type { KeyState } from "../src/register/core/register-record.ts";

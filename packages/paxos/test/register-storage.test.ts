@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { FileSystemError, integerBetween, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { subsetsOf } from "@quorate/test-kit/ledger";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { NO_BALLOT } from "../src/core/ballot.ts";
 import { Write } from "../src/core/persistence.ts";

@@ -1,6 +1,6 @@
 import { FileSystemError, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type AcceptorState, UNTOUCHED } from "../src/core/acceptor-state.ts";
 import { flexibleQuorums, majorityQuorums, WalSynodStorage } from "../src/index.ts";

@@ -1,5 +1,5 @@
 import { seededRandom } from "@quorate/runtime";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { drawQuorums } from "../sim/drawn-quorums.ts";
 import { ObservedSynodCluster, SynodSafety } from "../sim/synod-safety.ts";

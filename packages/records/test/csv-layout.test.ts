@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { chunkSource } from "../src/byte-source.ts";
 import { csvRows, readRecords } from "../src/index.ts";

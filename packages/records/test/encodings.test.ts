@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { csvRows, readRecords, textLines } from "../src/index.ts";
 import { TextReading } from "../src/text-reading.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { DecodedArray, SchemaElement } from "hyparquet";
 import { type ColumnDecoder, convertValues, PARSERS } from "../src/parquet/convert-values.ts";
 

@@ -1,6 +1,6 @@
 import { fromJSON, type LocatorState } from "@quorate/consistent-hashing";
 import { systemClock } from "@quorate/runtime";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { createEntry, type Entry } from "../src/core/entry.ts";
 import { EntryList } from "../src/core/entry-list.ts";

@@ -1,5 +1,5 @@
 // oxlint-disable unicorn/no-array-reverse -- These tests are about changing arrays in place.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { HashedTransaction } from "../src/replicate/call-log/hashed-transaction.ts";
 import { runQuery } from "../src/replicate/run-action.ts";

@@ -1,6 +1,6 @@
 import { type File, type FileSystem, FileSystemError } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createSimulation, type DiskOptions, type SimulatedNode } from "../src/index.ts";
 

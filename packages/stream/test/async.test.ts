@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   type AsyncMapOptions,

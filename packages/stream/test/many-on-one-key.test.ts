@@ -1,5 +1,5 @@
 // Above 64 entries, a key's timers, sessions and waiting records use other code than below.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import {
   boundedDisorder,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { SmallCopies } from "../src/core/state/small-copy.ts";
 import { v8Codec } from "../src/v8-codec.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { keyGroup, subtaskOfGroup } from "../src/core/state/key-groups.ts";
 import { keyedLayer, restoreKeyed } from "../src/core/state/keyed-layers.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { FRAME, type FrameKind } from "../src/session/frame.ts";
 import { FrameDecoder } from "../src/tcp/frame-decoder.ts";

@@ -1,5 +1,5 @@
 import { intentOf, lives, Machine } from "@quorate/test-kit/crashing-machine";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { openWal } from "../src/index.ts";
 

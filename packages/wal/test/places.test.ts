@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { openWal, type Wal } from "../src/index.ts";
 import { open, pauseNext } from "./disk.ts";

@@ -30,7 +30,7 @@ export async function withBundle<R>(
       bundle: true,
       platform: "node",
       format: "esm",
-      target: "node20",
+      target: "node26",
       conditions: ["@quorate/source"],
       banner: { js: REQUIRE },
       plugins: mutant ? [planting(mutant)] : [],

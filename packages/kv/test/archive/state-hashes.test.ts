@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { KvStateMachine } from "../../src/index.ts";
 import { StateHash } from "../../src/store/state-hash.ts";

@@ -1,5 +1,5 @@
 import type { SinkWriter } from "@quorate/stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type KvClient, scan, utf8, withPrefix } from "../../src/index.ts";
 import { type LocalKv, startLocalKv } from "../../src/local/index.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type KvClient } from "../../src/index.ts";
 import { type LocalKv, startLocalKv } from "../../src/local/index.ts";

@@ -1,6 +1,6 @@
 import { seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import {
   type DnsResolver,

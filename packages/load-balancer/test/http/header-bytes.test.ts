@@ -1,6 +1,6 @@
 import { createServer } from "node:http";
 import { connect, type Socket } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { routeUpgrades } from "../../src/http/index.ts";
 import { listen, proxied, rawResponse, rawServer } from "./proxied.ts";

@@ -47,7 +47,7 @@ export async function packageJob(
       write: false,
       platform: "node",
       format: "esm",
-      target: "node20",
+      target: "node26",
       conditions: isSource ? ["@quorate/source"] : [],
       external: NOT_FOR_TASKS,
       banner: { js: BUNDLE_HEADER + COMMONJS_GLOBALS + RESERVE_STDOUT_SOURCE },

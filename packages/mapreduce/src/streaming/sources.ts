@@ -34,14 +34,12 @@ export function localSourcePaths(source: number, conf: JobConf): string[] {
   const isOnly = ["", ".paths"].every((key) => !conf.get(`quorate.source.${source}${key}`));
   // Hadoop joins the absolute URIs with commas, and escapes commas and backslashes in them.
   const uris = conf.get("mapreduce.input.fileinputformat.inputdir")?.match(/(\\.|[^,])+/g) ?? [];
-  return (
-    uris
-      .map((uri) => uri.replace(/\\(.)/g, "$1"))
-      .filter((uri) => uri.startsWith("file:") && (isOnly || matchesSource(source, conf, uri)))
-      .map((uri) => parseHadoopPath(uri).path)
-      // Hadoop's globs also match directories.
-      .map((path) => (existsSync(path) ? path : `${path}{,/**}`))
-  );
+  return uris
+    .map((uri) => uri.replace(/\\(.)/g, "$1"))
+    .filter((uri) => uri.startsWith("file:") && (isOnly || matchesSource(source, conf, uri)))
+    .map((uri) => parseHadoopPath(uri).path)
+    // Hadoop's globs also match directories.
+    .map((path) => (existsSync(path) ? path : `${path}{,/**}`));
 }
 
 function matchesSource(source: number, conf: JobConf, uri: string): boolean {

@@ -1,6 +1,6 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import * as zlib from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { customInput } from "../../src/input/custom-input.ts";
 import type { Input } from "../../src/input/input.ts";

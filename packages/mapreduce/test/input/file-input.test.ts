@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { Readable } from "node:stream";
 import * as zlib from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { customInput } from "../../src/input/custom-input.ts";
 import { fixedRecords } from "../../src/input/fixed-records.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { minimatch } from "minimatch";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Disk } from "../../src/disk/disk.ts";

@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { uint } from "../../src/codec/numbers.ts";
 import { bytes } from "../../src/codec/bytes.ts";

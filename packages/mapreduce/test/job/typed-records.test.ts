@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
 import { defineChain, defineMapJob, runJob, textLines, typedRecords } from "../../src/index.ts";
 import { streamingMap } from "../../src/streaming/index.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { descending } from "../../src/codec/tuple.ts";
 import { float64 } from "../../src/codec/numbers.ts";

@@ -1,6 +1,6 @@
 import { gunzipSync } from "node:zlib";
 import { execFileSync, spawnSync } from "node:child_process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { csvOutput, type CsvOutputOptions, type CsvValue } from "../../src/output/csv-output.ts";
 import type { Output } from "../../src/output/output.ts";

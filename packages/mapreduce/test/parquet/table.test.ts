@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readParquet } from "@quorate/records/parquet";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { defineMapJob, partitionedDirectories, runJob, textFiles } from "../../src/index.ts";
 import { parquetFiles, parquetOutput } from "../../src/parquet/index.ts";

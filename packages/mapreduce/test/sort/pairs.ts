@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Merge } from "../../src/sort/merge.ts";
 import { mergeRuns } from "../../src/sort/merge-runs.ts";
 import { TaskMemory } from "../../src/task/task-memory.ts";

@@ -1,5 +1,5 @@
 import { seededRandom } from "@quorate/runtime";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { uint } from "../../src/codec/numbers.ts";
 import { GroupFold } from "../../src/sort/group-fold.ts";

@@ -1,5 +1,5 @@
 import { PassThrough, Readable, Writable } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { descending } from "../../src/codec/tuple.ts";
 import { float64, uint } from "../../src/codec/numbers.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { float64, json, type MapReduceError, tuple, uint, utf8 } from "../../src/index.ts";
 import { type Outcome } from "../task/run-by-hand.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { append, encoded, fail, LONG, ONE_KEY, run, type Program } from "./table-programs.ts";
 

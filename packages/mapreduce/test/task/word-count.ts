@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { float64 } from "../../src/codec/numbers.ts";
 import { utf8 } from "../../src/codec/text.ts";
 import { textLines } from "../../src/input/text-input.ts";

@@ -7,7 +7,7 @@ import type { Operation, OperationDetails, TraceHeaders } from "./operations.ts"
  * check `hasSubscribers` first, so that an unobserved operation allocates nothing.
  */
 export class OperationChannel<Name extends keyof OperationDetails> {
-  readonly #channel: TracingChannel<unknown, object> | undefined;
+  readonly #channel: TracingChannel<object, object> | undefined;
 
   constructor(name: Name) {
     this.#channel = diagnostics?.tracingChannel(`quorate:${name}`);

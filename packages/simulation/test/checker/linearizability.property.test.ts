@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { checkLinearizability, type Model, type Operation } from "../../src/checker/index.ts";
 import { isLinearizableByBruteForce, linearizableHistory, corrupted } from "./random-history.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Invocation, Model, Operation } from "../../src/checker/index.ts";
 
 /** The random choices for one operation of a linearizable execution. */

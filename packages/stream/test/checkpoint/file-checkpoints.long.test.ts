@@ -1,6 +1,6 @@
 import { FileSystemError, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fileCheckpoints } from "../../src/index.ts";
 import { incarnation, State } from "./keyed-state.ts";

@@ -1,5 +1,5 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { readLayer } from "../../src/checkpoint/read-layers.ts";
 import { mergeLayers } from "../../src/checkpoint/merge-keyed.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { restoreKeyed } from "../../src/core/state/keyed-layers.ts";
 import { KeyedRows } from "../../src/core/state/keyed-rows.ts";
 import type { CheckpointLayer, OperatorLayer } from "../../src/core/state/layer.ts";

@@ -1,5 +1,5 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { filesSource, textLines } from "../../src/connectors/files/index.ts";
 import {

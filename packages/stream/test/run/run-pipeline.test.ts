@@ -1,5 +1,5 @@
 import { VirtualClock } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import {
   type CheckpointStore,

@@ -1,5 +1,5 @@
 import { pick, seededRandom } from "@quorate/runtime";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   type Batch,

@@ -22,7 +22,7 @@ export async function toCommonJs(code: string, isEntryPoint: boolean): Promise<s
     sourcefile: path,
     format: "cjs",
     platform: "node",
-    target: "node20",
+    target: "node26",
     define: { "import.meta.url": "importMetaUrl" },
     banner: '"use strict";',
     footer: isEntryPoint ? PLAIN_EXPORTS : "",

@@ -1,6 +1,6 @@
 import { type FileSystem, FileSystemError, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert } from "vitest";
 import { type Call, LogModel, make, type ModelledWal, stateOf } from "./log-model.ts";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type KafkaProgramOptions, kafkaSource, runOnKafka } from "@quorate/stream/kafka";
 import { lmdbState } from "@quorate/stream/lmdb";
 import { noKafka } from "@quorate/servers";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Broker } from "./broker.ts";
 import { type Command, digestOf, SHAPES, shapesPipeline, stateOf } from "./state-shapes.ts";

@@ -1,5 +1,5 @@
 import { compatibilityPartitioner } from "@platformatic/kafka";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { partitionOf } from "../../../src/connectors/kafka/partitioner.ts";
 

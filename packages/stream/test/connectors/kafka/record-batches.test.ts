@@ -1,5 +1,5 @@
 import { createRecordsBatch, NumericMap, Reader, readRecordsBatches } from "@platformatic/kafka";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { batchesIn, recordsOf } from "../../../src/connectors/kafka/kafka-record.ts";
 import { encodeBatch } from "../../../src/connectors/kafka/produce-api.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { Repartition, type Sent } from "../../../src/connectors/kafka/tasks/repartition.ts";
 import type { Channel } from "../../../src/core/channel.ts";

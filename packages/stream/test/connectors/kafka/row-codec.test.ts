@@ -1,5 +1,5 @@
 import { deserialize, serialize } from "node:v8";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { rowCodec } from "../../../src/connectors/kafka/tasks/row-codec.ts";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import pg from "pg";
 import { describe, expect, expectTypeOf, it } from "vitest";
 import type { Source } from "../../../src/connector.ts";

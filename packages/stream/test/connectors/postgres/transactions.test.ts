@@ -1,5 +1,5 @@
 import { EventEmitter } from "node:events";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ClientBase, Pool } from "pg";
 import { describe, expect, it } from "vitest";
 import { inTransaction, writeNamed } from "../../../src/connectors/postgres/transactions.ts";

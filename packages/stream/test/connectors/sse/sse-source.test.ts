@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { systemClock } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { eventsOf } from "../../../src/connectors/sse/connection.ts";
 import { sseSource, type SseSourceOptions } from "../../../src/connectors/sse/index.ts";

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { Readable, Writable } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { jsonLines, linesSource } from "../../../src/connectors/lines/index.ts";
 import { iterableSource, webSink, writableSink } from "../../../src/connectors/streams/index.ts";
