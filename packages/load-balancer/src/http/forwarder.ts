@@ -255,7 +255,7 @@ export class Forwarder {
       upgrade: protocol === undefined ? undefined : offer,
     });
     exchange.index = this.#inFlight.push(exchange) - 1;
-    this.#dispatcher.dispatch(options, exchange);
+    this.#dispatcher.dispatch(options, exchange as object);
   }
 
   /**

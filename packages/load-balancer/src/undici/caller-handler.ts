@@ -35,7 +35,7 @@ export function isWrappedByUndici7(handler: Dispatcher.DispatchHandler): boolean
 }
 
 /** With both interfaces, the controller's wins as in undici, unless that would lose a callback. */
-function isModern(handler: Dispatcher.DispatchHandler): boolean {
+function isModern(handler: Dispatcher.DispatchHandler & Partial<RawHandler>): boolean {
   if (!handler.onConnect) {
     const awaitsLegacyCall =
       "onHeaders" in handler || "onComplete" in handler || "onUpgrade" in handler;

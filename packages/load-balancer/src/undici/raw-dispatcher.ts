@@ -36,7 +36,7 @@ export function acceptingRawHandlers(interceptors: Interceptor[]): Interceptor[]
   const adapter: Interceptor = (dispatch) => (request, handler) =>
     dispatch(
       request,
-      handler.onConnect && !handler.onRequestStart
+      "onConnect" in handler && !handler.onRequestStart
         ? new DualHandler(handler as RawHandler, false)
         : handler,
     );
