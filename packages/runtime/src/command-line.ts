@@ -16,8 +16,8 @@ interface Jiti {
 
 /**
  * Imports a user's module with `import()`, and falls back to the transpiler jiti for TypeScript
- * that this cannot load. Node.js strips types from version 22.18, but compiles no enums and
- * resolves no imports without an extension.
+ * that this cannot load. Node.js strips types, but compiles no enums and resolves no
+ * imports without an extension.
  *
  * @param loadJiti Pass `() => import("jiti")`, so that only the calling package depends on jiti.
  */
@@ -57,14 +57,13 @@ function importNatively(url: string): Promise<unknown> {
  * module's own code. Such a file therefore goes straight to jiti.
  */
 function isStrippedAsCommonJs(url: string): boolean {
-  if (!Reflect.get(process.features, "typescript") || !/^file:.*\.c?ts$/.test(url)) return false;
+  if (!process.features.typescript || !/^file:.*\.c?ts$/.test(url)) return false;
   // A loader such as ts-node registers the extension, and converts the file itself.
   const hasLoader = ".ts" in nodeModule.createRequire(url).extensions;
   if (hasLoader) return false;
   if (url.endsWith(".cts")) return true;
   try {
-    // Every version that strips types by default has this function.
-    const manifest: string = Reflect.get(nodeModule, "findPackageJSON")(url);
+    const manifest = nodeModule.findPackageJSON(url)!;
     return JSON.parse(readFileSync(manifest, "utf8")).type === "commonjs";
   } catch {
     return false; // Without a package.json, Node.js detects the format.

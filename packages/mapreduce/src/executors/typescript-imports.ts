@@ -89,8 +89,7 @@ function mayImportOnlyTypes(code: string): boolean {
 
 /** Whether Node.js itself strips this file's types, and no other loader may be installed. */
 function isStrippedByNode(url: string): boolean {
-  if (!Reflect.get(process.features, "typescript") || !/^file:.*\.m?ts($|\?)/.test(url))
-    return false;
+  if (!process.features.typescript || !/^file:.*\.m?ts($|\?)/.test(url)) return false;
   const hasLoader = hasPreload() || ".ts" in nodeModule.createRequire(url).extensions;
   return !hasLoader;
 }
@@ -98,6 +97,6 @@ function isStrippedByNode(url: string): boolean {
 function isEsModule(url: string): boolean {
   const { pathname } = new URL(url);
   if (!/\.[jt]s$/.test(pathname)) return /\.m[jt]s$/.test(pathname);
-  const manifest: string = Reflect.get(nodeModule, "findPackageJSON")(url);
+  const manifest = nodeModule.findPackageJSON(url)!;
   return JSON.parse(readFileSync(manifest, "utf8")).type === "module";
 }

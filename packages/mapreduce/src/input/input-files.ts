@@ -226,9 +226,12 @@ function isWithin(path: string, directory: string): boolean {
 
 /** `glob.set` has the segments of each alternative in braces. */
 function mayMatchBelow(glob: Minimatch, directory: string[]): boolean {
-  return glob.set.some(
-    (segments) =>
-      (segments.length > directory.length || segments.includes(GLOBSTAR)) &&
-      glob.matchOne(directory, segments, true),
-  );
+  return glob.set.some((segments) => {
+    for (const [depth, segment] of segments.entries()) {
+      const name = directory[depth];
+      if (name === undefined || segment === GLOBSTAR) return true;
+      if (typeof segment === "string" ? segment !== name : !segment.test(name)) return false;
+    }
+    return false;
+  });
 }

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options/internal";
 import type { MessagePort } from "node:worker_threads";
 import { Worker as Thread } from "node:worker_threads";
 import { type Clock, pause } from "@quorate/runtime";
@@ -56,7 +57,7 @@ export class ThreadHandle implements SubtaskHandle {
     });
     let reason = "it exited unexpectedly";
     this.#thread.on("message", (event: ThreadEvent) => this.#onEvent(event));
-    this.#thread.on("error", (error) => (reason = error.message));
+    this.#thread.on("error", (error) => (reason = messageOf(error)));
     this.#thread.on("exit", (code) => {
       this.#hasExited = true;
       const message = `the thread of subtask ${data.subtask} died: ${reason} (exit code ${code})`;
