@@ -24,7 +24,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npx -y pnpm@12 test
   changeset:
     name: a changeset for what users notice
@@ -37,7 +37,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       # It compares with a local branch of that name.
       - run: git branch --force main origin/main
       - run: npx -y pnpm@12 changeset status --since=main

@@ -22,6 +22,19 @@ jobs:
         with:
           fetch-depth: 0 # For the commits in .ci/passed.tsv, and to build earlier releases.
       - run: git config --global --add safe.directory '*'
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.27"
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       - uses: mamba-org/setup-micromamba@v2
       - run: bash .ci/run ${PART:+"$PART"}
         env:

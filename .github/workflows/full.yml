@@ -17,7 +17,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - id: list
         run: |
           parts=$(node tools/test-runner/src/ci/main.ts parts)

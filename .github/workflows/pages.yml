@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - id: site
         uses: actions/configure-pages@v6
       - run: npx -y pnpm@12 docs:build

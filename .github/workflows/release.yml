@@ -42,7 +42,7 @@ jobs:
       # Without registry-url, which would configure a placeholder as the registry's token.
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       # changesets calls pnpm by its name. pnpm exchanges the job's ID token for one of npm, which
       # trusts this file by its name: see "Releases" in docs/ci-and-releases.md before you rename it.
       - run: npm install --global pnpm@12

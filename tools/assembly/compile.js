@@ -11,7 +11,7 @@ import binaryen from "binaryen";
 
 const MEMORY = ["--importMemory", "--noExportMemory", "--memoryBase", "8"];
 const OPTIONS = ["-O3", "--noAssert", "--runtime", "stub", "--enable", "simd", ...MEMORY];
-/** The WebAssembly features that Node.js 20 supports. */
+/** The WebAssembly features that the programs use. */
 const { SIMD128, BulkMemory, BulkMemoryOpt, MutableGlobals } = binaryen.Features;
 const FEATURES = SIMD128 | BulkMemory | BulkMemoryOpt | MutableGlobals;
 /** Functions with up to this many nodes are inlined, which makes the code 10% faster. */

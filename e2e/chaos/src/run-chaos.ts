@@ -163,7 +163,6 @@ async function injectFaults(
     counts[name] = (counts[name] ?? 0) + 1;
     listener.onFault(name);
   };
-  // Avoid AbortSignal.timeout in AbortSignal.any: Node 20 may garbage-collect it before it fires.
   const controller = new AbortController();
   setMaxListeners(0, controller.signal); // every client listens to this signal
   const stop = (): void => controller.abort();

@@ -7,7 +7,7 @@ const TIMEOUT_MS = 120_000;
 
 const TSCONFIG = {
   compilerOptions: {
-    target: "es2023",
+    target: "esnext",
     module: "nodenext",
     types: ["node"],
     typeRoots: [join(ROOT, "node_modules/@types")],

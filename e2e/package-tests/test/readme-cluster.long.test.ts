@@ -140,7 +140,7 @@ async function replicate(options) {
     const cwd = await createExampleDirectory();
     onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
     writeFileSync(join(cwd, "counter.mjs"), code);
-    const commands = [...guide.matchAll(/^npx tsx counter\.mts (.+)$/gm)];
+    const commands = [...guide.matchAll(/^node counter\.mts (.+)$/gm)];
     expect(commands).toHaveLength(3);
     return { cwd, commands: commands.map(([, args]) => ["counter.mjs", ...args.split(" ")]) };
   }
@@ -222,8 +222,7 @@ api.put("/expired/*", (c) =>
     cwd = await createExampleDirectory();
     const [{ code }] = examplesIn(readFileSync(join(ROOT, "packages/cluster/README.md"), "utf8"));
     writeFileSync(join(cwd, "hotel.ts"), code.replace(/^(?=const hotel =)/m, EXPIRED_LOCKS));
-    const loader = process.features.typescript ? [] : ["--import", "@oxc-node/core/register"];
-    const args = [...loader, "hotel.ts", "up", "--port", "0"];
+    const args = ["hotel.ts", "up", "--port", "0"];
     up = spawn(process.execPath, args, { cwd, stdio: ["ignore", "pipe", "inherit"] });
     const { value } = await createInterface(up.stdout)[Symbol.asyncIterator]().next();
     origin = /^hotel is up at (http:\S+)\/ /.exec(value)?.[1];

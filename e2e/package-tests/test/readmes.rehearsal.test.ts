@@ -11,8 +11,6 @@ import { WorkspaceCopy } from "../src/workspace-copy.ts";
 const TIMEOUT_MS = 900_000;
 const INSTRUCTION = /[Ss]ave this as `(.+?)` and run `(.+?)`/;
 const READMES = publicPackages().map(({ name }) => `packages/${name}/README.md`);
-// Accepts the download that `npx tsx` asks a terminal about.
-process.env["npm_config_yes"] = "true";
 
 let directory;
 let clone;

@@ -204,7 +204,7 @@ describe("a release to a registry on loopback", { timeout: TIMEOUT_MS }, () => {
       const names = commands.flatMap(([, listed]) => listed.trim().split(" "));
       const app = await InstalledApp.create(join(directory, `published-${name}`));
       await app.write(".npmrc", npmrc);
-      await app.npmInstall(...names, "@types/node@20");
+      await app.npmInstall(...names, "@types/node@26");
 
       await expectToBeComplete(app, name);
       await expectEntryPointsToLoad(app, manifest);

@@ -21,7 +21,7 @@ it(
     const root = await mkdtemp(join(tmpdir(), "quorate-auction-"));
     onTestFinished(() => rm(root, { recursive: true, force: true }));
     const app = await InstalledApp.create(join(root, "auction"), { type: "module" });
-    await app.npmInstall(packAllInOne(root), "tsx");
+    await app.npmInstall(packAllInOne(root));
     const terminal = new Terminal(app.folder);
     onTestFinished(() => terminal.stop());
 

@@ -13,7 +13,7 @@ import { InstalledApp } from "../src/installed-app.ts";
 const TIMEOUT_MS = 600_000;
 const TOOLS = [
   "typescript@5.9",
-  "@types/node@20",
+  "@types/node@26",
   "jest@30",
   "ts-jest@29",
   "@types/jest@30",

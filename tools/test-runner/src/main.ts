@@ -16,7 +16,7 @@ const turbo = spawn(process.execPath, [TURBO, "run", "test", ...FLAGS, ...proces
   env: {
     // Tests also wait for sockets and disks, so one more task keeps every core busy.
     TURBO_CONCURRENCY: String(availableParallelism() + 1),
-    // Every task loads tsup or vitest. Node.js 22 and later then compile them only once.
+    // Every task loads tsup or vitest. This cache compiles them only once.
     NODE_COMPILE_CACHE: resolve("node_modules/.cache/node"),
     ...process.env,
     // turbo hashes this variable, so a result is not reused for another version of Node.js.

@@ -63,10 +63,11 @@ function commit(...changed: string[]) {
 async function run(args: string[], cases = "") {
   write("cache/commands");
   write(
-    "cache/nodejs-24.16/bin/npx",
+    "cache/bin/npx",
     `#!/bin/sh\nshift 2\necho "$*" >>cache/commands\ncase "$*" in ${cases} esac`,
   );
-  const env = { ...process.env, QUORATE_CACHE: join(root, "cache") };
+  const cache = join(root, "cache");
+  const env = { ...process.env, QUORATE_CACHE: cache, PATH: `${cache}/bin:${process.env.PATH}` };
   const child = spawn("bash", ["-c", 'RUN_PID=$$ exec bash .ci/run "$@" 2>&1', "run", ...args], {
     cwd: root,
     env,
@@ -86,8 +87,7 @@ describe(".ci/run", () => {
   let first: string;
 
   beforeEach(({ skip }) => {
-    const isSupported = process.platform === "linux" && process.features.typescript;
-    skip(!isSupported, "not applicable: the script runs on Linux with Node.js 24");
+    skip(process.platform !== "linux", "not applicable: the script runs on Linux");
     root = mkdtempSync(join(tmpdir(), "quorate ci (test)-"));
     commits = 0;
     for (const path of [".ci/run", "tools/test-runner/src/ci", "tools/test-runner/package.json"]) {
@@ -95,9 +95,8 @@ describe(".ci/run", () => {
     }
     write(".ci/install");
     write(".gitignore", "cache\n*.log\n");
-    write("cache/nodejs-24.16/installed");
-    write("cache/nodejs-24.16/bin/micromamba", '#!/bin/sh\nmkdir -p "$5"');
-    for (const name of ["actionlint", "shellcheck"]) write(`cache/nodejs-24.16/bin/${name}`);
+    write("cache/bin/micromamba", '#!/bin/sh\nmkdir -p "$5"');
+    for (const name of ["actionlint", "shellcheck"]) write(`cache/bin/${name}`);
     for (const name of ["sharding", "zab"]) {
       write(`packages/${name}/test/a.long.test.ts`);
       write(`packages/${name}/sim/${name}.mutants.ts`);
@@ -134,7 +133,7 @@ describe(".ci/run", () => {
       expect(status).toBe(0);
       expect(started.toSorted((a, b) => a.localeCompare(b))).toEqual([
         "changed-mutants",
-        "e2e-20",
+        "e2e",
         "long:packages/sharding",
         "long:packages/zab",
         "simulation",
@@ -210,7 +209,7 @@ describe(".ci/run", () => {
   });
 
   it("prints its help without any tool, and names each tool that is missing", () => {
-    const bin = join(root, "cache/bin");
+    const bin = join(root, "cache/tools");
     mkdirSync(bin);
     const runWith = (tools: string[], ...args: string[]) => {
       const link = 'for tool; do ln -s "$(command -v "$tool")" .; done';
@@ -222,7 +221,7 @@ describe(".ci/run", () => {
     expect(help).toMatchObject({ status: 0, stdout: expect.stringContaining("--due MINUTES") });
     expect(runWith([]).stderr).toContain("needs git");
     expect(runWith(["git"]).stderr).toContain("needs flock");
-    expect(runWith(["flock"]).stderr).toContain("needs micromamba");
+    expect(runWith(["flock"]).stderr).toContain("needs node");
   });
 
   it.each(["--due", "--due soon", "--full test", "test long:packages/s"])(

@@ -25,7 +25,7 @@ export async function bundlePlayground(entry: string): Promise<Bundle> {
     entryPoints: [entry],
     bundle: true,
     format: "esm",
-    target: "es2022",
+    target: "es2025",
     conditions: ["@quorate/source"],
     loader: { ".css": "text" },
     plugins: [REMOVABLE_BUILTINS],

@@ -36,7 +36,7 @@ async function build({ module, packages, directory }: GoPrograms): Promise<strin
     await promisify(execFile)("go", args, { cwd: join(import.meta.dirname, module) });
     return undefined;
   } catch (error) {
-    return `building it needs Go 1.26 or later (${String(error)})`;
+    return `building it needs Go 1.27 or later (${String(error)})`;
   }
 }
 

@@ -13,9 +13,7 @@ export async function compareBuilds(
   print: (line: string) => void,
 ): Promise<void> {
   const { against, runs, plantedLoss, case: filter = "" } = command;
-  if (process.platform !== "linux" || Number.parseInt(process.versions.node) < 24) {
-    throw new UsageError("--against needs Linux, and Node.js 24 or later");
-  }
+  if (process.platform !== "linux") throw new UsageError("--against needs Linux");
   const cases = CASES.filter(
     (each) =>
       each.package === command.package && each.name.toLowerCase().includes(filter.toLowerCase()),

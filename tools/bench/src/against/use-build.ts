@@ -1,14 +1,10 @@
 /** Preloaded into a case's processes, so that they import the packages of the build under test. */
 import { existsSync } from "node:fs";
-import Module, { type ResolveHook } from "node:module";
+import { registerHooks } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 const BUILD = process.env["QUORATE_BUILD"]!;
-// The types are those of Node.js 20, which lacks this function.
-const { registerHooks } = Module as unknown as {
-  readonly registerHooks: (hooks: { readonly resolve: ResolveHook }) => void;
-};
 
 registerHooks({
   resolve(specifier, context, next) {

@@ -5,7 +5,7 @@ import type { Pass } from "./record.ts";
 
 type Passes = ReadonlyMap<string, Pass>;
 
-const GATE_PARTS = ["static", "test", "e2e-20", "simulation"];
+const GATE_PARTS = ["static", "test", "e2e", "simulation"];
 /** The packages whose long tests the gate runs even if they have not changed. */
 const LONG_IN_GATE = [
   "transport",
@@ -25,11 +25,8 @@ const LONG_IN_GATE = [
 const OTHER_PARTS = [
   "packages",
   "site",
-  "node-20",
-  "node-22",
-  "node-26",
+  "fresh-test",
   "postgres-18",
-  "e2e",
   "windows",
   "benchmarks",
   "chaos",
@@ -51,7 +48,7 @@ export function allChecks(): readonly string[] {
     ...filesMatching("*.drill.test.ts").map((file) => `drills:${file}`),
     ...rehearsals.map((file) => `rehearsals:${file}`),
     ...OTHER_PARTS,
-    ...packages.map((directory) => `long-20:${directory}`),
+    ...packages.map((directory) => `fresh-long:${directory}`),
   ];
 }
 
