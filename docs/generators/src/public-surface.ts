@@ -82,7 +82,7 @@ export function withProject<T>(root: string, use: (project: Project) => T): T {
       config,
       JSON.stringify({ extends: join(root, "tsconfig.json"), compilerOptions, files, include: [] }),
     );
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     if (project === undefined) throw new Error(`the entry points of ${root} cannot be read`);
     return use(project);
   } finally {

@@ -88,7 +88,7 @@ function compile<T>(app: string, code: string, use: (project: Project, file: str
   writeFileSync(file, code);
   const api = new API({ cwd: app });
   try {
-    return use(api.updateSnapshot({ openProjects: [config] }).getProject(config)!, file);
+    return use(api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config)!, file);
   } finally {
     api.close();
   }
