@@ -6,8 +6,7 @@ const unused = new FinalizationRegistry<() => void>((forget) => forget());
 
 /**
  * Aborts `controller` when `source` aborts, for as long as anything uses the controller's signal.
- * `AbortSignal.any` cannot replace this on Node.js 20, where it leaks on a long-lived source and
- * lets the garbage collector drop an `AbortSignal.timeout`.
+ * `AbortSignal.any` cannot replace this, because it cannot add a source to an existing signal.
  */
 export function followSignal(source: AbortSignal, controller: AbortController): void {
   const { signal } = controller;

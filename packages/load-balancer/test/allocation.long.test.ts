@@ -8,8 +8,6 @@ import { POLICY_NAMES } from "../src/core/policy-options.ts";
 const BOXED = 16;
 /** The measurement's own allocations, per pick. */
 const SLACK = 3;
-/** Node.js 20 does not inline the cost of peak EWMA, and so boxes it for both candidates. */
-const boxesOf = (policy) => (policy === "peak-ewma" && process.version.startsWith("v20.") ? 2 : 1);
 
 describe("allocation", () => {
   it("a pick and its completion allocate no object with any policy", async () => {
@@ -25,9 +23,7 @@ describe("allocation", () => {
     });
     const bytes = JSON.parse(ran.stdout) as Record<string, number>;
     expect(Object.keys(bytes)).toEqual(POLICY_NAMES);
-    const above = Object.entries(bytes).filter(
-      ([policy, each]) => each > boxesOf(policy) * (BOXED + SLACK),
-    );
+    const above = Object.entries(bytes).filter(([, each]) => each > BOXED + SLACK);
     expect(above).toEqual([]);
   });
 });

@@ -133,8 +133,6 @@ describe("failover", () => {
 
 describe("the caller's async context", () => {
   const storage = new AsyncLocalStorage<string>();
-  // Before Node.js 24, it would slow down every promise of the test files that follow.
-  afterAll(() => storage.disable());
 
   it("is preserved across the pending queue, failovers and delayed retries", async () => {
     const options = { concurrency: { limit: 1 }, retry: { backoffMs: 25 } };

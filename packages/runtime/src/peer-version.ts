@@ -13,7 +13,7 @@ const SUPPORTED: Readonly<Record<Peer, readonly [lowest: string, below: string]>
   "@platformatic/kafka": ["1.35", "3"],
   "hyparquet-writer": ["0.17", "0.18"],
   lmdb: ["3.5", "4"],
-  undici: ["7", "9"],
+  undici: ["8", "9"],
   ws: ["8.12", "9"],
 };
 

@@ -31,7 +31,7 @@ describe("an optional peer", () => {
   it.each([
     ["@platformatic/kafka", "1.4.0", ">=1.35 <3"],
     ["hyparquet-writer", "0.18.0", ">=0.17 <0.18"],
-    ["undici", "6.21.3", ">=7 <9"],
+    ["undici", "7.16.0", ">=8 <9"],
     ["ws", "9.0.0", ">=8.12 <9"],
   ])("%s %s gives a warning with the command that installs %s", (peer, version, range) => {
     expect(warningsWith(peer, version)).toEqual([

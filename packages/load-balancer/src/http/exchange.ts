@@ -1,9 +1,10 @@
 import { IncomingMessage, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Clock, Timer } from "@quorate/runtime";
+import { type Dispatcher, errors } from "undici";
 import type { Endpoint } from "../endpoint.ts";
 import { failureReason } from "../evidence.ts";
-import type { RawHandler, RawHeaders } from "../undici/raw-handler.ts";
+import type { CallerHandler } from "../undici/caller-handler.ts";
 import { endAfterUpload, errorStatus, RefusedRequest, sendError } from "./error-response.ts";
 import { runResponseHook } from "./hooks.ts";
 import type { ProxySettings } from "./options.ts";
@@ -11,6 +12,8 @@ import {
   flushHead,
   headerValues,
   informationalHead,
+  type RawHeaders,
+  rawHeaders,
   responseHeaders,
   responseTrailers,
   writeHead,
@@ -38,19 +41,20 @@ export interface ExchangeOptions {
   readonly upgrade: UpgradeOffer | undefined;
 }
 
+type Controller = Dispatcher.DispatchController;
+
 /** Compression middleware adds `flush`, and holds back small writes until it is called. */
 type FlushableResponse = ServerResponse & { readonly flush?: () => void };
 
 /** Streams an endpoint's response to the client, with backpressure. */
-export class Exchange implements RawHandler {
+export class Exchange implements CallerHandler {
   /** Position in the proxy's list of exchanges in flight. */
   index = -1;
   readonly #request: IncomingMessage;
   readonly #response: FlushableResponse;
   readonly #context: ExchangeContext;
   readonly #options: ExchangeOptions;
-  #abort: ((reason?: Error) => void) | undefined;
-  #resume: (() => void) | undefined;
+  #controller: Controller | undefined;
   #endpoint: Endpoint | undefined;
   #totalTimer: Timer | undefined;
   /** Limits the wait for a slow client. It stays set after the first pause of the response. */
@@ -110,15 +114,16 @@ export class Exchange implements RawHandler {
     }
   }
 
-  onConnect(abort: (reason?: Error) => void): void {
-    this.#abort = abort;
+  onRequestStart(controller: Controller): void {
+    this.#controller = controller;
   }
 
   onEndpoint(endpoint: Endpoint): void {
     this.#endpoint = endpoint;
   }
 
-  onHeaders(status: number, raw: RawHeaders, resume: () => void, statusText: string): boolean {
+  onResponseStart(controller: Controller, status: number, parsed: object, statusText = ""): void {
+    const raw = rawHeaders(controller.rawHeaders, parsed);
     const response = this.#response;
     if (status < 200) {
       // RFC 9110 §15.2: informational responses are forwarded, except to HTTP/1.0 clients.
@@ -126,41 +131,40 @@ export class Exchange implements RawHandler {
         const head = informationalHead(status, statusText, responseHeaders(raw, false));
         response.socket?.write(head, "latin1");
       }
-      return true;
+      return;
     }
     this.#forwardsTrailers =
       this.#options.acceptsTrailers && mayHaveTrailers(this.#request, raw, status);
     // Fastify's `inject` collects a plain body, which serverless-http would then parse as chunks.
     if (isInjected(this.#request)) response.useChunkedEncodingByDefault = false;
     this.#writeHead(status, statusText, raw);
-    this.#resume = resume;
     this.#flushesChunks =
       response.flush !== undefined && headerValues(raw, "content-length").length === 0;
     // If the body has already arrived, the head shares a packet with it. Otherwise it goes alone.
     queueMicrotask(() => {
       if (!response.writableEnded) flushHead(response);
     });
-    return true;
   }
 
-  onData(chunk: Buffer): boolean {
+  onResponseData(controller: Controller, chunk: Buffer): void {
     const response = this.#response;
     const hasCapacity = response.write(chunk);
     if (this.#flushesChunks) response.flush?.();
-    if (hasCapacity) return true;
+    if (hasCapacity) return;
     if (this.#drainTimer) this.#drainTimer.cancel();
     // One listener for all pauses: compression middleware cannot remove one that `once` has added.
     else response.on("drain", () => this.#onDrain());
     // undici's body timeout does not run while it is paused.
     const { clock, settings } = this.#context;
     this.#drainTimer = clock.setTimer(settings.idleTimeoutMs, () => response.destroy());
-    return false;
+    controller.pause();
   }
 
-  onComplete(trailers: RawHeaders | null): void {
+  onResponseEnd(controller: Controller, parsed: object): void {
     this.#isUpstreamDone = true;
     try {
-      if (this.#forwardsTrailers && trailers && trailers.length > 0) {
+      if (this.#forwardsTrailers) {
+        const trailers = rawHeaders(controller.rawTrailers, parsed);
         this.#response.addTrailers(responseTrailers(trailers));
       }
       endAfterUpload(this.#request, this.#response);
@@ -170,7 +174,7 @@ export class Exchange implements RawHandler {
     }
   }
 
-  onError(error: Error): void {
+  onResponseError(_controller: Controller, error: Error): void {
     this.#isUpstreamDone = true;
     const response = this.#response;
     if (response.destroyed || response.writableEnded || this.#isEnding) return;
@@ -188,13 +192,18 @@ export class Exchange implements RawHandler {
     this.#context.settings.onError?.(error, this.#request, status);
   }
 
-  onUpgrade(_status: number, raw: RawHeaders | null, upstream: Duplex): void {
+  onRequestUpgrade(
+    controller: Controller,
+    _status: number,
+    parsed: object,
+    upstream: Duplex,
+  ): void {
     this.#isUpstreamDone = true;
     upstream.on("error", () => upstream.destroy());
     const { upgrade } = this.#options;
     try {
       if (!upgrade) throw new Error("the endpoint switched protocols without an upgrade offer");
-      this.#writeHead(101, "Switching Protocols", raw ?? []);
+      this.#writeHead(101, "Switching Protocols", rawHeaders(controller.rawHeaders, parsed));
       this.#upstream = upstream;
       // Called once the 101 response has been sent.
       upgrade.takeOver = () => {
@@ -210,7 +219,7 @@ export class Exchange implements RawHandler {
       this.#response.end();
     } catch (error) {
       upstream.destroy();
-      this.onError(error as Error);
+      this.onResponseError(controller, error as Error);
     }
   }
 
@@ -255,14 +264,14 @@ export class Exchange implements RawHandler {
     );
   }
 
-  /** Aborts the upstream request, which then reports `reason` to `onError`. */
+  /** Aborts the upstream request, which then reports `reason` to `onResponseError`. */
   #fail(reason?: Error): void {
-    if (!this.#isUpstreamDone) this.#abort?.(reason);
+    if (!this.#isUpstreamDone) this.#controller?.abort(reason ?? new errors.RequestAbortedError());
   }
 
   #onDrain(): void {
     this.#drainTimer?.cancel();
-    this.#resume?.();
+    this.#controller?.resume();
   }
 
   #onResponseClosed(): void {

@@ -214,7 +214,7 @@ export class Forwarder {
     const settings = this.#settings;
     const head = parseClientHead(request);
     const offer = upgradeOffer(request);
-    // Node.js stops parsing a connection at an upgrade request, so a body cannot be streamed.
+    // Only a bare `upgrade` listener passes one on. Reading its socket discards the body.
     if (offer && head.hasBody) throw new RefusedRequest(400, "an upgrade must not have a body");
     if (isAddressedToProxy(request)) {
       response.writeHead(204);
@@ -255,7 +255,7 @@ export class Forwarder {
       upgrade: protocol === undefined ? undefined : offer,
     });
     exchange.index = this.#inFlight.push(exchange) - 1;
-    this.#dispatcher.dispatch(options, exchange as object);
+    this.#dispatcher.dispatch(options, exchange);
   }
 
   /**

@@ -1,6 +1,5 @@
 /**
- * A load-balancing reverse proxy for `node:http`, Express, Fastify and NestJS. Requires undici 7
- * or 8.
+ * A load-balancing reverse proxy for `node:http`, Express, Fastify and NestJS. Requires undici 8.
  *
  * @example
  * ```ts

@@ -1,6 +1,13 @@
 import { type ServerResponse, STATUS_CODES } from "node:http";
-import type { RawHeaders } from "../undici/raw-handler.ts";
 import { connectionOptions, HOP_BY_HOP, withoutHeaders } from "./hop-by-hop.ts";
+
+/** Alternating header names and values. Several values of one name may come as an array. */
+export type RawHeaders = readonly (Buffer | string | readonly string[])[];
+
+/** Returns undici's raw list, which keeps the case of names. With HTTP/2 it has none. */
+export function rawHeaders(raw: unknown, parsed: object): RawHeaders {
+  return Array.isArray(raw) && raw.length > 0 ? raw : Object.entries(parsed).flat();
+}
 
 /** Fields that are dropped from trailers because they affect the message (RFC 9110 §6.5.1). */
 const NOT_IN_TRAILERS: ReadonlySet<string> = new Set([
@@ -52,8 +59,7 @@ const APPENDED = ["set-cookie", "vary"] as const;
  * appended, and other headers are replaced. A Content-Length from middleware is dropped, because it
  * does not describe this body.
  *
- * Headers are set one by one, because `writeHead` in Node.js 20 keeps only the last line of each
- * name, and a middleware that wraps it may not accept an array.
+ * Headers are set one by one, because a middleware that wraps `writeHead` may not accept an array.
  *
  * @throws Any error from Node.js or such a middleware. None of `headers` is then set.
  */
@@ -132,9 +138,9 @@ function forEachHeader(
   for (let at = 0; at + 1 < raw.length; at += 2) {
     const name = text(raw[at] as Buffer);
     const lower = name.toLowerCase();
-    const value = raw[at + 1] as Buffer | string | readonly Buffer[];
+    const value = raw[at + 1] as Buffer | string | readonly string[];
     if (typeof value === "string" || Buffer.isBuffer(value)) visit(name, lower, text(value));
-    else for (const one of value) visit(name, lower, text(one));
+    else for (const one of value) visit(name, lower, one);
   }
 }
 

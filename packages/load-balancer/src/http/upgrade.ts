@@ -2,14 +2,13 @@
  * Turns `upgrade` events into ordinary requests.
  *
  * Once a server has an `upgrade` listener, Node.js passes it every request that offers an upgrade.
- * It creates no response, does not parse the body and stops managing the socket. This module
- * creates the response, so that middleware and the proxy can treat the request like any other.
+ * It creates no response and stops managing the socket. This module creates the response, so that
+ * middleware and the proxy can treat the request like any other.
  */
 import type { EventEmitter } from "node:events";
 import { type IncomingMessage, type RequestListener, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { Server as TlsServer } from "node:tls";
 import { emitWarning } from "@quorate/runtime/internal";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../load-balancer-error.ts";
@@ -36,7 +35,6 @@ export interface UpgradeOffer {
 
 /** Properties that Node.js sets on a server's sockets. */
 interface ServerSocket extends Duplex {
-  readonly server?: EventEmitter;
   /** The response that is currently being written. There is no public equivalent. */
   readonly _httpMessage?: ServerResponse | null;
 }
@@ -95,9 +93,8 @@ export function routeUpgrades(
 }
 
 /**
- * Adds an `upgrade` listener, and returns a function that removes it. If the server has
- * `shouldUpgradeCallback`, as in recent versions of Node.js, selected requests that cannot be
- * upgraded go straight to its `request` listeners.
+ * Adds an `upgrade` listener, and returns a function that removes it. Selected requests that have a
+ * body or no Host header are never upgraded, and go straight to the server's `request` listeners.
  */
 export function listenForUpgrades(
   server: Pick<EventEmitter, "on" | "off">,
@@ -134,10 +131,7 @@ export function chooseProtocol(
   return offered.map((protocol) => protocol.trim()).find((protocol) => allowed.includes(protocol));
 }
 
-/**
- * Creates a response for an upgrade request and calls `listener` with both. A request that has a
- * body or no Host header is never upgraded; the server handles it as an ordinary request instead.
- */
+/** Creates a response for an upgrade request and calls `listener` with both. */
 export function serveUpgrade(
   request: IncomingMessage,
   socket: ServerSocket,
@@ -145,17 +139,7 @@ export function serveUpgrade(
   listener: RequestListener,
 ): void {
   const release = superviseSocket(socket, head);
-  afterEarlierResponses(socket, () => {
-    const { server } = socket;
-    // Node.js 26 parses the body before this event, so it cannot be replayed there.
-    const canReplay = server && server.listenerCount("request") > 0 && request.readableLength === 0;
-    if (canReplay && !canUpgrade(request)) {
-      release();
-      replayWithoutUpgrade(request, socket, server);
-    } else {
-      listener(request, createResponse(request, socket, release));
-    }
-  });
+  afterEarlierResponses(socket, () => listener(request, createResponse(request, socket, release)));
 }
 
 function canUpgrade({ headers }: IncomingMessage): boolean {
@@ -228,28 +212,4 @@ function createResponse(
     });
   });
   return response;
-}
-
-/**
- * Gives the connection back to the server, with the request in front of the unread bytes and its
- * Upgrade header removed. The server then parses the body with its own limits and timeouts. It
- * closes the connection after the response, so its `connection` event is repeated at most once.
- */
-function replayWithoutUpgrade(
-  request: IncomingMessage,
-  socket: Duplex,
-  server: EventEmitter,
-): void {
-  const { method, url, httpVersion, rawHeaders } = request;
-  let head = `${method} ${url} HTTP/${httpVersion}\r\n`;
-  for (let at = 0; at < rawHeaders.length; at += 2) {
-    const name = rawHeaders[at] as string;
-    const value = rawHeaders[at + 1] as string;
-    if (/^(?:upgrade|proxy-connection)$/i.test(name)) continue;
-    const isConnection = /^connection$/i.test(name);
-    head += `${name}: ${isConnection ? value.replaceAll(/keep-alive/gi, "close") : value}\r\n`;
-  }
-  socket.unshift(Buffer.from(`${head}Connection: close\r\n\r\n`, "latin1"));
-  server.emit(server instanceof TlsServer ? "secureConnection" : "connection", socket);
-  socket.resume();
 }

@@ -1,7 +1,7 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { Duplex } from "node:stream";
 import type { Timer } from "@quorate/runtime";
-import { errors } from "undici";
+import { type Dispatcher, errors } from "undici";
 import { startAttempt } from "../attempt-operation.ts";
 import {
   abortOutcome,
@@ -15,21 +15,15 @@ import type { Pick } from "../pick.ts";
 import { synchronous } from "../synchronous.ts";
 import { AttemptTrace } from "./attempt-trace.ts";
 import type { BalancedRequest } from "./balanced-request.ts";
-import {
-  headerValue,
-  type ParsedHeaders,
-  type RawHandler,
-  type RawHeaders,
-} from "./raw-handler.ts";
+import type { CallerHandler } from "./caller-handler.ts";
 
-/** Responses with these statuses have no body, whatever their Content-Length (RFC 9110 §8.6). */
-const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 304]);
+type Controller = Dispatcher.DispatchController;
+type Headers = Dispatcher.ResponseData["headers"];
 
 /** The errors into which undici's `responseError` and `retry` interceptors turn a response. */
 const RESPONSE_ERRORS: ReadonlySet<unknown> = new Set(["UND_ERR_RESPONSE", "UND_ERR_REQ_RETRY"]);
 
 const UPGRADED: Outcome = { kind: "success", upgraded: true };
-const NO_HEADERS: RawHeaders = [];
 
 /**
  * - `waiting`: the response headers have not arrived.
@@ -40,7 +34,7 @@ const NO_HEADERS: RawHeaders = [];
 type Stage = "waiting" | "delivering" | "discarding" | "finished";
 
 /** The undici handler for one attempt. Reports its timing and outcome to the balancer. */
-export class AttemptHandler implements RawHandler {
+export class AttemptHandler implements Dispatcher.DispatchHandler {
   readonly pick: Pick;
   readonly isHedge: boolean;
   /** Undefined without subscribers. */
@@ -50,26 +44,24 @@ export class AttemptHandler implements RawHandler {
   /** Runs for `attemptTimeoutMs`, while the attempt is waiting. */
   timer: Timer | undefined;
   readonly #request: BalancedRequest;
-  readonly #caller: RawHandler;
+  readonly #caller: CallerHandler;
   /** Only the first attempt reports upload progress and 1xx responses, so they are not repeated. */
   readonly #isFirst: boolean;
   readonly #number: number;
   #stage: Stage = "waiting";
   /** The outcome according to the response's status. A body that ends early may override it. */
   #outcome: Outcome = SUCCESS;
-  #abort: ((reason?: Error) => void) | undefined;
+  /** Undefined until the attempt has a connection. */
+  #controller: Controller | undefined;
   #discardedBytes = 0;
-  #status = 0;
-  #headers = NO_HEADERS;
-  /** Whether the caller has paused the response. */
-  #isPaused = false;
+  #hasContentLength = false;
   #hasTimedOut = false;
   /** undici reports an exception of the caller's handler like an error of the connection. */
   #hasHandlerThrown = false;
 
   constructor(
     request: BalancedRequest,
-    caller: RawHandler,
+    caller: CallerHandler,
     pick: Pick,
     number: number,
     isHedge: boolean,
@@ -98,105 +90,100 @@ export class AttemptHandler implements RawHandler {
     if (this.#stage !== "waiting") return;
     this.#enter("finished");
     this.#done(this.#isAwaitingUpload() ? EXCUSED : abortOutcome(reason, this.#number));
-    this.#abort?.(new errors.RequestAbortedError());
+    this.#controller?.abort(new errors.RequestAbortedError());
   }
 
   /** Fails the attempt, which has no response yet, with `error`. */
   timeOut(error: Error): void {
     this.#hasTimedOut = true;
-    this.onError(error);
-    this.#abort?.(error);
+    this.fail(error);
+    this.#controller?.abort(error);
   }
 
   /** Aborts the response that is being delivered. The caller receives `reason` as the error. */
   abortDelivery(reason: Error): void {
     const outcome = this.#owesBytes() ? abortOutcome(reason, this.#number) : CANCELLED;
     this.#endEarly(outcome);
-    this.#abort?.(reason);
+    this.#controller?.abort(reason);
   }
 
-  onConnect(abort: (reason?: Error) => void): void {
+  onRequestStart(controller: Controller): void {
     if (this.#stage === "finished") {
       const error = new errors.RequestAbortedError();
       // Both fail the attempt, but `abort` also destroys the stream, which a retry may be sending.
       if (this.#hasTimedOut && this.#request.body?.stream) throw error;
-      abort(error);
+      controller.abort(error);
       return;
     }
     this.sent = true;
-    this.#abort = abort;
+    this.#controller = controller;
   }
 
-  onHeaders(
+  onResponseStart(
+    controller: Controller,
     status: number,
-    headers: RawHeaders,
-    resume: () => void,
-    statusText: string,
-    parsed?: ParsedHeaders,
-  ): boolean | void {
-    if (this.#stage !== "waiting") return true;
+    headers: Headers,
+    statusText?: string,
+  ): void {
+    if (this.#stage !== "waiting") return;
     if (status < 100)
       throw new errors.SocketError(`the endpoint responded with the status ${status}`);
     try {
       if (status < 200) {
-        if (this.#isFirst) this.#caller.onHeaders(status, headers, resume, statusText, parsed);
-        return true;
+        if (this.#isFirst) this.#forwardHead(controller, status, headers, statusText);
+        return;
       }
-      return this.#request.scope.runInAsyncScope(() => {
-        if (!this.#shouldDeliver(status)) return true;
-        this.#startDelivery(status, headers);
+      this.#request.scope.runInAsyncScope(() => {
+        if (!this.#shouldDeliver(status)) return;
+        this.#hasContentLength = headers["content-length"] !== undefined;
+        this.#startDelivery();
+        this.#request.controller.attach(controller);
         this.#caller.onResponseStarted?.();
-        if (this.#stage === "finished") return true; // The caller has aborted.
-        const unpause = (): void => {
-          this.#isPaused = false;
-          resume();
-        };
-        this.#isPaused =
-          this.#caller.onHeaders(status, headers, unpause, statusText, parsed) === false;
-        return !this.#isPaused;
+        if (this.#stage === "finished") return; // The caller has aborted.
+        this.#forwardHead(controller, status, headers, statusText);
       });
     } catch (error) {
-      return this.#rethrow(error);
+      this.#rethrow(error);
     }
   }
 
-  onData(chunk: Buffer): boolean {
+  onResponseData(_controller: Controller, chunk: Buffer): void {
     if (this.#stage === "delivering") {
       try {
-        this.#isPaused = this.#caller.onData(chunk) === false;
+        this.#caller.onResponseData?.(this.#request.controller, chunk);
       } catch (error) {
         this.#rethrow(error);
       }
-      return !this.#isPaused;
+      return;
     }
     this.#discardedBytes += chunk.length;
     if (this.#discardedBytes > this.#request.settings.maxDiscardedBytes) {
-      this.#abort?.(new errors.RequestAbortedError());
+      this.#controller?.abort(new errors.RequestAbortedError());
     }
-    return true;
   }
 
-  onComplete(trailers: RawHeaders | null, parsed?: ParsedHeaders): void {
+  onResponseEnd(controller: Controller, trailers: Headers): void {
     if (this.#stage !== "delivering") return;
     this.#enter("finished");
     this.#done(this.#outcome);
     try {
-      this.#caller.onComplete(trailers, parsed);
+      this.#request.controller.rawTrailers = controller?.rawTrailers ?? null;
+      this.#caller.onResponseEnd?.(this.#request.controller, trailers);
     } catch (error) {
-      // undici's retry handler throws here, and starts its retry from `onError`.
-      this.#failCaller(error as Error);
+      // undici's retry handler throws here, and starts its retry from `onResponseError`.
+      this.#request.failCaller(error as Error);
     }
   }
 
-  onError(error: Error): void {
+  onResponseError(_controller: Controller, error: Error): void {
+    this.fail(error);
+  }
+
+  /** Ends the attempt with an error, which may also arise before it reaches undici. */
+  fail(error: Error): void {
     const { code, statusCode } = Object(error) as { code?: unknown; statusCode?: unknown };
     if (this.#stage === "waiting" && RESPONSE_ERRORS.has(code) && typeof statusCode === "number") {
       this.#request.scope.runInAsyncScope(() => this.#onErrorResponse(statusCode, error));
-      return;
-    }
-    // undici 7 expects the body that Content-Length announces, and fails when none arrives.
-    if (WITHOUT_BODY.has(this.#status) && code === "UND_ERR_RES_CONTENT_LENGTH_MISMATCH") {
-      this.onComplete([]);
       return;
     }
     const stage = this.#stage;
@@ -209,40 +196,36 @@ export class AttemptHandler implements RawHandler {
     } else if (stage === "delivering") {
       const isIdle = code === "UND_ERR_BODY_TIMEOUT" && !this.#owesBytes();
       this.#endEarly(byCaller || isIdle ? CANCELLED : transportOutcome(error, true));
-      this.#failCaller(error);
+      this.#request.failCaller(error);
     }
   }
 
   /** Passes the socket to the caller. The request counts as in flight until the socket closes. */
-  onUpgrade(
-    status: number,
-    headers: RawHeaders | null,
-    socket: Duplex,
-    parsed?: ParsedHeaders,
-  ): void {
+  onRequestUpgrade(controller: Controller, status: number, headers: Headers, socket: Duplex): void {
     if (this.#stage !== "waiting") {
       socket.destroy();
       return;
     }
     this.#request.scope.runInAsyncScope(() => {
-      this.#startDelivery(status, NO_HEADERS);
+      this.#startDelivery();
       this.pick.firstByte?.();
       this.trace?.end(UPGRADED); // The connection can outlive any trace.
       socket.once("close", () => this.pick.done(UPGRADED));
       try {
-        this.#caller.onUpgrade?.(status, headers, socket, parsed);
+        this.#request.controller.rawHeaders = controller?.rawHeaders ?? null;
+        this.#caller.onRequestUpgrade?.(this.#request.controller, status, headers, socket);
       } catch (error) {
         socket.on("error", () => {}).destroy(error as Error);
         this.#hasHandlerThrown = true;
-        this.onError(error as Error);
+        this.fail(error as Error);
       }
       this.#enter("finished");
     });
   }
 
-  onBodySent(chunk: unknown, total?: number): void {
+  onBodySent(chunk: Buffer): void {
     try {
-      if (this.#isFirst) this.#caller.onBodySent?.(chunk, total);
+      if (this.#isFirst) this.#caller.onBodySent?.(chunk);
     } catch (error) {
       this.#rethrow(error);
     }
@@ -259,14 +242,17 @@ export class AttemptHandler implements RawHandler {
   /** Judges a response by its status, although an interceptor has turned it into an error. */
   #onErrorResponse(status: number, error: Error): void {
     if (!this.#shouldDeliver(status)) return;
-    this.#startDelivery(status, NO_HEADERS);
+    this.#startDelivery();
     this.#enter("finished");
     this.#done(this.#outcome);
-    this.#caller.onError(error);
+    this.#request.failCaller(error);
   }
 
-  #failCaller(error: Error): void {
-    this.#request.scope.runInAsyncScope(() => this.#caller.onError(error));
+  #forwardHead(source: Controller, status: number, headers: Headers, statusText?: string): void {
+    const { controller } = this.#request;
+    // An interceptor that creates a response may pass no controller.
+    controller.rawHeaders = source?.rawHeaders ?? null;
+    this.#caller.onResponseStart?.(controller, status, headers, statusText);
   }
 
   #done(outcome: Outcome): void {
@@ -294,11 +280,7 @@ export class AttemptHandler implements RawHandler {
    * Content-Length, such as an event stream, can be idle while the endpoint is healthy.
    */
   #owesBytes(): boolean {
-    return (
-      !this.#isPaused &&
-      !this.#isAwaitingUpload() &&
-      headerValue(this.#headers, "content-length") !== undefined
-    );
+    return this.#hasContentLength && !this.#request.controller.paused && !this.#isAwaitingUpload();
   }
 
   /** Reports an incomplete response. A failure or a rejection stays one if its body is not read. */
@@ -325,10 +307,8 @@ export class AttemptHandler implements RawHandler {
     return false;
   }
 
-  #startDelivery(status: number, headers: RawHeaders): void {
+  #startDelivery(): void {
     this.#enter("delivering");
-    this.#status = status;
-    this.#headers = headers;
     this.#request.attemptWon(this);
     this.#caller.onEndpoint?.(this.pick.endpoint);
   }

@@ -4,7 +4,7 @@ import { endpointOrigin, tlsServerName } from "../endpoint-origin.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { validate } from "../load-balancer-error.ts";
 import type { Balancing } from "./balanced-request.ts";
-import { isWrappedByUndici7, rawHandler } from "./caller-handler.ts";
+import { checkHandler } from "./caller-handler.ts";
 import {
   BALANCE_RULES,
   type BalanceDependencies,
@@ -13,7 +13,6 @@ import {
   DEPENDENCY_RULES,
   withDefaults,
 } from "./options.ts";
-import { type RawDispatcher, rawDispatcher } from "./raw-dispatcher.ts";
 import { routeRequest } from "./route-request.ts";
 
 /**
@@ -39,29 +38,23 @@ export function balance(
     DEPENDENCY_RULES,
   );
   const settings = withDefaults(checked);
-  const through = (next: RawDispatcher): Balancing => ({
-    balancer,
-    settings,
-    clock,
-    send: (request, attempt) => {
-      const origin = endpointOrigin(attempt.pick.endpoint);
-      // By default, undici takes the TLS server name from the request's Host header.
-      const servername = origin.startsWith("https:") ? tlsServerName(origin) : undefined;
-      const routed = { ...request, origin, ...(servername !== undefined && { servername }) };
-      return next.dispatch(routed, attempt);
-    },
-    sendExternal: (request, handler) => next.dispatch(request, handler),
-  });
   return (dispatch) => {
-    // A handler that undici 7's `compose` has wrapped shows that `dispatch` accepts a `RawHandler`.
-    // Otherwise it may need the controller interface, which `rawDispatcher` adds.
-    const direct = through({ dispatch } as RawDispatcher);
-    const adapted = through(rawDispatcher({ dispatch }));
-    return (request, handler) =>
-      routeRequest(
-        isWrappedByUndici7(handler) ? direct : adapted,
-        request,
-        rawHandler(handler, request),
-      );
+    const balancing: Balancing = {
+      balancer,
+      settings,
+      clock,
+      send: (request, attempt) => {
+        const origin = endpointOrigin(attempt.pick.endpoint);
+        // By default, undici takes the TLS server name from the request's Host header.
+        const servername = origin.startsWith("https:") ? tlsServerName(origin) : undefined;
+        const routed = { ...request, origin, ...(servername !== undefined && { servername }) };
+        return dispatch(routed, attempt);
+      },
+      sendExternal: dispatch,
+    };
+    return (request, handler) => {
+      checkHandler(handler);
+      return routeRequest(balancing, request, handler);
+    };
   };
 }

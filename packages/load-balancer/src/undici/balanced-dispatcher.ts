@@ -9,8 +9,9 @@ import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import type { AttemptHandler } from "./attempt-handler.ts";
 import type { Balancing, PendingWork } from "./balanced-request.ts";
-import { rawHandler } from "./caller-handler.ts";
+import { type CallerHandler, checkHandler, rejectRequest } from "./caller-handler.ts";
 import { checkPoolOptions, EndpointPool } from "./endpoint-pool.ts";
+import { withOwnFormData } from "./form-data.ts";
 import {
   BALANCE_RULES,
   type BalanceDependencies,
@@ -19,8 +20,6 @@ import {
   DEPENDENCY_RULES,
   withDefaults,
 } from "./options.ts";
-import { acceptingRawHandlers, rawDispatcher, withOwnFormData } from "./raw-dispatcher.ts";
-import type { RawHandler } from "./raw-handler.ts";
 import { routeRequest } from "./route-request.ts";
 
 /** Options for `createBalancedDispatcher`. */
@@ -153,20 +152,10 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     options: Dispatcher.DispatchOptions,
     handler: Dispatcher.DispatchHandler,
   ): boolean {
-    const caller = rawHandler(handler, options);
-    if (!this.#closed) return routeRequest(this.#balancing, options, caller);
-    caller.onConnect(() => {});
-    caller.onError(new LoadBalancerError("stopped", "the dispatcher was closed"));
+    checkHandler(handler);
+    if (!this.#closed) return routeRequest(this.#balancing, options, handler);
+    rejectRequest(handler, new LoadBalancerError("stopped", "the dispatcher was closed"));
     return false;
-  }
-
-  override compose(
-    ...interceptors: (
-      | Dispatcher.DispatcherComposeInterceptor
-      | Dispatcher.DispatcherComposeInterceptor[]
-    )[]
-  ): Dispatcher.ComposedDispatcher {
-    return super.compose(acceptingRawHandlers(interceptors.flat()));
   }
 
   /** Waits for requests in flight. New requests fail with `stopped`. */
@@ -226,7 +215,7 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
       if (this.#destroyed) throw new errors.ClientDestroyedError();
       pool = this.#poolOf(endpoint);
     } catch (error) {
-      attempt.onError(error as Error);
+      attempt.fail(error as Error);
       return false;
     }
     const hasCapacity = pool.send(request, attempt);
@@ -235,11 +224,11 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     return hasCapacity;
   }
 
-  #sendExternal(request: Dispatcher.DispatchOptions, handler: RawHandler): boolean {
+  #sendExternal(request: Dispatcher.DispatchOptions, handler: CallerHandler): boolean {
     const { external } = this.#options;
-    if (external) return rawDispatcher(external).dispatch(request, handler);
+    if (external) return external.dispatch(request, handler);
     this.#defaultExternal ??= new Agent({ allowH2: false });
-    return rawDispatcher(this.#defaultExternal).dispatch(withOwnFormData(request), handler);
+    return this.#defaultExternal.dispatch(withOwnFormData(request), handler);
   }
 
   #poolOf(endpoint: Endpoint): EndpointPool {
@@ -267,12 +256,10 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   }
 
   #close(dispatcher: Dispatcher): void {
-    let abort: PendingWork["abort"] = () => {};
+    const { promise: finished, resolve } = Promise.withResolvers<void>();
+    dispatcher.close().then(resolve, resolve);
     // `abort` resolves this too: a Pool with queued requests never finishes closing once destroyed.
-    const finished = new Promise<void>((resolve) => {
-      abort = (error) => void dispatcher.destroy(error).then(resolve, resolve);
-      dispatcher.close().then(resolve, resolve);
-    });
+    const abort = (error: Error): void => void dispatcher.destroy(error).then(resolve, resolve);
     this.#track({ finished, abort });
   }
 

@@ -1,6 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Clock, Timer } from "@quorate/runtime";
-import { type Dispatcher, errors } from "undici";
+import type { Dispatcher } from "undici";
 import { attemptTimeoutError, isCallerError } from "../evidence.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
@@ -9,9 +9,10 @@ import type { Pick, PickContext } from "../pick.ts";
 import { synchronous } from "../synchronous.ts";
 import { addressError } from "./address-error.ts";
 import { AttemptHandler } from "./attempt-handler.ts";
+import { CallerController } from "./caller-controller.ts";
+import type { CallerHandler } from "./caller-handler.ts";
 import { withCredentials } from "./endpoint-credentials.ts";
 import type { BalanceSettings } from "./options.ts";
-import type { RawHandler } from "./raw-handler.ts";
 import { isReusable, StreamedBody } from "./streamed-body.ts";
 
 /** Work that a dispatcher waits for when it is closed, and aborts when it is destroyed. */
@@ -29,7 +30,7 @@ export interface Balancing {
   /** Sends an attempt to its endpoint. Returns the result of `Dispatcher.dispatch`. */
   readonly send: (request: Dispatcher.DispatchOptions, attempt: AttemptHandler) => boolean;
   /** Sends a request to the host in its URL, without the balancer. */
-  readonly sendExternal: (request: Dispatcher.DispatchOptions, handler: RawHandler) => boolean;
+  readonly sendExternal: (request: Dispatcher.DispatchOptions, handler: CallerHandler) => boolean;
   /** Called when a request first waits outside any pool: for a retry, or in the pending queue. */
   readonly track?: (request: PendingWork) => void;
   /** Whether the dispatcher was destroyed, which fails its requests with any error. */
@@ -50,12 +51,13 @@ export class BalancedRequest {
    * connection, so an attempt that started from one would otherwise join that request's trace.
    */
   readonly scope: AsyncResource = new AsyncResource("QuorateBalancedRequest");
+  readonly controller: CallerController = new CallerController(this);
   readonly settings: BalanceSettings;
   /** Undefined if the body is absent, a string or a buffer. */
   readonly body: StreamedBody | undefined;
   readonly #balancing: Balancing;
   readonly #options: Dispatcher.DispatchOptions;
-  readonly #handler: RawHandler;
+  readonly #handler: CallerHandler;
   readonly #context: PickContext | undefined;
   readonly #isIdempotent: boolean;
   /** The oldest attempt that is still waiting for a response. */
@@ -78,7 +80,7 @@ export class BalancedRequest {
   constructor(
     balancing: Balancing,
     options: Dispatcher.DispatchOptions,
-    handler: RawHandler,
+    handler: CallerHandler,
     affinity?: string,
   ) {
     const { settings } = balancing;
@@ -99,7 +101,7 @@ export class BalancedRequest {
   /** Sends the first attempt. Returns false if its pool is busy. Errors go to the handler. */
   start(): boolean {
     try {
-      this.#handler.onConnect((reason) => this.abort(reason ?? new errors.RequestAbortedError()));
+      this.#handler.onRequestStart?.(this.controller, undefined);
     } catch (error) {
       this.abort(error as Error);
     }
@@ -114,6 +116,11 @@ export class BalancedRequest {
   abort(reason: Error): void {
     if (this.#winner) this.#winner.abortDelivery(reason);
     else if (!this.#isSettled) this.#fail(reason);
+  }
+
+  /** Passes an error to the caller's handler. */
+  failCaller(error: Error): void {
+    this.scope.runInAsyncScope(() => this.#handler.onResponseError?.(this.controller, error));
   }
 
   /** Whether an error of an attempt came from the caller's body, arguments or dispatcher. */
@@ -184,7 +191,7 @@ export class BalancedRequest {
     else (this.#hedges ??= []).push(attempt);
     const unusable = addressError(pick.endpoint);
     if (unusable) {
-      attempt.onError(unusable);
+      attempt.fail(unusable);
       return true;
     }
     const { attemptTimeoutMs } = this.settings;
@@ -267,7 +274,7 @@ export class BalancedRequest {
 
   #fail(error: Error): void {
     this.#settle(error);
-    this.scope.runInAsyncScope(() => this.#handler.onError(error));
+    this.failCaller(error);
   }
 
   /**

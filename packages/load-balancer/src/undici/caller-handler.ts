@@ -1,46 +1,29 @@
 import { type Dispatcher, errors } from "undici";
-import { ModernHandler } from "./modern-handler.ts";
-import { completeHandler } from "./partial-handler.ts";
-import type { RawHandler } from "./raw-handler.ts";
+import type { Endpoint } from "../endpoint.ts";
+import { CallerController } from "./caller-controller.ts";
 
-/** Each legacy callback, and its counterpart in the controller interface. */
-const CALLBACKS = [
-  ["onConnect", "onRequestStart"],
-  ["onHeaders", "onResponseStart"],
-  ["onData", "onResponseData"],
-  ["onComplete", "onResponseEnd"],
-  ["onUpgrade", "onRequestUpgrade"],
-  ["onError", "onResponseError"],
-] as const;
+/** The handler that a caller passes to `dispatch`. */
+export interface CallerHandler extends Dispatcher.DispatchHandler {
+  /** Our extension. Called with the responding endpoint, before its response or upgrade. */
+  onEndpoint?(endpoint: Endpoint): void;
+}
 
-/** Adapts the caller's handler to `RawHandler`. */
-export function rawHandler(
-  handler: Dispatcher.DispatchHandler,
-  request: Dispatcher.DispatchOptions | undefined,
-): RawHandler {
+/** Throws if the handler could not even receive an error, so that its request would hang. */
+export function checkHandler(handler: CallerHandler): void {
   if (typeof handler !== "object" || handler === null) {
     throw new errors.InvalidArgumentError("handler must be an object");
   }
-  if (isModern(handler)) return new ModernHandler(handler);
-  const isUpgrade = Boolean(request?.upgrade) || request?.method === "CONNECT";
-  return completeHandler(handler, isUpgrade);
-}
-
-/**
- * Whether undici 7's `compose` has wrapped the handler, so that headers can stay unparsed on both
- * sides. If a bundler renames the class, requests use the controller interface instead.
- */
-export function isWrappedByUndici7(handler: Dispatcher.DispatchHandler): boolean {
-  return handler.constructor?.name === "WrapHandler";
-}
-
-/** With both interfaces, the controller's wins as in undici, unless that would lose a callback. */
-function isModern(handler: Dispatcher.DispatchHandler & Partial<RawHandler>): boolean {
-  if (!handler.onConnect) {
-    const awaitsLegacyCall =
-      "onHeaders" in handler || "onComplete" in handler || "onUpgrade" in handler;
-    return !awaitsLegacyCall || CALLBACKS.some(([, modern]) => handler[modern]);
+  if (typeof handler.onResponseError !== "function") {
+    throw new errors.InvalidArgumentError(
+      "the handler has no onResponseError method; if it comes from undici 7 or earlier, upgrade " +
+        "undici, or wrap the dispatcher in the Dispatcher1Wrapper of undici 8",
+    );
   }
-  if (!handler.onRequestStart || isWrappedByUndici7(handler)) return false;
-  return CALLBACKS.every(([legacy, modern]) => !handler[legacy] || handler[modern]);
+}
+
+/** Fails a request for which no attempt is made. */
+export function rejectRequest(handler: CallerHandler, error: Error): void {
+  const controller = new CallerController({ abort: () => {} });
+  handler.onRequestStart?.(controller, undefined);
+  handler.onResponseError?.(controller, error);
 }

@@ -1,7 +1,6 @@
 import { unescape } from "node:querystring";
 import type { Dispatcher } from "undici";
 import type { Endpoint } from "../endpoint.ts";
-import { headerValue } from "./raw-handler.ts";
 import { ReplaceableHeaders } from "./trace-headers.ts";
 
 /**
@@ -25,7 +24,8 @@ export function withCredentials(
   }
   const isReplaceable = given instanceof ReplaceableHeaders;
   const list = isReplaceable ? given.list : Array.isArray(given) ? given : [...given].flat();
-  if (headerValue(list as string[], "authorization") !== undefined) return request;
+  if (list.some((name, at) => at % 2 === 0 && String(name).toLowerCase() === "authorization"))
+    return request;
   const headers = [...list, "authorization", authorization] as string[];
   return { ...request, headers: isReplaceable ? new ReplaceableHeaders(headers) : headers };
 }

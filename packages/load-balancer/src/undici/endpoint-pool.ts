@@ -5,12 +5,7 @@ import { messageOf } from "@quorate/runtime/options/internal";
 import { tlsServer } from "../endpoint-origin.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { AttemptHandler } from "./attempt-handler.ts";
-import {
-  adaptClient,
-  type RawDispatcher,
-  rawDispatcher,
-  withOwnFormData,
-} from "./raw-dispatcher.ts";
+import { withOwnFormData } from "./form-data.ts";
 
 /** Carries the caller's async context through the pool's queue. */
 const SCOPE = Symbol("scope");
@@ -48,7 +43,6 @@ export function checkPoolOptions(options: Pool.Options): void {
 export class EndpointPool {
   readonly origin: string;
   readonly pool: Pool;
-  readonly #raw: RawDispatcher;
   /** The name or address that the server's certificate must match. Undefined without TLS. */
   readonly #servername: string | undefined;
   /** A pool queues requests only if its number of connections is limited. */
@@ -66,17 +60,15 @@ export class EndpointPool {
     this.#canQueue = Boolean(connections);
     this.#hasOwnClients = options.factory === undefined;
     this.pool = new Pool(origin, {
-      allowH2: false, // undici 8 enables HTTP/2 by default, and undici 7 does not.
+      allowH2: false,
       ...options,
       factory: (url, clientOptions) => {
         const client =
           options.factory?.(url, clientOptions) ?? this.#createClient(url, clientOptions);
-        adaptClient(client);
         if (this.#canQueue) dispatchInCallerScope(client);
         return client;
       },
     });
-    this.#raw = rawDispatcher(this.pool);
     this.#servername = configuredName ?? tlsServer(origin);
   }
 
@@ -91,7 +83,7 @@ export class EndpointPool {
     if (this.#servername !== undefined) options = { ...options, servername: this.#servername };
     // The key must come first. Adding it after the spread makes undici's reads much slower in V8.
     if (this.#canQueue) options = { [SCOPE]: attempt.scope, ...options };
-    return this.#raw.dispatch(options, attempt);
+    return this.pool.dispatch(options, attempt);
   }
 
   #createClient(url: URL, options: object): Client {

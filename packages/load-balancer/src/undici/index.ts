@@ -1,5 +1,5 @@
 /**
- * Load balancing for `fetch` and undici 7 or 8, as a dispatcher or as an interceptor.
+ * Load balancing for `fetch` and undici 8, as a dispatcher or as an interceptor.
  *
  * @example
  * ```ts

@@ -2,7 +2,7 @@ import { type Dispatcher, errors } from "undici";
 import { endpointOrigin } from "../endpoint-origin.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import { BalancedRequest, type Balancing } from "./balanced-request.ts";
-import type { RawHandler } from "./raw-handler.ts";
+import { type CallerHandler, rejectRequest } from "./caller-handler.ts";
 
 /**
  * Dispatches a request according to its origin. A request for the service is balanced, one for an
@@ -12,15 +12,15 @@ import type { RawHandler } from "./raw-handler.ts";
 export function routeRequest(
   balancing: Balancing,
   options: Dispatcher.DispatchOptions,
-  handler: RawHandler,
+  handler: CallerHandler,
 ): boolean {
   if (typeof options !== "object" || options === null) {
-    handler.onError(new errors.InvalidArgumentError("opts must be an object."));
+    rejectRequest(handler, new errors.InvalidArgumentError("opts must be an object."));
     return true; // No `drain` event would follow.
   }
   const { balancer, settings } = balancing;
   const { origins } = settings;
-  const request = withReusableHeaders(options);
+  const request = withUpgradeOverHttp1(withReusableHeaders(options));
   // Most origins are already normalized, and parsing one costs more than a pick.
   const isListed = !request.origin || origins?.has(request.origin as string) === true;
   const origin = isListed ? undefined : normalizeOrigin(request.origin!);
@@ -35,8 +35,7 @@ export function routeRequest(
   const message =
     `cannot tell whether ${origin} stands for the balanced service; list the origins that do in ` +
     'the option origins, such as ["http://orders"], and requests to others go to their own hosts';
-  handler.onConnect(() => {});
-  handler.onError(new LoadBalancerError("invalid-option", message));
+  rejectRequest(handler, new LoadBalancerError("invalid-option", message));
   return true;
 }
 
@@ -45,6 +44,12 @@ function withReusableHeaders(request: Dispatcher.DispatchOptions): Dispatcher.Di
   const headers = request.headers as IterableIterator<string[]> | null | undefined;
   if (typeof headers?.next !== "function") return request;
   return { ...request, headers: [...headers].flat() };
+}
+
+/** Many servers that offer HTTP/2 accept upgrades only over HTTP/1.1. An `Agent` reads this option. */
+function withUpgradeOverHttp1(request: Dispatcher.DispatchOptions): Dispatcher.DispatchOptions {
+  if (!request.upgrade && request.method !== "CONNECT") return request;
+  return { ...request, allowH2: false } as Dispatcher.DispatchOptions;
 }
 
 /** Lowercases the host, and removes credentials and a default port. */

@@ -3,12 +3,11 @@ import { createRequire } from "node:module";
 import type { AddressInfo } from "node:net";
 import { HttpInstrumentation } from "@opentelemetry/instrumentation-http";
 import { UndiciInstrumentation } from "@opentelemetry/instrumentation-undici";
-import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { createProxyHandler, routeUpgrades } from "../../src/http/index.ts";
 import { FakeBalancer } from "../undici/fake-balancer.ts";
+import { registerTracing } from "../undici/register-tracing.ts";
 
-const provider = new NodeTracerProvider();
-provider.register();
+const provider = registerTracing();
 new HttpInstrumentation().setTracerProvider(provider);
 new UndiciInstrumentation({
   ignoreRequestHook: ({ path }) => path === "/untraced",

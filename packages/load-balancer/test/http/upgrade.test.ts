@@ -144,13 +144,15 @@ describe("upgrade offers", () => {
     expect(await text(socket)).toContain("<undefined hello>");
   });
 
-  it("a bare upgrade listener never leaves a POST that offers h2c waiting", async () => {
-    const { proxy } = await proxiedServer(describeRequest);
-    const port = await listen(createServer(proxy).on("upgrade", proxy.upgrade));
-    const request = `POST / HTTP/1.1\r\nHost: x\r\n${H2C}Content-Length: 5\r\n\r\nhello`;
-    // Node.js 26 has already parsed the body, and the proxy rejects the request.
-    expect(await rawResponse(port, request)).toMatch(/<undefined hello>|must not have a body/);
-  });
+  it.each(["hello", ""])(
+    "a bare upgrade listener rejects a POST that offers h2c, once it has received %j",
+    async (received) => {
+      const { proxy } = await proxiedServer(describeRequest);
+      const port = await listen(createServer(proxy).on("upgrade", proxy.upgrade));
+      const request = `POST / HTTP/1.1\r\nHost: x\r\n${H2C}Content-Length: 5\r\n\r\n${received}`;
+      expect(await rawResponse(port, request)).toMatch(/^HTTP\/1\.1 400 [^]*must not have a body/);
+    },
+  );
 
   it("a request with a body is not upgraded, even to an allowed protocol", async () => {
     const { front } = await proxiedServer(describeRequest);

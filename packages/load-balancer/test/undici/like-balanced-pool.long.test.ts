@@ -1,33 +1,24 @@
-import { createRequire } from "node:module";
-import type * as Undici from "undici";
+import * as undici from "undici";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { createLoadBalancer, type LoadBalancer } from "../../src/index.ts";
 import { balance, createBalancedDispatcher } from "../../src/undici/index.ts";
 import { startBackend } from "./pool-backend.ts";
 import {
   describeError,
-  INCOMPLETE_HANDLERS,
   type Interceptor,
   INTERCEPTORS,
   type Scenario,
   SCENARIOS,
 } from "./pool-scenarios.ts";
 
-// The application's copy comes from `require`, which ignores the alias of undici-8.long.test.ts.
-// The two runs therefore cover all four pairs of its version and Quorate's.
-const require = createRequire(import.meta.url);
-const [nodeMajor = 0, nodeMinor = 0] = process.versions.node.split(".").map(Number);
-const MAJORS = nodeMajor > 22 || (nodeMajor === 22 && nodeMinor >= 19) ? [7, 8] : [7];
-
 const backend = await startBackend();
 afterAll(() => backend.close());
 
-type Create = (balancer: LoadBalancer, interceptors: Interceptor[]) => Undici.Dispatcher;
+type Create = (balancer: LoadBalancer, interceptors: Interceptor[]) => undici.Dispatcher;
 
 const unchanged: Interceptor = (dispatch) => (options, handler) => dispatch(options, handler);
 
-describe.each(MAJORS)("in an app with undici %i", (major) => {
-  const undici: typeof Undici = major === 7 ? require("undici") : require("undici-8");
+describe("in an app with undici", () => {
   const agent = () => {
     const created = new undici.Agent();
     onTestFinished(() => created.destroy());
@@ -58,14 +49,10 @@ describe.each(MAJORS)("in an app with undici %i", (major) => {
     return { result, wrongFailures: hasFailed ? 0 : balancer.metrics().endpoints[0]?.failures };
   }
 
-  const applicable = (scenarios: readonly Scenario[]) =>
-    scenarios
-      .filter((each) => (each.major ?? major) === major)
-      .map((each) => [each.name, each] as const);
-  const all = applicable(SCENARIOS);
+  const all = SCENARIOS.map((each) => [each.name, each] as const);
 
   describe.each([
-    ["the dispatcher", ours, pool, [...all, ...applicable(INCOMPLETE_HANDLERS)]],
+    ["the dispatcher", ours, pool, all],
     ["balance", balanceFirst, composedPool, all],
     [
       "balance after an interceptor",

@@ -17,8 +17,6 @@ export interface Scenario {
   readonly name: string;
   readonly interceptor?: (undici: typeof Undici) => Interceptor;
   readonly run: (app: App) => Promise<unknown>;
-  /** The only major version of undici in which the scenario can be written. */
-  readonly major?: number | undefined;
 }
 
 type Run = Scenario["run"];
@@ -167,20 +165,11 @@ export const INTERCEPTORS: readonly (readonly [
   ["dns", "with a lookup", { lookup }, byName],
 ];
 
-/** The callbacks of each handler interface. The last three end a request. */
-const SHARED = ["onBodySent", "onRequestSent", "onResponseStarted"];
-const LEGACY = [
-  "onConnect",
-  ...SHARED,
-  "onHeaders",
-  "onData",
-  "onComplete",
-  "onUpgrade",
-  "onError",
-];
-const MODERN = [
+const PROGRESS = ["onBodySent", "onRequestSent", "onResponseStarted"];
+/** The callbacks of a handler. The last three end a request. */
+const CALLBACKS = [
   "onRequestStart",
-  ...SHARED,
+  ...PROGRESS,
   "onResponseStart",
   "onResponseData",
   "onResponseEnd",
@@ -188,11 +177,11 @@ const MODERN = [
   "onResponseError",
 ];
 
-type Fault = "throws in" | "aborts in" | "lacks";
+type Fault = "throws in" | "aborts in";
 
 /** Resolves with the calls that ended the request, and any calls for the response after those. */
 const faultyHandler =
-  (callbacks: readonly string[], fault: Fault, faulty: string): Run =>
+  (fault: Fault, faulty: string): Run =>
   async ({ dispatcher, origin }) => {
     const calls: unknown[] = [];
     await new Promise<void>((resolve) => {
@@ -200,22 +189,24 @@ const faultyHandler =
       const callback =
         (name: string) =>
         (...args: any[]) => {
-          abort ??= (reason) => (args[0].abort ? args[0].abort(reason) : args[0](reason));
-          if (callbacks.slice(-3).includes(name) || (calls.length > 0 && !SHARED.includes(name))) {
+          abort ??= (reason) => args[0].abort(reason);
+          if (
+            CALLBACKS.slice(-3).includes(name) ||
+            (calls.length > 0 && !PROGRESS.includes(name))
+          ) {
             calls.push(name.endsWith("Error") ? describeError(args.at(-1)) : name);
             resolve();
           }
           if (name.endsWith("Upgrade"))
             args
-              .at(callbacks === LEGACY ? 2 : 3)
+              .at(3)
               .on("error", () => {})
               .resume();
           if (name !== faulty) return true;
           if (fault === "throws in") throw OWN;
           return abort(OWN);
         };
-      const present = callbacks.filter((name) => fault !== "lacks" || name !== faulty);
-      const handler = Object.fromEntries(present.map((name) => [name, callback(name)]));
+      const handler = Object.fromEntries(CALLBACKS.map((name) => [name, callback(name)]));
       const form = faulty.endsWith("Upgrade")
         ? { method: "GET", upgrade: "test" }
         : { method: "POST", body: "a" };
@@ -228,23 +219,13 @@ const faultyHandler =
     return calls;
   };
 
-function handlers(callbacks: readonly string[], fault: Fault): Scenario[] {
-  const isLegacy = callbacks === LEGACY;
+function handlers(fault: Fault): Scenario[] {
   // undici turns an exception of the error callback into an uncaught one.
-  return (fault === "throws in" ? callbacks.slice(0, -1) : callbacks).map((name) => ({
-    name: `a ${isLegacy ? "legacy" : "controller"} handler that ${fault} ${name}`,
-    run: faultyHandler(callbacks, fault, name),
-    major: isLegacy ? 7 : name.endsWith("Sent") ? 8 : undefined,
+  return (fault === "throws in" ? CALLBACKS.slice(0, -1) : CALLBACKS).map((name) => ({
+    name: `a handler that ${fault} ${name}`,
+    run: faultyHandler(fault, name),
   }));
 }
-
-/**
- * undici 7's `compose` hides missing callbacks, so these apply only to the dispatcher. It accepts a
- * handler without `onComplete` or `onError`, as `partial-handlers.test.ts` shows.
- */
-export const INCOMPLETE_HANDLERS: readonly Scenario[] = handlers(LEGACY, "lacks").filter(
-  ({ name }) => !/onComplete|onError/.test(name),
-);
 
 export const SCENARIOS: readonly Scenario[] = [
   ...Object.entries(FORMS).map(([name, run]) => ({ name, run })),
@@ -255,8 +236,6 @@ export const SCENARIOS: readonly Scenario[] = [
     run,
   })),
   { name: "an interceptor that edits headers", interceptor: () => addsHeader, run: request("/") },
-  ...[LEGACY, MODERN].flatMap((callbacks) => [
-    ...handlers(callbacks, "throws in"),
-    ...handlers(callbacks, "aborts in"),
-  ]),
+  ...handlers("throws in"),
+  ...handlers("aborts in"),
 ];

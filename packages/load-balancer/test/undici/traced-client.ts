@@ -5,14 +5,13 @@ import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { trace } from "@opentelemetry/api";
 import { UndiciInstrumentation } from "@opentelemetry/instrumentation-undici";
-import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { Agent, type Dispatcher, fetch, request } from "undici";
 import { createLoadBalancer, type LoadBalancer } from "@quorate/load-balancer";
 import { balance, createBalancedDispatcher } from "@quorate/load-balancer/undici";
 import { FakeBalancer } from "./fake-balancer.ts";
+import { registerTracing } from "./register-tracing.ts";
 
-const provider = new NodeTracerProvider();
-provider.register();
+const provider = registerTracing();
 new UndiciInstrumentation().setTracerProvider(provider);
 
 const pathsByTrace = new Map<string, string>();
