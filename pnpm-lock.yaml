@@ -95,9 +95,6 @@ importers:
       jiti:
         specifier: ^2.7.0
         version: 2.7.0
-      light-my-request:
-        specifier: 7.0.3
-        version: 7.0.3
       lit-html:
         specifier: ^3.3.3
         version: 3.3.3
@@ -719,9 +716,6 @@ importers:
       hdr-histogram-js:
         specifier: ^3.0.1
         version: 3.0.1
-      light-my-request:
-        specifier: 7.0.3
-        version: 7.0.3
       lit-html:
         specifier: ^3.3.3
         version: 3.3.3
@@ -3099,9 +3093,6 @@ packages:
 
   '@fastify/deepmerge@3.2.4':
     resolution: {integrity: sha512-kc8GQq5gX9RRhw0rov3DMrN8wS8yRlxJRdDzsYwwdBV/wazuVgc/1K7CKL90tlvu3RlHan6Y0R0aE3nJtBz2eQ==}
-
-  '@fastify/deepmerge@4.0.0':
-    resolution: {integrity: sha512-lf0PHCEbBvnPO25Rc11y/Gq4kWiYit8m4giZWeUjcEJqTB8UN4o0MsXv6BfPjx5+3VfE8hKpJjmTynyl4V8xAg==}
 
   '@fastify/error@4.2.1':
     resolution: {integrity: sha512-MYBumuIwP+5MIpXSyKm6/o1Eigcoij186lWUssX3LH5U8KWqU0ktZhzC4CErIX9EJeQeRGI+zJZQWakBlFbUcg==}
@@ -7245,9 +7236,6 @@ packages:
   light-my-request@6.8.4:
     resolution: {integrity: sha512-As7TK6TLedSWqXyRhISJw2BHXYFsxI7CzmuX2nyJYsh3S7GRoVg/zXpAMbl4SY3Masq8wE/Y0n7a5SSpiNqFAQ==}
 
-  light-my-request@7.0.3:
-    resolution: {integrity: sha512-ik11GXR0Vt+Pz3o6BTsRHmrHrb4K4dChKuNtSGVXwMsN7QXuZe4tDtXLwrv2VxJlI26kC662UxD839UAdqiRLw==}
-
   lightningcss-android-arm64@1.33.0:
     resolution: {integrity: sha512-gEpRTalKdosp4Bb8qWtc2iOgE5SeIHlpS1up9bFq2wAyYhl1UdTObYiHe98zEM9SQvSoqQZ1IQD0JNpg3Ml5pg==}
     engines: {node: '>= 12.0.0'}
@@ -8021,9 +8009,6 @@ packages:
 
   process-warning@5.1.1:
     resolution: {integrity: sha512-oCkNVj4OKnKEcocVBcDfiIugN1/cE6rgfT3nCtzeqZPA8+rIxMaQ0xXzIkGP8Gj2qUaP1UR7uhJ1VD8lUCpzCg==}
-
-  process-warning@6.0.0:
-    resolution: {integrity: sha512-tyNk6jHeLvTGc6Qk8vbdrIqXl4jEMcWsURIFxOBj6sIXEahHAb/GXRrbLF3aCIFzhTduQm1MoEfjbRDI79VSOw==}
 
   proper-lockfile@4.1.2:
     resolution: {integrity: sha512-TjNPblN4BwAWMXU8s9AEz4JmQxnD1NNL7bNOY/AKUzyamc379FWASUhc/K1pL2noVb+XmZKLL68cjzLsiOAMaA==}
@@ -10188,8 +10173,6 @@ snapshots:
       toad-cache: 3.7.4
 
   '@fastify/deepmerge@3.2.4': {}
-
-  '@fastify/deepmerge@4.0.0': {}
 
   '@fastify/error@4.2.1': {}
 
@@ -13980,13 +13963,6 @@ snapshots:
       process-warning: 5.1.1
       set-cookie-parser: 4.1.1
 
-  light-my-request@7.0.3:
-    dependencies:
-      '@fastify/deepmerge': 4.0.0
-      cookie: 2.0.2
-      process-warning: 6.0.0
-      set-cookie-parser: 4.1.1
-
   lightningcss-android-arm64@1.33.0:
     optional: true
 
@@ -14827,8 +14803,6 @@ snapshots:
       - zod
 
   process-warning@5.1.1: {}
-
-  process-warning@6.0.0: {}
 
   proper-lockfile@4.1.2:
     dependencies:

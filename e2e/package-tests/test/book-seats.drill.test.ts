@@ -23,7 +23,6 @@ const DIFF = /^```diff\n(.+?)\n```$/ms;
 const PORT = /\b7\d{3}\b/g;
 const TIMEOUT_MS = 600_000;
 const SOON = { timeout: 60_000, interval: 100 };
-const TSX = ["--import", "tsx"];
 const CUSTOMERS = 6;
 /** Each customer's pause between two seats, which sets the rate of the load. */
 const THINK_MS = 50;
@@ -34,9 +33,7 @@ let app;
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), "quorate-seats-"));
   app = await InstalledApp.create(join(root, "seats"), { type: "module" });
-  const isOld = process.versions.node.localeCompare("22.12", "en", { numeric: true }) < 0;
-  const hono = isOld ? ["hono@4", "@hono/node-server@1"] : ["hono", "@hono/node-server"];
-  await app.npmInstall(packAllInOne(root), ...hono, "tsx");
+  await app.npmInstall(packAllInOne(root), "hono", "@hono/node-server");
 }, TIMEOUT_MS);
 afterAll(() => rm(root, { recursive: true, force: true }));
 
@@ -72,7 +69,7 @@ async function saveListings(algorithm) {
 /** Starts a listing, and resolves once it has printed `line`. */
 async function start(cwd, args, line) {
   const env = { ...process.env, HOLD_MS: "5000" };
-  const child = spawn(process.execPath, [...TSX, ...args], { cwd, env });
+  const child = spawn(process.execPath, args, { cwd, env });
   const exit = once(child, "close");
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (more) => (output += more));
@@ -98,7 +95,7 @@ async function startWeb(directory) {
 }
 
 /** Runs the script, which must exit on its own. */
-const runReport = (cwd) => run(process.execPath, [...TSX, "report.ts"], { cwd, timeoutMs: 60_000 });
+const runReport = (cwd) => run(process.execPath, ["report.ts"], { cwd, timeoutMs: 60_000 });
 
 /** Maintains a seat map as the guide tells a browser to, and reconnects like an `EventSource`. */
 function openBrowser({ url }) {

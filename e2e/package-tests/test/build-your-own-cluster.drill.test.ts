@@ -27,9 +27,6 @@ const SHOW_LOGS = "tail -n 20 machines/*/hotels/*.log";
 const page = (suffix) =>
   readFileSync(join(ROOT, `docs/build-your-own-cluster${suffix}.md`), "utf8");
 
-/** Before Node.js 22.12, step 8 asks for another version of Hono. */
-const NEEDS_HONO_4 = process.versions.node.localeCompare("22.12", "en", { numeric: true }) < 0;
-
 const block = (language, text) => `\n\`\`\`${language}\n${text}\n\`\`\`\n`;
 const command = (commands, output = "", language = "sh") =>
   block(language, commands) + (output && block("text", output));
@@ -41,10 +38,7 @@ function withRestore(markdown) {
   const start = commands.find((each) => each.includes("start.sh node"));
   const stop = commands.at(-1);
   const backup = (verb) =>
-    command(
-      `node --import tsx app.ts backup ${verb} backups --config cluster.toml >&2; echo $?`,
-      "0",
-    );
+    command(`node app.ts backup ${verb} backups --config cluster.toml >&2; echo $?`, "0");
   const book = (path, result) =>
     repeated(`call -X PUT https://10.0.0.2:7302/book/${path}`, JSON.stringify({ result }));
   const counts = (rooms) => {
@@ -75,8 +69,7 @@ let app;
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), "quorate-tutorial-"));
   app = await InstalledApp.create(join(root, "hotels"), { type: "module" });
-  const hono = NEEDS_HONO_4 ? ["hono@4"] : [];
-  await app.npmInstall(packAllInOne(root), ...EXAMPLE_LIBRARIES, "tsx", ...hono);
+  await app.npmInstall(packAllInOne(root), ...EXAMPLE_LIBRARIES);
 }, TIMEOUT_MS);
 afterAll(() => rm(root, { recursive: true, force: true }));
 

@@ -144,52 +144,47 @@ it("up --watch applies each save or names it, and stops when it is deleted", DRI
   expect(existsSync(data) ? readdirSync(data) : []).toEqual([]);
 });
 
-it(
-  "a breakpoint kills nothing, unlike a blocked node, and survives reloads",
-  DRILL,
-  async ({ skip }) => {
-    skip(typeof WebSocket === "undefined", "needs Node.js 22");
-    const [port] = await freePorts(1);
-    const flags = ["--inspect=api", `--inspect-port=${port}`];
-    const { data, save, count, logs, get, serves } = await develop(
-      ["--env-file-if-exists=.env"],
-      flags,
+it("a breakpoint kills nothing, unlike a blocked node, and survives reloads", DRILL, async () => {
+  const [port] = await freePorts(1);
+  const flags = ["--inspect=api", `--inspect-port=${port}`];
+  const { data, save, count, logs, get, serves } = await develop(
+    ["--env-file-if-exists=.env"],
+    flags,
+  );
+  const pause = async () => {
+    const targets = await (await fetch(`http://127.0.0.1:${port}/json`)).json();
+    const socket = new WebSocket(
+      (targets as [{ webSocketDebuggerUrl: string }])[0].webSocketDebuggerUrl,
     );
-    const pause = async () => {
-      const targets = await (await fetch(`http://127.0.0.1:${port}/json`)).json();
-      const socket = new WebSocket(
-        (targets as [{ webSocketDebuggerUrl: string }])[0].webSocketDebuggerUrl,
-      );
-      let received = "";
-      socket.addEventListener("message", (event) => (received += String(event.data).slice(0, 30)));
-      await once(socket, "open");
-      const post = (method: string) => socket.send(JSON.stringify({ id: 1, method }));
-      post("Debugger.enable");
-      await expect.poll(() => received, SOON).toContain('"id":1');
-      const response = get("break").catch(() => {});
-      await expect.poll(() => received, SOON).toContain("Debugger.paused");
-      return () => (post("Debugger.disable"), response);
-    };
-    await serves("v1");
-    const resume = await pause();
-    // The registration outlasts `maxBlockedMs` and `requestTimeoutMs`.
-    await serves('"draining"', "_cluster/status");
-    const during = get();
-    await get("_cluster/status");
-    expect([await resume(), await get(), await during]).toEqual(["v1", "v1", "v1"]);
+    let received = "";
+    socket.addEventListener("message", (event) => (received += String(event.data).slice(0, 30)));
+    await once(socket, "open");
+    const post = (method: string) => socket.send(JSON.stringify({ id: 1, method }));
+    post("Debugger.enable");
+    await expect.poll(() => received, SOON).toContain('"id":1');
+    const response = get("break").catch(() => {});
+    await expect.poll(() => received, SOON).toContain("Debugger.paused");
+    return () => (post("Debugger.disable"), response);
+  };
+  await serves("v1");
+  const resume = await pause();
+  // The registration outlasts `maxBlockedMs` and `requestTimeoutMs`.
+  await serves('"draining"', "_cluster/status");
+  const during = get();
+  await get("_cluster/status");
+  expect([await resume(), await get(), await during]).toEqual(["v1", "v1", "v1"]);
 
-    save(".env", "CHANGED=new");
-    await serves('["new",null,"real"]', "env");
-    await pause();
-    save("text.mjs", 'export default "v2"');
-    await serves("v2");
-    expect(count("is down") + count("Waiting for the debugger")).toBe(0);
-    expect(count(`listening on ws://127.0.0.1:${port}`)).toBe(3);
+  save(".env", "CHANGED=new");
+  await serves('["new",null,"real"]', "env");
+  await pause();
+  save("text.mjs", 'export default "v2"');
+  await serves("v2");
+  expect(count("is down") + count("Waiting for the debugger")).toBe(0);
+  expect(count(`listening on ws://127.0.0.1:${port}`)).toBe(3);
 
-    // The cluster keeps running, because the node still has its data.
-    rmSync(join(data, "cluster.json"));
-    await get("freeze");
-    await logs("n1 is up again");
-    expect(readdirSync(join(data, "n1"))).toContain("raft");
-  },
-);
+  // The cluster keeps running, because the node still has its data.
+  rmSync(join(data, "cluster.json"));
+  await get("freeze");
+  await logs("n1 is up again");
+  expect(readdirSync(join(data, "n1"))).toContain("raft");
+});

@@ -1,7 +1,7 @@
-import module from "node:module";
+import { enableCompileCache } from "node:module";
 
-// Node 22.1 and later cache compiled code, which speeds up a cluster's dozen process starts.
-module.enableCompileCache?.();
+// Caching compiled code speeds up a cluster's dozen process starts.
+enableCompileCache();
 // Importing the package by name selects the sources under --conditions=@quorate/source, else dist.
 const { runProcess } = await import("@quorate/reference-cluster/process/internal");
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
-import module from "node:module";
+import { enableCompileCache } from "node:module";
 
-// Node 22.1 and later cache compiled code, which speeds up a cluster's dozen process starts.
-module.enableCompileCache?.();
+// Caching compiled code speeds up a cluster's dozen process starts.
+enableCompileCache();
 // Importing the package by name selects the sources under --conditions=@quorate/source, else dist.
 const { runCommandLine } = await import("@quorate/reference-cluster/cli");
 

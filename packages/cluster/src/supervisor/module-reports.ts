@@ -4,13 +4,6 @@
  */
 export const MODULES_FD = 4;
 
-/**
- * Selects synchronous module hooks from Node.js 24.16. In earlier versions they break other
- * loaders, and later versions deprecate the asynchronous hooks.
- */
-const [MAJOR = 0, MINOR = 0] = process.versions.node.split(".").map(Number);
-const IS_SYNC = MAJOR > 24 || (MAJOR === 24 && MINOR >= 16);
-
 const HOOKS = String.raw`
 import { writeSync } from "node:fs";
 export function report(name) {
@@ -18,32 +11,23 @@ export function report(name) {
   try { writeSync(${MODULES_FD}, name + "\n"); } catch {}
 }
 export const load = (url, context, next) => (report(url), next(url, context));
-export ${IS_SYNC ? "" : "async"} function resolve(specifier, context, next) {
-  try { return ${IS_SYNC ? "" : "await"} next(specifier, context); }
+export function resolve(specifier, context, next) {
+  try { return next(specifier, context); }
   catch (error) { report(error?.url); throw error; }
 }`;
 
-const REGISTER = IS_SYNC ? "Module.registerHooks(hooks);" : "Module.register(url);";
+const REGISTER = "Module.registerHooks(hooks);";
 
 /**
- * Reports the modules that the hooks miss. Asynchronous hooks do not see `require`, so it is
- * wrapped. Nor do they see the imports of a required ES module, which the inspector lists instead.
+ * Reports the modules that the hooks miss: those already required, and those that a loader reads
+ * itself through `require.extensions`.
  * The flag is also added to NODE_OPTIONS, which reaches a thread that has its own `execArgv`.
  */
 const SET_UP = `
-const { require } = Module.prototype, listed = new WeakSet();
-const { isModuleNamespaceObject } = process.getBuiltinModule("node:util").types;
+const { require } = Module.prototype;
 Module.prototype.require = function (id) {
   try { hooks.report(Module.createRequire(this.filename).resolve(id)); } catch {}
-  const exports = require.apply(this, arguments);
-  if (${!IS_SYNC} && isModuleNamespaceObject(exports) && !listed.has(exports)) {
-    listed.add(exports);
-    const session = new (process.getBuiltinModule("node:inspector").Session)();
-    session.on("Debugger.scriptParsed", ({ params }) => hooks.report(params.url)).connect();
-    session.post("Debugger.enable");
-    session.disconnect();
-  }
-  return exports;
+  return require.apply(this, arguments);
 };
 Object.keys(Module.createRequire(process.execPath).cache).forEach(hooks.report);
 const options = process.env.NODE_OPTIONS ?? "";
@@ -63,7 +47,7 @@ export function withModuleReports(flags: readonly string[]): string[] {
  */
 function preload(code: string): string {
   return `--import=${dataUrl(`import Module from "node:module";
-const url = "${dataUrl(HOOKS)}", hooks = await import(url);
+const hooks = await import("${dataUrl(HOOKS)}");
 if (process.ppid === ${process.pid}) { ${code} }`)}`;
 }
 

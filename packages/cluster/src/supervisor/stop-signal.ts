@@ -18,8 +18,7 @@ export interface StopSignal {
  */
 export function stopSignal(): StopSignal {
   let isReceived = false;
-  let resolve: () => void;
-  const received = new Promise<void>((settle) => (resolve = settle));
+  const { promise: received, resolve } = Promise.withResolvers<void>();
   const listener = (): void => {
     if (isReceived) process.exit(EXIT_INTERRUPTED);
     isReceived = true;
