@@ -15,7 +15,7 @@ type Decoder = InstanceType<typeof TextDecoder>;
 export function createDecoder(encoding: string): Decoder {
   try {
     const decoder = new TextDecoder(encoding, { ignoreBOM: true });
-    // The Encoding Standard decodes GBK as GB18030. Node 20 does not, and rejects rarer characters.
+    // The Encoding Standard decodes GBK as GB18030, so the two share one name from here on.
     return decoder.encoding === "gbk" ? createDecoder("gb18030") : decoder;
   } catch (cause) {
     const message =
@@ -28,7 +28,7 @@ export function createDecoder(encoding: string): Decoder {
 const READ_BYTES = 256 * 1_024;
 /** A longer incomplete line is decoded before its end arrives, which bounds memory. */
 const MAX_HELD_BYTES = 64 * 1_024;
-/** Bytes of such a line that are still held back. Node 20 can fail on a very short input. */
+/** Bytes of such a line that are still held back. Node.js can throw on a very short input. */
 const MIN_HELD_BYTES = 16;
 const MAX_ANCHORS = 16;
 const LINE_FEED = 0x0a;
@@ -163,7 +163,6 @@ export class DecodingSource implements ByteSource {
   }
 
   #decode(bytes: Buffer): string {
-    // Without `stream`, some Node versions decode windows-1252 as Latin-1 and lose the euro sign.
     const text = this.#decoder.decode(bytes, { stream: true });
     const isLenient = LENIENT_ENCODINGS.includes(this.#decoder.encoding);
     return isLenient ? text.replaceAll(/[\u0080-\u009f]/g, "\ufffd") : text;

@@ -20,7 +20,7 @@ const CHUNK_BYTES = 256 * 1_024;
 /**
  * Decompresses a source, including all of its gzip members or zstd frames.
  * Reading truncated or corrupt data throws `invalid-input`, with the
- * offset in the decompressed bytes. So does zstd before Node.js 22.15.
+ * offset in the decompressed bytes.
  */
 export function unpacked(source: ByteSource, compression: "gzip" | "zstd"): ByteSource {
   return chunkSource(decompress(source, compression));
@@ -57,18 +57,9 @@ function throughStream(
   return stream;
 }
 
-type ZstdFactory = (options: { readonly chunkSize: number }) => Transform;
-
 async function* decompressZstd(compressed: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const { createZstdDecompress } = zlib as { readonly createZstdDecompress?: ZstdFactory };
-  if (!createZstdDecompress) {
-    const message =
-      `reading zstd needs Node.js 22.15 or later, and this is ${process.version}; ` +
-      "upgrade Node.js, or decompress the input first";
-    throw new RecordsError("invalid-input", message);
-  }
   const frames = new ZstdFrames(compressed);
   do {
-    yield* throughStream(frames.frame(), createZstdDecompress({ chunkSize: CHUNK_BYTES }));
+    yield* throughStream(frames.frame(), zlib.createZstdDecompress({ chunkSize: CHUNK_BYTES }));
   } while (await frames.next());
 }

@@ -6,7 +6,8 @@ const RLE_BLOCK = 1;
 
 /**
  * Splits zstd data into frames, using the lengths in frame and block headers (RFC 8878, section
- * 3.1). Node 22 and 24 decompress only the first frame of their input and silently drop the rest.
+ * 3.1). Node.js 26.0 and Deno stop after the first frame and accept a truncated one. Later
+ * versions of Node.js still ignore, by default, whatever follows a frame and is not one.
  */
 export class ZstdFrames {
   readonly #chunks: AsyncIterator<Uint8Array>;

@@ -52,3 +52,10 @@ it.each([`"id: ${ID}"`, `0.${ID}`, `${ID}.5`, "9007199254740991", "1000000000000
 it("parseJson rejects the first integer that would be rounded", () => {
   expect(() => parseJson("-9007199254740993")).toThrow("would be rounded");
 });
+
+it("parseJson reports a large integer that is nested too deeply as an invalid record", () => {
+  const text = "[".repeat(100_000) + ID + "]".repeat(100_000);
+  expect(() => parseJson(text, "bigint")).toThrow(
+    expect.objectContaining({ code: "invalid-record" }),
+  );
+});

@@ -68,9 +68,8 @@ describe("openText", () => {
     await expect(read(bytes.subarray(0, 30))).rejects.toMatchObject({ code: "invalid-input" });
   });
 
-  it("reads zstd, or names the Node.js version that it needs", async () => {
-    const problem = "createZstdDecompress" in zlib ? /truncated|corrupt/ : "needs Node.js 22.15";
-    await expect(read(Buffer.from("28b52ffd", "hex"))).rejects.toThrow(problem);
+  it("rejects truncated zstd", async () => {
+    await expect(read(Buffer.from("28b52ffd", "hex"))).rejects.toThrow(/truncated/);
   });
 
   it("detects CR line ends, but not in a progress bar", async () => {

@@ -13,8 +13,9 @@ describe.each(["the default decoder", "fzstd"])("a zstd page, with %s,", (decode
   const SKIPPABLE = "502a4d1802000000ffff";
 
   beforeEach(() => {
-    const { zstdDecompressSync } = zlib as { readonly zstdDecompressSync?: unknown };
-    if (decoder === "fzstd") Object.assign(zlib, { zstdDecompressSync: undefined });
+    const { zstdDecompressSync } = zlib;
+    // A short result, as Node.js 26.0 returns for several frames, selects fzstd.
+    if (decoder === "fzstd") Object.assign(zlib, { zstdDecompressSync: () => Buffer.alloc(0) });
     return () => Object.assign(zlib, { zstdDecompressSync });
   });
 

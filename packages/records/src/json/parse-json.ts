@@ -41,46 +41,32 @@ const SHOWN_CHARACTERS = 40;
  * @throws {RecordsError} `invalid-record`
  */
 export function parseJson(text: string, largeIntegers: LargeIntegers = "reject"): unknown {
-  const value = parseRounding(text);
-  if (largeIntegers === "round" || !mayHaveLargeInteger(text)) return value;
-  const large = Array.from(tokensOf(text)).filter((token) => isLargeInteger(token.text));
-  if (largeIntegers === "reject") {
-    const rounded = large.find((token) => wouldBeRounded(token.text));
-    if (!rounded) return value;
+  if (largeIntegers === "round" || !mayHaveLargeInteger(text)) return parse(text);
+  return parse(text, (_key, value, { source = "" } = {}) => {
+    if (typeof value !== "number" || !isLargeInteger(source)) return value;
+    if (largeIntegers === "text") return source;
+    if (largeIntegers === "bigint") return BigInt(source);
+    if (!wouldBeRounded(source)) return value;
     const message =
-      `the integer ${rounded.text.slice(0, SHOWN_CHARACTERS)} is too large for a JavaScript ` +
+      `the integer ${source.slice(0, SHOWN_CHARACTERS)} is too large for a JavaScript ` +
       'number and would be rounded; set largeIntegers to "text", "bigint" or "round"';
     throw new RecordsError("invalid-record", message);
-  }
-  if (large.length === 0) return value;
-  let quoted = "";
-  let from = 0;
-  for (const token of large) {
-    quoted += `${text.slice(from, token.start)}"${token.text}"`;
-    from = token.start + token.text.length;
-  }
-  const withStrings: unknown = JSON.parse(quoted + text.slice(from));
-  return largeIntegers === "text" ? withStrings : restoreBigints(value, withStrings);
+  });
 }
 
-/** Converts each string in `quoted` that is a number in `rounded`, which has the same shape. */
-function restoreBigints(rounded: unknown, quoted: unknown): unknown {
-  if (typeof rounded === "number" && typeof quoted === "string") return BigInt(quoted);
-  if (typeof quoted !== "object" || quoted === null) return quoted;
-  const members = quoted as Record<string, unknown>;
-  for (const key of Object.keys(members)) {
-    members[key] = restoreBigints((rounded as Record<string, unknown>)[key], members[key]);
-  }
-  return members;
-}
+type Reviver = (key: string, value: unknown, context?: { readonly source?: string }) => unknown;
 
 /** Matches a line of a pretty-printed document: a bracket, a member, or a trailing comma. */
 const DOCUMENT_LINE = /^\s*([[{]\s*$|[\]}],?\s*$|"[^"]*"\s*:|\[\s*\{)|,\s*$/;
 
-function parseRounding(text: string): unknown {
+function parse(text: string, reviver?: Reviver): unknown {
   try {
-    return JSON.parse(text);
+    return JSON.parse(text, reviver);
   } catch (cause) {
+    if (cause instanceof RecordsError) throw cause;
+    // A reviver is called recursively, which exhausts the stack after a few thousand levels.
+    if (cause instanceof RangeError)
+      throw new RecordsError("invalid-record", "the record is nested too deeply", { cause });
     const hint = DOCUMENT_LINE.test(text)
       ? "; this looks like one document that spans several lines, so read it with jsonArray if " +
         "it is an array, or convert it with jq -c"
@@ -91,7 +77,7 @@ function parseRounding(text: string): unknown {
 
 /** Parses a JSON object. Large integers are rounded, so read them with `memberSources`. */
 export function parseObject(text: string): Readonly<Record<string, unknown>> {
-  const value = parseRounding(text);
+  const value = parse(text);
   if (Array.isArray(value)) {
     const message =
       "the record is a JSON array, not an object; to read each element as a record, use jsonArray";
