@@ -6,7 +6,7 @@
 import { execFileSync } from "node:child_process";
 import { homedir } from "node:os";
 
-const VERSION = "4.1.2";
+const VERSION = "4.4.0";
 const { QUORATE_CACHE, XDG_CACHE_HOME = `${homedir()}/.cache` } = process.env;
 const JAR = `${QUORATE_CACHE ?? `${XDG_CACHE_HOME}/quorate`}/kafka-${VERSION}/kafka-clients-${VERSION}.jar`;
 

@@ -4,7 +4,7 @@ import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 const PACKAGE = join(import.meta.dirname, "..");
-export const CLIENTS: string = join(PEERS, "webhdfs");
+export const CLIENTS: string = join(PEERS, "webhdfs-3.5.0");
 
 /** Suffix for a test title that explains why Hadoop cannot run here. Empty if it can. */
 export const noHadoop: string =

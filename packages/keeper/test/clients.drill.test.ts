@@ -8,7 +8,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { compare, OUTCOMES } from "./comparison.ts";
 import { startTestKeeper } from "./test-keeper.ts";
 
-const JARS = join(PEERS, "zookeeper-clients-3.9.6");
+const JARS = join(PEERS, "zookeeper-clients-3.10.0");
 const CLASSPATH = join(JARS, "*");
 const isMissing = !hasProgram("javac") || !existsSync(join(JARS, "fetched"));
 const note = isMissing ? " (left out: it needs a JDK and packages/keeper/test/peers/fetch)" : "";
@@ -29,7 +29,7 @@ async function java(
   return running;
 }
 
-describe.skipIf(isMissing)(`ZooKeeper 3.9${note}`, () => {
+describe.skipIf(isMissing)(`ZooKeeper 3.10${note}`, () => {
   it("serves the Java client, and Curator's recipes and caches", async () => {
     const errors: Error[] = [];
     const keeper = await startTestKeeper({ onClientError: (error) => errors.push(error) });

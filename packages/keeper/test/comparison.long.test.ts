@@ -1,5 +1,5 @@
 // A keeper follows current releases where ZooKeeper 3.8.0 differs from them, so these runs leave out
-// the following cases. `clients.drill.test.ts` compares them with ZooKeeper 3.9.
+// the following cases. `clients.drill.test.ts` compares them with ZooKeeper 3.10.
 // - 3.8.0 needs no read permission for `exists` and for watch events.
 // - 3.8.0 keeps one kind of watch per connection and path, and cannot remove persistent ones by kind.
 // - 3.8.0's checkWatches also finds watches that the connection does not have.

@@ -188,7 +188,7 @@ async function memory({ process }: StartedServer): Promise<Sample> {
 }
 
 async function produce({ port }: StartedServer, topic: string, records: number): Promise<Sample> {
-  const args = `--topic ${topic} --num-records ${records} --record-size 100 --throughput -1 --producer-props acks=all bootstrap.servers=127.0.0.1:${port}`;
+  const args = `--topic ${topic} --num-records ${records} --record-size 100 --throughput -1 --command-property acks=all --bootstrap-server 127.0.0.1:${port}`;
   const [value] = await run(
     "ProducerPerformance",
     args,

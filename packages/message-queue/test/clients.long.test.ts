@@ -172,7 +172,7 @@ it.skipIf(noKafka)(
       /PartitionCount: 2.*retention.ms=3600000/,
     );
     for (const protocol of ["classic", "consumer"]) {
-      const args = `--topic t --from-beginning --max-messages 3000 --group ${protocol} --consumer-property group.protocol=${protocol}`;
+      const args = `--topic t --from-beginning --max-messages 3000 --group ${protocol} --command-property group.protocol=${protocol}`;
       expect(await tool("consumer.ConsoleConsumer", args)).toBe(LINES.join("\n"));
     }
     const groups = await tool("consumer.group.ConsumerGroupCommand", "--describe --all-groups");

@@ -20,7 +20,7 @@ import { type Backlog, GRACE_MS, WINDOW_MS, writeViews } from "./rekeyed/views.t
 const OURS = "runOnKafka";
 const COMMIT_EVERY_MS = 1_000;
 const PROGRAMS = join(import.meta.dirname, "../test/peers");
-const STREAMS_JARS = join(PEERS, "kafka-streams-4.1.2");
+const STREAMS_JARS = join(PEERS, "kafka-streams-4.4.0");
 /** Both runtimes let garbage pile up in proportion to the machine's memory, unless limited. */
 const JVM_OPTIONS = ["-Xmx256m"];
 /** The same 256 MiB in all: the young generation is three semi-spaces. */
@@ -91,7 +91,7 @@ export default bench;
 
 function missingPeer(): string {
   if (process.platform !== "linux") return "CPU time and memory are read from Linux's /proc";
-  if (!hasProgram("javac")) return "install a JDK, version 17 or later";
+  if (!hasProgram("javac")) return "install JDK 25";
   if (existsSync(join(STREAMS_JARS, "rocksdbjni-9.7.3.jar"))) return noKafka;
   return "run packages/stream/test/peers/fetch kafka-streams";
 }
@@ -148,7 +148,7 @@ async function compare(
 
 /** Compiles in advance, so that the compiler is not measured. Returns the command to run. */
 function compilePeer(directory: string, name: string): string[] {
-  const jars = [STREAMS_JARS, join(PEERS, "kafka-4.1.2")].map((path) => join(path, "*"));
+  const jars = [STREAMS_JARS, join(PEERS, "kafka-4.4.0")].map((path) => join(path, "*"));
   const classPath = ["-cp", [directory, ...jars].join(delimiter)];
   const source = join(PROGRAMS, `${name}.java`);
   execFileSync("javac", [...classPath, "-proc:none", "-d", directory, source]);

@@ -7,16 +7,16 @@ import { hasProgram, PEERS } from "./programs.ts";
 import type { Ready } from "./server-process.ts";
 import { type StartedServer, startServer } from "./start-server.ts";
 
-const JARS = join(PEERS, "kafka-4.1.2");
+const JARS = join(PEERS, "kafka-4.4.0");
 /** Any 16 bytes whose base64url encoding does not start with a dash. */
 const CLUSTER_ID = Buffer.from("a cluster by now").toString("base64url");
 
 /** A test title suffix that explains why Apache Kafka cannot run here. Empty if it can. */
-export const noKafka: string = !existsSync(join(JARS, "kafka-tools-4.1.2.jar"))
+export const noKafka: string = !existsSync(join(JARS, "kafka-tools-4.4.0.jar"))
   ? " (left out: Kafka's jars are not there; run packages/stream/test/peers/fetch)"
   : hasProgram("java")
     ? ""
-    : " (left out: there is no java; apt-get install openjdk-17-jre-headless)";
+    : " (left out: java is missing; install Java 25)";
 
 interface JavaOptions {
   /** Whether to tune the JVM for fast startup instead of peak performance. */

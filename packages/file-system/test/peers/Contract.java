@@ -5,7 +5,10 @@ import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.FileSystemContractBaseTest;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.contract.*;
-import org.junit.runner.JUnitCore;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /** Runs Hadoop's contract tests against the file system at a URI, and empties it. */
 public class Contract extends AbstractFSContract {
@@ -22,11 +25,20 @@ public class Contract extends AbstractFSContract {
 
   public static void main(String[] args) {
     uri = URI.create(args[0]);
-    var result = JUnitCore.runClasses(Contract.class.getDeclaredClasses());
-    for (var failure : result.getFailures()) System.out.println("FAILED " + failure);
+    var request = LauncherDiscoveryRequestBuilder.request();
+    for (var suite : Contract.class.getDeclaredClasses()) {
+      request.selectors(DiscoverySelectors.selectClass(suite));
+    }
+    var listener = new SummaryGeneratingListener();
+    LauncherFactory.create().execute(request.build(), listener);
+    var summary = listener.getSummary();
+    for (var failure : summary.getFailures()) {
+      var name = failure.getTestIdentifier().getDisplayName();
+      System.out.println("FAILED " + name + ": " + failure.getException());
+    }
     System.out.printf(
         "%d run, %d failed, %d skipped%n",
-        result.getRunCount(), result.getFailureCount(), result.getAssumptionFailureCount());
+        summary.getTestsStartedCount(), summary.getTotalFailureCount(), summary.getTestsAbortedCount());
     System.exit(0);
   }
 

@@ -11,7 +11,7 @@ const cache =
 /** The reason for skipping a test, to append to its title. Empty if nothing is missing. */
 type Missing = string;
 
-const hadoopDirectory = join(cache, "hadoop-3.4.2");
+const hadoopDirectory = join(cache, "hadoop-3.5.0");
 const JARS = 6;
 
 /** The Java options that run Hadoop in local mode. */
@@ -26,7 +26,7 @@ export const hadoop: { readonly missing: Missing; readonly options: readonly str
   ],
 };
 
-const yarnDirectory = join(cache, "yarn-3.4.2");
+const yarnDirectory = join(cache, "yarn-3.5.0");
 
 /** The directory with the jars of HDFS and YARN. */
 export const yarn: { readonly missing: Missing; readonly directory: string } = {
@@ -54,7 +54,7 @@ function hadoopMissing(): Missing {
     execFileSync("javac", ["-version"], { stdio: "ignore" });
     return "";
   } catch {
-    return " (skipped: the JDK is missing; apt-get install openjdk-17-jdk-headless)";
+    return " (skipped: javac is missing; install JDK 25)";
   }
 }
 

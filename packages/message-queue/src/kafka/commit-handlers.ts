@@ -57,7 +57,7 @@ export const COMMIT_HANDLERS: Handlers<
       (positions) =>
         broker.command("commitInTransaction", {
           ...identityOf(request),
-          epoch: request.generationId,
+          epoch: request.generationIdOrMemberEpoch,
           positions,
           holder: holderOf(request),
         }),

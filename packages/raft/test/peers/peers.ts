@@ -27,6 +27,6 @@ function whyMissing(): string {
     execFileSync("java", ["-version"], { stdio: "ignore" });
     return "";
   } catch {
-    return " (skipped: java is missing; apt-get install openjdk-17-jre-headless)";
+    return " (skipped: java is missing; install Java 25)";
   }
 }

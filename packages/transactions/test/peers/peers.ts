@@ -34,7 +34,7 @@ function whyMissing(): string {
     execFileSync("java", ["-version"], { stdio: "ignore" });
     return "";
   } catch {
-    return " (skipped: Java is not installed; apt-get install openjdk-17-jre-headless)";
+    return " (skipped: java is missing; install Java 25)";
   }
 }
 
