@@ -6,7 +6,7 @@ import { Queue, Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
-import PgBoss from "pg-boss";
+import { PgBoss } from "pg-boss";
 import { startTransport } from "../src/commands/network.ts";
 import { connectMessageQueue } from "../src/index.ts";
 
@@ -215,22 +215,24 @@ async function startPgBoss(defer: Defer): Promise<System> {
   defer(() => boss.stop({ graceful: false }));
   return {
     async createQueue(name) {
-      await boss.createQueue(name);
+      await boss.createQueue(name, { partition: true });
       return {
         add: (id) => boss.send(name, PAYLOAD, id ? { id } : {}),
         addBulk: (count) =>
-          boss.insert(Array.from({ length: count }, () => ({ name, data: PAYLOAD }))),
+          boss.insert(
+            name,
+            Array.from({ length: count }, () => ({ data: PAYLOAD })),
+          ),
         async process(count) {
           for (let completed = 0; completed < count;) {
-            // Without priorities, pg-boss can fetch with a cheaper sort.
-            const jobs = await boss.fetch(name, { batchSize: CONCURRENCY, priority: false });
+            const jobs = await boss.fetch(name, { batchSize: CONCURRENCY });
             const ids = jobs.map(({ id }) => id);
             if (ids.length > 0) await boss.complete(name, ids);
             completed += ids.length;
           }
         },
         // Each queue has its own table, so the jobs of earlier runs do not slow down later ones.
-        remove: () => boss.purgeQueue(name),
+        remove: () => boss.deleteQueue(name),
       };
     },
   };

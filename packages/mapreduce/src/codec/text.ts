@@ -63,7 +63,7 @@ export const utf8: OrderedCodec<string> = {
       into.reserve(Buffer.byteLength(value));
     }
     // The encoder would write U+FFFD, which can merge different keys.
-    if (!(value as string & WellFormed).isWellFormed()) refuse(WHOLE_CHARACTERS, value);
+    if (!value.isWellFormed()) refuse(WHOLE_CHARACTERS, value);
     into.length += encoder.encodeInto(value, into.bytes.subarray(into.length)).written;
   },
   read(bytes, start, end) {
@@ -76,14 +76,9 @@ export const utf8: OrderedCodec<string> = {
 };
 
 withCopy(utf8, (value, report) => {
-  const isExact = typeof value === "string" && (value as string & WellFormed).isWellFormed();
+  const isExact = typeof value === "string" && value.isWellFormed();
   return isExact ? copyString(value, report) : NOT_COPIED;
 });
-
-/** Node.js 20 has this method, which ES2023's types lack. */
-interface WellFormed {
-  isWellFormed(): boolean;
-}
 
 const WHOLE_CHARACTERS =
   "cut strings by code point, as in [...text][0], or call toWellFormed(): " +

@@ -3,7 +3,7 @@
  * as in a new thread, so the job's own modules are evaluated again under new URLs. Quorate's modules
  * and their optimized code remain.
  */
-import nodeModule from "node:module";
+import nodeModule, { type ResolveFnOutput, type ResolveHookContext } from "node:module";
 import { fileURLToPath } from "node:url";
 import { getHeapSpaceStatistics } from "node:v8";
 
@@ -18,22 +18,6 @@ const IDLE_RESOURCES: ReadonlySet<string> = new Set(["MessagePort", "CloseReq", 
 
 /** A preload runs once per thread, and may configure a module that the job imports. */
 const PRELOAD_FLAG = /(^|[\s"])(-r|--require|--import|--(experimental[-_])?loader)[\s="]/;
-
-interface Resolved {
-  readonly url: string;
-}
-
-interface Importer {
-  readonly parentURL?: string | undefined;
-}
-
-type Resolve = (specifier: string, context: Importer) => Resolved;
-type RegisterHooks = (hooks: {
-  resolve(specifier: string, context: Importer, next: Resolve): Resolved;
-}) => { deregister(): void };
-
-/** Node.js has this function from version 22.15. Without it, no module can be reloaded. */
-export const registerHooks = Reflect.get(nodeModule, "registerHooks") as RegisterHooks | undefined;
 
 /** Tracks the modules that a job imports in this thread. Create it before loading the job. */
 export class JobModules {
@@ -60,7 +44,8 @@ export class JobModules {
         return Reflect.apply(target, self, args);
       },
     });
-    registerHooks?.({
+    // Bun has no hooks, so no module can be reloaded there.
+    nodeModule.registerHooks?.({
       resolve: (specifier, context, next) =>
         this.#track(specifier, context, next(specifier, context)),
     });
@@ -86,7 +71,11 @@ export class JobModules {
     return (this.#entry = this.#currentUrl(this.#entry));
   }
 
-  #track(specifier: string, { parentURL = "" }: Importer, resolved: Resolved): Resolved {
+  #track(
+    specifier: string,
+    { parentURL = "" }: ResolveHookContext,
+    resolved: ResolveFnOutput,
+  ): ResolveFnOutput {
     const isOfJob = specifier === this.#entry || this.#ownUrls.has(parentURL);
     if (!isOfJob || STATELESS.some((pattern) => pattern.test(specifier))) return resolved;
     if (!/^(\.|file:)/.test(specifier) || !resolved.url.startsWith("file:")) {

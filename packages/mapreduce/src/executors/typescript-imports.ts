@@ -7,7 +7,7 @@
 import { readFileSync } from "node:fs";
 import nodeModule from "node:module";
 import { jobFiles } from "./job-files.ts";
-import { hasPreload, registerHooks } from "./job-modules.ts";
+import { hasPreload } from "./job-modules.ts";
 
 const RELATIVE_IMPORT = /\b(import|export)\b([\w\s{},*$]+?)\bfrom\s*["']\..*?["']/g;
 /** Comments, and names in a position that may be part of a type. */
@@ -25,7 +25,7 @@ const QUORATE = /^@?quorate\//;
 export async function withTypeScriptImports<T>(url: string, load: () => Promise<T>): Promise<T> {
   const renamed = renamedImports(url);
   if (renamed.size === 0) return load();
-  const hooks = registerHooks?.({
+  const hooks = nodeModule.registerHooks?.({
     resolve: (specifier, context, next) => {
       const isRelative = specifier.startsWith(".") && context.parentURL?.startsWith("file:");
       const source = isRelative && renamed.get(new URL(specifier, context.parentURL).href);

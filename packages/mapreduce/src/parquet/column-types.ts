@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import type { ParquetWriter } from "hyparquet-writer";
 import { findLoss } from "../codec/json-text.ts";
 import { toDays, toTicks, toUnscaled } from "./stored-integers.ts";
@@ -132,22 +131,18 @@ function toBytes(value: unknown): Uint8Array | undefined {
   return bytes.toString("base64") === value ? bytes : undefined;
 }
 
-/** Marks the text of a number, because Node.js 20 has no `JSON.rawJSON`. */
-const MARK = randomUUID();
-const MARKED = new RegExp(`"${MARK}([^"]+)"`, "g");
-
-function markLargeNumber(_key: string, value: unknown): unknown {
-  if (typeof value === "bigint") return MARK + String(value);
+function spellLargeNumber(_key: string, value: unknown): unknown {
+  if (typeof value === "bigint") return JSON.rawJSON(String(value));
   // Without an exponent, a large float would be read back as an integer.
   const isLarge = typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER;
-  return isLarge ? MARK + value.toExponential() : value;
+  return isLarge ? JSON.rawJSON(value.toExponential()) : value;
 }
 
 function toJson(value: unknown): Uint8Array | undefined {
   try {
-    const json: string | undefined = JSON.stringify(value, markLargeNumber);
+    const json: string | undefined = JSON.stringify(value, spellLargeNumber);
     if (json === undefined || value === null || findLoss(value) !== undefined) return undefined;
-    return Buffer.from(json.replace(MARKED, "$1"));
+    return Buffer.from(json);
   } catch {
     // The value contains a cycle.
     return undefined;

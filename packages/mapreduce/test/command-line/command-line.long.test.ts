@@ -2,7 +2,6 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
-import nodeModule from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -65,7 +64,7 @@ function run(args: readonly string[], stdin = ""): Promise<Ran> {
 
 describe("quorate-mapreduce run", () => {
   it.each([
-    { flags: [], second: "registerHooks" in nodeModule ? "patched" : "clean" },
+    { flags: [], second: "patched" },
     { flags: ["--no-reuse-threads"], second: "clean" },
   ])("with the flags $flags, the next step's thread is $second", async ({ flags, second }) => {
     const { directory } = setUp("start\n");

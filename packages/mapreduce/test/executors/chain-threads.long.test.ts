@@ -1,6 +1,5 @@
 import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import nodeModule from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -61,18 +60,16 @@ async function runChain(
   return stdout || readFileSync(join(cwd, "out/part-00000"), "utf8");
 }
 
-const ONE = "registerHooks" in nodeModule ? 1 : 3;
-
 it.each([
-  ["a variable", ONE, COUNTER],
-  ["an imported file", ONE, 'import { count } from "./counter.mjs";'],
+  ["a variable", 1, COUNTER],
+  ["an imported file", 1, 'import { count } from "./counter.mjs";'],
   ["a CommonJS file", 3, 'import { count } from "./counter.cjs";'],
   ["a library", 3, 'import { count } from "counter/index.mjs";'],
   ["a global", 3, "const count = () => (globalThis.calls = (globalThis.calls ?? 0) + 1);"],
   ["a timer", 3, "const count = () => (setInterval(() => {}, 1e6), 1);"],
   ["a background timer", 3, `setInterval(() => {}, 1e6).unref(); ${COUNTER}`],
   ["a listener", 3, `process.on("unhandledRejection", () => {}); ${COUNTER}`],
-  ["a file read", ONE, `import fs from "node:fs/promises"; await fs.readFile("input"); ${COUNTER}`],
+  ["a file read", 1, `import fs from "node:fs/promises"; await fs.readFile("input"); ${COUNTER}`],
   ["a large table", 3, "const table = []; const count = () => table.push(Buffer.alloc(1e8));"],
   [
     "a module that loads only once",
@@ -94,7 +91,7 @@ it.each([
 });
 
 it.each([
-  ["nothing else", Reflect.get(process.features, "typescript") ? ONE : 3, ""],
+  ["nothing else", 1, ""],
   ["an enum", 3, 'import { Step } from "./enum.js"; Step.One;'],
   ["an unmarked type import", 3, 'import { Count } from "./typed.js";'],
   ["an inline type import", 3, 'import { type Db } from "./script.js";'],

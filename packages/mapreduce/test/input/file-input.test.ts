@@ -181,8 +181,8 @@ describe("compressed files", () => {
   const hasZstd = !spawnSync("zstd", ["--version"]).error;
   const compressions: [string, string, (input: Uint8Array) => Buffer][] = [
     ["gzip", ".gz", (input) => zlib.gzipSync(input)],
+    ["zstd", ".zst", zstd],
   ];
-  if ("createZstdDecompress" in zlib) compressions.push(["zstd", ".zst", zstd]);
 
   describe.each(compressions)("%s", (name, extension, compress) => {
     beforeEach(({ skip }) => skip(name === "zstd" && !hasZstd, "needs the zstd command"));

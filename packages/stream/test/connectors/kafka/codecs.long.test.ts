@@ -1,4 +1,3 @@
-import zlib from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kafkaSink } from "../../../src/connectors/kafka/index.ts";
 import { batchesIn, recordsOf } from "../../../src/connectors/kafka/kafka-record.ts";
@@ -17,11 +16,8 @@ const JAVA_BATCHES = {
 
 type Codec = keyof typeof JAVA_BATCHES;
 
-const isSupported = (codec: Codec): boolean => codec !== "zstd" || "zstdDecompressSync" in zlib;
-
 describe.each(Object.keys(JAVA_BATCHES) as Codec[])("%s as Java's clients write it", (codec) => {
-  it("is read", ({ skip }) => {
-    skip(!isSupported(codec), "not applicable: needs Node.js 22.15");
+  it("is read", () => {
     const bytes = Buffer.from(JAVA_BATCHES[codec], "base64");
     const [batch] = batchesIn(bytes);
     const records = [...recordsOf({ topic: "t", partition: 0 }, batch!, 0n)];
@@ -53,9 +49,7 @@ describe.skipIf(noKafka !== "")(`with a real broker${noKafka}`, () => {
     async (codec) => {
       await topicOf(codec, codec);
       await fill(broker.address, codec, texts);
-      const read = contentOf(broker.address, codec);
-      if (isSupported(codec)) expect(await read).toEqual(texts);
-      else await expect(read).rejects.toThrow(/zstd is not supported/);
+      expect(await contentOf(broker.address, codec)).toEqual(texts);
     },
   );
 
