@@ -1,7 +1,7 @@
-import { randomFillSync } from "node:crypto";
+import nodeCrypto, { randomFillSync } from "node:crypto";
 import { accessSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { gzip } from "node:zlib";
+import { gzip, zstdCompress } from "node:zlib";
 import { Backoff } from "@quorate/runtime";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createSimulation, SimulationError } from "../src/index.ts";
@@ -38,9 +38,15 @@ describe("the guard", () => {
     ["Date.now", () => Date.now(), "Clock"],
     ["new Date()", () => new Date(), "Clock"],
     ["Date()", () => Date(), "Clock"],
+    ...Object.getOwnPropertyNames(Temporal.Now)
+      .filter((name) => name !== "timeZoneId")
+      .map((name) => [`Temporal.Now.${name}`, () => Temporal.Now[name](), "Clock"]),
+    ...Object.keys(nodeCrypto)
+      .filter((name) => name.startsWith("random"))
+      .map((name) => [`${name} of node:crypto`, () => nodeCrypto[name](), "Random"]),
     ["process.hrtime", () => process.hrtime(), "Clock"],
     ["process.hrtime.bigint", () => process.hrtime.bigint(), "Clock"],
-    ["crypto.randomFillSync", () => randomFillSync(new Uint8Array(1)), "Random"],
+    ["an imported randomFillSync", () => randomFillSync(new Uint8Array(1)), "Random"],
     ["performance.now", () => performance.now(), "Clock"],
     ["AbortSignal.timeout", () => AbortSignal.timeout(1), "Clock"],
     ["Math.random", () => Math.random(), "Random"],
@@ -51,7 +57,8 @@ describe("the guard", () => {
     ],
     ["crypto.randomUUID", () => crypto.randomUUID(), "Random"],
     ["fetch", () => fetch("data:,"), "Transport"],
-    ["net.connect", () => connect(1, "127.0.0.1"), "Transport"],
+    ["net.connect", () => connect(`${import.meta.filename}.sock`), "Transport"],
+    ["new WebSocket()", () => new WebSocket("data:,"), "Transport"],
     ["fs.readFileSync", () => readFileSync("/dev/null"), "FileSystem"],
   ])("rejects %s in simulated code and names the replacement", async (_, act, replacement) => {
     const thrown = await errorInNode(act);
@@ -65,6 +72,17 @@ describe("the guard", () => {
   it("allows deterministic calls such as new Date(0) and queueMicrotask", async () => {
     const thrown = await errorInNode(() => queueMicrotask(() => new Date(0)));
     expect(thrown).toBeUndefined();
+  });
+
+  it("allows Temporal values that do not read the clock", async () => {
+    const later = () => Temporal.Instant.fromEpochMilliseconds(0).add({ hours: 1 });
+    expect(await errorInNode(later)).toBeUndefined();
+  });
+
+  it("leaves WebSocket a constructor outside simulated code", async () => {
+    await errorInNode(() => {});
+    expect(() => new WebSocket("data:,")).toThrow(expect.objectContaining({ name: "SyntaxError" }));
+    expect(WebSocket.OPEN).toBe(1);
   });
 
   it("allows a Backoff that has no jitter and no Random", async () => {
@@ -84,6 +102,7 @@ describe("the guard", () => {
       systemRandom.next();
       systemRandom.next();
       gzip("a", () => {});
+      zstdCompress("a", () => {});
       void crypto.subtle.digest("SHA-256", new Uint8Array(1));
       accessSync(import.meta.dirname);
     });
@@ -93,6 +112,7 @@ describe("the guard", () => {
     expect(labels).toEqual([
       "systemRandom.next()",
       "zlib.gzip()",
+      "zlib.zstdCompress()",
       "crypto.subtle.digest()",
       "fs.accessSync()",
     ]);

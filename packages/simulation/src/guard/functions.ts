@@ -19,11 +19,14 @@ const THREAD_POOL = "it finishes in real time, so use a synchronous equivalent";
 /** The functions that throw `real-world` in simulated code. */
 export function rejectedFunctions(): GuardedFunction[] {
   const timers = "setTimeout setInterval setImmediate";
-  const random = "randomBytes randomFill randomFillSync randomInt randomUUID";
+  const random = "randomBytes randomFill randomFillSync randomInt randomUUID randomUUIDv7";
+  const now = "instant plainDateISO plainDateTimeISO plainTimeISO zonedDateTimeISO";
   return [
     ...named(globalThis, "", timers, CLOCK),
-    ...named(globalThis, "", "fetch", NETWORK),
+    ...named(globalThis, "", "fetch WebSocket", NETWORK),
     ...named(Date, "Date.", "now", CLOCK),
+    // Node.js can be built without Temporal.
+    ...named(globalThis.Temporal?.Now ?? {}, "Temporal.Now.", now, CLOCK),
     ...named(performance, "performance.", "now", CLOCK),
     ...named(process.hrtime, "process.hrtime.", "bigint", CLOCK),
     ...named(process, "process.", "hrtime", CLOCK),
@@ -45,15 +48,22 @@ export function rejectedFunctions(): GuardedFunction[] {
 /** The functions that only emit a warning, because a correct program can call them. */
 export function warnedFunctions(): GuardedFunction[] {
   const compression =
-    "gzip gunzip deflate inflate deflateRaw inflateRaw unzip brotliCompress brotliDecompress";
-  const subtle = "digest encrypt decrypt sign verify deriveBits deriveKey generateKey";
-  const keys = "pbkdf2 scrypt hkdf generateKey generateKeyPair";
+    "gzip gunzip deflate inflate deflateRaw inflateRaw unzip brotliCompress brotliDecompress " +
+    "zstdCompress zstdDecompress";
+  const subtle =
+    "digest encrypt decrypt sign verify deriveBits deriveKey generateKey " +
+    "encapsulateBits encapsulateKey decapsulateBits decapsulateKey";
+  const keys = "argon2 pbkdf2 scrypt hkdf generateKey generateKeyPair";
   return [
     ...named(systemRandom, "systemRandom.", "next fork", RANDOM),
+    ...named(process, "process.", "uptime", CLOCK),
+    ...named(Atomics, "Atomics.", "waitAsync", CLOCK),
+    ...named(builtIn("node:crypto"), "crypto.", "encapsulate", RANDOM),
     ...named(builtIn("node:zlib"), "zlib.", compression, THREAD_POOL),
     ...named(builtIn("node:crypto"), "crypto.", keys, THREAD_POOL),
     ...named(globalThis.crypto.subtle, "crypto.subtle.", subtle, THREAD_POOL),
     ...fileFunctions("copyFile cp link symlink truncate rmdir mkdtemp opendir access chmod"),
+    ...fileFunctions("glob mkdtempDisposable"),
   ];
 }
 

@@ -72,6 +72,7 @@ function guardFunction(
   if (typeof original !== "function") return () => {};
   const guarded = function (this: unknown, ...values: unknown[]): unknown {
     if (depth > 0) report(label, advice, guarded);
+    if (new.target) return Reflect.construct(original, values, new.target);
     return Reflect.apply(original, this, values);
   };
   // `promisify(setTimeout)` and `hrtime.bigint` rely on properties of the function.
