@@ -43,7 +43,7 @@ function sinkPort(): Promise<number> {
   return listening(
     createServer((socket) => {
       let missing = Number.NaN;
-      socket.on("data", (chunk) => {
+      socket.on("data", (chunk: Buffer) => {
         if (Number.isNaN(missing)) missing = Number(chunk.readBigUInt64LE());
         missing -= chunk.length;
         if (missing <= 0) socket.write(Uint8Array.of(1));

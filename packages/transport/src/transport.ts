@@ -146,9 +146,7 @@ export type MessageListener = (from: NodeId, message: Uint8Array) => void;
  * `Uint8Array`, the caller gets `remote-error`. The error's message is sent to the caller; its
  * stack is not.
  *
- * `signal` aborts when the caller cancels or times out, or the connection is lost. Creating a
- * signal is slow, so a handler that declares one or two parameters may get a signal that never
- * aborts.
+ * `signal` aborts when the caller cancels or times out, or the connection is lost.
  */
 export type RequestHandler = (
   from: NodeId,

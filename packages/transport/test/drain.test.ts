@@ -1,7 +1,7 @@
 import { text } from "node:stream/consumers";
 import { setLogger } from "@quorate/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { deferred, nextPeerEvent, turn } from "../src/compliance/events.ts";
+import { nextPeerEvent, turn } from "../src/compliance/events.ts";
 import { createMemoryNetwork } from "../src/index.ts";
 import { EMPTY, lab, pause } from "./lab.ts";
 import { tcpNode } from "./tcp-node.ts";
@@ -38,7 +38,7 @@ describe.each([
   /** The handlers of `slow` wait for `release`. */
   async function connected(drainTimeoutMs = NO_LIMIT) {
     const [alice, bob] = await create({ drainTimeoutMs });
-    const released = deferred();
+    const released = Promise.withResolvers();
     const warnings = [];
     setLogger({ warn: ({ code }, message) => warnings.push(`${code} ${message}`), error() {} });
     onTestFinished(() => setLogger(undefined));
@@ -85,7 +85,7 @@ describe.each([
 
   it("waits for a handler that outlives its stream and its caller", async () => {
     const { alice, bob } = await connected();
-    const [stored, order] = [deferred(), []];
+    const [stored, order] = [Promise.withResolvers(), []];
     bob.onStream("s", async (_, stream) => {
       await Promise.all([text(stream), stream.end()]);
       order.push(await stored.promise);
@@ -130,7 +130,7 @@ describe.each([
 
   it("waits for a listener's promise, and lets it make calls", async () => {
     const { alice, bob, release } = await connected();
-    const [stopped, forwarded] = [deferred(), []];
+    const [stopped, forwarded] = [Promise.withResolvers(), []];
     listen(bob, "m", async (_, message) => {
       stopped.resolve(bob.stop());
       forwarded.push(await bob.request("alice", "slow", message));
@@ -164,7 +164,7 @@ describe.each([
 
   it("delivers the messages that have arrived when a listener calls it", async () => {
     const { alice, bob } = await connected();
-    const stopped = deferred();
+    const stopped = Promise.withResolvers();
     let count = 0;
     bob.onMessage("m", () => void (++count === 10 && stopped.resolve(bob.stop())));
     for (let at = 0; at < 100; at++) alice.send("bob", "m", EMPTY);

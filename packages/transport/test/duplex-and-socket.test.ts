@@ -4,7 +4,7 @@ import { connect, createServer } from "node:net";
 import { PassThrough, Readable, Writable } from "node:stream";
 import { finished, pipeline } from "node:stream/promises";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { deferred, turn } from "../src/compliance/events.ts";
+import { turn } from "../src/compliance/events.ts";
 import { toDuplex } from "../src/tcp/index.ts";
 import { tcpClient, tcpNode } from "./tcp-node.ts";
 
@@ -24,7 +24,7 @@ async function sockets(options) {
 
 async function duplexes(options) {
   const bob = tcpNode("bob");
-  const accepted = deferred();
+  const accepted = Promise.withResolvers();
   bob.onStream("s", (_, stream) => accepted.resolve(stream));
   await bob.start();
   const alice = tcpClient("alice", { peers: { bob: bob.address } });

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { deferred, nextPeerEvent } from "../src/compliance/events.ts";
+import { nextPeerEvent } from "../src/compliance/events.ts";
 import { tcpClient, tcpNode } from "./tcp-node.ts";
 
 const COUNT = 2_000;
@@ -44,7 +44,7 @@ export function proxyCases(startProxy: (upstreamPort: number) => Promise<number>
 
   it("a drain delivers a large response", async () => {
     const { client, server } = await connected(OPTIONS.drainTimeoutMs);
-    const stopped = deferred();
+    const stopped = Promise.withResolvers();
     server.onRequest("r", async () => (stopped.resolve(server.stop()), new Uint8Array(1e7)));
     expect((await client.request("server", "r", new Uint8Array())).length).toBe(1e7);
     await stopped.promise;

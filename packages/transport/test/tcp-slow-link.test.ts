@@ -3,7 +3,7 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { createAuthority } from "@quorate/servers/certificates";
 import { SlowLink } from "@quorate/servers/slow-link";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { deferred, nextPeerEvent } from "../src/compliance/events.ts";
+import { nextPeerEvent } from "../src/compliance/events.ts";
 import { tcpClient, tcpNode } from "./tcp-node.ts";
 
 const EMPTY = new Uint8Array();
@@ -30,7 +30,7 @@ describe.each(["TCP", "TLS"])("%s", (kind) => {
   describe.each([100_000, 1_000_000])("at %i bytes per second", (rate) => {
     it.each([1, 1_000])("delivers a backlog of 6 s in %i messages", async (count) => {
       const { link, alice, bob, down } = await linked(rate);
-      const all = deferred();
+      const all = Promise.withResolvers();
       let received = 0;
       bob.onMessage("m", () => void (++received === count && all.resolve()));
       for (let at = 0; at < count; at++) alice.send("bob", "m", new Uint8Array((6 * rate) / count));
@@ -40,7 +40,7 @@ describe.each(["TCP", "TLS"])("%s", (kind) => {
 
     it("reports for how long each large message has been arriving", async () => {
       const { link, alice, bob } = await linked(rate);
-      const both = deferred();
+      const both = Promise.withResolvers();
       const reports = [[]];
       bob.onArriving((from, forMs) => from === "alice" && reports.at(-1).push(forMs));
       bob.onMessage("m", () => void (reports.push([]) === 3 && both.resolve()));
@@ -78,7 +78,7 @@ describe.each(["TCP", "TLS"])("%s", (kind) => {
 
   it("delivers the stream data that waits for its turn when the sender stops", async () => {
     const bob = tcpNode("bob", tlsOf("bob"));
-    const received = deferred();
+    const received = Promise.withResolvers();
     bob.onStream("s", (_, stream) => received.resolve(buffer(stream)));
     await bob.start();
     const peers = { bob: bob.address };
@@ -91,7 +91,7 @@ describe.each(["TCP", "TLS"])("%s", (kind) => {
 
   it.each([1, 10])("copies %i writes that fit in the window before they return", async (count) => {
     const { link, alice, bob } = await linked(1_000_000);
-    const received = deferred();
+    const received = Promise.withResolvers();
     bob.onStream("s", (_, stream) => received.resolve(buffer(stream)));
     const stream = await link.until(alice.openStream("bob", "s"));
     const reused = Buffer.alloc(200_000 / count);
@@ -121,7 +121,7 @@ describe.each(["TCP", "TLS"])("%s", (kind) => {
     const idle = new VirtualClock();
     const busy = { now: () => busyMs, wallTime: () => 0, setTimer: idle.setTimer.bind(idle) };
     const { link, alice, bob } = await linked(1e9, busy);
-    const all = deferred();
+    const all = Promise.withResolvers();
     const sentAt = new Map();
     bob.onMessage("m", () => {
       sentAt.set(bob.metrics().peers["alice"].bytesSent, (busyMs += 10));

@@ -1,13 +1,6 @@
 import type { PeerEvent } from "../peer-event.ts";
 import type { NodeId, Transport } from "../transport.ts";
 
-/** Returns a promise and its `resolve` function, so that a test can wait for one event. */
-export function deferred<T = void>(): { promise: Promise<T>; resolve: (value: T) => void } {
-  let resolve: ((value: T) => void) | undefined;
-  const promise = new Promise<T>((settle) => (resolve = settle));
-  return { promise, resolve: (value) => resolve?.(value) };
-}
-
 /** Resolves when `transport` next reports the given state for the peer. */
 export function nextPeerEvent(
   transport: Transport,
@@ -44,9 +37,8 @@ export async function sendAll(
 export async function nextUncaught(run: () => void): Promise<unknown> {
   const listeners = process.listeners("uncaughtException");
   process.removeAllListeners("uncaughtException");
-  const { promise, resolve } = deferred<unknown>();
-  // Not `once`: a worker thread of Node.js 22 or 24 emits the same exception twice.
-  process.on("uncaughtException", resolve);
+  const { promise, resolve } = Promise.withResolvers<unknown>();
+  process.once("uncaughtException", resolve);
   try {
     run();
     return await promise;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { PeerEvent } from "../peer-event.ts";
 import { bytes, text } from "./bytes.ts";
-import { deferred, nextPeerEvent, nextUncaught } from "./events.ts";
+import { nextPeerEvent, nextUncaught } from "./events.ts";
 import { eachWithFixture, type TransportClusterFactory } from "./transport-cluster.ts";
 
 const EMPTY: Uint8Array = new Uint8Array(0);
@@ -75,7 +75,7 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
 
     it("stop rejects pending requests with stopped and resets streams", async () => {
       const { alice, bob } = fixture();
-      const [running, aborted] = [deferred(), deferred()];
+      const [running, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
       bob.onRequest("slow", (_from, _message, signal) => {
         signal.addEventListener("abort", () => aborted.resolve());
         running.resolve();
@@ -131,7 +131,7 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
 
     it("a listener can stop the transport, and no listener is called afterwards", async () => {
       const { alice, bob } = fixture();
-      const stopped = deferred();
+      const stopped = Promise.withResolvers<void>();
       let calls = 0;
       bob.onMessage("m", () => {
         calls++;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { bytes, pattern, text } from "./bytes.ts";
-import { deferred, nextPeerEvent, nextUncaught, sendAll, turn } from "./events.ts";
+import { nextPeerEvent, nextUncaught, sendAll, turn } from "./events.ts";
 import {
   COMPLIANCE_LIMITS,
   eachWithFixture,
@@ -18,7 +18,7 @@ export function messageCases(factory: TransportClusterFactory): void {
         pattern(at % 50 === 0 ? (sizes[(at / 50) % sizes.length] ?? 0) : at % 300, at),
       );
       const received: Uint8Array[] = [];
-      const all = deferred();
+      const all = Promise.withResolvers<void>();
       bob.onMessage("order", (from, message) => {
         expect(from).toBe("alice");
         received.push(message);
@@ -34,7 +34,7 @@ export function messageCases(factory: TransportClusterFactory): void {
 
     it("are never delivered synchronously, even to the sender itself", async () => {
       const { alice } = fixture();
-      const arrived = deferred<string>();
+      const arrived = Promise.withResolvers<string>();
       let returned = false;
       alice.onMessage("self", (from, message) => {
         arrived.resolve(`${from}: ${text(message)}, ${returned ? "later" : "synchronously"}`);
@@ -47,7 +47,7 @@ export function messageCases(factory: TransportClusterFactory): void {
     it("reach only the listener of their protocol", async () => {
       const { alice, bob } = fixture();
       const received: string[] = [];
-      const last = deferred();
+      const last = Promise.withResolvers<void>();
       bob.onMessage("one", (_, message) => void received.push(`one ${text(message)}`));
       bob.onMessage("two", (_, message) => {
         received.push(`two ${text(message)}`);
@@ -63,7 +63,7 @@ export function messageCases(factory: TransportClusterFactory): void {
     it("are dropped with a false result when the queue is full, and the queued ones arrive in order", async () => {
       const { alice, bob } = fixture();
       const received: number[] = [];
-      const last = deferred();
+      const last = Promise.withResolvers<void>();
       bob.onMessage("flood", (_, message) => {
         received.push(new DataView(message.buffer, message.byteOffset).getUint32(0));
         if (received.length === queued.length) last.resolve();
@@ -135,7 +135,7 @@ export function messageCases(factory: TransportClusterFactory): void {
 
     it("continue to arrive after a listener throws, and its error is an uncaught exception", async () => {
       const { alice, bob } = fixture();
-      const arrived = deferred<string>();
+      const arrived = Promise.withResolvers<string>();
       bob.onMessage("m", (_, message) => {
         if (text(message) === "bad") throw new Error("listener failed");
         arrived.resolve(text(message));

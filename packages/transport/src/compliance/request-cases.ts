@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { bytes, pattern, text } from "./bytes.ts";
-import { deferred, nextPeerEvent } from "./events.ts";
+import { nextPeerEvent } from "./events.ts";
 import {
   COMPLIANCE_LIMITS,
   eachWithFixture,
@@ -36,7 +36,7 @@ export function requestCases(factory: TransportClusterFactory): void {
       const { alice, bob } = fixture();
       const held: (() => void)[] = [];
       bob.onRequest("echo", (_, message) => {
-        const response = deferred<Uint8Array>();
+        const response = Promise.withResolvers<Uint8Array>();
         held.push(() => response.resolve(message));
         if (held.length === 1_000) for (const release of held.toReversed()) release();
         return response.promise;
@@ -111,7 +111,7 @@ export function requestCases(factory: TransportClusterFactory): void {
 
     it("reject with overloaded above maxRequestsInFlightPerPeer, without affecting earlier ones", async () => {
       const { alice, bob } = fixture();
-      const release = deferred<Uint8Array>();
+      const release = Promise.withResolvers<Uint8Array>();
       bob.onRequest("held", () => release.promise);
       const held = Array.from({ length: maxRequestsInFlightPerPeer }, () =>
         alice.request("bob", "held", EMPTY),
@@ -124,8 +124,9 @@ export function requestCases(factory: TransportClusterFactory): void {
 
     it("reject with timeout if no response arrives in time, and abort the handler's signal", async () => {
       const { alice, bob } = fixture();
-      const aborted = deferred();
-      bob.onRequest("slow", (_from, _message, signal) => {
+      const aborted = Promise.withResolvers<void>();
+      // A handler gets its signal however it declares its parameters.
+      bob.onRequest("slow", (_from, ...[, signal]) => {
         signal.addEventListener("abort", () => aborted.resolve());
         return NEVER;
       });
@@ -157,7 +158,7 @@ export function requestCases(factory: TransportClusterFactory): void {
 
     it("reject with their signal's reason when it aborts, and abort the handler's signal", async () => {
       const { alice, bob } = fixture();
-      const [running, aborted] = [deferred(), deferred()];
+      const [running, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
       bob.onRequest("slow", (_from, _message, signal) => {
         signal.addEventListener("abort", () => aborted.resolve());
         running.resolve();
@@ -173,7 +174,7 @@ export function requestCases(factory: TransportClusterFactory): void {
 
     it("reject with connection-lost when the connection breaks, and abort the handler's signal", async () => {
       const { alice, bob, cluster } = fixture();
-      const [running, aborted] = [deferred(), deferred()];
+      const [running, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
       bob.onRequest("slow", (_from, _message, signal) => {
         signal.addEventListener("abort", () => aborted.resolve());
         running.resolve();

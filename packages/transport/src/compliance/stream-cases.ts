@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import type { TransportStream } from "../transport-stream.ts";
 import { bytes, pattern, text } from "./bytes.ts";
-import { deferred, nextPeerEvent } from "./events.ts";
+import { nextPeerEvent } from "./events.ts";
 import {
   COMPLIANCE_LIMITS,
   eachWithFixture,
@@ -23,7 +23,7 @@ async function opened({
   alice,
   bob,
 }: Fixture): Promise<readonly [TransportStream, TransportStream]> {
-  const accepted = deferred<TransportStream>();
+  const accepted = Promise.withResolvers<TransportStream>();
   bob.onStream("s", (_, stream) => accepted.resolve(stream));
   return [await alice.openStream("bob", "s"), await accepted.promise];
 }
@@ -144,7 +144,7 @@ export function streamCases(factory: TransportClusterFactory): void {
 
     it("are reset with their signal's reason when it aborts, and are not opened after that", async () => {
       const { alice, bob } = fixture();
-      const accepted = deferred<TransportStream>();
+      const accepted = Promise.withResolvers<TransportStream>();
       bob.onStream("s", (_, stream) => accepted.resolve(stream));
       const caller = new AbortController();
       await alice.openStream("bob", "s", { signal: caller.signal });

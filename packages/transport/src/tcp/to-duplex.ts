@@ -68,7 +68,7 @@ class StreamDuplex extends Duplex {
       this.#hasOutput = true;
       this.allowHalfOpen = true;
       process.nextTick(() => this.#failOutput());
-      // On Node.js 20, `pipeline` would drop the data and succeed.
+      // `pipeline` would report a write after the end, which does not name the remedy.
       if (this.writableEnded) source.destroy(new TransportError("stream-reset", TOO_LATE));
     });
     this.on("unpipe", () => this.#pipedSources--);
