@@ -1,6 +1,6 @@
 /**
- * Releases resources in the reverse order of their acquisition. A small substitute for
- * `AsyncDisposableStack`, which Node.js 20 does not have.
+ * Releases resources in the reverse order of their acquisition. Unlike
+ * `AsyncDisposableStack`, it can be run again, and every caller gets the first error.
  */
 export class CleanupStack implements AsyncDisposable {
   readonly #steps: (() => unknown)[] = [];

@@ -26,8 +26,6 @@ interface Context {
 
 /** Runs transfers as a Restate handler, which is called through the Restate server. */
 export async function startRestate(bank: Bank): Promise<Teller> {
-  // oxlint-disable-next-line no-restricted-properties
-  (Promise as { withResolvers?: unknown }).withResolvers ??= withResolvers; // missing in Node 20
   const { service, createEndpointHandler, TerminalError } = restate.load(
     "@restatedev/restate-sdk",
   ) as Sdk;
@@ -94,10 +92,4 @@ async function post(url: string, body: unknown): Promise<void> {
   const response = await fetch(url, { method: "POST", headers, body: JSON.stringify(body) });
   const text = await response.text();
   if (!response.ok) throw new Error(`${url}: ${text}`);
-}
-
-function withResolvers(): unknown {
-  let parts = {};
-  const promise = new Promise((resolve, reject) => (parts = { resolve, reject }));
-  return { promise, ...parts };
 }

@@ -98,9 +98,8 @@ export class Attempt {
   }
 
   /**
-   * Rejects at the timeout, or when `#interrupt` is called. `withTimeout` would need a second abort
-   * controller per transaction, which is slow on Node 20. It cannot use `#lifetime`, because the
-   * branches need their connections to roll back.
+   * Rejects at the timeout, or when `#interrupt` is called. It cannot use `#lifetime`, because
+   * the branches need their connections to roll back.
    */
   #interruptibly<T>(work: Promise<T>): Promise<T> {
     const { clock, timeoutMs } = this.#options;

@@ -85,7 +85,6 @@ describe("the command quorate-transactions", () => {
       "module.ts",
       "export const tx = { inDoubt() {}, force() {}, outcome: async (id: string) => id };",
     );
-    // The built command runs without a loader, so that on Node.js 20 it has to use jiti.
     expect((await run("outcome", module, "o1")).stdout).toBe("o1\n");
   });
 

@@ -1,8 +1,6 @@
 import { describeValue, is } from "@quorate/runtime/options/internal";
 import { WalError } from "./wal-error.ts";
 
-const EMPTY = new Uint8Array(0);
-
 /**
  * Validates the arguments of `append`. An iterable other than an array is consumed exactly once.
  * A second argument may be the index that `map` passes, but not further records.
@@ -51,18 +49,8 @@ function requireRecord(record: unknown, at: number, maxRecordBytes: number): voi
     const message = `records[${at}] has ${bytes.length} bytes, but maxRecordBytes is ${maxRecordBytes}`;
     throw new WalError("too-large", message);
   }
-  if (bytes.length === 0 && isDetached(bytes)) {
+  if (bytes.length === 0 && (bytes.buffer as ArrayBuffer).detached) {
     const message = `records[${at}] is detached: its ArrayBuffer was transferred`;
     throw new WalError("invalid-option", message);
-  }
-}
-
-/** Node.js 20 has no `ArrayBuffer.prototype.detached`, but copying from a detached view throws. */
-function isDetached(emptyView: Uint8Array): boolean {
-  try {
-    EMPTY.set(emptyView);
-    return false;
-  } catch {
-    return true;
   }
 }

@@ -37,7 +37,7 @@ function addressesOf(path: string, scope: string): readonly [string, ...string[]
   const name = `quorate-${hash.digest("hex").slice(0, 32)}`;
   if (process.platform === "win32") return [`\\\\.\\pipe\\${name}`];
   if (process.platform !== "linux") return [join(tmpdir(), `${name}.sock`)];
-  // Node.js 20 pads an abstract address with zeros, later versions do not, and Bun rejects padding.
+  // Release 0.2.0 binds the padded address, and on Node.js 20 it sees no other. Bun rejects padding.
   const plain = `\0${name}`;
   return process.versions["bun"] ? [plain] : [plain.padEnd(ADDRESS_BYTES, "\0"), plain];
 }

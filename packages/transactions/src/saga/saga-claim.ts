@@ -23,7 +23,6 @@ export class SagaClaim {
   readonly #journal: SagaJournal;
   readonly #open: OpenRecord;
   readonly #lost = new AbortController();
-  #isLost = false;
   #nextNumber: number;
   /** When this process started to write its newest claim, or -Infinity if it has none yet. */
   #heldAtMs: number;
@@ -53,11 +52,6 @@ export class SagaClaim {
     return this.#lost.signal;
   }
 
-  /** Same as `signal.aborted`, but does not create the signal, which is slow on Node 20. */
-  get isLost(): boolean {
-    return this.#isLost;
-  }
-
   /** Whether the last renewal is so recent that the claim cannot have expired. */
   get isFresh(): boolean {
     return this.#environment.clock.now() - this.#heldAtMs < this.#environment.overdueMs;
@@ -82,7 +76,7 @@ export class SagaClaim {
   /** Lets another process continue before the claim expires. Call it after `holdDuring`. */
   async release(): Promise<void> {
     await this.#renewal?.catch(() => {}); // Its caller reports a failure.
-    if (!this.#isLost) await this.#journal.recordRelease(this.#nextNumber - 1);
+    if (!this.signal.aborted) await this.#journal.recordRelease(this.#nextNumber - 1);
   }
 
   #schedule(): void {
@@ -128,7 +122,6 @@ export class SagaClaim {
 
   #lose(): void {
     const message = `another process has taken over ${describeSaga(this.#journal.ref)}`;
-    this.#isLost = true;
     this.#stopHolding();
     this.#lost.abort(new TransactionsError("conflict", message));
   }

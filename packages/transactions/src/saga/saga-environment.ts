@@ -27,7 +27,7 @@ export interface SagaWorld {
 /** The calls that a journal makes to the decision store. */
 export type SagaStore = Pick<Decisions, "decide" | "find" | "list" | "remove">;
 
-/** Returns a signal on demand. Most sagas need none, and creating one is slow on Node 20. */
+/** Returns a signal on demand. Most sagas need none, and `AbortSignal.any` is slow. */
 export type LazySignal<Signal = AbortSignal> = () => Signal;
 
 const BACKOFF = { minBackoffMs: 100, maxBackoffMs: 30_000 };

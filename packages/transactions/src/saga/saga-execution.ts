@@ -111,7 +111,7 @@ export class SagaExecution {
       if (end) void this.#environment.track(journal.close());
       return end;
     } catch (error) {
-      if (claim.isLost) return undefined;
+      if (claim.signal.aborted) return undefined;
       const { signal, stopping } = this.#options;
       if (signal?.aborted || stopping?.aborted || this.#environment.stopped.aborted) {
         this.#environment.trackRelease(claim.release());
@@ -222,7 +222,8 @@ export class SagaExecution {
   }
 
   #throwIfAborted(): void {
-    if (this.#options.signal?.aborted || this.#saga.claim.isLost) this.#signal().throwIfAborted();
+    if (this.#options.signal?.aborted || this.#saga.claim.signal.aborted)
+      this.#signal().throwIfAborted();
   }
 
   /** Throws if the execution must end. Renews a claim that may have expired. */

@@ -223,7 +223,7 @@ export class SagaRunner {
     const takeover = this.#environment.takeovers.start(this.#journal, crashes);
     try {
       await retry(() => claim.renew());
-      if (claim.isLost) return undefined;
+      if (claim.signal.aborted) return undefined;
       await this.#journal.removeRelease(newestClaim);
       if (error?.isStuck) await this.#journal.replaceError(undefined);
       // The previous holder may have recorded more steps since `state` was read.

@@ -2,7 +2,7 @@
  * The Maps and Sets that actions and queries receive. They are real ones, because libraries
  * recognize no proxy as a Map, but all their methods go to a draft.
  */
-import { inspect, isDeepStrictEqual } from "node:util";
+import { inspect } from "node:util";
 import { unsupported } from "./draft.ts";
 
 export type Collection = Map<unknown, unknown> | Set<unknown>;
@@ -25,15 +25,6 @@ export interface Contents {
  * return an empty collection. It throws on a symbol, and quotes the description.
  */
 const UNCLONEABLE = Symbol("replicated state: use deepCopy() instead of structuredClone()");
-
-/**
- * Whether `isDeepStrictEqual` compares prototypes instead of constructors, as in Node.js 20. Views
- * then need the native prototype, and have their methods as own properties, which is slower.
- */
-const COMPARES_PROTOTYPES = !isDeepStrictEqual(
-  new Set(),
-  Object.setPrototypeOf(new Set(), Object.create(Set.prototype) as object),
-);
 
 function defineView(Native: MapConstructor | SetConstructor): (contents: Contents) => object {
   const isMap = Native === Map;
@@ -134,12 +125,10 @@ function defineView(Native: MapConstructor | SetConstructor): (contents: Content
     }
   }
 
-  const methods = Object.getOwnPropertyDescriptors<object>(View.prototype);
   return (contents) => {
     const view = new View(contents);
     insert.call(view, UNCLONEABLE);
-    if (!COMPARES_PROTOTYPES) return view;
-    return Object.defineProperties(Object.setPrototypeOf(view, Native.prototype) as View, methods);
+    return view;
   };
 }
 
