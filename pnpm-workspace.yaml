@@ -53,5 +53,5 @@ catalog:
   typescript: ^7.1.2
   vitest: ^5.1.2
 permissions:
-  prisma:
+  "@prisma/orm-postgres":
     skills: false

@@ -4,6 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { PrismaPg } from "@prisma/adapter-pg";
+import prisma from "@prisma/orm-postgres/runtime";
 import { drizzle, type NodePgQueryResultHKT } from "drizzle-orm/node-postgres";
 import { integer, type PgDatabase, pgTable, text } from "drizzle-orm/pg-core";
 import type { Knex } from "knex";
@@ -11,6 +12,7 @@ import { Kysely, PostgresDialect, sql } from "kysely";
 import type pg from "pg";
 import { BaseEntity, type DataSource, type EntityManager, EntitySchema } from "typeorm";
 import { bindKnex, bindTypeorm } from "@quorate/transactions";
+import { contract } from "./prisma-contract.ts";
 
 export const TABLES = `create table orders (id serial primary key, item text not null);
   create table lines (id int primary key, "orderId" int not null references orders)`;
@@ -86,7 +88,7 @@ export const ActiveOrderSchema = new EntitySchema<ActiveOrder>({
 /** Generates `directory/generated/client.ts`, and returns a function that creates a client. */
 export async function generatePrisma(directory: string): Promise<(pool: pg.Pool) => any> {
   await writeFile(join(directory, "schema.prisma"), PRISMA_SCHEMA);
-  const cli = join(import.meta.dirname, "../node_modules/prisma/build/index.js");
+  const cli = join(import.meta.dirname, "../node_modules/@prisma/prisma7/build/prisma7.js");
   const env = { ...process.env, CHECKPOINT_DISABLE: "1" };
   await promisify(execFile)(process.execPath, [cli, "generate"], { cwd: directory, env });
   const { PrismaClient } = await import(join(directory, "generated/client.ts"));
@@ -159,17 +161,37 @@ function fromTypeorm(db: EntityManager): Db {
   };
 }
 
-function fromPrisma(db: any): Db {
+function fromPrisma7(db: any): Db {
   return {
     insert: async (id) => db.order.createMany({ data: [{ id, item: "soup" }] }),
     has: async (id) => (await db.order.findUnique({ where: { id } })) !== null,
     raw: async (statement) => db.$executeRawUnsafe(statement),
     transaction: (work, isSerializable) =>
-      db.$transaction((inner: unknown) => work(fromPrisma(inner)), {
+      db.$transaction((inner: unknown) => work(fromPrisma7(inner)), {
         maxWait: 60_000,
         timeout: 60_000,
         ...(isSerializable && { isolationLevel: "Serializable" }),
       }),
+  };
+}
+
+export function createPrisma8(pool: pg.Pool) {
+  return prisma({ contract, pg: pool, verifyContractSignature: false });
+}
+
+function fromPrisma8(db: any): Db {
+  return {
+    insert: async (id) => db.orm.public.Order.create({ id, item: "soup" }),
+    has: async (id) => (await db.orm.public.Order.where({ id }).first()) !== null,
+    raw: async (statement) => {
+      const template = Object.assign([statement], { raw: [statement] });
+      return db.execute(db.raw.sql(template).affectedCount().build());
+    },
+    transaction: async (work, isSerializable) =>
+      db.transaction(
+        (inner: unknown) => work(fromPrisma8(inner)),
+        ...(isSerializable ? [{ isolationLevel: "Serializable" }] : []),
+      ),
   };
 }
 
@@ -178,5 +200,6 @@ export const ORMS: Record<string, (app: App, handle: pg.Pool) => Promise<Db>> = 
   Kysely: async (_app, pool) => fromKysely(new Kysely({ dialect: new PostgresDialect({ pool }) })),
   Knex: async (app, handle) => fromKnex(bindKnex(app.knex, handle)),
   TypeORM: async (app, handle) => fromTypeorm(bindTypeorm(app.dataSource, handle).manager),
-  Prisma: async (app, handle) => fromPrisma(await app.prismaIn(handle)),
+  "Prisma 7": async (app, handle) => fromPrisma7(await app.prismaIn(handle)),
+  "Prisma 8": async (_app, handle) => fromPrisma8(createPrisma8(handle)),
 };

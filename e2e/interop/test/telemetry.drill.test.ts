@@ -14,6 +14,7 @@ const LIBRARIES = {
   quorate: ".",
   "@opentelemetry": "e2e/interop/node_modules/@opentelemetry",
   hono: "packages/cluster/node_modules/hono",
+  "import-in-the-middle": "e2e/interop/node_modules/import-in-the-middle",
   pino: "packages/cluster/node_modules/pino",
 };
 

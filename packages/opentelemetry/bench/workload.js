@@ -66,12 +66,19 @@ const WORKLOADS = {
 
 /** Starts the SDK with an exporter that discards, and returns a function that runs in a trace. */
 async function startTracing() {
-  const { context, metrics, trace } = await import("@opentelemetry/api");
+  const { context, metrics, propagation, trace } = await import("@opentelemetry/api");
+  const { AsyncLocalStorageContextManager } = await import("@opentelemetry/context-async-hooks");
+  const { CompositePropagator, W3CBaggagePropagator, W3CTraceContextPropagator } =
+    await import("@opentelemetry/core");
   const { MeterProvider, MetricReader } = await import("@opentelemetry/sdk-metrics");
-  const { BatchSpanProcessor, NodeTracerProvider } = await import("@opentelemetry/sdk-trace-node");
+  const { BatchSpanProcessor, TracerProvider } = await import("@opentelemetry/sdk-trace");
   const { instrument } = await import("@quorate/opentelemetry");
   const exporter = { export: (_spans, done) => done({ code: 0 }), shutdown: async () => {} };
-  new NodeTracerProvider({ spanProcessors: [new BatchSpanProcessor(exporter)] }).register();
+  const spanProcessors = [new BatchSpanProcessor({ exporter })];
+  const propagators = [new W3CTraceContextPropagator(), new W3CBaggagePropagator()];
+  trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors }));
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+  propagation.setGlobalPropagator(new CompositePropagator({ propagators }));
   metrics.setGlobalMeterProvider(new MeterProvider({ readers: [new MetricReader()] }));
   instrument();
   const traced = trace.setSpan(context.active(), trace.getTracer("bench").startSpan("parent"));

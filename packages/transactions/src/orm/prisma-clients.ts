@@ -40,8 +40,8 @@ interface Loan {
 const PROBE_RESULT = { rowCount: 0, rows: [], fields: [] };
 
 /**
- * Returns a function that provides a Prisma client for a participant's branch. Call
- * `prismaClients` once, and its result in each transaction.
+ * Returns a function that provides a client of Prisma 7 for a participant's branch. Call
+ * `prismaClients` once, and its result in each transaction. Prisma 8 takes the handle directly.
  *
  * @param create Creates a client on the given pool, without extensions:
  * `(pool) => new PrismaClient({ adapter: new PrismaPg(pool) })`. Called when all earlier

@@ -47,7 +47,22 @@ export async function putMessage(
 }
 
 function clientOf(db: any): PostgresClient {
-  // Prisma's own client has `$connect`, and commits each query immediately.
+  // Prisma 8 takes SQL only as a tagged template.
+  if (typeof db?.raw?.sql === "function") {
+    return {
+      query: (text, values = []) => {
+        const raw = text.split(/\$\d(?=::text)/);
+        const template = Object.assign([...raw], { raw });
+        return db.execute(
+          db.raw
+            .sql(template, ...values)
+            .affectedCount()
+            .build(),
+        );
+      },
+    };
+  }
+  // The client of Prisma 7 has `$connect`, and commits each query immediately.
   if (typeof db?.$executeRawUnsafe === "function" && !db.$connect) {
     return { query: (text, values = []) => db.$executeRawUnsafe(text, ...values) };
   }

@@ -91,13 +91,16 @@ export interface Outbox extends AsyncDisposable {
    *
    * @param db The transaction's handle, such as `t.orders`, or a client in your own transaction.
    * A transaction of Drizzle, TypeORM or Prisma also works; for Prisma, pass the argument of the
-   * `$transaction` callback.
+   * transaction's callback.
    * @param body JSON, or another value that can be stored, such as a Date, Map or BigInt.
    * @throws {TransactionsError} `invalid-option`, also if `db` is not in a transaction, as with a
    * pool, or belongs to an action's `try`, which commits before its transaction is decided.
    */
   put(
-    db: PostgresHandle<unknown> | { readonly $executeRawUnsafe: unknown },
+    db:
+      | PostgresHandle<unknown>
+      | { readonly $executeRawUnsafe: unknown }
+      | { readonly raw: { readonly sql: unknown } },
     topic: string,
     body: unknown,
   ): Promise<void>;
