@@ -21,6 +21,7 @@ import {
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { skipPreallocation } from "../skip-preallocation.ts";
 import { OVERHEAD_BYTES_PER_SECOND } from "../slow-links-target.ts";
+import { withoutFrames } from "../without-frames.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
 import { blockable } from "./blockable.ts";
 import { DrainWatch } from "./drain-watch.ts";
@@ -72,7 +73,7 @@ interface Weight {
 function actionsOn({ node, version, hasNewAction, refuses, random, block }: Code) {
   function append(this: TimerContext, state: State, id: number, { takesMs, fileBytes }: Weight) {
     if (takesMs) block(takesMs);
-    if (refuses(id)) throw new RangeError("refused");
+    if (refuses(id)) throw withoutFrames(new RangeError("refused"));
     if (hasTimer(id)) this.schedule(`${id}`, 0, "fail");
     if (fileBytes) state.file = new Uint8Array(fileBytes).fill(id);
     const noise = `${node}/${Math.floor(1e6 * random.next())}`;
@@ -89,10 +90,10 @@ function actionsOn({ node, version, hasNewAction, refuses, random, block }: Code
     ...((hasNewAction ? { newAppend } : {}) as { newAppend: typeof append }),
     appendThenThrow(state: State, id: number): number {
       state.ids.push(id);
-      throw new RangeError("planned");
+      throw withoutFrames(new RangeError("planned"));
     },
     fail(): never {
-      throw new RangeError(`planned on ${node}`);
+      throw withoutFrames(new RangeError(`planned on ${node}`));
     },
   };
 }
