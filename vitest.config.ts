@@ -7,7 +7,7 @@ import { NoSkipsReporter } from "./tools/test-runner/src/no-skips-reporter.ts";
 const SLOW_KINDS = ["long", "drill", "rehearsal", "site", "manual"];
 
 /**
- * For the whole workspace, and for one package when vitest runs in its directory.
+ * For the whole workspace, and for one package, whose script names this file.
  *
  * `--mode KIND` selects the files of one kind, and imports other packages from their build, which
  * needs no transformation. Without it, any file can be named, and imports resolve to the sources.
