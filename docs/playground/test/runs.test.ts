@@ -43,7 +43,7 @@ function pictureOf({ cluster }: Run): unknown {
 
 it.each(["raft", "paxos", "zab"] as const)(
   "a follower of %s that hears nothing stands exactly when its timer said, after any run",
-  (algorithm) => {
+  async (algorithm) => {
     const [scenario] = ALGORITHMS[algorithm].scenarios;
     const choices = fc.array(CHOICE, { maxLength: 60, size: "max" });
     const property = fc.property(choices, (chosen) => {
@@ -61,12 +61,12 @@ it.each(["raft", "paxos", "zab"] as const)(
         expect(cluster.nowMs).toBe(atMs);
       }
     });
-    fc.assert(property, { seed: 1, numRuns: 15 });
+    await fc.assert(property, { seed: 1, numRuns: 15 });
   },
 );
 
 describe.each(["raft", "paxos", "zab"] as const)("a random run of %s", (algorithm) => {
-  it("never disagrees on a committed entry, describes every action, and replays from its link", () => {
+  it("never disagrees on a committed entry, describes every action, and replays from its link", async () => {
     const [scenario] = ALGORITHMS[algorithm].scenarios;
     const choices = fc.array(CHOICE, { minLength: ACTIONS_PER_RUN, maxLength: ACTIONS_PER_RUN });
     const property = fc.property(fc.nat(9_999), fc.noBias(choices), (seed, chosen) => {
@@ -83,7 +83,7 @@ describe.each(["raft", "paxos", "zab"] as const)("a random run of %s", (algorith
       }
       expect(pictureOf(new Run(parseLink(formatLink(run))))).toEqual(pictureOf(run));
     });
-    fc.assert(property, { numRuns: 8 });
+    await fc.assert(property, { numRuns: 8 });
   });
 });
 

@@ -34,7 +34,7 @@ export function exportResults(
   const visited = new Set<number>();
   // The loop also visits the values that it appends.
   for (const value of values) {
-    const type = checker.getNonNullableType(value.type)!;
+    const type = checker.getNonNullableType(value.type);
     const { id } = type.isTypeReference() ? type.getTarget() : type;
     if (visited.has(id)) continue;
     visited.add(id);
@@ -49,17 +49,17 @@ export function exportResults(
 
 function membersOf(owner: Value, checker: Checker): readonly Value[] {
   return checker
-    .getPropertiesOfType(checker.getNonNullableType(owner.type)!)
+    .getPropertiesOfType(checker.getNonNullableType(owner.type))
     .filter((member) => isDocumented(member, checker))
     .map((member) => {
       const name = `${owner.name}$${member.name}`;
       const access = `${owner.name}!.${member.name}`;
-      const type = checker.getNonNullableType(checker.getTypeOfSymbol(member)!)!;
+      const type = checker.getNonNullableType(checker.getTypeOfSymbol(member));
       const [construct] = checker.getSignaturesOfType(type, SignatureKind.Construct);
       const signature = construct ?? checker.getSignaturesOfType(type, SignatureKind.Call).at(-1);
       if (signature === undefined) return { name, expression: access, type, isProperty: true };
       const expression = `${construct ? "instanceOf" : "resultOf"}(${access}!)`;
-      const result = checker.getReturnTypeOfSignature(signature)!;
+      const result = checker.getReturnTypeOfSignature(signature);
       const isPromise = result.isTypeReference() && result.getSymbol()?.name === "Promise";
       const awaited = isPromise ? checker.getTypeArguments(result)[0]! : result;
       return { name, expression, type: awaited, isProperty: false };

@@ -44,9 +44,9 @@ describe("alert rules", () => {
     expect(rules.firing).toHaveLength(1);
   });
 
-  it("agree with a naive evaluation of the whole history", () => {
+  it("agree with a naive evaluation of the whole history", async () => {
     const samples = fc.array(fc.record({ afterMs: fc.nat(8), isWrong: fc.boolean() }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(20), fc.nat(20), samples, (forMs, resolveAfterMs, steps) => {
         const rules = new AlertRules([rule(forMs, resolveAfterMs)]);
         const past: { readonly atMs: number; readonly isWrong: boolean }[] = [];

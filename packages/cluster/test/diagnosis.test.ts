@@ -194,9 +194,9 @@ it("gives no advice for a replaced node while its alert resolves", () => {
 });
 
 describe("a majority", () => {
-  it("is lost exactly if no voter knows a leader and at most half of the voters can vote", () => {
+  it("is lost exactly if no voter knows a leader and at most half of the voters can vote", async () => {
     const state = fc.constantFrom("voting", "opening", "down", "emptied", "outsider", "awaited");
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(state, { minLength: 1, maxLength: 7 }),
         fc.boolean(),

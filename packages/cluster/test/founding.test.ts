@@ -11,7 +11,7 @@ import { fetchFounding, enterCluster } from "../src/nodes/machines/founding.ts";
 const NODES = ["n1", "n2", "n3"];
 
 describe("cluster bootstrap", () => {
-  it("never treats a node as new if it lost its data after another node participated", () => {
+  it("never treats a node as new if it lost its data after another node participated", async () => {
     const node = fc.nat(NODES.length - 1);
     const step = fc.oneof(
       { weight: 6, arbitrary: fc.record({ kind: fc.constant("ask"), at: node, other: node }) },
@@ -20,7 +20,7 @@ describe("cluster bootstrap", () => {
     );
     let foundings = 0;
     let losses = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 60, maxLength: 120, size: "max" }), (steps) => {
         let births = 0;
         const begin = () => ({

@@ -16,7 +16,7 @@ function logged(write: (log: ReturnType<typeof createLog>) => void, level?: "war
 }
 
 describe("a log", () => {
-  it("writes one line of JSON per call, whatever the input", () => {
+  it("writes one line of JSON per call, whatever the input", async () => {
     const controls = "a\r\n\u0085\u2028\u009b31m\u202eb";
     const text = fc.oneof(
       fc.array(fc.nat(0x10_ffff)).map((points) => String.fromCodePoint(...points)),
@@ -24,7 +24,7 @@ describe("a log", () => {
     );
     const lines: string[] = [];
     const log = createLog({ write: (line) => lines.push(line) });
-    fc.assert(
+    await fc.assert(
       fc.property(text, (sent) => {
         log.info(sent, { order: { dish: sent } });
         const [line, ...more] = lines.splice(0);

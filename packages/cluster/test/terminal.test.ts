@@ -16,8 +16,8 @@ describe("user data printed to a terminal", () => {
     expect(printable(["Zürich", "東京", "👩‍🍳"])).toEqual(["Zürich", "東京", "👩‍🍳"]);
   });
 
-  it("round-trips through JSON that contains no control characters", () => {
-    fc.assert(
+  it("round-trips through JSON that contains no control characters", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: character }), (text) => {
         const value = { [text + HOSTILE]: [text, HOSTILE, null] };
         expect(JSON.parse(asJson(value))).toEqual(value);

@@ -6,11 +6,11 @@ import { ALL, names } from "./all-algorithms.ts";
 const code = (expected: string): unknown => expect.objectContaining({ code: expected });
 
 describe.each(Object.entries(ALL))("bounded loads over %s", (_name, create) => {
-  it("acquiring any keys never takes a node above ⌈(1 + ε) × its share⌉", () => {
+  it("acquiring any keys never takes a node above ⌈(1 + ε) × its share⌉", async () => {
     const weights = fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 10 });
     const epsilons = fc.constantFrom(0.01, 0.1, 0.25, 1, 3);
     const loads = fc.array(fc.integer({ min: 0, max: 5 }), { maxLength: 150 });
-    fc.assert(
+    await fc.assert(
       fc.property(weights, epsilons, loads, (all, epsilon, keys) => {
         const locator = create(all.map((weight, index) => ({ name: `n${index}`, weight })));
         const bounded = boundLoads(locator, { epsilon });
@@ -30,11 +30,11 @@ describe.each(Object.entries(ALL))("bounded loads over %s", (_name, create) => {
     );
   });
 
-  it("the chosen node is within its capacity when acquires and releases are interleaved", () => {
+  it("the chosen node is within its capacity when acquires and releases are interleaved", async () => {
     const steps = fc.array(fc.record({ key: fc.nat(3), release: fc.boolean() }), {
       maxLength: 200,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         const bounded = boundLoads(create(names(5)), { epsilon: 0.25 });
         const held: string[] = [];

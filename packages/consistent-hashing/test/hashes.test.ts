@@ -118,7 +118,7 @@ describe("xxhash-wasm, for long keys", () => {
     const wasm = await xxhash();
     const seeds = fc.nat(2 ** 32 - 1);
     const texts = fc.string({ unit: "grapheme", maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(texts, fc.uint8Array({ maxLength: 200 }), seeds, (text, bytes, seed) => {
         expect(xxh32(text, seed)).toBe(wasm.h32(text, seed));
         expect(xxh64(text, BigInt(seed))).toBe(wasm.h64(text, BigInt(seed)));
@@ -138,21 +138,21 @@ describe("xxhash-wasm, for long keys", () => {
 describe.each(Object.entries(HASHES))("%s", (_name, hash) => {
   const seeds = fc.nat(2 ** 32 - 1);
 
-  it("hashes any string like its UTF-8 bytes", () => {
+  it("hashes any string like its UTF-8 bytes", async () => {
     const texts = fc.oneof(
       fc.string({ maxLength: 100 }),
       fc.string({ unit: "binary", maxLength: 100 }),
       fc.string({ unit: fc.constantFrom("a", "é", "你", "😀", "\ud800", "\udc00"), maxLength: 60 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, seeds, (text, seed) => {
         expect(hash(text, seed)).toBe(hash(new TextEncoder().encode(text), seed));
       }),
     );
   });
 
-  it("hashes an integer as its eight bytes, and 5 as 5n", () => {
-    fc.assert(
+  it("hashes an integer as its eight bytes, and 5 as 5n", async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), seeds, (value, seed) => {
         const bytes = bytes64(BigInt.asUintN(64, BigInt(value)));
         expect(hash(value, seed)).toBe(hash(bytes, seed));

@@ -4,8 +4,8 @@ import { ALL, names } from "./all-algorithms.ts";
 import { located, movesNotFrom, movesNotTo, nodeSets, REMOVABLE } from "./key-moves.ts";
 
 describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
-  it("removing a node moves only its keys, and adding it again restores them", () => {
-    fc.assert(
+  it("removing a node moves only its keys, and adding it again restores them", async () => {
+    await fc.assert(
       fc.property(nodeSets, fc.nat(), (nodes, pick) => {
         const leaving = nodes[pick % nodes.length] as (typeof nodes)[number];
         const locator = create(nodes);
@@ -21,9 +21,9 @@ describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
     );
   });
 
-  it("after any sequence of changes, keys move only to added nodes and from removed ones", () => {
+  it("after any sequence of changes, keys move only to added nodes and from removed ones", async () => {
     const changes = fc.array(fc.record({ join: fc.boolean(), pick: fc.nat() }), { maxLength: 15 });
-    fc.assert(
+    await fc.assert(
       fc.property(changes, (list) => {
         const locator = create(names(5));
         let next = 5;
@@ -46,8 +46,8 @@ describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
 });
 
 describe.each(Object.entries(ALL))("%s", (name, create) => {
-  it("locateAll starts with the primary node, has no duplicates and can return every node", () => {
-    fc.assert(
+  it("locateAll starts with the primary node, has no duplicates and can return every node", async () => {
+    await fc.assert(
       fc.property(nodeSets, fc.string(), fc.nat(14), (nodes, key, count) => {
         const locator = create(nodes);
         const all = locator.locateAll(key, count);
@@ -67,9 +67,9 @@ const ORDER_FREE = Object.entries(ALL).filter(
 );
 
 describe.each(ORDER_FREE)("%s, order independence", (_name, create) => {
-  it("placement depends only on the final nodes and weights", () => {
-    fc.assert(
-      fc.property(nodeSets, fc.infiniteStream(fc.nat()), (nodes, order) => {
+  it("placement depends only on the final nodes and weights", async () => {
+    await fc.assert(
+      fc.property(nodeSets, fc.iterator(fc.nat(), { minLength: Infinity }), (nodes, order) => {
         const picks = [...order.take(nodes.length)];
         const shuffled = nodes
           .map((node, index) => ({ node, pick: picks[index] as number }))

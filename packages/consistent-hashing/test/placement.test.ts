@@ -13,8 +13,8 @@ import {
 } from "./key-moves.ts";
 
 describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
-  it("raising a weight only moves keys to the node, and lowering it only moves keys away", () => {
-    fc.assert(
+  it("raising a weight only moves keys to the node, and lowering it only moves keys away", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 5 }), (low, more) => {
         const locator = create(names(6).map((name) => ({ name, weight: low })));
         const before = located(locator);
@@ -115,8 +115,8 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
     expect(locator.locate("key")).toBe("next");
   });
 
-  it("passing nodes at creation equals adding them one by one in the same order", () => {
-    fc.assert(
+  it("passing nodes at creation equals adding them one by one in the same order", async () => {
+    await fc.assert(
       fc.property(nodeSets, (nodes) => {
         const sorted = nodes.toSorted((a, b) => (a.name < b.name ? -1 : 1));
         const joined = create([]);
@@ -148,8 +148,8 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
 const envoyRing = ALL["envoy-ring"] as Create;
 
 describe("envoy-ring with fractional shares of points", () => {
-  it("places keys identically for the same node order, and after fromJSON", () => {
-    fc.assert(
+  it("places keys identically for the same node order, and after fromJSON", async () => {
+    await fc.assert(
       fc.property(nodeSets, (nodes) => {
         const ring = envoyRing([]);
         for (const node of nodes) ring.add(node);

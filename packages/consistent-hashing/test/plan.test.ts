@@ -33,13 +33,13 @@ function rangeOf(ranges: readonly MovedRange[], hash: number): MovedRange | unde
 describe.each(EXACT)("plan of %s", (name) => {
   const create = ALL[name] as (typeof ALL)[string];
 
-  it("a key moves exactly when its hash is in a listed range, and to that range's node", () => {
+  it("a key moves exactly when its hash is in a listed range, and to that range's node", async () => {
     const change = fc.record({
       join: fc.nat(3),
       leave: fc.nat(4),
       weight: fc.integer({ min: 1, max: 4 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(change, ({ join, leave, weight }) => {
         const before = create(names(6));
         const after = copy(before);

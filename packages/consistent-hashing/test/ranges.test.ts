@@ -97,8 +97,8 @@ interface Step {
 }
 
 describe("range map compared with a reference implementation", () => {
-  it("has the same ranges, nodes and epochs after any splits, merges and moves", () => {
-    fc.assert(
+  it("has the same ranges, nodes and epochs after any splits, merges and moves", async () => {
+    await fc.assert(
       fc.property(steps, fc.array(keys, { minLength: 1, maxLength: 10 }), (list, probes) => {
         const map = createRangeMap("n0");
         const naive = new NaiveRangeMap();
@@ -116,8 +116,8 @@ describe("range map compared with a reference implementation", () => {
     );
   });
 
-  it("ranges are contiguous and cover every key", () => {
-    fc.assert(
+  it("ranges are contiguous and cover every key", async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const map = createRangeMap("n0");
         apply(map, new NaiveRangeMap(), list);
@@ -131,8 +131,8 @@ describe("range map compared with a reference implementation", () => {
     );
   });
 
-  it("scan returns the ranges that overlap an interval", () => {
-    fc.assert(
+  it("scan returns the ranges that overlap an interval", async () => {
+    await fc.assert(
       fc.property(steps, keys, fc.option(keys, { nil: undefined }), (list, from, to) => {
         const map = createRangeMap("n0");
         const naive = new NaiveRangeMap();
@@ -150,8 +150,8 @@ describe("range map compared with a reference implementation", () => {
     );
   });
 
-  it("a restored map equals the original, also after further changes", () => {
-    fc.assert(
+  it("a restored map equals the original, also after further changes", async () => {
+    await fc.assert(
       fc.property(steps, steps, (past, future) => {
         const map = createRangeMap("n0");
         const naive = new NaiveRangeMap();

@@ -34,8 +34,8 @@ const nodes = (max: number) =>
   );
 
 describe("agreement with naive implementations", () => {
-  it("the ring agrees after additions, removals and weight changes", () => {
-    fc.assert(
+  it("the ring agrees after additions, removals and weight changes", async () => {
+    await fc.assert(
       fc.property(
         nodes(5),
         fc.nat(40),
@@ -68,8 +68,8 @@ describe("agreement with naive implementations", () => {
     }
   });
 
-  it("multi-probe agrees for any number of probes", () => {
-    fc.assert(
+  it("multi-probe agrees for any number of probes", async () => {
+    await fc.assert(
       fc.property(nodes(4), fc.integer({ min: 1, max: 25 }), hashes, (set, probes, samples) => {
         const locator = createMultiProbe({ nodes: set, probes });
         const naive = naiveMultiProbe(set, probes);
@@ -79,11 +79,11 @@ describe("agreement with naive implementations", () => {
     );
   });
 
-  it("rendezvous agrees on the full preference order for any weights", () => {
+  it("rendezvous agrees on the full preference order for any weights", async () => {
     const weighted = nodes(1_000_000).map((set) =>
       set.map(({ name, weight }) => ({ name, weight: weight / 1_000 })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(nodes(1), weighted), fc.string(), (set, key) => {
         const locator = createRendezvous({ nodes: set });
         const order = naiveRendezvous(set)(locator.hashOf(key) as number);
@@ -93,8 +93,8 @@ describe("agreement with naive implementations", () => {
     );
   });
 
-  it("negativeLog matches Math.log to 11 digits and is strictly decreasing", () => {
-    fc.assert(
+  it("negativeLog matches Math.log to 11 digits and is strictly decreasing", async () => {
+    await fc.assert(
       fc.property(fc.nat(2 ** 32 - 2), (bits) => {
         const expected = -Math.log((bits + 0.5) / 2 ** 32);
         expect(Math.abs(negativeLog(bits) - expected)).toBeLessThanOrEqual(1e-11 * expected);
@@ -109,8 +109,8 @@ describe("agreement with naive implementations", () => {
     }
   });
 
-  it("jumpHash agrees with the paper's code for 64-bit keys", () => {
-    fc.assert(
+  it("jumpHash agrees with the paper's code for 64-bit keys", async () => {
+    await fc.assert(
       fc.property(fc.bigInt(0n, 2n ** 64n - 1n), fc.integer({ min: 1, max: 1e6 }), (key, count) => {
         expect(jumpHash(key, count)).toBe(naiveJump(key, count));
       }),
@@ -118,10 +118,10 @@ describe("agreement with naive implementations", () => {
     );
   });
 
-  it("Maglev agrees with listing 1 of the paper", () => {
+  it("Maglev agrees with listing 1 of the paper", async () => {
     const primes = fc.constantFrom(13, 53, 251, 509);
     const samples = fc.uniqueArray(fc.string({ minLength: 1 }), { minLength: 1, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(samples, primes, (set, tableSize) => {
         const maglev = createMaglev({ nodes: set, tableSize });
         const table = naiveMaglev(set, tableSize);
@@ -158,16 +158,16 @@ describe("agreement with naive implementations", () => {
     };
   }
 
-  it("AnchorHash agrees with algorithms 1 and 2 of the paper", () => {
-    fc.assert(
+  it("AnchorHash agrees with algorithms 1 and 2 of the paper", async () => {
+    await fc.assert(
       fc.property(changes, hashes, (list, keys) => {
         matchesNaive(new AnchorBuckets(20), new NaiveAnchor(20), 20)(list, keys);
       }),
     );
   });
 
-  it("MementoHash agrees with a version that stores every working set", () => {
-    fc.assert(
+  it("MementoHash agrees with a version that stores every working set", async () => {
+    await fc.assert(
       fc.property(changes, hashes, (list, keys) => {
         matchesNaive(new MementoBuckets(), new NaiveMemento(), 30)(list, keys);
       }),
@@ -176,13 +176,13 @@ describe("agreement with naive implementations", () => {
 });
 
 describe("PointRing", () => {
-  it("orders colliding points by the comparator, regardless of insertion order", () => {
+  it("orders colliding points by the comparator, regardless of insertion order", async () => {
     const position = fc.constantFrom(0, 1, 5, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1);
     const sets = fc.array(fc.array(position, { minLength: 1, maxLength: 5 }), {
       minLength: 1,
       maxLength: 6,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(sets, fc.nat(), (points, leaving) => {
         const ring = new PointRing((slot, other) => slot < other);
         for (const slot of [...points.keys()].toReversed()) {

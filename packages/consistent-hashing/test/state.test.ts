@@ -51,9 +51,9 @@ describe("two processes", () => {
 describe.each(Object.entries(ALL))("%s, toJSON and fromJSON", (name, create) => {
   const sample = keys(200);
 
-  it("a restored locator matches the original, also after the same further changes", () => {
+  it("a restored locator matches the original, also after the same further changes", async () => {
     const changes = fc.array(fc.record({ join: fc.boolean(), pick: fc.nat() }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(changes, changes, (past, future) => {
         const locator = create(
           names(6).map((one, index) => ({ name: one, weight: 1 + (index % 2) })),

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { FencedResource } from "../src/index.ts";
 
 describe("FencedResource", () => {
-  it("accepts no token below the largest that it has seen", () => {
-    fc.assert(
+  it("accepts no token below the largest that it has seen", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.bigInt({ min: 1n, max: 20n })), (tokens) => {
         const resource = new FencedResource();
         let largest = 0n;

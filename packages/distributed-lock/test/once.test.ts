@@ -288,13 +288,13 @@ describe("ticks", () => {
     expect(String(warn.mock.calls[0][0])).toContain("looks like Date.now()");
   });
 
-  it("a recorded number retains its state until it is too old, and is never open again", () => {
+  it("a recorded number retains its state until it is too old, and is never open again", async () => {
     const call = fc.tuple(
       fc.integer({ min: 0, max: 150 }),
       fc.constantFrom("completed", "unfinished"),
     );
     const ticks = fc.array(call, { maxLength: 200, size: "max" });
-    fc.assert(
+    await fc.assert(
       fc.property(ticks, (calls) => {
         const ran = new Map();
         let completed = CompletedTicks.NONE;

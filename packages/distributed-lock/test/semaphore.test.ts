@@ -37,7 +37,7 @@ describe("a semaphore", () => {
       fc.record({ process: fc.nat(2), permits: fc.constant(1) }),
       fc.record({ remove: fc.nat() }),
     );
-    const check = fc.asyncProperty(fc.array(step, { minLength: 25 }), async (steps) => {
+    const check = fc.property(fc.array(step, { minLength: 25 }), async (steps) => {
       const world = new LockWorld();
       const semaphores = [0, 1, 2].map(() => world.process().locks.semaphore("s", 3));
       const queue: { permits: number; controller: AbortController; held?: HeldLock }[] = [];

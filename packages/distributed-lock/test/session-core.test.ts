@@ -5,13 +5,13 @@ import { SessionCore } from "../src/core/session-core.ts";
 const TIMES = { ttlMs: 3_000, lockDelayMs: 0, maxClockDrift: 0 };
 
 describe("SessionCore", () => {
-  it("ends before the store expires it, whichever messages are lost or delayed", () => {
+  it("ends before the store expires it, whichever messages are lost or delayed", async () => {
     const step = fc.record({
       afterMs: fc.integer({ min: 1, max: 1_500 }),
       reachesStoreMs: fc.option(fc.nat(800), { nil: undefined }),
       responseMs: fc.option(fc.nat(800), { nil: undefined }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         // A naive model of the store: the time at which it expires the session.
         let storeEndsMs = 3_000;

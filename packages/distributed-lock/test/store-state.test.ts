@@ -28,8 +28,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("StoreState", () => {
-  it("does what one list of contenders does, and tells of each that joins and goes", () => {
-    fc.assert(
+  it("does what one list of contenders does, and tells of each that joins and goes", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const pair = new StorePair();
         pair.take({ op: "open", ttlMs: 50 });

@@ -93,7 +93,7 @@ export async function createKey(directory: string): Promise<string> {
   }
   const { privateKey } = await promisify(generateKeyPair)("rsa", { modulusLength: MODULUS_BITS });
   const file = join(path, id + SUFFIX);
-  const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+  const pem = privateKey.export({ type: "pkcs8", format: "pem" });
   await replaceFile(systemFileSystem, file, pem, { mode: 0o600, syncDirectory: false });
   // The key must be durable before any file depends on it, and so must each new directory.
   const outermost = firstCreated === undefined ? path : dirname(firstCreated);

@@ -12,7 +12,7 @@ it("an encrypted write-ahead log retains acknowledged records through kills and 
     const fileSystem = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk });
     return openWal(options, { fileSystem, random });
   };
-  const property = fc.asyncProperty(lives, fc.nat(), async (sequence, seed) => {
+  const property = fc.property(lives, fc.nat(), async (sequence, seed) => {
     const machine = new Machine(seed, openEncrypted);
     for (const life of sequence) await machine.live(life);
     await machine.live({ calls: [], ending: "close" });

@@ -16,7 +16,7 @@ describe("a file", () => {
     const steps = fc.array(fc.tuple(fc.constantFrom("append", "truncate", "concat"), length), {
       maxLength: 4,
     });
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.constantFrom(65_536, 70_000, 1e6),
       length,
       steps,

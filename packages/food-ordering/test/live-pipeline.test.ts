@@ -126,7 +126,7 @@ const crashes: fc.Arbitrary<readonly Crash[]> = fc.array(
 describe("the live counts", () => {
   it("match a plain loop under bounded disorder and crashes", async () => {
     await fc.assert(
-      fc.asyncProperty(placed, crashes, async ({ orders, couriers }, planned) => {
+      fc.property(placed, crashes, async ({ orders, couriers }, planned) => {
         expect(await run(orders, couriers, planned)).toEqual(counted(orders, couriers));
       }),
       { numRuns: 100 },

@@ -6,8 +6,8 @@ import { firstOrders, validateOrder, readOrderFile } from "../src/load/order-gen
 import { tmpdir } from "node:os";
 
 describe("generated orders", () => {
-  it("are deterministic per seed, and match the gateway's schema", () => {
-    fc.assert(
+  it("are deterministic per seed, and match the gateway's schema", async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.nat(40), fc.nat(40), (seed, some, more) => {
         const orders = firstOrders(seed, some + more);
         expect(firstOrders(seed, some)).toEqual(orders.slice(0, some));

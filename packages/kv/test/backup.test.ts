@@ -38,7 +38,7 @@ function filled(): KvStateMachine {
 describe("backups", () => {
   it("a chain of parts restores the same history, leases and hash", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(arbitraryCommand, { minLength: 10, maxLength: 60 }),
         fc.array(fc.nat(60), { maxLength: 3 }),
         async (commands, cuts) => {

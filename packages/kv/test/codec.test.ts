@@ -93,8 +93,8 @@ const plainResult: fc.Arbitrary<CommandResult<string>> = fc.oneof(
 );
 
 describe("the codec", () => {
-  it("round-trips every command, with the defaults applied", () => {
-    fc.assert(
+  it("round-trips every command, with the defaults applied", async () => {
+    await fc.assert(
       fc.property(arbitraryCommand, (command) => {
         expect(decodeCommand(encodeCommand(command))).toEqual(withDefaults(command));
       }),
@@ -102,9 +102,9 @@ describe("the codec", () => {
     );
   });
 
-  it("round-trips every result", () => {
+  it("round-trips every result", async () => {
     const writer = new ByteWriter(1_048_576, "result-too-large");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(result, plainResult), (some) => {
         const bytes = writer.message(() => writeResult(writer, some));
         expect(inText(decodeResult(bytes))).toEqual(some);
@@ -113,8 +113,8 @@ describe("the codec", () => {
     );
   });
 
-  it("rejects a malformed result with a typed error", () => {
-    fc.assert(
+  it("rejects a malformed result with a typed error", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         let error: unknown;
         try {
@@ -135,9 +135,9 @@ describe("the codec", () => {
     );
   });
 
-  it("a number has one encoding, with seven bits per byte, up to 2^53 - 1", () => {
+  it("a number has one encoding, with seven bits per byte, up to 2^53 - 1", async () => {
     const writer = new ByteWriter(4_096, "result-too-large");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.maxSafeNat(), fc.nat(300)), (value) => {
         const bytes = writer.message(() => writer.varint(value));
         expect(bytes.length).toBe(Math.max(1, Math.ceil(value.toString(2).length / 7)));

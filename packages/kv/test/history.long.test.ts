@@ -32,8 +32,8 @@ function both(commands: readonly Command<string>[]): {
 }
 
 describe("history", () => {
-  it("compaction removes exactly the versions that no read can return", () => {
-    fc.assert(
+  it("compaction removes exactly the versions that no read can return", async () => {
+    await fc.assert(
       fc.property(fc.array(arbitraryCommand, { maxLength: 40, size: "medium" }), (commands) => {
         const { machine, naive } = both(commands);
         const bytes = kept(naive).map(({ key, value }) => 64 + key.length + value.length);
@@ -46,7 +46,7 @@ describe("history", () => {
   it("a restored snapshot has the same history, leases and hash, and the same later results", async () => {
     const commands = fc.array(arbitraryCommand, { maxLength: 30, size: "medium" });
     await fc.assert(
-      fc.asyncProperty(commands, commands, async (before, after) => {
+      fc.property(commands, commands, async (before, after) => {
         const { machine } = both(before);
         const copy = new KvStateMachine();
         await copy.restore(machine.snapshot());

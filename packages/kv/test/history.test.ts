@@ -26,7 +26,7 @@ function both(commands: readonly Command<string>[]): {
 }
 
 describe("history", () => {
-  it("reads every revision from the compacted to the current one and rejects others", () => {
+  it("reads every revision from the compacted to the current one and rejects others", async () => {
     const ranges = fc.record({
       limit: fc.nat(3),
       minCreateRevision: fc.nat(5),
@@ -36,7 +36,7 @@ describe("history", () => {
         order: fc.constantFrom("ascending", "descending"),
       }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(arbitraryCommand, { maxLength: 30, size: "medium" }),
         ranges,
@@ -147,9 +147,9 @@ describe("history", () => {
 });
 
 describe("MemoryEngine", () => {
-  it("returns changes in write order, and never splits a revision", () => {
+  it("returns changes in write order, and never splits a revision", async () => {
     const machineWrites = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(machineWrites, fc.nat(14), fc.integer({ min: 1, max: 9 }), (sizes, from, max) => {
         const engine = new MemoryEngine();
         const written: Version[] = sizes.flatMap((size, revision) =>

@@ -8,9 +8,9 @@ const put = { value: "", createRevision: 2, modRevision: 2, version: 1, lease: 0
 const key = fc.nat(0xffff).map((number) => number.toString(16).padStart(4, "0"));
 
 describe("a KeyTree with several levels", () => {
-  it("matches a sorted array in ranges, reverse ranges and counts while it grows and shrinks", () => {
+  it("matches a sorted array in ranges, reverse ranges and counts while it grows and shrinks", async () => {
     const steps = fc.array(fc.tuple(key, key, fc.nat(40)), { minLength: 50, maxLength: 100 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(key, { minLength: 5_000, maxLength: 9_000 }),
         steps,

@@ -11,9 +11,9 @@ import { NaiveStore } from "./naive-store.ts";
 const BY_SHAPE: readonly string[] = ["duplicate-key", "value-provided", "lease-provided"];
 
 describe("KvStateMachine", () => {
-  it("matches a naive model of etcd's semantics in its results and its state", () => {
+  it("matches a naive model of etcd's semantics in its results and its state", async () => {
     let compared = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(arbitraryCommand, { maxLength: 40, size: "medium" }), (commands) => {
         const machine = new KvStateMachine();
         const naive = new NaiveStore();

@@ -82,12 +82,12 @@ describe("KvStateMachine", () => {
     }
   });
 
-  it("stores arbitrary bytes as keys and values, in byte order", () => {
+  it("stores arbitrary bytes as keys and values, in byte order", async () => {
     const machine = new KvStateMachine();
     const keys = fc.uniqueArray(fc.uint8Array({ minLength: 1, maxLength: 4 }), {
       selector: (key) => Buffer.from(key).toString("hex"),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(keys, fc.uint8Array(), (some, value) => {
         run(machine, { kind: "delete", ...ALL_KEYS });
         for (const key of some) run(machine, put(key, value));
@@ -105,10 +105,10 @@ describe("KvStateMachine", () => {
     );
   });
 
-  it("withPrefix ranges over exactly the keys that start with the prefix", () => {
+  it("withPrefix ranges over exactly the keys that start with the prefix", async () => {
     const bytes = fc.uint8Array({ max: 255, minLength: 0, maxLength: 3 });
     const edge = fc.array(fc.constantFrom(0, 1, 0xfe, 0xff), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, fc.array(edge, { maxLength: 20 }), edge, (any, keys, edgy) => {
         for (const prefix of [Buffer.from(any), Buffer.from(edgy)]) {
           const machine = new KvStateMachine();
@@ -125,9 +125,9 @@ describe("KvStateMachine", () => {
     );
   });
 
-  it("the same commands give the same results and hash, however they are batched", () => {
+  it("the same commands give the same results and hash, however they are batched", async () => {
     const commands = fc.array(arbitraryOperation.map(encodeCommand), { maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(commands, fc.integer({ min: 1, max: 7 }), (all, size) => {
         const [one, other] = [new KvStateMachine(), new KvStateMachine()];
         const entries = all.map((command, at) => ({ index: at + 1, command }));

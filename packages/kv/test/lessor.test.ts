@@ -21,8 +21,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("Lessor", () => {
-  it("reports exactly the expired leases, as a plain table of deadlines does", () => {
-    fc.assert(
+  it("reports exactly the expired leases, as a plain table of deadlines does", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const lessor = new Lessor();
         const ttls = new Map<number, number>();

@@ -71,7 +71,7 @@ describe("LmdbEngine", () => {
     const commands = fc.array(arbitraryCommand, { maxLength: 40, size: "medium" });
     let runs = 0;
     await fc.assert(
-      fc.asyncProperty(commands, commands, async (before, after) => {
+      fc.property(commands, commands, async (before, after) => {
         const path = `${runs++}`;
         const memory = new KvStateMachine();
         let engine = openAt(path);
@@ -97,7 +97,7 @@ describe("LmdbEngine", () => {
     );
     let runs = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 50, size: "max" }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 50, size: "max" }), async (steps) => {
         const path = `${runs++}`;
         const memory = new KvStateMachine();
         const engine = openAt(path);
@@ -185,7 +185,7 @@ describe("LmdbEngine", () => {
     const commands = fc.array(arbitraryCommand, { maxLength: 30, size: "medium" });
     const disk = new KvStateMachine({}, { engine: openAt("one") });
     await fc.assert(
-      fc.asyncProperty(commands, commands, async (some, others) => {
+      fc.property(commands, commands, async (some, others) => {
         const memory = new KvStateMachine();
         for (const command of some) run(memory, command);
         await disk.restore(memory.snapshot());
@@ -291,11 +291,11 @@ describe("LmdbEngine", () => {
     );
   });
 
-  it("accepts binary keys up to its limit, and orders them bytewise at every revision", () => {
+  it("accepts binary keys up to its limit, and orders them bytewise at every revision", async () => {
     const disk = new KvStateMachine({}, { engine: openAt("one") });
     const memory = new KvStateMachine();
     const edge = fc.array(fc.constantFrom(0, 1, 0xfe, 0xff), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edge, { maxLength: 12, size: "medium" }), (keys) => {
         for (const each of [disk, memory]) {
           for (const bytes of keys) run(each, put(Uint8Array.from(bytes)));

@@ -68,7 +68,7 @@ describe("maxBytes", () => {
   it.each([
     ["in memory", () => new KvStateMachine()],
     ["on LMDB", onLmdb],
-  ])("returns the first entries that fit, and at least one, %s", (_, create) => {
+  ])("returns the first entries that fit, and at least one, %s", async (_, create) => {
     const machine = create();
     for (let at = 0; at < 30; at++) {
       run(machine, put(keyAt(at % 13), "v".repeat([0, 900, 26, 3, 226][at % 5])));
@@ -98,7 +98,7 @@ describe("maxBytes", () => {
       expect(page.count).toBeLessThanOrEqual(whole.count);
       expect(page.count).toBeGreaterThanOrEqual(read.skipCount ? kvs.length : whole.count);
     });
-    fc.assert(property, { numRuns: 500, seed: 1 });
+    await fc.assert(property, { numRuns: 500, seed: 1 });
   });
 
   it("may be ignored by the range function that a caller passes to scan", async () => {

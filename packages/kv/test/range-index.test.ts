@@ -6,7 +6,7 @@ const key = fc.nat(200).map((number) => number.toString(36).padStart(2, "0"));
 const range = fc.record({ key, rangeEnd: fc.oneof(key, fc.constant("\0")) });
 
 describe("RangeIndex", () => {
-  it("finds the same ranges for a key as a linear search", () => {
+  it("finds the same ranges for a key as a linear search", async () => {
     const steps = fc.array(
       fc.record({
         add: fc.array(range, { maxLength: 40 }),
@@ -15,7 +15,7 @@ describe("RangeIndex", () => {
       }),
       { maxLength: 10 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         const index = new RangeIndex<{ readonly key: string; readonly rangeEnd: string }>();
         const ranges: { readonly key: string; readonly rangeEnd: string }[] = [];

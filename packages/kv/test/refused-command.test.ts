@@ -129,16 +129,16 @@ describe("a rejected command", () => {
     expect(query(machine, { ...all, keysOnly: true })).toMatchObject({ count: before.size });
   });
 
-  it("malformed: truncated or corrupt bytes never crash the machine, and rejected ones change nothing", () => {
+  it("malformed: truncated or corrupt bytes never crash the machine, and rejected ones change nothing", async () => {
     const machine = new KvStateMachine();
     run(machine, put("a"));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (command) => {
         const [result] = machine.apply([{ index: 1, command }]);
         expect(() => decodeResult(result as Uint8Array)).not.toThrow();
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         arbitraryOperation,
         fc.nat(),

@@ -96,7 +96,7 @@ describe("a restored store answers further commands as the original does", () =>
   it("with its history and its quota alarm", async () => {
     const quotas = fc.constantFrom(20, 300, 1e6);
     await fc.assert(
-      fc.asyncProperty(commands, commands, quotas, async (history, further, quotaBytes) => {
+      fc.property(commands, commands, quotas, async (history, further, quotaBytes) => {
         const [original, copy] = [0, 1].map(() => new KvStateMachine({ quotaBytes }));
         for (const command of history) run(original, command);
         await copy.importFrom([original.exportFrom(0)]);
@@ -109,7 +109,7 @@ describe("a restored store answers further commands as the original does", () =>
 
   it("through the log, which takes one revision and keeps no history", async () => {
     await fc.assert(
-      fc.asyncProperty(commands, commands, async (history, further) => {
+      fc.property(commands, commands, async (history, further) => {
         const original = new KvStateMachine();
         for (const command of history) run(original, command);
         await using local = await startLocalKv();
@@ -126,7 +126,7 @@ describe("a restored store answers further commands as the original does", () =>
 describe("restoring a store", () => {
   it("reproduces every revision of a random history", async () => {
     await fc.assert(
-      fc.asyncProperty(arbitraryHistory, async (making) => {
+      fc.property(arbitraryHistory, async (making) => {
         const { parts, states } = await making;
         for (const [revision, state] of states) {
           const copy = new KvStateMachine();
@@ -140,7 +140,7 @@ describe("restoring a store", () => {
 
   it("through the log: keys with their revisions and leases, at the next revision", async () => {
     await fc.assert(
-      fc.asyncProperty(arbitraryHistory, fc.nat(), async (making, pick) => {
+      fc.property(arbitraryHistory, fc.nat(), async (making, pick) => {
         const history = await making;
         const [revision, { keys, leases }] = [...history.states].at(pick % history.states.size)!;
         await restored(history, revision, (machine) => {

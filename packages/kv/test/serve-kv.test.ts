@@ -124,8 +124,8 @@ const answer: fc.Arbitrary<Reply> = fc.oneof(
 );
 
 describe("the protocol between client and node", () => {
-  it("round-trips every request and reply", () => {
-    fc.assert(
+  it("round-trips every request and reply", async () => {
+    await fc.assert(
       fc.property(requests, fc.array(answer), store, (some, replies, identity) => {
         expect(decodeRequests(encodeRequests(some))).toEqual(some);
         expect(decodeReplies(encodeReplies(replies, Infinity))).toEqual({ version: 2, replies });
@@ -138,7 +138,7 @@ describe("the protocol between client and node", () => {
 
   it("round-trips every watch message, however the stream is chunked", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(call), fc.array(news), fc.nat(40), async (calls, told, cut) => {
+      fc.property(fc.array(call), fc.array(news), fc.nat(40), async (calls, told, cut) => {
         const chunk: Uint8Array[] = [];
         for (const each of calls) addFrame(chunk, encodeCall(each));
         for (const each of told) {

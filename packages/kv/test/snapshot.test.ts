@@ -25,7 +25,7 @@ describe("snapshot and restore", () => {
   it("restores the same state and hash, wherever the chunk boundaries fall", async () => {
     const operations = fc.array(arbitraryOperation, { maxLength: 30 });
     await fc.assert(
-      fc.asyncProperty(operations, fc.integer({ min: 1, max: 400 }), async (some, size) => {
+      fc.property(operations, fc.integer({ min: 1, max: 400 }), async (some, size) => {
         const machine = new KvStateMachine();
         for (const operation of some) run(machine, operation);
         const copy = new KvStateMachine();

@@ -9,8 +9,8 @@ const step = fc.oneof(
 );
 
 describe("TurnQueue", () => {
-  it("behaves like a Set: no duplicates, and removed items are skipped", () => {
-    fc.assert(
+  it("behaves like a Set: no duplicates, and removed items are skipped", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const turns = Array.from({ length: 8 }, (_, at) => new Turn(at));
         const queue = new TurnQueue<number>();

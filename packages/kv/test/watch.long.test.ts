@@ -34,7 +34,7 @@ describe("watches", () => {
     let events = 0;
     let compacted = 0;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 20, maxLength: 80, size: "max" }),
         fc.constantFrom(1, 60, 1_000_000),
         async (steps, maxMessageBytes) => {

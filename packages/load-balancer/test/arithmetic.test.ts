@@ -99,11 +99,11 @@ describe("golden: Envoy's priority levels, factor 1.4", () => {
     ]);
   });
 
-  it("loads add up to at most 100, and to at least 98 if any endpoint is healthy", () => {
+  it("loads add up to at most 100, and to at least 98 if any endpoint is healthy", async () => {
     const health = fc
       .record({ total: fc.integer({ min: 1, max: 50 }), sick: fc.nat(50) })
       .map(({ total, sick }) => ({ total, healthy: Math.max(0, total - sick) }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(health, { minLength: 1, maxLength: 4 }), (priorities) => {
         const sum = priorityLoads(priorities, 1.4, 50).reduce((a, b) => a + b.percent, 0);
         expect(sum).toBeLessThanOrEqual(100);
@@ -264,9 +264,9 @@ describe("retry budget", () => {
     expect(reserve.withdraw(1_000)).toBe(true);
   });
 
-  it("never allows more than ratio × requests + reserve", () => {
+  it("never allows more than ratio × requests + reserve", async () => {
     const call = fc.record({ afterMs: fc.nat(400), retry: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(call, { maxLength: 200 }), (calls) => {
         const budget = new RetryBudget({ ratio: 0.5, minPerSecond: 1, windowMs: 1_000 });
         let nowMs = 0;

@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import { Durations } from "../src/durations.ts";
 
 describe("durations", () => {
-  it("percentiles are within 1% of those of a sorted list", () => {
+  it("percentiles are within 1% of those of a sorted list", async () => {
     const duration = fc.double({ min: 0.001, max: 3_600_000, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(duration, { minLength: 1, maxLength: 300 }), (all) => {
         const durations = new Durations();
         for (const one of all) durations.record(one);

@@ -42,13 +42,13 @@ it("an outage of the heaviest endpoint moves only its own keys", () => {
   expect(before.filter((id, at) => id !== "e0" && id !== after[at])).toEqual([]);
 });
 
-it("after any updates, keys are where a new ring of the last list puts them", () => {
+it("after any updates, keys are where a new ring of the last list puts them", async () => {
   const list = fc.array(fc.constantFrom(0.5, 1, 1, 1, 3), {
     minLength: 1,
     maxLength: 30,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(list, { minLength: 1, maxLength: 4 }), (lists) => {
       const balancer = createLoadBalancer({ endpoints: [], policy: "ring-hash" });
       for (const endpoints of lists.map(weighted)) {

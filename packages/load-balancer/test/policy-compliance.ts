@@ -53,13 +53,13 @@ export class PolicyHarness {
 /** The tests that every policy must pass. */
 export function policyCompliance(options: PolicyOptions): void {
   describe(`policy ${options.kind}`, () => {
-    it("picks only candidates, under any sequence of requests, failures and changes", () => {
+    it("picks only candidates, under any sequence of requests, failures and changes", async () => {
       const step = fc.oneof(
         fc.record({ kind: fc.constant("pick" as const), key: fc.string() }),
         fc.record({ kind: fc.constant("finish" as const), failed: fc.boolean(), at: fc.nat(50) }),
         fc.record({ kind: fc.constant("use" as const), keep: fc.array(fc.boolean()) }),
       );
-      fc.assert(
+      await fc.assert(
         fc.property(
           fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 12 }),
           fc.array(step, { maxLength: 60 }),

@@ -67,8 +67,8 @@ const operation = fc.oneof(
   }),
 );
 
-it("the pool picks, expires and evicts the same responses as a sorted array", () => {
-  fc.assert(
+it("the pool picks, expires and evicts the same responses as a sorted array", async () => {
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
       const pool = new ProbePool(SIZE, MAX_AGE_MS);
       const naive = new NaivePool();

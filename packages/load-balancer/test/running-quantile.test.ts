@@ -2,8 +2,8 @@ import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { RunningQuantile } from "../src/core/running-quantile.ts";
 
-it("equals the quantile of the last complete window", () => {
-  fc.assert(
+it("equals the quantile of the last complete window", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 20 }),
       fc.double({ min: 0, max: 1, noNaN: true }),

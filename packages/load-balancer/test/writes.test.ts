@@ -156,7 +156,7 @@ it.each(CLIENTS)(
       maxLength: 3,
     });
     await fc.assert(
-      fc.asyncProperty(methods, fleet, fc.nat(), async (method, behaviors, seed) => {
+      fc.property(methods, fleet, fc.nat(), async (method, behaviors, seed) => {
         Object.assign(state, { behaviors, applied: 0 });
         const endpoints = urls.map((url, at) => ({
           id: `e${at}`,

@@ -229,7 +229,7 @@ describe("resolveDeadLetters", () => {
     return { step, stored, resolve };
   }
 
-  it("matches a set of offsets, and gives a repeated request its first result", () => {
+  it("matches a set of offsets, and gives a repeated request its first result", async () => {
     const requests = fc.array(fc.subarray(upTo(20), { maxLength: 5 }), { maxLength: 12 });
     const property = fc.property(requests, (all) => {
       const { step, stored, resolve } = withLetters(20);
@@ -243,7 +243,7 @@ describe("resolveDeadLetters", () => {
       expect(new Set(covered)).toEqual(model);
       expect(ranges).toHaveLength([...model].filter((at) => !model.has(at - 1)).length);
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 
   it("rejects a range beyond the limit until ranges are merged or retention removes them", () => {

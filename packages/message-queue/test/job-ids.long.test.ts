@@ -154,7 +154,7 @@ describe("the table of job IDs", () => {
       .fill(id % 2, 0, 2)
       .subarray(0, 16);
 
-  it("matches a map with expiry, through repeated commands and checkpoints", () => {
+  it("matches a map with expiry, through repeated commands and checkpoints", async () => {
     const job = fc.record({ id: fc.nat(15), windowMs: fc.constantFrom(0, 1, 40_000, 100_000) });
     const command = fc.record({
       jobs: fc.array(job, { minLength: 1, maxLength: 8 }),
@@ -199,7 +199,7 @@ describe("the table of job IDs", () => {
       }
       expect(stored).toEqual(expected);
     });
-    fc.assert(property, { seed: 1, numRuns: 30 });
+    await fc.assert(property, { seed: 1, numRuns: 30 });
   });
 
   it("holds a million IDs, and frees only the expired ones", () => {

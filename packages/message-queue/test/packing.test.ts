@@ -10,7 +10,7 @@ it("packing in steps gives the same value as pack, to both kinds of unpacking", 
   const bytes = fc.uint8Array().map((array) => Buffer.from(array));
   const position = fc.record({ before: bytes, jobs, metadata: text, after: bytes });
   const state = fc.array(fc.tuple(text, position)).map((all) => ({ positions: new Map(all) }));
-  const property = fc.asyncProperty(state, async (value) => {
+  const property = fc.property(state, async (value) => {
     const packed = Buffer.concat((await captureForPacking(value)(systemClock)).all);
     expect(unpack(packed)).toEqual(value);
     expect(await unpackInSteps(packed, systemClock)).toEqual(value);

@@ -26,7 +26,7 @@ async function served(options = {}) {
   };
 }
 
-it("decodes the records that it encodes", () => {
+it("decodes the records that it encodes", async () => {
   const some = fc.uint8Array({ maxLength: 200, size: "max" }).map((each) => Buffer.from(each));
   const headers = fc.array(fc.tuple(some, fc.option(some)), { maxLength: 2 });
   const record = fc.record(
@@ -42,13 +42,13 @@ it("decodes the records that it encodes", () => {
     requireBatch(encodeBatch(records));
     expect(recordsOf(encodeBatch(records))).toMatchObject(records);
   });
-  fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 30 });
 });
 
-it("puts a key into the partition that Kafka's clients choose", () => {
+it("puts a key into the partition that Kafka's clients choose", async () => {
   const theirs = Partitioners.DefaultPartitioner();
   const partitionMetadata = upTo(97).map((partitionId) => ({ partitionId, leader: 1 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: "grapheme" }), (key) => {
       expect(partitionFor(Buffer.from(key), 97)).toBe(
         theirs({ topic: "t", partitionMetadata, message: { key } }),

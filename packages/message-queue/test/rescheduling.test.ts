@@ -280,7 +280,7 @@ it("a job with the shortest window can be published again as soon as it has fini
   expect(runs).toEqual([1, 2]);
 });
 
-it("replaced ranges match a set, and are merged", () => {
+it("replaced ranges match a set, and are merged", async () => {
   const property = fc.property(fc.shuffledSubarray(upTo(20)), fc.nat(20), (offsets, from) => {
     const partition = { replaced: [] };
     for (const offset of offsets) addReplaced(partition, offset, true);
@@ -291,7 +291,7 @@ it("replaced ranges match a set, and are merged", () => {
     const all = offsets.filter((at) => at >= from && at < 15).length;
     expect(countReplaced(partition, from, 15)).toEqual({ all, longDelays: all });
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 describe("a lookup", () => {

@@ -129,7 +129,7 @@ it("compaction preserves the latest value of each key, and every offset", async 
       [...new Map(all.map(({ key, value }) => [key, value]))].filter(([, value]) => value !== null),
     );
   let topics = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.array(message, { maxLength: 30, size: "max" })),
     async (rounds) => {
       const add = await compacting(queue, `t${topics++}`);

@@ -32,8 +32,8 @@ describe("the acceptor's rules", () => {
     expect(accept(UNTOUCHED, proposal)).toEqual({ promised: proposal.ballot, accepted: proposal });
   });
 
-  it("P1a: it accepts iff it has not responded to a prepare with a greater number", () => {
-    fc.assert(
+  it("P1a: it accepts iff it has not responded to a prepare with a greater number", async () => {
+    await fc.assert(
       fc.property(asked, anyProposal, (requests, proposal) => {
         let state: AcceptorState<string> = UNTOUCHED;
         let highest: Ballot | undefined;
@@ -77,8 +77,8 @@ describe("the acceptor's rules", () => {
 describe("counting promises", () => {
   const quorums = majorityQuorums(["a", "b", "c"]);
 
-  it("P2c, B3: the value is that of the highest ballot, in whatever order they come", () => {
-    fc.assert(
+  it("P2c, B3: the value is that of the highest ballot, in whatever order they come", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.option(anyProposal, { nil: undefined })), (proposals) => {
         const found = proposals.reduce(higherProposal<string>, undefined);
         const naive = proposals
@@ -125,9 +125,9 @@ describe("counting promises", () => {
     expect([promises.isQuorum, accepts.isQuorum]).toEqual([true, true]);
   });
 
-  it("counts like a naive set of pairs", () => {
+  it("counts like a naive set of pairs", async () => {
     const answer = fc.record({ from: fc.constantFrom("a", "b", "c", "x"), ballot: anyBallot });
-    fc.assert(
+    await fc.assert(
       fc.property(anyBallot, fc.array(answer), (own, answers) => {
         const count = new AcceptCount(quorums, own);
         for (const { from, ballot: of } of answers) count.add(from, of);

@@ -13,8 +13,8 @@ const ballot: fc.Arbitrary<Ballot> = fc.record({
 });
 
 describe("ballots", () => {
-  it("are totally ordered, and compare as equal only if they are the same", () => {
-    fc.assert(
+  it("are totally ordered, and compare as equal only if they are the same", async () => {
+    await fc.assert(
       fc.property(ballot, ballot, ballot, (a, b, c) => {
         expect(Math.sign(compareBallots(a, b))).toBe(-Math.sign(compareBallots(b, a)) + 0);
         expect(compareBallots(a, b) === 0).toBe(isSameBallot(a, b));
@@ -27,9 +27,9 @@ describe("ballots", () => {
     );
   });
 
-  it("B1: no two are the same, over restarts and observed ballots", () => {
+  it("B1: no two are the same, over restarts and observed ballots", async () => {
     const run = fc.array(fc.option(ballot), { maxLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(run, { maxLength: 5 }), fc.integer(), (runs, seed) => {
         const given = new Set<string>();
         for (const node of ["a", "b"]) {

@@ -69,16 +69,16 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
 );
 
 describe("the log's message codec", () => {
-  it("decodes every message to its original", () => {
-    fc.assert(
+  it("decodes every message to its original", async () => {
+    await fc.assert(
       fc.property(message, (sent) => {
         expect(decodeLogMessage(encodeLogMessage(sent))).toEqual(sent);
       }),
     );
   });
 
-  it("rejects a truncated or extended message", () => {
-    fc.assert(
+  it("rejects a truncated or extended message", async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (sent, cut) => {
         const bytes = encodeLogMessage(sent);
         expect(decodeLogMessage(bytes.subarray(0, cut % bytes.length))).toBeUndefined();
@@ -87,8 +87,8 @@ describe("the log's message codec", () => {
     );
   });
 
-  it("never throws on arbitrary bytes", () => {
-    fc.assert(
+  it("never throws on arbitrary bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         const found = decodeLogMessage(bytes);
         expect(found === undefined || typeof found.type === "string").toBe(true);

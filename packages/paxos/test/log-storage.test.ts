@@ -127,7 +127,7 @@ describe("LogWalStorage", () => {
 
   it("keeps every acknowledged promise after a torn write", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.nat({ max: 5 }), async (seed, acknowledged) => {
+      fc.property(fc.nat(), fc.nat({ max: 5 }), async (seed, acknowledged) => {
         const disk = new MemoryFileSystem();
         const { storage } = await opened(disk, { segmentBytes: 4_096 });
         const writes: Promise<unknown>[] = [];

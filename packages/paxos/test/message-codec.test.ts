@@ -28,8 +28,8 @@ const message = fc.oneof(
 );
 
 describe("the message codec", () => {
-  it("every message round-trips", () => {
-    fc.assert(
+  it("every message round-trips", async () => {
+    await fc.assert(
       fc.property(message, (sent) => {
         expect(decodeMessage(encodeMessage(sent))).toEqual(sent);
       }),
@@ -43,9 +43,9 @@ describe("the message codec", () => {
     expect(() => decodeMessage(bytes)).toThrow(/unsupported message version 2; expected 1/);
   });
 
-  it("a truncated or extended message is rejected with a typed error", () => {
+  it("a truncated or extended message is rejected with a typed error", async () => {
     const malformed = expect.objectContaining({ code: "malformed" });
-    fc.assert(
+    await fc.assert(
       fc.property(message, fc.nat(), (sent, cut) => {
         const bytes = encodeMessage(sent);
         expect(() => decodeMessage(bytes.subarray(0, cut % bytes.length))).toThrow(malformed);
@@ -54,12 +54,12 @@ describe("the message codec", () => {
     );
   });
 
-  it("random bytes either decode or throw a typed error", () => {
+  it("random bytes either decode or throw a typed error", async () => {
     const garbage = fc.uint8Array({ maxLength: 200 }).map((bytes) => {
       if (bytes.length > 1) [bytes[0], bytes[1]] = [1, bytes[1]! % 8];
       return bytes;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(garbage, (bytes) => {
         try {
           expect(decodeMessage(bytes).type).toBeTypeOf("string");

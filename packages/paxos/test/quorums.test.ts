@@ -53,16 +53,16 @@ const grid = fc
 const anySystem = fc.oneof(majority, weighted, flexible, grid);
 
 describe("quorum systems", () => {
-  it("B2, Flexible Paxos §3: every phase-1 quorum intersects every phase-2 quorum, by brute force", () => {
-    fc.assert(
+  it("B2, Flexible Paxos §3: every phase-1 quorum intersects every phase-2 quorum, by brute force", async () => {
+    await fc.assert(
       fc.property(anySystem, (quorums) => {
         expect(alwaysIntersect(quorums)).toBe(true);
       }),
     );
   });
 
-  it("all nodes are a quorum in both phases, and the empty set in neither", () => {
-    fc.assert(
+  it("all nodes are a quorum in both phases, and the empty set in neither", async () => {
+    await fc.assert(
       fc.property(anySystem, (quorums) => {
         const everybody = 2 ** quorums.nodes.length - 1;
         expect(quorums.isPhase1Quorum(everybody) && quorums.isPhase2Quorum(everybody)).toBe(true);
@@ -71,8 +71,8 @@ describe("quorum systems", () => {
     );
   });
 
-  it("a superset of a quorum is a quorum", () => {
-    fc.assert(
+  it("a superset of a quorum is a quorum", async () => {
+    await fc.assert(
       fc.property(anySystem, fc.nat(), (quorums, drawn) => {
         for (const set of allSets(quorums)) {
           const larger = set | (1 << (drawn % quorums.nodes.length));
@@ -117,13 +117,13 @@ describe("quorum systems", () => {
     expect(quorums.isPhase2Quorum(setOf("a", "b", "c"))).toBe(false);
   });
 
-  it("custom quorums that do not intersect are found and named", () => {
+  it("custom quorums that do not intersect are found and named", async () => {
     const anyOne = (set: NodeSet): boolean => set !== 0;
     const own = { nodes: names(3), isPhase1Quorum: anyOne, isPhase2Quorum: anyOne };
     expect(() => requireIntersection(own)).toThrow(
       /the phase-1 quorum of n1 does not intersect .* n2, n3/,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anySystem, (quorums) => {
         expect(() => requireIntersection(quorums)).not.toThrow();
       }),

@@ -15,8 +15,8 @@ describe("tracing an earlier attempt", () => {
   // The reference implementation keeps the key's whole history.
   const others = fc.array(fc.integer({ min: 1, max: 12 }), { maxLength: 30 });
 
-  it("is never wrong, and is conclusive while fewer than MAX_MARKS writers followed", () => {
-    fc.assert(
+  it("is never wrong, and is conclusive while fewer than MAX_MARKS writers followed", async () => {
+    await fc.assert(
       fc.property(others, others, fc.boolean(), (before, after, isChosen) => {
         let sequence = 0;
         const step = (cell: Cell | undefined, incarnation: number): Cell =>
@@ -65,8 +65,8 @@ describe("the quorums of a configuration", () => {
     next: RegisterConfig["members"] | undefined,
   ): RegisterConfig => ({ epoch: 0, members: some, next, forgotten: NO_BALLOT });
 
-  it("every phase-1 quorum of a step sees the values chosen in the previous step", () => {
-    fc.assert(
+  it("every phase-1 quorum of a step sees the values chosen in the previous step", async () => {
+    await fc.assert(
       fc.property(members, members, (from, to) => {
         const steps = [config(from, undefined), config(from, to), config(to, undefined)];
         for (const [at, step] of steps.entries()) {
@@ -122,9 +122,9 @@ describe("the quorums of a configuration", () => {
 });
 
 describe("versions", () => {
-  it("round-trip through their string form", () => {
+  it("round-trip through their string form", async () => {
     const number = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
-    fc.assert(
+    await fc.assert(
       fc.property(number, number, (incarnation, sequence) => {
         const mark = { incarnation, sequence };
         expect(parseVersion(showVersion(mark))).toEqual(mark);

@@ -67,8 +67,8 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
 );
 
 describe("the frame codec", () => {
-  it("every frame round-trips, in pieces within the size limit", () => {
-    fc.assert(
+  it("every frame round-trips, in pieces within the size limit", async () => {
+    await fc.assert(
       fc.property(frame, fc.integer({ min: 1, max: 2_000 }), (sent, maxBytes) => {
         const pieces = encodeFrame(sent, maxBytes);
         const received = pieces.map((piece) => decodeFrame(piece));
@@ -87,8 +87,8 @@ describe("the frame codec", () => {
     );
   });
 
-  it("random bytes either decode or throw a typed error", () => {
-    fc.assert(
+  it("random bytes either decode or throw a typed error", async () => {
+    await fc.assert(
       fc.property(frame, fc.nat(), fc.nat(255), (sent, at, byte) => {
         const bytes = encodeFrame(sent, 1_000_000)[0]!.slice();
         bytes[at % bytes.length] = byte;
@@ -103,8 +103,8 @@ describe("the frame codec", () => {
 });
 
 describe("the membership protocol", () => {
-  it("round-trips", () => {
-    fc.assert(
+  it("round-trips", async () => {
+    await fc.assert(
       fc.property(fc.array(key), ballot, number, (keys, forgotten, cursor) => {
         for (const request of [
           { kind: "hello" as const },

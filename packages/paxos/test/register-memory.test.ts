@@ -19,8 +19,8 @@ const state: fc.Arbitrary<KeyState> = fc.option(fc.record({ promised: ballot, ac
 });
 
 describe("KeptState", () => {
-  it("returns the last state set, and does not modify copies returned earlier", () => {
-    fc.assert(
+  it("returns the last state set, and does not modify copies returned earlier", async () => {
+    await fc.assert(
       fc.property(fc.array(state, { minLength: 1, maxLength: 20 }), (states) => {
         const kept = new KeptState(undefined);
         const given = states.map((each) => {
@@ -32,8 +32,8 @@ describe("KeptState", () => {
     );
   });
 
-  it("has an outline with the same ballots, and a value exactly where the state has one", () => {
-    fc.assert(
+  it("has an outline with the same ballots, and a value exactly where the state has one", async () => {
+    await fc.assert(
       fc.property(state, ballot, (each, other) => {
         const kept = new KeptState(each);
         const { outline } = kept;
@@ -51,9 +51,9 @@ describe("KeptState", () => {
 });
 
 describe("Routes", () => {
-  it("behaves like a Map from IDs to items", () => {
+  it("behaves like a Map from IDs to items", async () => {
     const step = fc.record({ adds: fc.boolean(), which: fc.nat() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: 2 ** 31 }), fc.array(step, { maxLength: 400 }), (last, steps) => {
         const routes = new Routes<object>(last);
         const expected = new Map<number, object>();

@@ -95,7 +95,7 @@ describe("LogRegisterStorage", () => {
       crash: fc.integer({ min: 0, max: 40 }).map((dice) => dice === 0),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 150 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 20, maxLength: 150 }), async (steps) => {
         const disk = new MemoryFileSystem();
         let mount = mounted(disk);
         let { storage } = await opened(mount.fileSystem, true);
@@ -256,7 +256,7 @@ describe("LogRegisterStorage", () => {
       interruptedAt: fc.nat(5),
       interruption: fc.constantFrom("none", "restart", "other scans"),
     });
-    const property = fc.asyncProperty(
+    const property = fc.property(
       scenario,
       async ({ maxBytes, busy, interruptedAt, interruption }) => {
         const disk = new MemoryFileSystem();
@@ -366,11 +366,11 @@ describe("LogRegisterStorage", () => {
 });
 
 describe("PlaceIndex", () => {
-  it("behaves like a map, including collisions and deletions", () => {
+  it("behaves like a map, including collisions and deletions", async () => {
     // Few home slots, so that probe sequences are long and wrap around.
     const hash = fc.record({ high: fc.nat(3), low: fc.constantFrom(0, 1, 2, 1_022, 1_023, 2_047) });
     const step = fc.record({ hash, place: fc.option(fc.nat(), { nil: undefined }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const index = new PlaceIndex();
         const naive = new Map<string, number>();
@@ -411,7 +411,7 @@ describe("PlaceIndex", () => {
 
 it("the log's size follows the live bytes through overwrites, deletions and restarts", async () => {
   const change = fc.tuple(fc.nat(4), fc.constantFrom(0, 10, 20_000), fc.boolean());
-  const property = fc.asyncProperty(fc.array(change, { minLength: 20 }), async (changes) => {
+  const property = fc.property(fc.array(change, { minLength: 20 }), async (changes) => {
     const disk = new MemoryFileSystem();
     const open = async () => (await opened(disk, false, { slackRecords: 50_000 })).storage;
     let storage = await open();

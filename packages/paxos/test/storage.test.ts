@@ -177,8 +177,8 @@ describe("the record codec", () => {
     quorums: fc.constantFrom(undefined, { nodes: ["a", "b"], digest: "0f" }),
   });
 
-  it("every record round-trips, and a truncated one is rejected", () => {
-    fc.assert(
+  it("every record round-trips, and a truncated one is rejected", async () => {
+    await fc.assert(
       fc.property(record, fc.nat(), (written, cut) => {
         const bytes = encodeSynodRecord(written);
         expect(decodeSynodRecord(bytes)).toEqual(written);

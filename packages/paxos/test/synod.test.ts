@@ -279,9 +279,9 @@ function highestOfMajorities(
 }
 
 describe("Paxos Made Simple, §2.1, in any order of messages, writes, losses and restarts", () => {
-  it("only one proposed value is chosen, only that is learned, and all nodes learn it", () => {
+  it("only one proposed value is chosen, only that is learned, and all nodes learn it", async () => {
     let chosen = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), someSteps, (seed, steps) => {
         const drawn = drawQuorums(seededRandom(seed));
         const cluster = new ObservedSynodCluster(drawn.quorums, String(seed));
@@ -307,9 +307,9 @@ describe("Paxos Made Simple, §2.1, in any order of messages, writes, losses and
     expect(chosen).toBeGreaterThan(50);
   });
 
-  it("every ballot satisfies B1 and P2c, so later ballots have the chosen value (theorem 1)", () => {
+  it("every ballot satisfies B1 and P2c, so later ballots have the chosen value (theorem 1)", async () => {
     let ballots = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), someSteps, (seed, steps) => {
         const cluster = new ObservedSynodCluster(THREE, String(seed));
         const safety = new SynodSafety(cluster, {

@@ -24,7 +24,7 @@ async function read(text, options, size = Infinity) {
 describe("CSV with backslash escapes", () => {
   it("is read back unchanged, in chunks of any size", () =>
     fc.assert(
-      fc.asyncProperty(table, fc.integer({ min: 1, max: 40 }), async (rows, size) => {
+      fc.property(table, fc.integer({ min: 1, max: 40 }), async (rows, size) => {
         const text = `id,a,b\n${rows.map(lineOf).join("")}`;
         expect(await read(text, { escape, delimiter: ",", skipRows: 0 }, size)).toEqual(rows);
       }),

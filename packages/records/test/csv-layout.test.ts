@@ -282,15 +282,10 @@ describe("the layout of a CSV file", () => {
       { decimal: "," },
     );
     await fc.assert(
-      fc.asyncProperty(
-        text,
-        options,
-        fc.integer({ min: 1, max: 5 }),
-        async (input, given, size) => {
-          const live = await layoutOf(chunks(input, size), given, true);
-          expect(live).toEqual(await layoutOf(chunks(input), given, false));
-        },
-      ),
+      fc.property(text, options, fc.integer({ min: 1, max: 5 }), async (input, given, size) => {
+        const live = await layoutOf(chunks(input, size), given, true);
+        expect(live).toEqual(await layoutOf(chunks(input), given, false));
+      }),
       { numRuns: 300, seed: 39 },
     );
   });

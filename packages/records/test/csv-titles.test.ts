@@ -23,7 +23,7 @@ describe("rows above the header", () => {
     const value = fc
       .tuple(fc.array(part, { minLength: 1, maxLength: 3 }), fc.constantFrom("|", " | ", ";"))
       .map(([parts, separator]) => parts.join(separator));
-    const property = fc.asyncProperty(fc.array(value, { maxLength: 25 }), async (values) => {
+    const property = fc.property(fc.array(value, { maxLength: 25 }), async (values) => {
       const text = `Page title\n${values.join("\n")}\n`;
       const expected = { rows: values.map((each) => ({ "Page title": each })) };
       const result = await read(text);

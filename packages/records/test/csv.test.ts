@@ -5,7 +5,7 @@ import { columnIndex } from "../src/column-names.ts";
 import { RecordCutter } from "../src/record-cutter.ts";
 
 describe("csvFields", () => {
-  it("reads back any written strings, in chunks of any size", () => {
+  it("reads back any written strings, in chunks of any size", async () => {
     const piece = fc.constantFrom(
       '"',
       '""',
@@ -21,7 +21,7 @@ describe("csvFields", () => {
     );
     const field = fc.array(piece, { maxLength: 5 }).map((pieces) => pieces.join(""));
     const rows = fc.array(fc.array(field, { minLength: 1, maxLength: 4 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         rows,
         fc.constantFrom(",", ";", "\t", ", "),

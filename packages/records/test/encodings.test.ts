@@ -58,7 +58,7 @@ describe("a specified encoding", () => {
     const bytes = fc.array(byte, { maxLength: 20 }).map((all) => Buffer.of(0x61, 0x61, ...all));
     const encodings = fc.constantFrom("gb18030", "big5", "shift_jis", "utf-16le");
     await fc.assert(
-      fc.asyncProperty(bytes, encodings, async (input, encoding) => {
+      fc.property(bytes, encodings, async (input, encoding) => {
         const format = textLines({ encoding, compression: "none" });
         expect(await read(input, format, 1)).toEqual(await read(input, format));
       }),

@@ -14,7 +14,7 @@ async function read<T>(text: string, format: RecordFormat<T>, chunkBytes = 5): P
 
 describe("jsonArray", () => {
   it("yields the elements that JSON.parse finds, in any layout and chunk size", async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(fc.jsonValue({ maxDepth: 3 })),
       fc.constantFrom("", " ", "\t"),
       fc.constantFrom("\n", "\r\n", "\r"),

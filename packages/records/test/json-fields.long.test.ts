@@ -44,8 +44,8 @@ const object = fc.array(fc.tuple(name, value), { maxLength: 6 }).chain((members)
 );
 
 describe("JsonFields", () => {
-  it("reads the same values as JSON.parse from any sequence of objects", () => {
-    fc.assert(
+  it("reads the same values as JSON.parse from any sequence of objects", async () => {
+    await fc.assert(
       fc.property(fc.array(object, { minLength: 1, maxLength: 6 }), (texts) => {
         expect(rowsOf(ALL, texts, { largeIntegers: "round" })).toEqual(texts.map(naive));
       }),
@@ -53,13 +53,13 @@ describe("JsonFields", () => {
     );
   });
 
-  it("agrees with JSON.parse on truncated and corrupted objects", () => {
+  it("agrees with JSON.parse on truncated and corrupted objects", async () => {
     const broken = fc.tuple(
       object,
       fc.nat(),
       fc.constantFrom("", '"', "\\", "{", "}", ",", "0", "\u0001"),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(broken, { minLength: 1, maxLength: 4 }), (changes) => {
         const texts = changes.map(([text, at, character]) => {
           const letters = Array.from(text);

@@ -5,9 +5,9 @@ import { numberReader, numberReaderOf } from "../src/number.ts";
 const GERMAN = { decimal: ",", thousands: "." };
 
 describe("numberReader", () => {
-  it("reads back every number that JavaScript prints", () => {
+  it("reads back every number that JavaScript prints", async () => {
     const read = numberReader();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (number) => {
         fc.pre(
           Number.isSafeInteger(number) || !Number.isInteger(number) || Math.abs(number) >= 1e21,
@@ -57,7 +57,7 @@ describe("numberReader", () => {
 describe("a number in CSV with semicolons, without decimal", () => {
   const read = numberReaderOf({}, ";");
 
-  it("has the value that was written in either convention, or is rejected as ambiguous", () => {
+  it("has the value that was written in either convention, or is rejected as ambiguous", async () => {
     const written = fc.record({
       value: fc
         .integer()
@@ -71,7 +71,7 @@ describe("a number in CSV with semicolons, without decimal", () => {
       if (other) expect(() => read(text)).toThrow('set decimal: "."');
       else expect(read(text)).toBe(value);
     });
-    fc.assert(property, { seed: 148, numRuns: 1_000 });
+    await fc.assert(property, { seed: 148, numRuns: 1_000 });
   });
 
   it("may have spaces between thousands", () => expect(read("1\u00a0250,50")).toBe(1250.5));

@@ -33,18 +33,18 @@ describe("a date or timestamp has the text that Date and BigInt give", () => {
     ["nanoseconds", 9, timestamp("NANOS")],
     ["TIMESTAMP_MILLIS", 3, { converted_type: "TIMESTAMP_MILLIS" }],
     ["TIMESTAMP_MICROS", 6, { converted_type: "TIMESTAMP_MICROS" }],
-  ])("in %s", (_, digits, type) => {
+  ])("in %s", async (_, digits, type) => {
     const edges = EDGE_DAYS.map((day) => (BigInt(day) * NS_PER_DAY) / 10n ** BigInt(9 - digits));
     const property = fc.property(integers(64, edges), (ticks) => {
       const texts = converted({ type: "INT64", ...type }, BigInt64Array.of(ticks));
       expect(texts).toEqual([expectedTimestamp(ticks, digits)]);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("in days, including each day of the calendar's cycle of 400 years", () => {
+  it("in days, including each day of the calendar's cycle of 400 years", async () => {
     const cycle = Int32Array.from({ length: 146_097 }, (_, index) => index - 25_567);
-    const all = Int32Array.from([...cycle, ...fc.sample(days, RUNS)]);
+    const all = Int32Array.from([...cycle, ...(await fc.sample(days, RUNS))]);
     const texts = converted({ type: "INT32", converted_type: "DATE" }, all);
     expect([...all].find((day, at) => texts[at] !== expectedDate(day))).toBeUndefined();
   });
@@ -66,11 +66,11 @@ describe("a row's text and object are those of its JSON line", () => {
     }
   }
 
-  it("for signed and unsigned 64-bit integers", () => {
+  it("for signed and unsigned 64-bit integers", async () => {
     const property = fc.property(integers(65, [10n ** 18n]), (value) => {
       expectSameAsLine({ type: "INT64" }, value, String(value));
     });
-    fc.assert(property, { ...RUNS, numRuns: 2_000 });
+    await fc.assert(property, { ...RUNS, numRuns: 2_000 });
   });
 
   const bigEndian = (length: number) => (value: bigint) => {
@@ -86,7 +86,7 @@ describe("a row's text and object are those of its JSON line", () => {
       "BYTE_ARRAY",
       bigEndian(length),
     ]),
-  ])("for decimals of %i bytes in %s", (length, type, store) => {
+  ])("for decimals of %i bytes in %s", async (length, type, store) => {
     const property = fc.property(
       integers(8 * length),
       fc.nat(25),
@@ -100,6 +100,6 @@ describe("a row's text and object are those of its JSON line", () => {
         expectSameAsLine({ type, converted_type: "DECIMAL", scale, precision }, store(value), json);
       },
     );
-    fc.assert(property, { ...RUNS, numRuns: 1_000 });
+    await fc.assert(property, { ...RUNS, numRuns: 1_000 });
   });
 });

@@ -11,7 +11,7 @@ import {
 } from "./parquet-conversions.ts";
 
 describe("a date or timestamp has the text that Date and BigInt give", () => {
-  it("as INT96, even if the nanoseconds are outside the day", () => {
+  it("as INT96, even if the nanoseconds are outside the day", async () => {
     const julianDays = days.map((day) => (day + 2_440_588) | 0);
     const property = fc.property(julianDays, integers(64, [NS_PER_DAY]), (day, nanoseconds) => {
       const page = Buffer.alloc(24);
@@ -21,16 +21,16 @@ describe("a date or timestamp has the text that Date and BigInt give", () => {
       const ticks = BigInt(day - 2_440_588) * NS_PER_DAY + nanoseconds;
       expect(converted({ type: "INT96" }, values)).toEqual([expectedTimestamp(ticks, 9)]);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });
 
-it("formats a UUID as its hexadecimal digits in five groups", () => {
+it("formats a UUID as its hexadecimal digits in five groups", async () => {
   const property = fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), (bytes) => {
     const hex = Buffer.from(bytes).toString("hex");
     expect(converted({ logical_type: { type: "UUID" } }, [bytes])).toEqual([
       hex.replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-"),
     ]);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

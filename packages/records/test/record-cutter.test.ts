@@ -85,8 +85,8 @@ describe("RecordCutter", () => {
     ["lines that end with CR", { lineEnd: "\r" }],
     ["CSV with line ends in quoted fields", { delimiter: "," }],
     ["such CSV with CR line ends", { delimiter: ",", lineEnd: "\r" }],
-  ])("%s: records, offsets and lines do not depend on the chunks", (_, options) => {
-    fc.assert(
+  ])("%s: records, offsets and lines do not depend on the chunks", async (_, options) => {
+    await fc.assert(
       fc.property(text, sizes, (input, pieces) => {
         const { records, isQuoted } = naive(input, options);
         fc.pre(!isQuoted);
@@ -96,8 +96,8 @@ describe("RecordCutter", () => {
     );
   });
 
-  it("skips exactly the records above maxRecordBytes, and reports their offset and length", () => {
-    fc.assert(
+  it("skips exactly the records above maxRecordBytes, and reports their offset and length", async () => {
+    await fc.assert(
       fc.property(text, sizes, fc.integer({ min: 1, max: 30 }), (input, pieces, maxRecordBytes) => {
         const { records, isQuoted } = naive(input, { delimiter: "," });
         fc.pre(!isQuoted && !input.includes("\r\r\r"));

@@ -43,31 +43,34 @@ describe("recordStart", () => {
   it.each([
     ["lines", undefined],
     ["CSV with line ends in quoted fields", ","],
-  ])("%s: each record is in exactly one split, wherever the file is split", (_, delimiter) => {
-    const rows = fc.array(fc.array(cell, { minLength: 1, maxLength: 4 }), { maxLength: 12 });
-    fc.assert(
-      fc.property(
-        rows,
-        fc.array(unquoted),
-        fc.integer({ min: 1, max: 80 }),
-        (values, inches, partBytes) => {
-          const lines = values.map((row) => `${csvRecord(row, ",")}\n`);
-          if (inches.length > 0) lines.splice(lines.length / 2, 0, `${inches.join(",")}\n`);
-          const bytes = Buffer.from(lines.join(""));
-          const options = { lineEnd: "\n", delimiter };
-          const parts = [];
-          let from = recordStart(inMemory(bytes), 0, options);
-          for (let start = 0; start < bytes.length; start += partBytes) {
-            const to = recordStart(inMemory(bytes), start + partBytes, options);
-            if (to === from) continue;
-            expect(to).toBeGreaterThan(from);
-            parts.push(...recordsOf(bytes.subarray(from, to), options));
-            from = to;
-          }
-          expect(parts).toEqual(recordsOf(bytes, options));
-        },
-      ),
-      { numRuns: 3_000 },
-    );
-  });
+  ])(
+    "%s: each record is in exactly one split, wherever the file is split",
+    async (_, delimiter) => {
+      const rows = fc.array(fc.array(cell, { minLength: 1, maxLength: 4 }), { maxLength: 12 });
+      await fc.assert(
+        fc.property(
+          rows,
+          fc.array(unquoted),
+          fc.integer({ min: 1, max: 80 }),
+          (values, inches, partBytes) => {
+            const lines = values.map((row) => `${csvRecord(row, ",")}\n`);
+            if (inches.length > 0) lines.splice(lines.length / 2, 0, `${inches.join(",")}\n`);
+            const bytes = Buffer.from(lines.join(""));
+            const options = { lineEnd: "\n", delimiter };
+            const parts = [];
+            let from = recordStart(inMemory(bytes), 0, options);
+            for (let start = 0; start < bytes.length; start += partBytes) {
+              const to = recordStart(inMemory(bytes), start + partBytes, options);
+              if (to === from) continue;
+              expect(to).toBeGreaterThan(from);
+              parts.push(...recordsOf(bytes.subarray(from, to), options));
+              from = to;
+            }
+            expect(parts).toEqual(recordsOf(bytes, options));
+          },
+        ),
+        { numRuns: 3_000 },
+      );
+    },
+  );
 });

@@ -133,12 +133,12 @@ describe("a merchant's list over several shards", () => {
     return older.length > limit ? { orders, next: orders.at(-1)!.id } : { orders };
   }
 
-  it("has the same pages as a single store: by ID, newest first, with `next` while there are more", () => {
-    fc.assert(
+  it("has the same pages as a single store: by ID, newest first, with `next` while there are more", async () => {
+    await fc.assert(
       fc.property(
         ids,
         fc.integer({ min: 1, max: 9 }),
-        fc.infiniteStream(fc.nat(4)),
+        fc.iterator(fc.nat(4), { minLength: Infinity }),
         (all, limit, to) => {
           const shards = new Map(all.map((id) => [id, to.next().value]));
           const own = (shard: number) => all.filter((id) => shards.get(id) === shard);

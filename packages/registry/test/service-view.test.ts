@@ -104,13 +104,13 @@ describe("a watch's view of a service", () => {
     expect(view.nextChangeMs(0)).toBeUndefined();
   });
 
-  it("always lists the live instances, and expired ones only while held or protected", () => {
+  it("always lists the live instances, and expired ones only while held or protected", async () => {
     const event = fc.record({
       id: fc.constantFrom("a", "b", "c", "d", "e"),
       kind: fc.constantFrom("put", "leave", "expire", "read"),
       afterMs: fc.constantFrom(0, 1, 999, 1_000, 29_000, 40_000, 600_000),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 60 }), (events) => {
         const view = new ServiceView(PROTECTION, HOLD_MS);
         const live = new Set<string>();

@@ -5,7 +5,7 @@ import { ArrayOrigins } from "../src/replicate/state/array-origins.ts";
 const overwrite = fc.tuple(fc.nat(20), fc.constant(1), fc.constant(1));
 const splice = fc.tuple(fc.nat(20), fc.nat(3), fc.nat(3));
 
-test("each element has its original index until it is written, through any splices", () => {
+test("each element has its original index until it is written, through any splices", async () => {
   const property = fc.property(
     fc.nat(20),
     fc.array(fc.oneof(overwrite, splice)),
@@ -24,5 +24,5 @@ test("each element has its original index until it is written, through any splic
       }
     },
   );
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });

@@ -13,8 +13,8 @@ const field = fc.oneof(
 );
 
 describe("the byte codec", () => {
-  it("round-trips fields, wherever the buffer has to grow", () => {
-    fc.assert(
+  it("round-trips fields, wherever the buffer has to grow", async () => {
+    await fc.assert(
       fc.property(fc.array(field, { maxLength: 200 }), fc.nat(300), (fields, firstBytes) => {
         const writer = new ByteWriter(firstBytes);
         for (const { kind, value } of fields) writer[kind](value as never);
@@ -28,10 +28,10 @@ describe("the byte codec", () => {
     );
   });
 
-  it("keeps the output of interleaved pooled writers apart, even when they grow", () => {
+  it("keeps the output of interleaved pooled writers apart, even when they grow", async () => {
     const sizes = fc.array(fc.nat(1_100), { minLength: 1, maxLength: 30, size: "max" });
     const writes = fc.array(fc.tuple(fc.nat(), field), { maxLength: 100, size: "max" });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, writes, (firstBytes, fields) => {
         const pairs = firstBytes.map((bytes) => [ByteWriter.pooled(bytes), new ByteWriter()]);
         for (const [at, { kind, value }] of fields) {

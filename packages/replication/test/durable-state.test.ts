@@ -87,8 +87,8 @@ const log = fc.array(step, { minLength: 1, maxLength: 40, size: "max" }).map((st
 const sessions = { maxSessions: 2, maxResultsPerSession: 3, sessionTtlMs: 100 };
 
 describe("a state machine that keeps its state on disk", () => {
-  it("resumes after a crash in any batch, with its sessions and results", () => {
-    fc.assert(
+  it("resumes after a crash in any batch, with its sessions and results", async () => {
+    await fc.assert(
       fc.property(log, fc.integer({ min: 1, max: 5 }), fc.nat(), (entries, size, crash) => {
         const never = new SessionedStateMachine(new DiskMachine(empty()), sessions);
         let machine = new DiskMachine(empty());

@@ -6,8 +6,8 @@ import { EntryList } from "../src/core/entry-list.ts";
 const action = fc.constantFrom("push", "push", "gap", "set", "pack", "drop", "truncate");
 const steps = fc.array(fc.tuple(action, fc.nat(20), fc.nat(20)), { size: "medium", maxLength: 40 });
 
-it("an entry list behaves as an array, whichever part of it is packed", () => {
-  fc.assert(
+it("an entry list behaves as an array, whichever part of it is packed", async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       const list = new EntryList();
       const model: (Entry | undefined)[] = [];

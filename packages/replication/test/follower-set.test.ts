@@ -73,8 +73,8 @@ const schedules = fc.array(
 );
 
 describe("a follower set", () => {
-  it("never takes late, duplicated or reordered replies for a loss", () => {
-    fc.assert(
+  it("never takes late, duplicated or reordered replies for a loss", async () => {
+    await fc.assert(
       fc.property(schedules, (steps) => {
         const pair = new Pair();
         for (const step of steps) pair.step(step);
@@ -85,8 +85,8 @@ describe("a follower set", () => {
     );
   });
 
-  it("reports a loss of any size once, and repairs it", () => {
-    fc.assert(
+  it("reports a loss of any size once, and repairs it", async () => {
+    await fc.assert(
       fc.property(schedules, fc.nat(), (steps, cut) => {
         const pair = new Pair();
         for (const step of ["append" as const, ...steps]) pair.step(step);

@@ -5,8 +5,8 @@ import { IndexQueue } from "../src/driver/write/index-queue.ts";
 const action = fc.constantFrom("set", "set", "delete", "sweep");
 const steps = fc.array(fc.tuple(action, fc.nat(12)), { size: "medium" });
 
-it("an index queue behaves as a sorted map, in any order of additions and deletions", () => {
-  fc.assert(
+it("an index queue behaves as a sorted map, in any order of additions and deletions", async () => {
+  await fc.assert(
     fc.property(steps, fc.constantFrom(0, 2 ** 40), (all, base) => {
       const queue = new IndexQueue<object>();
       const model = new Map<number, object>();

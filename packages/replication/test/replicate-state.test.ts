@@ -93,7 +93,7 @@ const digestOf = (action, state = initial()) =>
   applyAction(state, action, { Type: HashedTransaction }).transaction.digest;
 
 describe("an action on tracked state", () => {
-  test("behaves as on plain objects, and one that throws changes nothing, not even an order", () => {
+  test("behaves as on plain objects, and one that throws changes nothing, not even an order", async () => {
     const property = fc.property(actions, (program) => {
       const state = initial();
       let model = initial();
@@ -110,10 +110,10 @@ describe("an action on tracked state", () => {
         expect(fingerprint(state)).toBe(fingerprint(model));
       }
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 
-  test("leaves a frozen state as it was, also between two of its frames", () => {
+  test("leaves a frozen state as it was, also between two of its frames", async () => {
     const property = fc.property(actions, actions, (earlier, later) => {
       // The padding ends the first frame in the middle of the root.
       const { object, map, ...rest } = initial();
@@ -133,10 +133,10 @@ describe("an action on tracked state", () => {
       runAll(later);
       expect(Buffer.concat([first, ...frames]).equals(expected)).toBe(true);
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 
-  test("has the same digest on a replica that was restored from a snapshot", () => {
+  test("has the same digest on a replica that was restored from a snapshot", async () => {
     const property = fc.property(actions, (program) => {
       const state = initial();
       for (const [steps] of program) {
@@ -146,7 +146,7 @@ describe("an action on tracked state", () => {
         expect(fingerprint(restored)).toBe(fingerprint(state));
       }
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 
   test("has another digest if a value, a key, a type or the changed object differs", () => {
@@ -307,7 +307,7 @@ describe("an action on tracked state", () => {
 });
 
 describe("a query", () => {
-  test("behaves as on plain objects, and its changes are discarded", () => {
+  test("behaves as on plain objects, and its changes are discarded", async () => {
     const property = fc.property(actions, (program) => {
       const state = initial();
       for (const [steps] of program) {
@@ -320,7 +320,7 @@ describe("a query", () => {
         applyAction(state, (s) => run(steps, s));
       }
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
   test("cannot change the state through a scanned entry of any size or depth", () => {
@@ -354,7 +354,7 @@ describe("a query", () => {
 });
 
 describe("copying and serializing", () => {
-  test("preserve every supported type", () => {
+  test("preserve every supported type", async () => {
     const value = fc.anything({ withBigInt: true, withDate: true, withNullPrototype: false });
     const units = fc.constantFrom("a", "é", "中", "\ud83d", "\ude00", "\ufeff", "\0");
     const text = fc.string({ unit: units, maxLength: 50 });
@@ -362,10 +362,10 @@ describe("copying and serializing", () => {
       const state = [anything, new Map([[1n, bytes]]), new Set([NaN, null]), Buffer.from(bytes)];
       expect(decode(encodeState(new ValueCopier().copy(state, "state")))).toEqual(state);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
-  test("reject a value by its size only if it exceeds the limit when it is serialized", () => {
+  test("reject a value by its size only if it exceeds the limit when it is serialized", async () => {
     const property = fc.property(
       fc.array(fc.anything({ withBigInt: true, withDate: true })),
       (value) => {
@@ -375,7 +375,7 @@ describe("copying and serializing", () => {
         expect(() => new ValueCopier({ limit }).copy(larger, "value")).toThrow("exceeds the limit");
       },
     );
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   test("handle a circular chain of 50,000 objects, in several frames", () => {

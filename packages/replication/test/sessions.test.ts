@@ -217,8 +217,8 @@ async function* each(chunks: readonly Uint8Array[]): AsyncIterable<Uint8Array> {
 }
 
 describe("sessions are deterministic", () => {
-  it("no command of a live session is ever applied twice", () => {
-    fc.assert(
+  it("no command of a live session is ever applied twice", async () => {
+    await fc.assert(
       fc.property(fc.array(arbitraryCommand, { maxLength: 60 }), (commands) => {
         const { ledger, machine } = sessioned();
         feed(machine, [
@@ -235,22 +235,18 @@ describe("sessions are deterministic", () => {
   it("results and state do not depend on how the log is split into batches", async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 5 });
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(arbitraryCommand, { maxLength: 60 }),
-        sizes,
-        async (commands, cut) => {
-          const one = sessioned(OPTIONS);
-          const other = sessioned(OPTIONS);
-          expect(feed(other.machine, commands, cut)).toEqual(feed(one.machine, commands));
-          expect(await snapshotOf(other.machine)).toEqual(await snapshotOf(one.machine));
-        },
-      ),
+      fc.property(fc.array(arbitraryCommand, { maxLength: 60 }), sizes, async (commands, cut) => {
+        const one = sessioned(OPTIONS);
+        const other = sessioned(OPTIONS);
+        expect(feed(other.machine, commands, cut)).toEqual(feed(one.machine, commands));
+        expect(await snapshotOf(other.machine)).toEqual(await snapshotOf(one.machine));
+      }),
     );
   });
 
   it("a node restored from a snapshot behaves exactly like the node that took it", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(arbitraryCommand, { maxLength: 40 }),
         fc.array(arbitraryCommand, { maxLength: 40 }),
         async (before, after) => {
@@ -291,18 +287,15 @@ describe("sessions are deterministic", () => {
     feed(giver.machine, [open(), inSession(1, 1, "a"), inSession(1, 2, "b")]);
     const whole = Buffer.concat(await snapshotOf(giver.machine));
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 }),
-        async (cuts) => {
-          const chunks: Uint8Array[] = [];
-          for (let at = 0, cut = 0; at < whole.length; at += cuts[cut++ % cuts.length]!) {
-            chunks.push(whole.subarray(at, at + cuts[cut % cuts.length]!));
-          }
-          const taker = sessioned();
-          await taker.machine.restore(each(chunks));
-          expect(taker.ledger.lines).toEqual(["a", "b"]);
-        },
-      ),
+      fc.property(fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 }), async (cuts) => {
+        const chunks: Uint8Array[] = [];
+        for (let at = 0, cut = 0; at < whole.length; at += cuts[cut++ % cuts.length]!) {
+          chunks.push(whole.subarray(at, at + cuts[cut % cuts.length]!));
+        }
+        const taker = sessioned();
+        await taker.machine.restore(each(chunks));
+        expect(taker.ledger.lines).toEqual(["a", "b"]);
+      }),
     );
   });
 });

@@ -26,8 +26,8 @@ function run(bytes: number, pausesMs: number[], maxIdleMs?: number) {
   return { budget, nowMs, written };
 }
 
-test("with any size and rhythm, snapshots write 40 kB a second, plus a bounded credit", () => {
-  fc.assert(
+test("with any size and rhythm, snapshots write 40 kB a second, plus a bounded credit", async () => {
+  await fc.assert(
     fc.property(sizes, rhythms, (bytes, pausesMs) => {
       const { nowMs, written } = run(bytes, pausesMs);
       expect(written).toBeLessThanOrEqual(40 * nowMs + 10 * bytes);
@@ -35,8 +35,8 @@ test("with any size and rhythm, snapshots write 40 kB a second, plus a bounded c
   );
 });
 
-test("when the calls end, a snapshot follows within twice their longest pause", () => {
-  fc.assert(
+test("when the calls end, a snapshot follows within twice their longest pause", async () => {
+  await fc.assert(
     fc.property(sizes, rhythms, (bytes, pausesMs) => {
       const { budget, nowMs } = run(bytes, pausesMs);
       const idleMs = Math.max(1_500, 2 * Math.max(...pausesMs));
@@ -45,8 +45,8 @@ test("when the calls end, a snapshot follows within twice their longest pause", 
   );
 });
 
-test("with snapshotAfterIdleMs, that pause gets a snapshot after any size and rhythm", () => {
-  fc.assert(
+test("with snapshotAfterIdleMs, that pause gets a snapshot after any size and rhythm", async () => {
+  await fc.assert(
     fc.property(sizes, rhythms, (bytes, pausesMs) => {
       const { budget, nowMs } = run(bytes, pausesMs, 1_500);
       expect(budget.allows(nowMs + 1_500, 1_500)).toBe(true);

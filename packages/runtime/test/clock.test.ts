@@ -114,7 +114,7 @@ describe("VirtualClock", () => {
       const active = [...all.keys()].filter((id) => !all[id].isCancelled);
       expect(fired).toEqual(active.toSorted((a, b) => all[a].ms - all[b].ms));
     };
-    await fc.assert(fc.asyncProperty(timers, firesInOrder));
+    await fc.assert(fc.property(timers, firesInOrder));
   });
 
   it("never goes back, even with concurrent or invalid advances", async () => {

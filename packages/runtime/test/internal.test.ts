@@ -4,13 +4,13 @@ import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { LruMap, serialQueue, sharedSignal, unlessAborted } from "../src/internal.ts";
 
-it("an LruMap has the order of a Map whose keys are deleted before they are set", () => {
+it("an LruMap has the order of a Map whose keys are deleted before they are set", async () => {
   const step = fc.tuple(
     fc.constantFrom("set", "set", "set", "delete", "clear"),
     fc.nat(5),
     fc.nat(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { size: "medium" }), (steps) => {
       const [map, model] = [new LruMap(), new Map()];
       for (const [method, key, value] of steps) {

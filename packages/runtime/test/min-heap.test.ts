@@ -2,9 +2,9 @@ import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { MinHeap } from "../src/min-heap.ts";
 
-it("MinHeap agrees with a sorted array under any sequence of pushes and pops", () => {
+it("MinHeap agrees with a sorted array under any sequence of pushes and pops", async () => {
   const steps = fc.array(fc.option(fc.nat(20), { freq: 3 }), { size: "medium" });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (values) => {
       const heap = new MinHeap<number>((a, b) => a < b);
       let sorted = [];

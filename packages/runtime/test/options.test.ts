@@ -47,12 +47,12 @@ describe("options", () => {
     expect(() => open({ nodeID: "a" }, rules)).toThrow('unknown option "nodeID"');
   });
 
-  it("rejects every unknown key that has a value, and lists the valid ones", () => {
+  it("rejects every unknown key that has a value, and lists the valid ones", async () => {
     const key = fc
       .oneof(fc.string(), fc.constantFrom("dir", "timeout", "constructor", "__proto__"))
       .filter((name) => !Object.hasOwn(RULES, name));
     const value = fc.constantFrom(null, false, 0, "", "a", {});
-    fc.assert(
+    await fc.assert(
       fc.property(key, value, (name, given) => {
         expect(() => open({ directory: "a", [name]: given })).toThrow(
           new OwnError(`open received the unknown option ${JSON.stringify(name)}; ${VALID}`),
@@ -121,14 +121,14 @@ describe("describeValue", () => {
     expect(describeValue(5n)).toBe("5n");
   });
 
-  it("returns a short string for any value", () => {
+  it("returns a short string for any value", async () => {
     const { proxy, revoke } = Proxy.revocable({}, {});
     revoke();
     const isShort = (value) => {
       expect(describeValue(value).length).toBeLessThan(400);
     };
     for (const value of [proxy, Symbol("a"), Object.create(null), 10n ** 999n]) isShort(value);
-    fc.assert(fc.property(fc.anything(), isShort));
+    await fc.assert(fc.property(fc.anything(), isShort));
   });
 });
 

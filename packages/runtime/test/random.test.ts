@@ -45,8 +45,8 @@ describe("seededRandom", () => {
     expect(new Set(streams).size).toBe(streams.length);
   });
 
-  it("a fork depends on seed and label only, not on how many numbers were consumed", () => {
-    fc.assert(
+  it("a fork depends on seed and label only, not on how many numbers were consumed", async () => {
+    await fc.assert(
       fc.property(
         fc.string(),
         fc.string(),

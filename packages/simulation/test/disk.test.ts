@@ -54,7 +54,7 @@ async function withDisk(
 describe("a simulated disk", () => {
   it("agrees with MemoryFileSystem on reads and on data lost in a crash", async () => {
     await fc.assert(
-      fc.asyncProperty(steps, async (program) => {
+      fc.property(steps, async (program) => {
         const { world, node } = await withDisk({ atPowerLoss: "vanish" });
         const model = new MemoryFileSystem();
         await world.settled(createFile(node.instance!));

@@ -59,7 +59,7 @@ describe("a swarm", () => {
 describe("shrink", () => {
   it("returns exactly the items that the failure needs", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 60 }), fc.array(fc.nat(59)), async (size, all) => {
+      fc.property(fc.integer({ min: 1, max: 60 }), fc.array(fc.nat(59)), async (size, all) => {
         const items = [...Array(size).keys()];
         const needed = new Set(all.filter((each) => each < size).slice(0, 4));
         const kept = await shrink(

@@ -59,7 +59,7 @@ describe("asyncMap", () => {
   it("in ordered mode, matches map for any call durations and crashes", async () => {
     const input = fc.array(fc.record({ value: fc.nat(99), turns: fc.nat(4) }), { maxLength: 40 });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         input,
         fc.integer({ min: 1, max: 5 }),
         crashes,
@@ -87,7 +87,7 @@ describe("asyncMap", () => {
 
   it("in unordered mode, emits each record once and between the same watermarks", async () => {
     await fc.assert(
-      fc.asyncProperty(events(60), crashes, async (input, planned) => {
+      fc.property(events(60), crashes, async (input, planned) => {
         const sink = new MemorySink<string>();
         const pipeline = createPipeline();
         pipeline
@@ -120,7 +120,7 @@ describe("asyncMap", () => {
   it("emits each record once when the parallelism changes after a crash", async () => {
     const parallelism = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1, maxLength: 3 });
     await fc.assert(
-      fc.asyncProperty(events(60), crashes, parallelism, async (input, planned, counts) => {
+      fc.property(events(60), crashes, parallelism, async (input, planned, counts) => {
         const sink = new MemorySink<number>();
         const pipeline = createPipeline();
         const splits = ({ n }: { readonly n: number }): string => `${n % 3}`;
@@ -356,8 +356,8 @@ describe("a call that stays outstanding", () => {
 describe("lookupJoin", () => {
   it.each([1, 30, 1_000])(
     "evicts the least recently used of %i keys without a scan",
-    (maxEntries) => {
-      const keys = fc.sample(fc.nat(3 * maxEntries), { seed: 1, numRuns: 20 * maxEntries });
+    async (maxEntries) => {
+      const keys = await fc.sample(fc.nat(3 * maxEntries), { seed: 1, numRuns: 20 * maxEntries });
       const cache = new LookupCache<number, number>({ maxEntries });
       const { signal } = new AbortController();
       const lookups: number[] = [];
@@ -376,32 +376,28 @@ describe("lookupJoin", () => {
 
   it("joins each record with its value, and looks a cached key up only once", async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.nat(4)),
-        fc.integer({ min: 0, max: 4 }),
-        async (keys, maxEntries) => {
-          const lookups: number[] = [];
-          const sink = new MemorySink<string>();
-          const pipeline = createPipeline();
-          pipeline
-            .from(fromArray(keys, { batchSize: 3 }))
-            .lookupJoin({
-              keyOf: (key) => key,
-              async lookUp(key) {
-                lookups.push(key);
-                await turns(1);
-                return `found ${key}`;
-              },
-              join: (key, found) => `${key} ${found}`,
-              cache: { maxEntries },
-              maxInFlight: 2,
-            })
-            .to(sink, "sink");
-          await runForTest(pipeline);
-          expect(sink.committed).toEqual(keys.map((key) => `${key} found ${key}`));
-          expect(lookups).toEqual(leastRecentlyUsed(keys, maxEntries));
-        },
-      ),
+      fc.property(fc.array(fc.nat(4)), fc.integer({ min: 0, max: 4 }), async (keys, maxEntries) => {
+        const lookups: number[] = [];
+        const sink = new MemorySink<string>();
+        const pipeline = createPipeline();
+        pipeline
+          .from(fromArray(keys, { batchSize: 3 }))
+          .lookupJoin({
+            keyOf: (key) => key,
+            async lookUp(key) {
+              lookups.push(key);
+              await turns(1);
+              return `found ${key}`;
+            },
+            join: (key, found) => `${key} ${found}`,
+            cache: { maxEntries },
+            maxInFlight: 2,
+          })
+          .to(sink, "sink");
+        await runForTest(pipeline);
+        expect(sink.committed).toEqual(keys.map((key) => `${key} found ${key}`));
+        expect(lookups).toEqual(leastRecentlyUsed(keys, maxEntries));
+      }),
       { numRuns: 60 },
     );
   });

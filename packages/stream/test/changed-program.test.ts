@@ -100,7 +100,7 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
 
   it("open windows keep their bounds and new records use the new ones, as in Flink", async () => {
     await fc.assert(
-      fc.asyncProperty(events(), fc.nat(60), windows, windows, async (all, cut, one, other) => {
+      fc.property(events(), fc.nat(60), windows, windows, async (all, cut, one, other) => {
         const parts = [all.slice(0, cut), all.slice(cut)] as const;
         const made = [one, other].map(({ sizeMs, slideMs }) => sliding(sizeMs, slideMs));
         const found = await runVersions(

@@ -69,8 +69,8 @@ function stateOf(layers: readonly CheckpointLayer[], id: string): unknown {
 }
 
 describe("a changelog", () => {
-  it("restores the same state as the layers, however much of it was compacted", () => {
-    fc.assert(
+  it("restores the same state as the layers, however much of it was compacted", async () => {
+    await fc.assert(
       fc.property(checkpoints, fc.nat(), (steps, compactedTo) => {
         const layers = steps.map((step, at) => layerOf(at + 1, step));
         const log = layers.flatMap((layer) => changesOf(layer, v8Codec));
@@ -93,8 +93,8 @@ describe("a changelog", () => {
     expect(changed).toMatchObject({ names: ["sum"], versions: { sum: 2 } });
   });
 
-  it("gives the unkeyed state from its tail, or reports that the tail is too short", () => {
-    fc.assert(
+  it("gives the unkeyed state from its tail, or reports that the tail is too short", async () => {
+    await fc.assert(
       fc.property(checkpoints, fc.nat(), (steps, from) => {
         const layers = steps.map((step, at) => layerOf(at + 1, step));
         const log = layers.flatMap((layer) => changesOf(layer, v8Codec));

@@ -8,7 +8,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   describe("connected streams", () => {
     it("map and flatMap apply each side's function and preserve its order", async () => {
       await fc.assert(
-        fc.asyncProperty(fc.array(fc.nat(9)), fc.array(fc.string()), async (numbers, texts) => {
+        fc.property(fc.array(fc.nat(9)), fc.array(fc.string()), async (numbers, texts) => {
           const mapped = new MemorySink<string>();
           const flat = new MemorySink<string>();
           const pipeline = createPipeline();
@@ -48,7 +48,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
 
     it("process shares each key's state between both sides, and timers wait for both", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), events(), async (lefts, rights) => {
+        fc.property(events(), events(), async (lefts, rights) => {
           const sink = new MemorySink<string>();
           const pipeline = createPipeline();
           const left = pipeline.from(fromArray(lefts, { batchSize: 1 }), { watermarks: inBound });
@@ -90,7 +90,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
         fc.oneof(fc.record({ rule: fc.string() }), fc.record({ key: fc.constantFrom("a", "b") })),
       );
       await fc.assert(
-        fc.asyncProperty(steps, async (generated) => {
+        fc.property(steps, async (generated) => {
           const sink = new MemorySink<string>();
           const pipeline = createPipeline();
           const records = generated.flatMap((step) => ("key" in step ? [step.key] : []));

@@ -157,7 +157,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       ["all else", everythingElse],
     ])("of %s give the same output in the same order after any crash", async (_, build) => {
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           events(60),
           events(60),
           crashes,

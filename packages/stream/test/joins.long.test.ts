@@ -73,7 +73,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     ];
     it.each(cases)("%s", async (_, assigner, sizeMs, slideMs) => {
       await fc.assert(
-        fc.asyncProperty(events(), events(), async (lefts, rights) => {
+        fc.property(events(), events(), async (lefts, rights) => {
           const pairs = await joined(lefts, rights, (left, right) =>
             left
               .join(right)
@@ -89,7 +89,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
 
     it("session, extended by the records of both sides", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), events(), async (lefts, rights) => {
+        fc.property(events(), events(), async (lefts, rights) => {
           const pairs = await joined(lefts, rights, (left, right) =>
             left
               .join(right)
@@ -115,7 +115,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
 
     it("coGroup receives both sides of each window, even if one is empty", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), events(), async (lefts, rights) => {
+        fc.property(events(), events(), async (lefts, rights) => {
           const groups = await joined(lefts, rights, (left, right) =>
             left
               .join(right)
@@ -152,7 +152,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     it("emits each pair within the interval exactly once", async () => {
       const bounds = fc.tuple(fc.integer({ min: -40, max: 40 }), fc.nat(30));
       await fc.assert(
-        fc.asyncProperty(events(), events(), bounds, async (lefts, rights, [fromMs, spanMs]) => {
+        fc.property(events(), events(), bounds, async (lefts, rights, [fromMs, spanMs]) => {
           const toMs = fromMs + spanMs;
           const pairs = await joined(lefts, rights, (left, right) =>
             left.intervalJoin(right, { fromMs, toMs }, (one, other): Pair => [one.n, other.n]),
@@ -171,7 +171,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   describe("a temporal join", () => {
     it("uses the version that was valid at the record's time, in any arrival order", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), events(), async (facts, generated) => {
+        fc.property(events(), events(), async (facts, generated) => {
           const isFirst = ({ key, atMs }: Event, at: number): boolean =>
             generated.findIndex((one) => one.key === key && one.atMs === atMs) === at;
           const versions = generated.filter(isFirst);
@@ -212,7 +212,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
         at: fc.constantFrom("batch" as const, "before-commit" as const),
       });
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           events(),
           events(),
           parallelism,

@@ -33,7 +33,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   describe("deduplicate", () => {
     it("keeps the first record of each key", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), async (input) => {
+        fc.property(events(), async (input) => {
           const first = await run(input, (keyed) => keyed.deduplicate({ keep: "first" }));
           const isFirst = ({ key, n }: Event): boolean =>
             input.every((other) => other.key !== key || other.n >= n);
@@ -45,7 +45,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
 
     it("with keep: last, emits each key's newest record last", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), async (input) => {
+        fc.property(events(), async (input) => {
           const all = await run(input, (keyed) => keyed.deduplicate({ keep: "last" }));
           const lastOut = new Map(all.map((event) => [event.key, event]));
           for (const key of ["a", "b", "c"]) {
@@ -79,7 +79,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   describe("topN", () => {
     it("emits each record that enters the top n, with its rank", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), fc.integer({ min: 1, max: 4 }), async (input, n) => {
+        fc.property(events(), fc.integer({ min: 1, max: 4 }), async (input, n) => {
           const ranked = await run(input, (keyed) =>
             keyed.topN({ n, scoreOf: ({ value }) => value }),
           );
@@ -106,7 +106,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   describe("windows that store their elements", () => {
     it("pass all elements to process in arrival order", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), async (input) => {
+        fc.property(events(), async (input) => {
           const windows = await run(input, (keyed) =>
             keyed
               .window(tumbling(30))
@@ -135,7 +135,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     ];
     it.each(evictors)("an evictor leaves %s", async (_, evictor, left) => {
       await fc.assert(
-        fc.asyncProperty(events(), async (input) => {
+        fc.property(events(), async (input) => {
           const sums = await run(input, (keyed) =>
             keyed
               .window(tumbling(30))
@@ -158,7 +158,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
 
     it("countWindow(size, slide) emits the last size records after every slide records", async () => {
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           events(),
           fc.integer({ min: 1, max: 5 }),
           fc.integer({ min: 1, max: 5 }),

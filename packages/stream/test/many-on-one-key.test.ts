@@ -25,7 +25,7 @@ async function check(
   ) => DataStream<unknown>,
   expected: (all: readonly number[]) => readonly unknown[],
 ): Promise<void> {
-  const property = fc.asyncProperty(times, fc.nat(30), async (all, afterBatches) => {
+  const property = fc.property(times, fc.nat(30), async (all, afterBatches) => {
     const watermarks = boundedDisorder((ms: number) => ms, BOUND_MS);
     const stream = createPipeline().from(fromArray(all, { batchSize: 37 }), { watermarks });
     const sink = new MemorySink();

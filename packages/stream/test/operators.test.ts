@@ -6,34 +6,30 @@ import { events, inBound } from "./events.ts";
 describe("operators without windows", () => {
   it("map, filter and flatMap match the array methods", async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.integer()),
-        fc.integer({ min: 1, max: 9 }),
-        async (input, size) => {
-          const sink = new MemorySink<number>();
-          const pipeline = createPipeline();
-          pipeline
-            .from(fromArray(input, { batchSize: size }))
-            .map((value) => value + 1)
-            .filter((value) => value % 3 !== 0)
-            .flatMap<number>((value, emit) => {
-              for (let at = 0; at < Math.abs(value % 3); at++) emit(value);
-            })
-            .to(sink, "sink");
-          await runForTest(pipeline);
-          const expected = input
-            .map((value) => value + 1)
-            .filter((value) => value % 3 !== 0)
-            .flatMap((value) => Array.from({ length: Math.abs(value % 3) }, () => value));
-          expect(sink.committed).toEqual(expected);
-        },
-      ),
+      fc.property(fc.array(fc.integer()), fc.integer({ min: 1, max: 9 }), async (input, size) => {
+        const sink = new MemorySink<number>();
+        const pipeline = createPipeline();
+        pipeline
+          .from(fromArray(input, { batchSize: size }))
+          .map((value) => value + 1)
+          .filter((value) => value % 3 !== 0)
+          .flatMap<number>((value, emit) => {
+            for (let at = 0; at < Math.abs(value % 3); at++) emit(value);
+          })
+          .to(sink, "sink");
+        await runForTest(pipeline);
+        const expected = input
+          .map((value) => value + 1)
+          .filter((value) => value % 3 !== 0)
+          .flatMap((value) => Array.from({ length: Math.abs(value % 3) }, () => value));
+        expect(sink.committed).toEqual(expected);
+      }),
     );
   });
 
   it("reduce emits a key's running total for each record", async () => {
     await fc.assert(
-      fc.asyncProperty(events(), async (input) => {
+      fc.property(events(), async (input) => {
         const sink = new MemorySink<number>();
         const pipeline = createPipeline();
         pipeline
@@ -55,7 +51,7 @@ describe("operators without windows", () => {
 
   it("a union emits all records of its inputs, each input in order", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.nat()), fc.array(fc.nat()), async (one, other) => {
+      fc.property(fc.array(fc.nat()), fc.array(fc.nat()), async (one, other) => {
         const sink = new MemorySink<string>();
         const pipeline = createPipeline();
         const first = pipeline
@@ -77,7 +73,7 @@ describe("operators without windows", () => {
 
   it("every reader of a main or side output receives all of its records", async () => {
     await fc.assert(
-      fc.asyncProperty(events(), async (input) => {
+      fc.property(events(), async (input) => {
         const odd = outputTag<number>("odd");
         const sinks = [0, 1, 2, 3].map(() => new MemorySink<number>());
         const pipeline = createPipeline();

@@ -82,7 +82,7 @@ const arrivals = fc
 describe("an outer interval join", () => {
   it.each([undefined, "left", "right", "full"] as const)(
     "emits each result as soon as it is certain, with a restore after every record: %s",
-    (outer) => {
+    async (outer) => {
       const property = fc.property(
         arrivals,
         fc.integer({ min: -9, max: 5 }),
@@ -107,7 +107,7 @@ describe("an outer interval join", () => {
           expect(results.toSorted()).toEqual(naive(all, fromMs, toMs, outer, Infinity));
         },
       );
-      fc.assert(property, { numRuns: 15 });
+      await fc.assert(property, { numRuns: 15 });
     },
   );
 

@@ -74,7 +74,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   describe("subtasks", () => {
     it("give the same results as one subtask, even if their number changes at each restart", async () => {
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           events(),
           events(),
           crashes,
@@ -144,7 +144,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   describe("operators of several inputs in subtasks", () => {
     it("give the same results as one subtask across crashes, with keyed and broadcast inputs", async () => {
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           events(),
           events(),
           crashes,

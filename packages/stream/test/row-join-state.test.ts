@@ -30,7 +30,7 @@ describe.each(backends)("the rows of a table join $name", (backend) => {
     "give the same changes in the same order however they are stored, restored from %s",
     async (source) => {
       const isLogged = source === "a changelog";
-      const property = fc.asyncProperty(
+      const property = fc.property(
         fc.array(step, { minLength: 20, maxLength: 50 }),
         fc.constantFrom(0, 100, 800),
         (steps, wholeBytes) =>
@@ -61,9 +61,9 @@ describe.each(backends)("the rows of a table join $name", (backend) => {
   );
 });
 
-it("a row of a table join is in the key group of its join key", () => {
+it("a row of a table join is in the key group of its join key", async () => {
   const keys = fc.oneof(fc.string(), fc.double(), fc.integer(), fc.bigInt(), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(keys, fc.string(), fc.integer({ min: 1 }), (key, text, groups) => {
       expect(keyGroup(inGroupOf(key, text), groups)).toBe(keyGroup(key, groups));
     }),

@@ -48,7 +48,7 @@ describe("tableJoin with row IDs", () => {
     "equals the SQL join through crashes and rescaling, in a table keyed by %s (%s)",
     async (_, _name, isToOne, backend) => {
       const idOf = (left: number, right: number) => (isToOne ? left : `${left} ${right}`);
-      const property = fc.asyncProperty(
+      const property = fc.property(
         fc.array(row, { maxLength: 60, size: "max" }),
         fc.array(crash, { maxLength: 2 }),
         fc.nat(),

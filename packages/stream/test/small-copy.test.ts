@@ -22,10 +22,10 @@ function objectsOf(of: unknown, found: Set<unknown> = new Set()): Set<unknown> {
 }
 
 describe("a copy of a row that is used before it is encoded", () => {
-  it("decodes to the same value as the row and shares no objects with it", () => {
+  it("decodes to the same value as the row and shares no objects with it", async () => {
     const copies = new SmallCopies();
     let copied = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(value, { maxLength: 3 }), (slots) => {
         const before = objectsOf(slots);
         const copy = copies.of(slots);

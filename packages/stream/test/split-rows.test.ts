@@ -210,7 +210,7 @@ describe.each(backends)("split rows $name", ({ withState, runs }) => {
       expect([...left].filter(([key, value]) => value && key.includes("/part/"))).toEqual([]);
     };
     await fc.assert(
-      fc.asyncProperty(steps, (all) => withState(({ state }) => check(all, state))),
+      fc.property(steps, (all) => withState(({ state }) => check(all, state))),
       runs(18),
     );
   });

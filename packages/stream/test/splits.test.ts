@@ -109,10 +109,10 @@ describe("splits of a source", () => {
     expect(watermarkMs(job)).toBe(4);
   });
 
-  it("resume at their checkpointed positions with any change of parallelism", () => {
+  it("resume at their checkpointed positions with any change of parallelism", async () => {
     const times = fc.uniqueArray(fc.nat(1_000), { minLength: 1, maxLength: 10 });
     const subtasks = fc.integer({ min: 1, max: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(times, fc.array(subtasks, { minLength: 2, maxLength: 5 }), (splits, runs) => {
         const read = new Map<string, number>();
         let restored: CheckpointLayer[] = [];
@@ -138,7 +138,7 @@ describe("splits of a source", () => {
 
   it("of an array deliver each record once across crashes", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.nat(20), { maxLength: 40 }),
         fc.array(fc.record({ afterBatches: fc.integer({ min: 1, max: 20 }), at: crashAt })),
         async (values, crashes) => {

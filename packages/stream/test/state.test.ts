@@ -30,8 +30,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       );
     });
 
-    it("are assigned to subtasks in contiguous ranges, and -0 has the group of 0", () => {
-      fc.assert(
+    it("are assigned to subtasks in contiguous ranges, and -0 has the group of 0", async () => {
+      await fc.assert(
         fc.property(fc.integer({ min: 1, max: 128 }), (subtasks) => {
           const owners = Array.from({ length: 128 }, (_, group) =>
             subtaskOfGroup(group, 128, subtasks),
@@ -112,8 +112,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   }
 
   describe("layers of keyed state", () => {
-    it("restore the state at the last checkpoint after any sequence of changes", () => {
-      fc.assert(
+    it("restore the state at the last checkpoint after any sequence of changes", async () => {
+      await fc.assert(
         fc.property(calls, (made) => {
           const { rows, timers } = make(["one", "two"]);
           const layers: OperatorLayer[] = [];
@@ -131,8 +131,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       );
     });
 
-    it("capture the state at the barrier despite writes during incremental encoding", () => {
-      fc.assert(
+    it("capture the state at the barrier despite writes during incremental encoding", async () => {
+      await fc.assert(
         fc.property(calls, pieceLimits, (made, pieces) => {
           const { rows, timers } = make(["one", "two"]);
           const options = { keyGroups: KEY_GROUPS, codec: v8Codec, pieces };
@@ -181,8 +181,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       expect(made(2_000, 1_000)).toBe(false);
     });
 
-    it("split by key groups, give each subtask the keys that it owns and no others", () => {
-      fc.assert(
+    it("split by key groups, give each subtask the keys that it owns and no others", async () => {
+      await fc.assert(
         fc.property(
           fc.uniqueArray(fc.string()),
           fc.integer({ min: 1, max: KEY_GROUPS }),
@@ -243,7 +243,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   describe("unused state", () => {
     it("is deleted: after all windows have fired, a checkpoint restores no rows", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), async (input) => {
+        fc.property(events(), async (input) => {
           const pipeline = createPipeline();
           pipeline
             .from(fromArray(input), { watermarks: inBound })

@@ -37,7 +37,7 @@ describe("tableJoin", () => {
       afterBatches: fc.integer({ min: 1, max: 10 }),
       at: fc.constantFrom("batch", "before-commit"),
     });
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(row, { maxLength: 20, size: "max" }),
       fc.array(crash, { maxLength: 2 }),
       async (unnamed, crashes) => {

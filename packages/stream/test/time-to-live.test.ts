@@ -98,25 +98,20 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   describe("state with a time to live", () => {
     it("is readable until it expires and never afterwards, wherever a crash occurs", async () => {
       await fc.assert(
-        fc.asyncProperty(
-          steps,
-          ttls,
-          fc.integer({ min: 1, max: 30 }),
-          async (input, ttl, after) => {
-            const { pipeline, sink } = stateful(input, ttl);
-            // Processing time advances during a crash, so a replay would see more expired state.
-            const crashes =
-              ttl.domain === "event" ? [{ afterBatches: after, at: "batch" } as const] : [];
-            await runForTest(pipeline, { batchMs: BATCH_MS, checkpointEvery: 4, crashes });
-            expect(sink.committed).toEqual(naive(input, ttl));
-          },
-        ),
+        fc.property(steps, ttls, fc.integer({ min: 1, max: 30 }), async (input, ttl, after) => {
+          const { pipeline, sink } = stateful(input, ttl);
+          // Processing time advances during a crash, so a replay would see more expired state.
+          const crashes =
+            ttl.domain === "event" ? [{ afterBatches: after, at: "batch" } as const] : [];
+          await runForTest(pipeline, { batchMs: BATCH_MS, checkpointEvery: 4, crashes });
+          expect(sink.committed).toEqual(naive(input, ttl));
+        }),
         runs(300),
       );
     });
 
     it("leaves no rows or timers after it has expired", async () => {
-      fc.assert(
+      await fc.assert(
         fc.property(steps, ttls, (input, ttl) => {
           const { pipeline } = stateful(input, ttl);
           const job = new Job(pipeline.graph, { codec: v8Codec, keyGroups: 4, nowMs: 0 });

@@ -71,7 +71,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   describe("watermarks", () => {
     it("of boundedDisorder make exactly the records beyond the bound late", async () => {
       await fc.assert(
-        fc.asyncProperty(events(60), async (input) => {
+        fc.property(events(60), async (input) => {
           const sink = new MemorySink<boolean>();
           const pipeline = createPipeline();
           pipeline
@@ -173,8 +173,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       { maxLength: 100, size: "max" },
     );
 
-    it("fire once each, ordered by time and then by when they were set", () => {
-      fc.assert(
+    it("fire once each, ordered by time and then by when they were set", async () => {
+      await fc.assert(
         fc.property(calls, (sequence) => {
           const rows = keyedRows<number>();
           const timers = new KeyTimers(rows);
@@ -208,8 +208,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       );
     });
 
-    it("leave the heap in time order, after any removals", () => {
-      fc.assert(
+    it("leave the heap in time order, after any removals", async () => {
+      await fc.assert(
         fc.property(
           fc.array(fc.nat(50), { maxLength: 60 }),
           fc.array(fc.nat()),

@@ -65,7 +65,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     ];
     it.each(cases)("%s", async (_, assigner, reference) => {
       await fc.assert(
-        fc.asyncProperty(events(), async (input) => {
+        fc.property(events(), async (input) => {
           const { sums, late } = await windowed(input, assigner);
           expect(sorted(sums)).toEqual(sorted(reference(input)));
           expect(late).toEqual([]);
@@ -98,7 +98,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
 
     it("count: groups the records of a key in arrival order", async () => {
       await fc.assert(
-        fc.asyncProperty(events(), fc.integer({ min: 1, max: 5 }), async (input, count) => {
+        fc.property(events(), fc.integer({ min: 1, max: 5 }), async (input, count) => {
           const sink = new MemorySink<[string, number[]]>();
           const pipeline = createPipeline();
           pipeline
@@ -141,7 +141,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   describe("late records", () => {
     it("are exactly those whose tumbling window the watermark has passed", async () => {
       await fc.assert(
-        fc.asyncProperty(events(120), fc.nat(60), async (input, latenessMs) => {
+        fc.property(events(120), fc.nat(60), async (input, latenessMs) => {
           const { sums, late } = await windowed(input, tumbling(30), latenessMs);
           const expected = tooLate(input, 30, latenessMs);
           expect(late).toEqual(expected);

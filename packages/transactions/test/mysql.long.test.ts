@@ -41,10 +41,10 @@ describe("the ID of an XA transaction", () => {
     .map(([name, id, token, participant]) => `quorate/${name}/${id}${token}/${participant}`);
   const parts = (literal: string) => /^'(.*)','(.*)',1$/.exec(literal)!.slice(1);
 
-  it("encodes the branch's name and start time in two parts of 64 bytes", () => {
+  it("encodes the branch's name and start time in two parts of 64 bytes", async () => {
     const years = { min: Date.UTC(2025, 0) / 1_000, max: Date.UTC(2090, 0) / 1_000 };
     const longest = `quorate/${"n".repeat(20)}/${"i".repeat(64)}~12345678/${"p".repeat(24)}`;
-    fc.assert(
+    await fc.assert(
       fc.property(names, fc.string(), fc.integer(years), (name, database, beganS) => {
         const [gtrid, bqual] = parts(xidOf({ name, database, beganS }));
         expect(Math.max(gtrid!.length, bqual!.length)).toBeLessThanOrEqual(64);

@@ -25,7 +25,7 @@ describe("Deadlines", () => {
       { maxLength: 30 },
     );
     await fc.assert(
-      fc.asyncProperty(plans, async (plan) => {
+      fc.property(plans, async (plan) => {
         const clock = new VirtualClock();
         const deadlines = new Deadlines(clock);
         const expected = [];

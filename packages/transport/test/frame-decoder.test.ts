@@ -47,8 +47,8 @@ function cut(bytes: Uint8Array, borders: readonly number[]): Uint8Array[] {
 }
 
 describe("FrameDecoder", () => {
-  it("decodes the same frames wherever the chunk boundaries are", () => {
-    fc.assert(
+  it("decodes the same frames wherever the chunk boundaries are", async () => {
+    await fc.assert(
       fc.property(frames, fc.array(fc.nat(2_000), { maxLength: 40 }), (sent, borders) => {
         const bytes = Buffer.concat(sent.map(encoded));
         expect(decoded(cut(bytes, borders))).toEqual(sent);
@@ -57,8 +57,8 @@ describe("FrameDecoder", () => {
     );
   });
 
-  it("decodes the same frames from single bytes", () => {
-    fc.assert(
+  it("decodes the same frames from single bytes", async () => {
+    await fc.assert(
       fc.property(frames, (sent) => {
         const bytes = Buffer.concat(sent.map(encoded));
         expect(decoded([...bytes].map((byte) => Uint8Array.of(byte)))).toEqual(sent);

@@ -25,7 +25,7 @@ describe("places", () => {
   it("readAt returns every record, for any size, batch and segment, also after a restart", async () => {
     const batches = fc.array(fc.array(fc.nat(3_000), { maxLength: 8 }), { maxLength: 12 });
     await fc.assert(
-      fc.asyncProperty(batches, async (sizes) => {
+      fc.property(batches, async (sizes) => {
         const dependencies = { fileSystem: new MemoryFileSystem(), random: seededRandom(1) };
         const wal = await openWal(OPTIONS, dependencies);
         let number = 0;

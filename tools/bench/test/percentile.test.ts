@@ -6,8 +6,8 @@ import { median, percentile } from "../src/index.ts";
 const samples = fc.array(fc.double({ noNaN: true, min: 0, max: 1e6 }), { minLength: 1 });
 
 describe("percentile", () => {
-  it("is the smallest sample that at least that share of all samples does not exceed", () => {
-    fc.assert(
+  it("is the smallest sample that at least that share of all samples does not exceed", async () => {
+    await fc.assert(
       fc.property(samples, fc.integer({ min: 0, max: 100 }), (all, percent) => {
         const enough = (bound: number): boolean =>
           all.filter((sample) => sample <= bound).length * 100 >= percent * all.length;
@@ -29,8 +29,8 @@ describe("percentile", () => {
 });
 
 describe("median", () => {
-  it("has as many samples above as below, and does not modify them", () => {
-    fc.assert(
+  it("has as many samples above as below, and does not modify them", async () => {
+    await fc.assert(
       fc.property(samples, (all) => {
         const before = [...all];
         const middle = median(all);

@@ -141,7 +141,7 @@ describe("a store as a sink", () => {
   it("holds the latest checkpoint despite reordered and repeated commits", async () => {
     const commits = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });
     await fc.assert(
-      fc.asyncProperty(commits, async (order) => {
+      fc.property(commits, async (order) => {
         const own = writer();
         const transactions = [1, 2, 3, 4].map((id) => {
           void own.write([{ of: "a", count: id }]);

@@ -35,7 +35,7 @@ describe("a store as a source", () => {
       maxLength: 40,
     });
     await fc.assert(
-      fc.asyncProperty(keys, fc.nat(), fc.integer({ min: 1, max: 30 }), async (all, cut, keep) => {
+      fc.property(keys, fc.nat(), fc.integer({ min: 1, max: 30 }), async (all, cut, keep) => {
         await store[Symbol.asyncDispose]();
         await start({ keepRevisions: keep });
         const before = all.slice(0, 1 + (cut % (all.length - 1)));

@@ -361,7 +361,7 @@ describe("SRV records", () => {
       weight: fc.nat(3),
     });
     await fc.assert(
-      fc.asyncProperty(fc.uniqueArray(record, { selector: (r) => r.name }), async (records) => {
+      fc.property(fc.uniqueArray(record, { selector: (r) => r.name }), async (records) => {
         const endpoints = await first(services(records), { records: "srv" });
         expect(endpoints).toHaveLength(records.length);
         for (const [at, endpoint] of endpoints.entries()) {

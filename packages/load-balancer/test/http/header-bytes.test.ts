@@ -78,7 +78,7 @@ it.each(Object.entries(FORMS))(
       length: await listen(withLength),
     };
 
-    const property = fc.asyncProperty(exchanges, async (exchange) => {
+    const property = fc.property(exchanges, async (exchange) => {
       const { request, hints, response, trailers, framingAt, isBodyLate, middleware } = exchange;
       const isUpgrade = status === 101;
       const upload = isUpgrade || form === "HEAD" ? "" : exchange.upload;

@@ -23,5 +23,5 @@ const server = createServer((request, response) => {
 server.listen(Number(port), "127.0.0.1", () => {
   process.send?.((server.address() as AddressInfo).port);
 });
-process.on("message", (message) => (behaviour = String(message)));
+process.on("message", (message: string) => (behaviour = message));
 process.once("disconnect", () => process.exit());

@@ -43,8 +43,8 @@ const anyUint = fc.oneof(fc.maxSafeNat(), fc.integer({ min: 0, max: 600 }));
 const anyBytes = fc.uint8Array({ maxLength: 12 });
 const manyZeros = fc.array(fc.constantFrom(0, 1, 2, 254, 255)).map((some) => Uint8Array.from(some));
 
-function prove<T>(codec: OrderedCodec<T>, values: fc.Arbitrary<T>, order: Order<T>): void {
-  fc.assert(
+function prove<T>(codec: OrderedCodec<T>, values: fc.Arbitrary<T>, order: Order<T>): Promise<void> {
+  return fc.assert(
     fc.property(values, values, (left, right) => {
       const a = encoded(codec, left);
       const b = encoded(codec, right);
@@ -97,16 +97,16 @@ describe("codecs", () => {
     }
   });
 
-  it("utf8 produces the same bytes as TextEncoder", () => {
-    fc.assert(
+  it("utf8 produces the same bytes as TextEncoder", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 200 }), (text) => {
         expect(encoded(utf8, text)).toEqual(new TextEncoder().encode(text));
       }),
     );
   });
 
-  it("json round-trips JSON values and rejects undefined", () => {
-    fc.assert(
+  it("json round-trips JSON values and rejects undefined", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const copy: unknown = JSON.parse(JSON.stringify(value));
         expect(decoded(json(), encoded(json(), value))).toEqual(copy);
@@ -142,13 +142,16 @@ describe("codecs", () => {
     expect(() => descending(json() as never)).toThrow("must be an ordered codec");
   });
 
-  it("json writes a list of numbers as JSON.stringify does", () => {
+  it("json writes a list of numbers as JSON.stringify does", async () => {
     const near = fc.constantFrom(0, -0, 9, 10, 999_999_999, 1e9, 2 ** 31, -1, 0.5, "1", [1]);
     const lists = fc.array(fc.oneof(fc.nat(200), fc.nat(), near), { maxLength: 4 });
     const property = fc.property(lists, (list) => {
       expect(Buffer.from(encoded(json(), list)).toString()).toBe(JSON.stringify(list));
     });
-    fc.assert(property, { numRuns: 500, examples: [[Object.assign([1], { toJSON: () => 2 })]] });
+    await fc.assert(property, {
+      numRuns: 500,
+      examples: [[Object.assign([1], { toJSON: () => 2 })]],
+    });
   });
 
   it.each(["[0,10,999999999]", "[]", "[1, 2]", "[1.5]", "[1e3]", "[-1]", "[12345678901234567890]"])(

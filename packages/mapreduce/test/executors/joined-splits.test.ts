@@ -24,7 +24,7 @@ describe("joinedSplits", () => {
     expect(tasks.map((task) => filesOf(task).length)).toEqual([1_250, 1_250, 1_250, 1_250]);
   });
 
-  it("preserves every split with its order and source, and limits each task to its share", () => {
+  it("preserves every split with its order and source, and limits each task to its share", async () => {
     const splits = fc.array(
       fc.record({
         source: fc.nat(1),
@@ -32,7 +32,7 @@ describe("joinedSplits", () => {
       }),
       { maxLength: 60 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(splits, fc.integer({ min: 1, max: 9 }), (given, wanted) => {
         const all = given.map(({ source, bytes }, at) => ({ ...file(String(at), bytes), source }));
         const tasks = joinedSplits(all, wanted, 2 * MIB);

@@ -59,7 +59,7 @@ describe("customInput", () => {
       { maxLength: 20 },
     );
     await fc.assert(
-      fc.asyncProperty(records, async (texts) => {
+      fc.property(records, async (texts) => {
         const input = inputOf(texts.map((text, index) => (index % 2 ? Buffer.from(text) : text)));
         expect((await readSplit(input, split, 1e8)).join("|") === texts.join("|")).toBe(true);
       }),

@@ -151,7 +151,7 @@ it("each line is in exactly one split, with every kind of line end", async () =>
   const piece = fc.constantFrom("a", "\u00e4", "long line", "");
   const lineEnd = fc.constantFrom("\n", "\r\n", "\r");
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(piece),
       lineEnd,
       fc.integer({ min: 1, max: 40 }),
@@ -244,7 +244,7 @@ describe("compressed files", () => {
 describe("fixedRecords", () => {
   it("yields each record once for every split size", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 1, max: 9 }),
         fc.nat(50),
         fc.integer({ min: 1, max: 60 }),

@@ -49,8 +49,8 @@ describe("a glob", () => {
     .array(name, { minLength: 1, maxLength: 4 })
     .map((names) => `/in/${names.join("/")}/file.c`);
 
-  it("finds the same files as minimatch applied to every path", () => {
-    fc.assert(
+  it("finds the same files as minimatch applied to every path", async () => {
+    await fc.assert(
       fc.property(fc.array(file, { minLength: 1 }), pattern, (paths, glob) => {
         fc.pre(!/^(a\/)*a$/.test(glob));
         const expected = paths.filter((path) => minimatch(path, `/in/${glob}`));

@@ -46,7 +46,7 @@ function attempt(read: () => unknown): unknown {
 
 it("reads the same fields, numbers and errors from a row's bytes as the CSV parser", async () => {
   let compared = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(ROW),
     OPTIONS,
     fc.boolean(),

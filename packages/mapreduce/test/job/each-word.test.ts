@@ -67,7 +67,7 @@ function expected(texts: readonly string[]): Map<string, number> {
 
 it("emits every whitespace-separated run of bytes", () =>
   fc.assert(
-    fc.asyncProperty(records, memory, combines, async (lines, memoryBytes, combine) => {
+    fc.property(records, memory, combines, async (lines, memoryBytes, combine) => {
       const disk = new MemoryDisk();
       putFile(disk, "/in/a", Buffer.from(lines.map((line) => `${line}\n`).join(""), "latin1"));
       // These options turn off the detection of binary data and of UTF-16.
@@ -78,7 +78,7 @@ it("emits every whitespace-separated run of bytes", () =>
 
 it("a word ends with its record, even if the next record is adjacent", () =>
   fc.assert(
-    fc.asyncProperty(records, memory, combines, async (texts, memoryBytes, combine) => {
+    fc.property(records, memory, combines, async (texts, memoryBytes, combine) => {
       const input = customInput({
         splits: () => [{ file: "memory", start: 0, end: null }],
         async *read() {

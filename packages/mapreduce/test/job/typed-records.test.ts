@@ -7,7 +7,12 @@ import { defineChain, defineMapJob, runJob, textLines, typedRecords } from "../.
 import { streamingMap } from "../../src/streaming/index.ts";
 import { runPart } from "../streaming/run-part.ts";
 
-const values = [...fc.sample(fc.jsonValue(), { seed: 1, numRuns: 300 }), 2 ** 60, "a\tb\r\n", ""];
+const values = [
+  ...(await fc.sample(fc.jsonValue(), { seed: 1, numRuns: 300 })),
+  2 ** 60,
+  "a\tb\r\n",
+  "",
+];
 const boxes = typedRecords<{ value: unknown }>();
 const plain = typedRecords<unknown>();
 const expected = values.map((value) => `${JSON.stringify(value)}\n`).join("");

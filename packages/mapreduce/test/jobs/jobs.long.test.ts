@@ -65,7 +65,7 @@ const byBytes = (one: string, other: string): number =>
 describe("built-in jobs match a naive implementation for any splits, partitions and memory", () => {
   it("wordCount", async () => {
     await fc.assert(
-      fc.asyncProperty(text, anySizes, async (lines, sizes) => {
+      fc.property(text, anySizes, async (lines, sizes) => {
         const counts = new Map<string, number>();
         for (const one of lines.join(" ").split(/[\t ]+/)) {
           if (one !== "") counts.set(one, (counts.get(one) ?? 0) + 1);
@@ -83,28 +83,22 @@ describe("built-in jobs match a naive implementation for any splits, partitions 
   it("grep, for text and regular expressions, in the input's order", async () => {
     const patterns = fc.constantFrom("Öl", "the of", /^a .*\d$/, /the/gy, /ÖL/i);
     await fc.assert(
-      fc.asyncProperty(
-        text,
-        anySizes,
-        patterns,
-        fc.boolean(),
-        async (lines, sizes, pattern, invert) => {
-          const regexp = typeof pattern === "string" ? new RegExp(pattern) : pattern;
-          const plain = new RegExp(regexp.source, regexp.flags.replace(/[gy]/g, ""));
-          const found = await outputOf(
-            { a: joined(lines) },
-            (disk) => grep({ input: file(disk), pattern, invert }),
-            sizes,
-          );
-          expect(found).toEqual(lines.filter((one) => plain.test(one) !== invert));
-        },
-      ),
+      fc.property(text, anySizes, patterns, fc.boolean(), async (lines, sizes, pattern, invert) => {
+        const regexp = typeof pattern === "string" ? new RegExp(pattern) : pattern;
+        const plain = new RegExp(regexp.source, regexp.flags.replace(/[gy]/g, ""));
+        const found = await outputOf(
+          { a: joined(lines) },
+          (disk) => grep({ input: file(disk), pattern, invert }),
+          sizes,
+        );
+        expect(found).toEqual(lines.filter((one) => plain.test(one) !== invert));
+      }),
     );
   });
 
   it("invertedIndex", async () => {
     await fc.assert(
-      fc.asyncProperty(text, text, anySizes, async (one, other, sizes) => {
+      fc.property(text, text, anySizes, async (one, other, sizes) => {
         const index = new Map<string, Set<string>>();
         for (const [name, lines] of Object.entries({ "/a": one, "/b": other })) {
           for (const found of lines
@@ -132,7 +126,7 @@ describe("built-in jobs match a naive implementation for any splits, partitions 
       ["", "a", "the", "\u{1f388}"].map((key) => Buffer.from(key).toString("base64")),
     );
     await fc.assert(
-      fc.asyncProperty(text, anySizes, ranges, async (lines, sizes, first) => {
+      fc.property(text, anySizes, ranges, async (lines, sizes, first) => {
         const found = await outputOf(
           { a: joined(lines) },
           (disk) => sortRecords({ input: file(disk) }),
@@ -145,7 +139,7 @@ describe("built-in jobs match a naive implementation for any splits, partitions 
 
   it("sortRecordsBy: records with equal keys stay in input order", async () => {
     await fc.assert(
-      fc.asyncProperty(text, anySizes, async (lines, sizes) => {
+      fc.property(text, anySizes, async (lines, sizes) => {
         const found = await outputOf(
           { a: joined(lines) },
           (disk) =>
@@ -163,7 +157,7 @@ describe("built-in jobs match a naive implementation for any splits, partitions 
 
   it("topK", async () => {
     await fc.assert(
-      fc.asyncProperty(text, anySizes, fc.integer({ min: 1, max: 9 }), async (lines, sizes, k) => {
+      fc.property(text, anySizes, fc.integer({ min: 1, max: 9 }), async (lines, sizes, k) => {
         const score = (one: string): number | undefined => (one === "" ? undefined : one.length);
         const found = await outputOf(
           { a: joined(lines) },
@@ -181,7 +175,7 @@ describe("built-in jobs match a naive implementation for any splits, partitions 
 
   it("distinct", async () => {
     await fc.assert(
-      fc.asyncProperty(text, anySizes, async (lines, sizes) => {
+      fc.property(text, anySizes, async (lines, sizes) => {
         const found = await outputOf(
           { a: joined(lines) },
           (disk) => distinct({ input: file(disk) }),
@@ -197,7 +191,7 @@ describe("built-in jobs match a naive implementation for any splits, partitions 
     const row = fc.record({ id, name: word });
     const kinds = fc.constantFrom("inner", "left", "right", "outer");
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(row),
         fc.array(row),
         kinds,
@@ -240,7 +234,7 @@ describe("built-in jobs match a naive implementation for any splits, partitions 
   it("averageByKey, on a CSV column", async () => {
     const row = fc.record({ name: fc.constantFrom("a", "b,c", 'd"'), price: fc.integer() });
     await fc.assert(
-      fc.asyncProperty(fc.array(row), anySizes, async (rows, sizes) => {
+      fc.property(fc.array(row), anySizes, async (rows, sizes) => {
         const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
         const csv = joined([
           "price,name",

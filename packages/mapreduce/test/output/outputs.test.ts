@@ -34,8 +34,8 @@ const text = fc.oneof(
 );
 
 describe("textFiles", () => {
-  it("writes strings and bytes of any size as lines that are durable after close", () => {
-    fc.assert(
+  it("writes strings and bytes of any size as lines that are durable after close", async () => {
+    await fc.assert(
       fc.property(fc.array(text, { maxLength: 20 }), (records) => {
         const expected = Buffer.from(records.map((record) => `${record}\n`).join(""));
         expect(written(textFiles(), records, "part-00007").equals(expected)).toBe(true);
@@ -88,8 +88,8 @@ describe("textFiles", () => {
 });
 
 describe("jsonLinesFiles", () => {
-  it("writes one line of JSON per record", () => {
-    fc.assert(
+  it("writes one line of JSON per record", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.jsonValue()), (records) => {
         const lines = written(jsonLinesFiles(), records, "part-00007.jsonl").toString().split("\n");
         expect(lines.pop()).toBe("");
@@ -178,8 +178,8 @@ describe("csvOutput", () => {
     }
   });
 
-  it("without escapeFormulas, cells are unchanged", () => {
-    fc.assert(
+  it("without escapeFormulas, cells are unchanged", async () => {
+    await fc.assert(
       fc.property(fc.constantFrom("=", "+", "-", "@", ""), fc.nat(), (sign, number) => {
         expect(cells(`${sign}${number}`)).toBe(`${sign}${number},0\n`);
       }),
@@ -277,9 +277,9 @@ describe("partitionedDirectories", () => {
     expect(disk.list("/place=b")).toEqual(["part-00000-0001.jsonl", "part-00000.jsonl"]);
   });
 
-  it("every record reaches its directory, in any order of records", () => {
+  it("every record reaches its directory, in any order of records", async () => {
     const places = fc.array(fc.constantFrom("a", "b", "c", "d", "e"), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(places, (order) => {
         const disk = new MemoryDisk();
         const writer = byPlace.open({ disk, folder: "/", part: 0 });

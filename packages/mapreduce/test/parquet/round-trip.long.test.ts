@@ -102,7 +102,7 @@ describe("a row that a job reads can be written, and reads back equal", () => {
     const values = fc.array(fc.option(value), { minLength: 1 });
     const modes = fc.constantFrom("text", "bigint");
     await fc.assert(
-      fc.asyncProperty(values, modes, async (data, largeIntegers) => {
+      fc.property(values, modes, async (data, largeIntegers) => {
         const disk = diskWith([schema].flat(), data);
         const rows = await rowsOf(parquetFiles("/in", { largeIntegers }, { disk }));
         const output = parquetOutput({ columns: { v: `${type}?` } });

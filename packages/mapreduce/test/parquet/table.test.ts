@@ -69,7 +69,7 @@ describe("partition columns", () => {
       minLength: 1,
     });
     await fc.assert(
-      fc.asyncProperty(text, text, async (suffix, value) => {
+      fc.property(text, text, async (suffix, value) => {
         const disk = new MemoryDisk();
         disk.makeDirectory("/t");
         const fields = { [`k${suffix}`]: value };

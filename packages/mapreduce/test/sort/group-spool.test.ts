@@ -4,9 +4,9 @@ import { GroupSpool } from "../../src/sort/group-spool.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 
 describe("GroupSpool", () => {
-  it("returns the values in order, from memory and from disk", () => {
+  it("returns the values in order, from memory and from disk", async () => {
     const values = fc.array(fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 20 }));
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.integer({ min: 1, max: 100 }), (groups, memoryBytes) => {
         const disk = new MemoryDisk();
         const spool = new GroupSpool(disk, "/spool", memoryBytes);

@@ -55,8 +55,8 @@ function partition(key: Uint8Array, { partitions }: Plan): number {
 }
 
 describe("sorting within memory, and merging", () => {
-  it("sorts each partition by key, and keeps equal keys in input order", () => {
-    fc.assert(
+  it("sorts each partition by key, and keeps equal keys in input order", async () => {
+    await fc.assert(
       fc.property(
         pairsOf(someKeys),
         plans,
@@ -163,28 +163,32 @@ describe("sorting within memory, and merging", () => {
     expect(counts.reduce(sum)).toBe(300);
   });
 
-  it("visits every group, however much of the previous group was read", () => {
-    fc.assert(
-      fc.property(pairsOf(someKeys), fc.infiniteStream(fc.nat(3)), (pairs, taken) => {
-        const disk = new MemoryDisk();
-        const plan = { memoryBytes: 512, partitions: 1, blockBytes: 40, isCompressed: false };
-        const segments = spilled(pairs, plan, disk);
-        const merge = mergeRuns(segments, {
-          ...plan,
-          disk,
-          memory: MEMORY,
-          directory: "/",
-          memoryBytes: 4_096,
-        });
-        const groups = new GroupedMerge(merge);
-        const keys: string[] = [];
-        while (groups.nextGroup()) {
-          keys.push(Buffer.from(groups.key.bytes.subarray(0, groups.key.length)).toString("hex"));
-          for (let left = taken.next().value; left > 0 && groups.next(); left--);
-        }
-        const expected = new Set(pairs.map(({ key }) => Buffer.from(key).toString("hex")));
-        expect(keys).toEqual([...expected].sort());
-      }),
+  it("visits every group, however much of the previous group was read", async () => {
+    await fc.assert(
+      fc.property(
+        pairsOf(someKeys),
+        fc.iterator(fc.nat(3), { minLength: Infinity }),
+        (pairs, taken) => {
+          const disk = new MemoryDisk();
+          const plan = { memoryBytes: 512, partitions: 1, blockBytes: 40, isCompressed: false };
+          const segments = spilled(pairs, plan, disk);
+          const merge = mergeRuns(segments, {
+            ...plan,
+            disk,
+            memory: MEMORY,
+            directory: "/",
+            memoryBytes: 4_096,
+          });
+          const groups = new GroupedMerge(merge);
+          const keys: string[] = [];
+          while (groups.nextGroup()) {
+            keys.push(Buffer.from(groups.key.bytes.subarray(0, groups.key.length)).toString("hex"));
+            for (let left = taken.next().value; left > 0 && groups.next(); left--);
+          }
+          const expected = new Set(pairs.map(({ key }) => Buffer.from(key).toString("hex")));
+          expect(keys).toEqual([...expected].sort());
+        },
+      ),
     );
   });
 

@@ -19,8 +19,8 @@ function field(of: Uint8Array): Buffer {
 }
 
 describe("escaped fields", () => {
-  it("round-trip any bytes, and contain no tab, LF, CR or NUL", () => {
-    fc.assert(
+  it("round-trip any bytes, and contain no tab, LF, CR or NUL", async () => {
+    await fc.assert(
       fc.property(bytes, (some) => {
         const escaped = field(some);
         for (const byte of [0, 0x09, 0x0a, 0x0d]) expect(escaped.includes(byte)).toBe(false);
@@ -32,8 +32,8 @@ describe("escaped fields", () => {
     );
   });
 
-  it("sort like the original bytes, also when other fields follow", () => {
-    fc.assert(
+  it("sort like the original bytes, also when other fields follow", async () => {
+    await fc.assert(
       fc.property(bytes, bytes, bytes, (one, other, rest) => {
         const order = Math.sign(Buffer.compare(one, other));
         expect(Math.sign(Buffer.compare(field(one), field(other)))).toBe(order);

@@ -41,8 +41,8 @@ describe("the partition prefix of a key", () => {
       fc.tuple(fc.constant(partitions), fc.integer({ min: 0, max: partitions - 1 })),
     );
 
-  it("hashes to the reducer's number in Hadoop's partitioner", () => {
-    fc.assert(
+  it("hashes to the reducer's number in Hadoop's partitioner", async () => {
+    await fc.assert(
       fc.property(cases, ([partitions, partition]) => {
         const field = fieldOf(partition, partitions);
         expect(field.toString()).toMatch(/^[A-_]{4}$/);
@@ -91,7 +91,7 @@ describe("a job's own partition on Hadoop", () => {
       unit: fc.constantFrom("a", "é", "\t"),
     });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(word, { minLength: 1, size: "max", maxLength: 40 }),
         fc.integer({ min: 1, max: 9 }),
         async (words, reduces) => {

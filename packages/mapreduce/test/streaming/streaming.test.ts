@@ -59,7 +59,7 @@ describe("a job on Hadoop Streaming", () => {
     );
     const codecs = fc.constantFrom(utf8, descending(utf8));
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.tuple(text, fc.jsonValue())), codecs, async (pairs, key) => {
+      fc.property(fc.array(fc.tuple(text, fc.jsonValue())), codecs, async (pairs, key) => {
         const job = defineJob<string, unknown, unknown>({
           name: "group",
           input,
@@ -96,7 +96,7 @@ describe("a job on Hadoop Streaming", () => {
 
   it("numeric keys sort numerically, and numeric values are exact", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.double({ noNaN: true })), async (numbers) => {
+      fc.property(fc.array(fc.double({ noNaN: true })), async (numbers) => {
         const job = defineJob<number, number, string>({
           name: "numbers",
           input,

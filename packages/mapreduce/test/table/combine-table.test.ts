@@ -89,9 +89,9 @@ function hex(key: Uint8Array): string {
 }
 
 describe("CombineTable", () => {
-  it("writes sorted, distinct keys per segment, and matches a Map for any memory size", () => {
+  it("writes sorted, distinct keys per segment, and matches a Map for any memory size", async () => {
     const memory = fc.integer({ min: 4_096, max: 65_536 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         KEYS,
         memory,
@@ -120,11 +120,11 @@ describe("CombineTable", () => {
     );
   });
 
-  it("combines the values of a key in the order in which they were added", () => {
+  it("combines the values of a key in the order in which they were added", async () => {
     const inOrder: Combine<number> = (left, right) => (31 * left + right) % 1_000_003;
     const words = fc.constantFrom("a", "b", "pear", "orange", "a key of more than sixteen bytes");
     const pairs = fc.array(fc.tuple(words, fc.nat(1_000)), { size: "max", maxLength: 2_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(pairs, BINS, (made, bins) => {
         const encoded = made.map(([key, value]) => [Buffer.from(key), value] as const);
         const { segments } = combined(encoded, float64, inOrder, 65_536, bins);
@@ -137,9 +137,9 @@ describe("CombineTable", () => {
     );
   });
 
-  it("stores growing values of any codec, and spills instead of exceeding its memory", () => {
+  it("stores growing values of any codec, and spills instead of exceeding its memory", async () => {
     const concat: Combine<number[]> = (left, right) => [...left, ...right];
-    fc.assert(
+    await fc.assert(
       fc.property(
         KEYS,
         fc.integer({ min: 16_384, max: 65_536 }),

@@ -112,16 +112,12 @@ describe("combine on objects", () => {
   it.each(Object.entries(PROGRAMS))(
     "has the results and errors of encoded values for a job that %s",
     async (_, program) => {
-      const property = fc.asyncProperty(
-        KEYS,
-        fc.constantFrom(0, 100),
-        async (keys, maxBadRecords) => {
-          const options = { maxBadRecords, memoryBytes: 2 ** 23 };
-          expect(await resultOf(run(program, keys, options))).toEqual(
-            await resultOf(run(encoded(program), keys, options)),
-          );
-        },
-      );
+      const property = fc.property(KEYS, fc.constantFrom(0, 100), async (keys, maxBadRecords) => {
+        const options = { maxBadRecords, memoryBytes: 2 ** 23 };
+        expect(await resultOf(run(program, keys, options))).toEqual(
+          await resultOf(run(encoded(program), keys, options)),
+        );
+      });
       const rotating = Array.from({ length: 300 }, (_key, index) => index % 2);
       await fc.assert(property, { numRuns: 4, examples: [[rotating, 0]] });
     },
@@ -135,7 +131,7 @@ describe("combine on objects", () => {
       withSparseArray: true,
       withBoxedValues: true,
     });
-    const property = fc.asyncProperty(fc.array(anything, { minLength: 2 }), async (values) => {
+    const property = fc.property(fc.array(anything, { minLength: 2 }), async (values) => {
       const program: Program = {
         value: (n) => [values[n]],
         combine: (a, b) => [values[a.length], fc.stringify([a[0], b]), ...a],

@@ -33,7 +33,7 @@ describe("combine on objects", () => {
   it("loses nothing when the objects or the table outgrow their memory", async () => {
     const keys = fc.array(fc.oneof(fc.nat(2), fc.nat(300)), { maxLength: 3_000, size: "max" });
     const memory = fc.integer({ min: 16_384, max: 100_000 });
-    const property = fc.asyncProperty(keys, memory, async (all, memoryBytes) => {
+    const property = fc.property(keys, memory, async (all, memoryBytes) => {
       const { parts } = await run({ value: (n) => [n], combine: append }, all, { memoryBytes });
       const found: number[] = [];
       for (const line of parts[0]!) {

@@ -55,7 +55,7 @@ describe("the shuffle of a local run", () => {
     async (_, variant) => {
       const plans = fc.record({ compressSpills: fc.boolean(), maxBadRecords: fc.nat(1) });
       const lists = fc.array(VALUE, { maxLength: 800, size: "max" });
-      const property = fc.asyncProperty(lists, plans, async (values, plan) => {
+      const property = fc.property(lists, plans, async (values, plan) => {
         const all = [...EDGES, ...values];
         const local = await run(all, { ...plan, isLocal: true }, variant);
         expect(local.parts).toEqual((await run(all, plan, variant)).parts);
@@ -81,6 +81,6 @@ describe("the shuffle of a local run", () => {
       codec.write(value, sink);
       expect(utf8.read(sink.bytes, 0, sink.length)).toBe(JSON.stringify(value));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

@@ -14,7 +14,7 @@ import { corpora, plans, textOf, wordCount } from "./word-count.ts";
 describe("a job matches an in-memory model for any splits, partitions, memory and task order", () => {
   it("counting words, with and without combine", async () => {
     await fc.assert(
-      fc.asyncProperty(corpora, plans, fc.boolean(), async (corpus, plan, isCombined) => {
+      fc.property(corpora, plans, fc.boolean(), async (corpus, plan, isCombined) => {
         const disk = new MemoryDisk();
         putFile(disk, "/in/a.txt", textOf(corpus));
         putFile(disk, "/in/b.txt", textOf(corpus.slice(0, 3)));
@@ -49,7 +49,7 @@ describe("a job matches an in-memory model for any splits, partitions, memory an
       { maxLength: 120 },
     );
     await fc.assert(
-      fc.asyncProperty(visits, plans, fc.boolean(), async (some, plan, isDescending) => {
+      fc.property(visits, plans, fc.boolean(), async (some, plan, isDescending) => {
         const disk = new MemoryDisk();
         const all = some.map((visit, line): Visit => ({ ...visit, line }));
         putFile(disk, "/in/a.txt", all.map((visit) => `${JSON.stringify(visit)}\n`).join(""));

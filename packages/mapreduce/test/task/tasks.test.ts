@@ -29,7 +29,7 @@ describe("a job matches an in-memory model for any splits, partitions, memory an
 
   it("byRanges: the concatenated parts are sorted by key", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.integer(), { maxLength: 200 }), plans, async (numbers, plan) => {
+      fc.property(fc.array(fc.integer(), { maxLength: 200 }), plans, async (numbers, plan) => {
         const disk = new MemoryDisk();
         putFile(disk, "/in/a.txt", numbers.map((number) => `${number}\n`).join(""));
         const job = defineJob({
@@ -57,7 +57,7 @@ describe("a job matches an in-memory model for any splits, partitions, memory an
 
   it("a job without reduce writes one part per split, in input order", async () => {
     await fc.assert(
-      fc.asyncProperty(corpora, plans, async (corpus, plan) => {
+      fc.property(corpora, plans, async (corpus, plan) => {
         const disk = new MemoryDisk();
         putFile(disk, "/in/a.txt", textOf(corpus));
         const job = defineMapJob({

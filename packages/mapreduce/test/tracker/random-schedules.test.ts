@@ -169,9 +169,9 @@ function must(isTrue: boolean, otherwise: string): void {
 
 const steps = fc.array(fc.tuple(fc.nat(12), fc.nat(30), fc.nat(3)), { maxLength: 150 });
 
-test("under any schedule a job finishes or fails, and no task is lost or committed twice", () => {
+test("under any schedule a job finishes or fails, and no task is lost or committed twice", async () => {
   let finished = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(6), fc.nat(4), steps, (mapCount, reduces, schedule) => {
       const cluster = new Cluster(mapCount, reduces);
       for (const [what, which, rare] of schedule) {
@@ -199,8 +199,8 @@ test("under any schedule a job finishes or fails, and no task is lost or committ
   expect(finished).toBeGreaterThan(100);
 });
 
-test("the same inputs produce the same effects at any time", () => {
-  fc.assert(
+test("the same inputs produce the same effects at any time", async () => {
+  await fc.assert(
     fc.property(fc.nat(6), fc.nat(4), steps, (mapCount, reduces, schedule) => {
       const cluster = new Cluster(mapCount, reduces);
       for (const [what, which, rare] of schedule) {

@@ -32,10 +32,10 @@ describe("checkEffects", () => {
     expect(checkEffects({ ...effects, found: [] })).toMatchObject({ lost: [1] });
   });
 
-  it("agrees with counting each effect separately", () => {
+  it("agrees with counting each effect separately", async () => {
     const some = fc.array(fc.nat(9));
     const effects = fc.record({ acknowledged: some, rejected: some, unknown: some, found: some });
-    fc.assert(
+    await fc.assert(
       fc.property(effects, ({ acknowledged, rejected, unknown, found }) => {
         const report = checkEffects({ acknowledged, rejected, unknown, found });
         for (let effect = 0; effect < 10; effect++) {

@@ -71,8 +71,8 @@ describe("histories as JSON lines", () => {
     )
     .map((each) => JSON.parse(JSON.stringify(each)) as typeof each);
 
-  it("parses what it formats", () => {
-    fc.assert(
+  it("parses what it formats", async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 5 }), (operations) => {
         expect(parseHistory(formatHistory(operations))).toEqual(operations);
       }),

@@ -14,16 +14,16 @@ beforeEach(() => {
 });
 
 describe.each(CASES)("linearizability of a $name", ({ model, reference, input, output }) => {
-  it("accepts every history that is linearizable by construction", () => {
-    fc.assert(
+  it("accepts every history that is linearizable by construction", async () => {
+    await fc.assert(
       fc.property(linearizableHistory(reference, input, LARGE), (history) => {
         expect(checkLinearizability(history, model)).toMatchObject({ kind: "linearizable" });
       }),
     );
   });
 
-  it("returns an order that respects real time and that the model accepts", () => {
-    fc.assert(
+  it("returns an order that respects real time and that the model accepts", async () => {
+    await fc.assert(
       fc.property(linearizableHistory(reference, input, LARGE), (history) => {
         const result = checkLinearizability(history, model);
         if (result.kind !== "linearizable") return expect.unreachable();
@@ -35,10 +35,10 @@ describe.each(CASES)("linearizability of a $name", ({ model, reference, input, o
     );
   });
 
-  it("agrees with a brute-force search on corrupted histories", () => {
+  it("agrees with a brute-force search on corrupted histories", async () => {
     let violations = 0;
     const histories = corrupted(linearizableHistory(reference, input, SMALL), output);
-    fc.assert(
+    await fc.assert(
       fc.property(histories, (history) => {
         const expected = isLinearizableByBruteForce(history, model);
         if (!expected) violations++;
@@ -50,9 +50,9 @@ describe.each(CASES)("linearizability of a $name", ({ model, reference, input, o
     expect(violations).toBeGreaterThan(20);
   });
 
-  it("minimizes a violation to a sub-history that still fails and has no unneeded read", () => {
+  it("minimizes a violation to a sub-history that still fails and has no unneeded read", async () => {
     const histories = corrupted(linearizableHistory(reference, input, SMALL), output);
-    fc.assert(
+    await fc.assert(
       fc.property(histories, (history) => {
         const result = checkLinearizability(history, model);
         if (result.kind !== "violation") return;
@@ -76,10 +76,10 @@ describe("linearizability after many operations", () => {
 
   it.each(register)(
     "gives the same verdict when the history crosses a word of the bit set",
-    (object) => {
+    async (object) => {
       const { model, reference, input, output } = object;
       const histories = corrupted(linearizableHistory(reference, input, SMALL), output);
-      fc.assert(
+      await fc.assert(
         fc.property(histories, fc.integer({ min: 24, max: 34 }), (history, before) => {
           const reads = Array.from({ length: before }, (_, at): Operation<never, never> => {
             const read = { op: "read", key: "x" } as never;
@@ -98,9 +98,9 @@ describe("linearizability after many operations", () => {
 const WITH_VALUES = CASES.filter(({ model }) => "values" in model);
 
 describe.each(WITH_VALUES)("values of a $name", ({ model, reference, input }) => {
-  it("a history stays linearizable when operations connected by values are removed", () => {
+  it("a history stays linearizable when operations connected by values are removed", async () => {
     const histories = linearizableHistory(reference, input, 10);
-    fc.assert(
+    await fc.assert(
       fc.property(histories, fc.nat(9), (history, at) => {
         const values = history.map((each) => model.values?.(each.input, each.output) ?? "all");
         const chosen = values[at];

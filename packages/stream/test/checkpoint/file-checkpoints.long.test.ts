@@ -8,7 +8,7 @@ import { incarnation, State } from "./keyed-state.ts";
 describe("file checkpoints", () => {
   it("restore the last acknowledged checkpoint or a later one after a power loss at any operation", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(incarnation, { minLength: 1, maxLength: 4 }),
         fc.nat(),
         fc.integer({ min: 2, max: 6 }),

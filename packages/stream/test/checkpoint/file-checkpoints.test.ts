@@ -10,7 +10,7 @@ import { put, State } from "./keyed-state.ts";
 describe("file checkpoints", () => {
   it("skip a corrupt checkpoint only if sinks have not committed it, and otherwise name the file", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.boolean(), fc.nat(), fc.nat(), async (isCommitted, file, at) => {
+      fc.property(fc.boolean(), fc.nat(), fc.nat(), async (isCommitted, file, at) => {
         const disk = new MemoryFileSystem();
         const store = fileCheckpoints({ directory: "/ck", fileSystem: disk });
         const state = new State();
@@ -43,7 +43,7 @@ describe("file checkpoints", () => {
 
   it("restore the same state after any consecutive layers are merged", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.array(put, { maxLength: 6 }), { minLength: 2, maxLength: 6 }),
         fc.nat(),
         fc.nat(),

@@ -43,25 +43,22 @@ describe("state on disk under random operations and crashes", () => {
     let warm = 0;
     let cold = 0;
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(incarnation, { minLength: 1, maxLength: 4 }),
-        async (incarnations) => {
-          const directory = await mkdtemp(join(tmpdir(), "quorate-incarnations-"));
-          try {
-            let layers: readonly OperatorLayer[] = [];
-            for (const { calls, lost, names } of incarnations) {
-              const one = new TwoStates(layers, names, directory);
-              if (layers.length > 0 && one.groupsRead === 0) warm++;
-              if (one.groupsRead > 0) cold++;
-              for (const made of calls) one.do(made);
-              one.compare();
-              layers = await one.crash(lost);
-            }
-          } finally {
-            await rm(directory, { recursive: true });
+      fc.property(fc.array(incarnation, { minLength: 1, maxLength: 4 }), async (incarnations) => {
+        const directory = await mkdtemp(join(tmpdir(), "quorate-incarnations-"));
+        try {
+          let layers: readonly OperatorLayer[] = [];
+          for (const { calls, lost, names } of incarnations) {
+            const one = new TwoStates(layers, names, directory);
+            if (layers.length > 0 && one.groupsRead === 0) warm++;
+            if (one.groupsRead > 0) cold++;
+            for (const made of calls) one.do(made);
+            one.compare();
+            layers = await one.crash(lost);
           }
-        },
-      ),
+        } finally {
+          await rm(directory, { recursive: true });
+        }
+      }),
       { numRuns: 60 },
     );
     expect(warm).toBeGreaterThan(0);

@@ -20,8 +20,8 @@ const keys: fc.Arbitrary<Key> = fc.oneof(
 );
 
 describe("keys as bytes", () => {
-  it("are equal if and only if a Map treats the keys as equal", () => {
-    fc.assert(
+  it("are equal if and only if a Map treats the keys as equal", async () => {
+    await fc.assert(
       fc.property(keys, keys, (one, other) => {
         const isSame = new Map([[one, true]]).has(other);
         const bytes = keyBytes(one, KEY_GROUPS);
@@ -32,8 +32,8 @@ describe("keys as bytes", () => {
     );
   });
 
-  it("fit LMDB's limit and start with their key group", () => {
-    fc.assert(
+  it("fit LMDB's limit and start with their key group", async () => {
+    await fc.assert(
       fc.property(keys, (key) => {
         const bytes = keyBytes(key, KEY_GROUPS);
         expect(bytes.length).toBeLessThanOrEqual(MAX_BYTES);

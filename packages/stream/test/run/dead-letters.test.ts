@@ -75,7 +75,7 @@ describe("dead letters of a whole pipeline", () => {
       at: fc.constantFrom("batch" as const, "before-commit" as const),
     });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(event, { maxLength: 60, size: "max" }),
         fc.array(crash, { maxLength: 3 }),
         fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 1, maxLength: 4 }),

@@ -173,7 +173,7 @@ it("commits the same output however the input is divided into runs, files and ro
   const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   onTestFinished(() => warnings.mockRestore());
   await fc.assert(
-    fc.asyncProperty(plan, async (planned) => {
+    fc.property(plan, async (planned) => {
       const whole = new MemorySink<unknown>();
       const sources = planned.sides.map((all) => fromArray(all));
       await runPipeline(pipelineOf(planned.operator, sources, whole)).done;

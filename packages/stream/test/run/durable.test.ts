@@ -38,7 +38,7 @@ function counting(sink: Sink<string>, name = "count"): Pipeline {
 describe("a run with checkpoints in files", () => {
   it("applies each record once across repeated power losses at any operation", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.integer({ min: 1, max: 150 }), { maxLength: 5 }),
         fc.nat(),
         async (losses, seed) => {

@@ -158,7 +158,7 @@ describe("a run", () => {
 
   it("applies each record once when any call of a source, function or sink fails", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.integer({ min: 1, max: 120 }), { maxLength: 8 }),
         fc.integer({ min: 1, max: 15 }),
         async (at, checkpointIntervalMs) => {

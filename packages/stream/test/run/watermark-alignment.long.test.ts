@@ -94,7 +94,7 @@ class Race {
 describe("sources of all subtasks", () => {
   it("reach their ends in any reading order, and stay within maxDriftMs of each other", async () => {
     await fc.assert(
-      fc.asyncProperty(sources, fc.nat(), async (steps, seed) => {
+      fc.property(sources, fc.nat(), async (steps, seed) => {
         const race = new Race(steps);
         await race.begin();
         const random = seededRandom(seed);

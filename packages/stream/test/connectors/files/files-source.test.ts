@@ -62,7 +62,7 @@ describe("filesSource", () => {
       readBytes: fc.integer({ min: 1, max: 20 }),
     });
     await fc.assert(
-      fc.asyncProperty(content, async ({ all, hasEnd, readBytes }) => {
+      fc.property(content, async ({ all, hasEnd, readBytes }) => {
         const text = all.map(([one, end]) => one + end).join("") + (hasEnd ? "" : "last é");
         const expected = [...all.map(([one]) => one), ...(hasEnd ? [] : ["last é"])];
         const disk = await diskWith({ a: text });

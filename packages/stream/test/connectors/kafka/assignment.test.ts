@@ -6,8 +6,8 @@ const members = fc.uniqueArray(fc.uuid(), { minLength: 1, maxLength: 8 });
 const partitions = fc.integer({ min: 1, max: 64 });
 
 describe("assignPartitions", () => {
-  it("gives each partition to one member, and the shares differ by at most one", () => {
-    fc.assert(
+  it("gives each partition to one member, and the shares differ by at most one", async () => {
+    await fc.assert(
       fc.property(members, partitions, (ids, count) => {
         const shares = [...assignPartitions(ids, count).values()];
         const all = shares.flat().toSorted((a, b) => a - b);
@@ -18,8 +18,8 @@ describe("assignPartitions", () => {
     );
   });
 
-  it("does not depend on the order of the members", () => {
-    fc.assert(
+  it("does not depend on the order of the members", async () => {
+    await fc.assert(
       fc.property(members, partitions, (ids, count) => {
         const one = assignPartitions(ids.toSorted(), count);
         const other = assignPartitions(ids.toSorted().toReversed(), count);

@@ -28,10 +28,10 @@ const commit = fc.record({
   restarts: fc.boolean(),
 });
 
-it("entries survive rejections, restarts and any partial compaction, and leave no stale chunk", () => {
+it("entries survive rejections, restarts and any partial compaction, and leave no stale chunk", async () => {
   const property = fc.property(
     fc.array(commit),
-    fc.infiniteStream(fc.boolean()),
+    fc.iterator(fc.boolean(), { minLength: Infinity }),
     (commits, coins) => {
       let log: Change[] = [];
       let counts: ChunkCounts = new Map();
@@ -61,7 +61,7 @@ it("entries survive rejections, restarts and any partial compaction, and leave n
       }
     },
   );
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 const cut = (text: string) =>

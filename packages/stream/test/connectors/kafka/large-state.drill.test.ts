@@ -96,7 +96,7 @@ describe.skipIf(noKafka)(`state that is larger than a message of Apache Kafka${n
       size: fc.oneof(fc.nat(2), fc.nat(200), fc.nat(1_500)),
     });
     await app.send(everyShape(800));
-    const rounds = fc.sample(fc.array(state, { minLength: 4, maxLength: KEYS }), {
+    const rounds = await fc.sample(fc.array(state, { minLength: 4, maxLength: KEYS }), {
       numRuns: 4,
       unbiased: true,
     });

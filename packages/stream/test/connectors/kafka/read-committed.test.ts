@@ -52,8 +52,8 @@ function isOpen(batch: NamedBatch, producerId: bigint): boolean {
 }
 
 describe("committedBatches", () => {
-  it("yields exactly the committed and non-transactional batches of any part of the log", () => {
-    fc.assert(
+  it("yields exactly the committed and non-transactional batches of any part of the log", async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 40 }),
         fc.nat(40),

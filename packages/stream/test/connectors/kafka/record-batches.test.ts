@@ -13,9 +13,9 @@ const message = fc.record({
   timestamp: fc.bigInt({ min: 0n, max: 2n ** 42n }),
 });
 
-it("decodes the same records as the client library, and leaves out an incomplete batch", () => {
+it("decodes the same records as the client library, and leaves out an incomplete batch", async () => {
   const batches = fc.array(fc.array(message, { minLength: 1 }), { minLength: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(batches, fc.nat(80), (messages, missing) => {
       const whole = Buffer.concat(messages.map((some) => createRecordsBatch(some as never).buffer));
       const fetched = whole.subarray(0, Math.max(0, whole.length - missing));
@@ -31,7 +31,7 @@ it("decodes the same records as the client library, and leaves out an incomplete
   );
 });
 
-it("encodes a batch to the same bytes as the client library", () => {
+it("encodes a batch to the same bytes as the client library", async () => {
   const long = fc.constantFrom(null, Buffer.alloc(8_200), Buffer.alloc(1_100_000));
   const record = fc.oneof(
     { arbitrary: message, weight: 30 },
@@ -44,7 +44,7 @@ it("encodes a batch to the same bytes as the client library", () => {
     producerEpoch: fc.nat(30_000),
   });
   const records = fc.array(record, { minLength: 1, maxLength: 80, size: "medium" });
-  fc.assert(
+  await fc.assert(
     fc.property(records, settings, fc.nat(), (some, options, sequence) => {
       const batch = {
         topic: "t",
@@ -70,8 +70,8 @@ it("encodes a batch to the same bytes as the client library", () => {
   );
 });
 
-it("keeps the timestamps of records that are years apart in one batch", () => {
-  fc.assert(
+it("keeps the timestamps of records that are years apart in one batch", async () => {
+  await fc.assert(
     fc.property(fc.array(message, { minLength: 2 }), (some) => {
       const batch = { topic: "t", partition: 0, records: some as never };
       const options = {

@@ -58,7 +58,7 @@ function startTask(task: number, inboxes: readonly Sent[][], depth: number, nowM
   return { join, orders, table, step };
 }
 
-it("the backlog of a restarted task reaches a join before its watermark, through any number of edges", () => {
+it("the backlog of a restarted task reaches a join before its watermark, through any number of edges", async () => {
   const turns = fc.array(fc.nat(11), { maxLength: 20 });
   const property = fc.property(
     fc.integer({ min: 2, max: 4 }),
@@ -90,5 +90,5 @@ it("the backlog of a restarted task reaches a join before its watermark, through
       expect(tasks.reduce((sum, { join }) => sum + join.rowsInTime, 0)).toBe(ROWS.length);
     },
   );
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });

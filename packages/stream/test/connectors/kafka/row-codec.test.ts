@@ -5,7 +5,7 @@ import { rowCodec } from "../../../src/connectors/kafka/tasks/row-codec.ts";
 
 const restored = (value: unknown): unknown => deserialize(rowCodec.encode(value));
 
-it("restores every value as V8's own serializer does", () => {
+it("restores every value as V8's own serializer does", async () => {
   const text = fc.oneof(
     fc.string(),
     fc.string({ unit: "binary" }),
@@ -19,7 +19,7 @@ it("restores every value as V8's own serializer does", () => {
     withMap: true,
     withSparseArray: true,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(plain, plain, rich), (value) => {
       expect(fc.stringify(restored(value))).toBe(fc.stringify(deserialize(serialize(value))));
     }),

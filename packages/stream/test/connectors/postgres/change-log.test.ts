@@ -44,7 +44,7 @@ function read(start: ChangesPosition, slotLsn: bigint, messages: Iterable<Messag
 }
 
 describe("ChangeLog", () => {
-  it("delivers each change once, wherever it restarts and whichever acknowledgements are lost", () => {
+  it("delivers each change once, wherever it restarts and whichever acknowledgements are lost", async () => {
     const restarts = fc.array(fc.tuple(fc.nat(40), fc.nat(8)));
     const property = fc.property(fc.array(fc.nat(4)), restarts, (sizes, cuts) => {
       const ids: unknown[] = [];
@@ -63,7 +63,7 @@ describe("ChangeLog", () => {
         sizes.flatMap((length, at) => Array.from({ length }, (_, row) => `${at}.${row}`)),
       );
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 
   it("resumes from a position in its stored format", () => {
@@ -73,14 +73,14 @@ describe("ChangeLog", () => {
     ]);
   });
 
-  it("rejects every other history before its position", () => {
+  it("rejects every other history before its position", async () => {
     const history = fc.array(fc.nat(1), { minLength: 4, maxLength: 4 });
     const property = fc.property(history, history, (first, second) => {
       fc.pre([...first, ...second].includes(1));
       const { position } = read(START, 0n, messagesOf(first, 0n));
       expect(() => read(position, 0n, messagesOf(second, 0n, 1))).toThrow("as after a restore");
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });
 

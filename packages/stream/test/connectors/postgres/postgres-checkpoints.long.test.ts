@@ -106,7 +106,7 @@ describe.skipIf(missing !== "")(`postgresCheckpoints${missing}`, { timeout: 60_0
       next: fc.constantFrom("continue", "restart", "new process"),
     });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fault, { minLength: 2, maxLength: 4 }),
         fc.integer({ min: 2, max: 6 }),
         async (faults, maxLayers) => {
@@ -159,7 +159,7 @@ describe.skipIf(missing !== "")(`postgresCheckpoints${missing}`, { timeout: 60_0
     const flip = `UPDATE ${CHUNKS} SET bytes = set_byte(bytes, $3 % length(bytes), get_byte(bytes, $3 % length(bytes)) # 64)`;
     const files = fc.constantFrom("checkpoint-3", "layer-3");
     await fc.assert(
-      fc.asyncProperty(fc.boolean(), files, fc.option(fc.nat()), async (isCommitted, file, at) => {
+      fc.property(fc.boolean(), files, fc.option(fc.nat()), async (isCommitted, file, at) => {
         const name = newName();
         const { store, save } = await takeOver(name);
         for (const id of [1, 2, 3]) await save(id);

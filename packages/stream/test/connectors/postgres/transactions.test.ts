@@ -70,7 +70,7 @@ describe("writeNamed", () => {
   it("names the first rejected record in a short message", async () => {
     const records = fc.array(fc.nat(9), { minLength: 1, maxLength: 40 });
     await fc.assert(
-      fc.asyncProperty(records, async (numbers) => {
+      fc.property(records, async (numbers) => {
         const first = numbers.indexOf(7);
         const written = writeNamed(client, numbers, async (_, some) => {
           if (some.includes(7)) throw serverError("22021", "invalid".repeat(1_000));

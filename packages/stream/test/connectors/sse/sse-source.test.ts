@@ -97,7 +97,7 @@ describe("sseSource", () => {
       return { found, last };
     };
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(line, { maxLength: 12 }),
         fc.constantFrom("\r", "\n", "\r\n"),
         async (lines, end) => {
@@ -113,7 +113,7 @@ describe("sseSource", () => {
   it("reads each event once and in order when connections break at any byte", async () => {
     const cut = fc.integer({ min: 16, max: 70 });
     await fc.assert(
-      fc.asyncProperty(fc.array(cut, { minLength: 10, maxLength: 10 }), async (cuts) => {
+      fc.property(fc.array(cut, { minLength: 10, maxLength: 10 }), async (cuts) => {
         await using server = await EventServer.start(
           letters(() => cuts[server.requests.length % 10] as number),
         );

@@ -96,7 +96,7 @@ describe("linesSource", () => {
       .string({ unit: "grapheme", maxLength: 6 })
       .filter((text) => !/[\r\n]/.test(text));
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(line, { maxLength: 8 }),
         fc.array(fc.nat(60), { maxLength: 8 }),
         async (lines, cuts) => {
