@@ -3,7 +3,7 @@ import { getEventListeners } from "node:events";
 import { seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import axios from "axios";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import {
   createLoadBalancer,
   type LoadBalancer,

@@ -80,8 +80,10 @@ export const rows: Rows = {
       async prepare(lab) {
         const { kv } = await startStore(lab, ["a"]);
         await fill(kv, times(4, LARGEST));
-        return async () =>
-          Promise.all([Readable.from(await kv.exportFrom(0)).toArray(), sizesOf(scan(kv, ITEMS))]);
+        return async () => {
+          const exported = Readable.from(await kv.exportFrom(0));
+          return Promise.all([exported.toArray(), sizesOf(scan(kv, ITEMS))]);
+        };
       },
     },
     {

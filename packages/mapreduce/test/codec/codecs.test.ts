@@ -68,7 +68,7 @@ describe("an ordered codec round-trips its values, and its bytes sort in the sam
     prove(descending(bytes), manyZeros, (left, right) => byItems(byNumber)([...right], [...left])));
   it("a tuple, by its first part, then its second and so on", () => {
     const parts = fc.tuple(manyZeros, anyNumber, anyText, manyZeros);
-    prove(tuple(bytes, float64, utf8, bytes), parts, (left, right) => {
+    return prove(tuple(bytes, float64, utf8, bytes), parts, (left, right) => {
       return (
         Buffer.compare(left[0], right[0]) ||
         byNumber(left[1], right[1]) ||
@@ -80,7 +80,7 @@ describe("an ordered codec round-trips its values, and its bytes sort in the sam
   it("a tuple in a tuple, one part descending", () => {
     const parts = fc.tuple(fc.tuple(manyZeros, anyInt), anyUint);
     const codec = tuple(tuple(bytes, descending(int)), uint);
-    prove<[[Uint8Array, number], number]>(codec, parts, (left, right) => {
+    return prove<[[Uint8Array, number], number]>(codec, parts, (left, right) => {
       return (
         Buffer.compare(left[0][0], right[0][0]) ||
         byNumber(right[0][1], left[0][1]) ||
