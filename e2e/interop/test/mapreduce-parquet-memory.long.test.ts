@@ -9,7 +9,7 @@ const SMALLEST_HEAP = { workers: 1, memoryBytes: 104 * 2 ** 20 };
 it.each([
   ["short strings", 1e6, "'user-' || i", ""],
   ["long strings", 5_000, "repeat('x', 20000) || i", ""],
-  ["lists", 2_000, "list_transform(range(500), n -> i || '-' || n)", ""],
+  ["lists", 2_000, "list_transform(range(500), lambda n: i || '-' || n)", ""],
   ["a large dictionary", 8e5, "'user-' || i", ", DICTIONARY_SIZE_LIMIT 1000000"],
 ])("the smallest heap reads one huge page of %s", async (_, rows, value, settings) => {
   const input = `${newPath()}.parquet`;

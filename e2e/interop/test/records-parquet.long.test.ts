@@ -24,7 +24,7 @@ const MIXED = `
   SELECT i::INTEGER AS id, '城市 "' || i % 7 || chr(10) AS city, i / 8 AS ratio, i % 2 = 0 AS even,
     CASE WHEN i % 5 > 0 THEN (i / 100)::DECIMAL(9, 2) END AS price,
     DATE '1969-12-01' + (i % 90)::INTEGER AS day,
-    CASE WHEN i % 3 > 0 THEN list_transform(range(i % 4), x -> nullif(x, 1)) END AS tags,
+    CASE WHEN i % 3 > 0 THEN list_transform(range(i % 4), lambda x: nullif(x, 1)) END AS tags,
     CASE WHEN i % 4 > 0 THEN { 'a': i, 'b': [{ 'c': (-i / 10)::DECIMAL(15, 1) }] } END AS nested,
     MAP { 'k' || i % 3: (i / 4)::DECIMAL(12, 2) } AS prices
   FROM range(1, 5001) AS t(i)`;

@@ -1,4 +1,4 @@
-import { listTransactionsV0 } from "@platformatic/kafka";
+import { listTransactionsV0 } from "@platformatic/kafka/apis";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { kafkaSink, type KafkaSinkOptions } from "../../../src/connectors/kafka/index.ts";
 import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
