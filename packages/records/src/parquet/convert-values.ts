@@ -46,6 +46,8 @@ export function withoutLossyAnnotation(element: SchemaElement): SchemaElement {
 /** Converts the decoded physical values of a page to their logical type, such as a date or text. */
 export function convertValues(values: DecodedArray, decoder: ColumnDecoder): DecodedArray {
   if (decoder.element.type === "INT96") return values; // They are already formatted.
+  // hyparquet leaves a UUID as bytes unless the column has a fixed length.
+  if (annotationOf(decoder.element) === "UUID") return (values as Uint8Array[]).map(formatUuid);
   const precision = timestampPrecision(decoder.element);
   if (precision === undefined) return convert(values, decoder);
   const texts: string[] = [];

@@ -4,7 +4,6 @@
  * value therefore gets an alias: a non-enumerable property with the group's name and contents.
  */
 import type { SchemaTree } from "hyparquet";
-import { isListLike, isMapLike } from "hyparquet/src/schema.js";
 import { type Collection, collectionOf } from "./collections.ts";
 
 /** Adds the properties within a parsed value. */
@@ -33,7 +32,7 @@ function valueAliases(node: SchemaTree): AddAliases | undefined {
   }
   const { group, item } = collection;
   const addToItems = inEach(item ? fieldAliases(item) : valueAliases(group));
-  if (isListLike(node) || isMapLike(node)) return addToItems;
+  if (hasCommonLayout(node, group)) return addToItems;
   const { name } = group.element;
   return ifObject((value) => {
     addToItems?.(value);
@@ -41,6 +40,13 @@ function valueAliases(node: SchemaTree): AddAliases | undefined {
     const alias = { value: groupsOf(collection, value), writable: true, configurable: true };
     Object.defineProperty(value, name, alias);
   });
+}
+
+/** Whether a list or map has a layout that needs no alias. */
+function hasCommonLayout({ element }: SchemaTree, { children }: SchemaTree): boolean {
+  if (element.converted_type === "LIST") return children.length <= 1;
+  const isPair = children.every((child) => child.element.repetition_type !== "REPEATED");
+  return element.converted_type === "MAP" && children.length === 2 && isPair;
 }
 
 function groupsOf({ kind, group, item }: Collection, value: Record<string, unknown>): unknown {
