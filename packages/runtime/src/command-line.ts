@@ -85,9 +85,11 @@ async function needsTranspiling(url: string, error: unknown): Promise<boolean> {
  * therefore throws "linked" only if linking succeeded, and before the user's code can run.
  */
 async function canLink(url: string): Promise<boolean> {
-  const probe = `import "data:text/javascript,throw 'linked'"; import ${JSON.stringify(url)};`;
+  // Node.js writes to standard error if a module throws a value that is not an error.
+  const probe = `import "data:text/javascript,throw Error('linked')"; import ${JSON.stringify(url)};`;
   const probeUrl = `data:text/javascript,${encodeURIComponent(probe)}`;
-  return (await importNatively(probeUrl).catch((thrown: unknown) => thrown)) === "linked";
+  const thrown = await importNatively(probeUrl).catch((error: unknown) => error);
+  return (thrown as Error).message === "linked";
 }
 
 /** Escapes control characters other than tab, so that data cannot send commands to the terminal. */
