@@ -201,7 +201,7 @@ async function endToEnd({ port }: StartedServer, topic: string, count: number): 
   const found = /Avg latency: ([\d.]+).*50th = (\d+), 99th = (\d+)/s;
   const [value, p50Ms, p99Ms] = await run(
     "EndToEndLatency",
-    `127.0.0.1:${port} ${topic} ${count} all 100`,
+    `--bootstrap-server 127.0.0.1:${port} --topic ${topic} --num-records ${count} --producer-acks all --record-size 100`,
     found,
   );
   return { value: value!, p50Ms: p50Ms!, p99Ms: p99Ms! };

@@ -10,7 +10,7 @@ import { emitWarning } from "./emit-warning.ts";
 type Peer = "@platformatic/kafka" | "hyparquet-writer" | "lmdb" | "undici" | "ws";
 
 const SUPPORTED: Readonly<Record<Peer, readonly [lowest: string, below: string]>> = {
-  "@platformatic/kafka": ["1.35", "3"],
+  "@platformatic/kafka": ["2.20", "3"],
   "hyparquet-writer": ["0.17", "0.18"],
   lmdb: ["3.5", "4"],
   undici: ["8", "9"],

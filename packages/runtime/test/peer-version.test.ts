@@ -19,9 +19,8 @@ function warningsWith(peer, version) {
 
 describe("an optional peer", () => {
   it.each([
-    ["@platformatic/kafka", "1.35.0"],
-    ["@platformatic/kafka", "2.15.0"],
-    ["@platformatic/kafka", "1.100.0"],
+    ["@platformatic/kafka", "2.20.0"],
+    ["@platformatic/kafka", "2.100.0"],
     ["hyparquet-writer", "0.17.9"],
     ["undici", "8.0.0-rc.1"],
   ])("%s %s is accepted silently", (peer, version) => {
@@ -29,7 +28,7 @@ describe("an optional peer", () => {
   });
 
   it.each([
-    ["@platformatic/kafka", "1.4.0", ">=1.35 <3"],
+    ["@platformatic/kafka", "2.4.0", ">=2.20 <3"],
     ["hyparquet-writer", "0.18.0", ">=0.17 <0.18"],
     ["undici", "7.16.0", ">=8 <9"],
     ["ws", "9.0.0", ">=8.12 <9"],

@@ -1,4 +1,5 @@
-import { createAPI, fetchV13, type Reader, ResponseError } from "@platformatic/kafka";
+import { createAPI, type Reader, ResponseError } from "@platformatic/kafka";
+import { fetchV13 } from "@platformatic/kafka/apis";
 import { batchesIn, type RecordBatch } from "./kafka-record.ts";
 import type { AbortedTransaction } from "./read-committed.ts";
 

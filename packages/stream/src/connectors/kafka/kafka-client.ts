@@ -3,8 +3,8 @@ import {
   type ClusterTopicMetadata,
   type Connection,
   FindCoordinatorKeyTypes,
-  findCoordinatorV4,
 } from "@platformatic/kafka";
+import { findCoordinatorV4 } from "@platformatic/kafka/apis";
 import { Backoff, type Clock, pause, systemClock } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../stream-error.ts";

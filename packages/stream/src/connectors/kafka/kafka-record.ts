@@ -1,4 +1,4 @@
-import { compressionsAlgorithms, compressionsAlgorithmsByBitmask } from "@platformatic/kafka";
+import { compressionsAlgorithmsByBitmask } from "@platformatic/kafka";
 import type { LogBatch } from "./read-committed.ts";
 
 /** A record read from Kafka. Its buffers are shared, so copy any that you keep after `decode`. */
@@ -110,28 +110,3 @@ class Fields {
     return length < 0 ? null : this.#body.subarray(this.at, (this.at += length));
   }
 }
-
-/** The header of snappy-java's framing is these 8 magic bytes, followed by two version numbers. */
-const XERIAL = Buffer.from("\x82SNAPPY\0", "latin1");
-const XERIAL_HEADER_BYTES = 16;
-
-const { snappy } = compressionsAlgorithms;
-const uncompressBlock = snappy.decompressSync;
-
-/**
- * Java producers and brokers write snappy as length-prefixed blocks. The client library reads only
- * a single unframed block, and patching its codec table is the only way to extend it.
- */
-Object.assign(snappy, {
-  decompressSync: (data: Parameters<typeof uncompressBlock>[0]): Buffer => {
-    const bytes = Buffer.isBuffer(data) ? data : data.buffer;
-    if (!bytes.subarray(0, XERIAL.length).equals(XERIAL)) return uncompressBlock(bytes);
-    const blocks: Buffer[] = [];
-    for (let at = XERIAL_HEADER_BYTES; at < bytes.length;) {
-      const from = at + 4;
-      at = from + bytes.readInt32BE(at);
-      blocks.push(uncompressBlock(bytes.subarray(from, at)));
-    }
-    return Buffer.concat(blocks);
-  },
-});

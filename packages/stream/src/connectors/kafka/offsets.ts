@@ -1,11 +1,5 @@
-import {
-  createAPI,
-  listOffsetsV7,
-  offsetCommitV8,
-  offsetFetchV8,
-  ResponseError,
-  Writer,
-} from "@platformatic/kafka";
+import { createAPI, ResponseError, Writer } from "@platformatic/kafka";
+import { listOffsetsV7, offsetCommitV8, offsetFetchV8 } from "@platformatic/kafka/apis";
 import type { KafkaClient } from "./kafka-client.ts";
 
 export interface TopicPartition {
@@ -123,7 +117,7 @@ export async function commitLastingOffset(
 
 const OFFSET_COMMIT_API_KEY = 8;
 
-/** OffsetCommit version 4 for one partition. The client library starts at version 8. */
+/** OffsetCommit version 4 for one partition. The client library's request has no retention. */
 const lastingCommit = createAPI<[string, TopicPartition, CommittedOffset, number], void>(
   OFFSET_COMMIT_API_KEY,
   4,

@@ -4,9 +4,9 @@ import {
   crc32c,
   createAPI,
   IS_TRANSACTIONAL,
-  produceV9,
   Writer,
 } from "@platformatic/kafka";
+import { produceV9 } from "@platformatic/kafka/apis";
 import { HEADER_BYTES, LENGTH_END } from "./kafka-record.ts";
 
 /** A record with its partition. */

@@ -1,11 +1,10 @@
+import { type CompressionAlgorithmValue, ResponseError } from "@platformatic/kafka";
 import {
   addOffsetsToTxnV3,
   addPartitionsToTxnV3,
-  type CompressionAlgorithmValue,
   type produceV9,
-  ResponseError,
   txnOffsetCommitV3,
-} from "@platformatic/kafka";
+} from "@platformatic/kafka/apis";
 import { StreamError } from "../../stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import { offsetsByTopic, type TopicPartition } from "./offsets.ts";

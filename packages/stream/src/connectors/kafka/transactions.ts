@@ -1,4 +1,4 @@
-import { endTxnV3, initProducerIdV3, listTransactionsV0 } from "@platformatic/kafka";
+import { endTxnV3, initProducerIdV3, listTransactionsV0 } from "@platformatic/kafka/apis";
 import { StreamError } from "../../stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 

@@ -136,7 +136,7 @@ export async function* eventsOf(
     for (const block of blocksOf(text)) {
       const before = events.length;
       if (!tooLarge) parser.feed(block);
-      // The parser does not report an ID that has no data.
+      // Unlike `onId`, this also finds the ID of an event that is skipped.
       const event = events[before];
       id = event ? event.id : (lastIdIn(block) ?? id);
       if (!block.endsWith("\n\n") && block !== "\n") continue;

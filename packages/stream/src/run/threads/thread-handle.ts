@@ -29,10 +29,10 @@ export class ThreadHandle implements SubtaskHandle {
   readonly #clock: Clock;
   readonly #events: SubtaskEvents;
   readonly #logs: ThreadLogs;
-  readonly #starting: Waiter<void> = new Waiter();
-  readonly #closing: Waiter<void> = new Waiter();
-  readonly #committing = new Map<number, Waiter<void>>();
-  #measuring: Waiter<SubtaskMetrics> | undefined;
+  readonly #starting = createWaiter<void>();
+  readonly #closing = createWaiter<void>();
+  readonly #committing = new Map<number, PromiseWithResolvers<void>>();
+  #measuring: PromiseWithResolvers<SubtaskMetrics> | undefined;
   #isClosed = false;
   #hasExited = false;
 
@@ -76,7 +76,7 @@ export class ThreadHandle implements SubtaskHandle {
   }
 
   commit(id: number): Promise<void> {
-    const waiter = new Waiter<void>();
+    const waiter = createWaiter<void>();
     this.#committing.set(id, waiter);
     this.#send({ kind: "commit", id });
     return waiter.promise;
@@ -84,7 +84,7 @@ export class ThreadHandle implements SubtaskHandle {
 
   metrics(): Promise<SubtaskMetrics> {
     if (!this.#measuring) {
-      this.#measuring = new Waiter();
+      this.#measuring = createWaiter();
       this.#send({ kind: "metrics" });
     }
     return this.#measuring.promise;
@@ -159,16 +159,8 @@ function toSentLayer({ id, operators }: StoredLayer): SentLayer {
 }
 
 /** A promise that is settled from outside. An unobserved rejection is ignored. */
-class Waiter<T> {
-  readonly promise: Promise<T>;
-  resolve: (value: T) => void = () => {};
-  reject: (error: unknown) => void = () => {};
-
-  constructor() {
-    this.promise = new Promise<T>((resolve, reject) => {
-      this.resolve = resolve;
-      this.reject = reject;
-    });
-    this.promise.catch(() => {});
-  }
+function createWaiter<T>(): PromiseWithResolvers<T> {
+  const waiter = Promise.withResolvers<T>();
+  waiter.promise.catch(() => {});
+  return waiter;
 }

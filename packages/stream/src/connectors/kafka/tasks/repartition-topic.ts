@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { deleteRecordsV2 } from "@platformatic/kafka";
+import { deleteRecordsV2 } from "@platformatic/kafka/apis";
 import type { Clock } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import type { Batch, Sink, Source, SourceContext, SourceReader } from "../../../connector.ts";
