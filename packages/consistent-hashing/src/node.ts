@@ -37,8 +37,6 @@ export interface NodeInfo {
   readonly zone?: string;
 }
 
-const LONE_SURROGATE = /\p{Surrogate}/u;
-
 /** These rules only detect unknown keys. `nodeInfo` checks the values, with distinct codes. */
 const NODE_KEYS: OptionRules<Partial<NodeSpec>> = {
   name: is.anything,
@@ -102,7 +100,7 @@ export function checkedName(name: unknown): string {
         `not ${describeValue(name)}`,
     );
   }
-  if (LONE_SURROGATE.test(name)) {
+  if (!name.isWellFormed()) {
     throw invalidNode(`a node name must be well-formed Unicode, not ${describeValue(name)}`);
   }
   return name;

@@ -289,8 +289,7 @@ export class LeaderlessClient {
   ): Promise<{ readonly responses: From<Response>[]; readonly failure: string | undefined }> {
     const responses: From<Response>[] = [];
     let failure: string | undefined;
-    let onQuorum = (): void => {};
-    const quorum = new Promise<void>((resolve) => (onQuorum = resolve));
+    const { promise: quorum, resolve: onQuorum } = Promise.withResolvers<void>();
     const requests = nodes.map(async (node) => {
       try {
         responses.push({ ...(await request(node)), node });

@@ -101,8 +101,7 @@ export class RequestHandler {
     const rejection = value && this.#checkLimits(change);
     if (rejection) return rejection;
     let durable = 0;
-    let onEnough = (): void => {};
-    const enough = new Promise<void>((resolve) => (onEnough = resolve));
+    const { promise: enough, resolve: onEnough } = Promise.withResolvers<void>();
     const count = (): void => {
       if (++durable >= copies) onEnough();
     };

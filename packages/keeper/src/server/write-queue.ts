@@ -125,8 +125,8 @@ export class WriteQueue {
       const number = applied?.batches ?? 0;
       const entry = encodeEntry({ kind: "batch", origin, number, id, timeMs, operations });
       const timeoutMs = ATTEMPT_MS * Math.ceil(entry.length / BYTES_PER_ATTEMPT);
-      let wake!: () => void;
-      const woken = new Promise<void>((resolve) => (wake = this.#wake = resolve));
+      const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
+      this.#wake = wake;
       void this.#log.propose(entry, { forward: true, timeoutMs }).then(({ kind }) => {
         if (kind !== "committed" && !this.#isStopped) clock.setTimer(RETRY_MS, wake);
       });

@@ -56,7 +56,7 @@ const KEYS_PER_FINISH = Math.floor((MAX_OPERATIONS - 1) / 2);
 const RESERVED = [LOCKS, PREPARED, DECISIONS];
 const WELL_FORMED: Rule = {
   expected: "a string without a lone surrogate, which UTF-8 cannot encode",
-  accepts: (text) => !/\p{Surrogate}/u.test(text as string),
+  accepts: (text) => (text as string).isWellFormed(),
 };
 const WRITABLE_KEY: Rule = {
   expected: "outside transactions/locks/, transactions/prepared/ and transactions/decisions/",

@@ -45,7 +45,6 @@ const NO_OPTIONS: CallOptions = {};
 const TICKS_PER_RETRANSMIT = 4;
 const MAX_BYTES_PER_CHARACTER = 3;
 const ENCODER = new TextEncoder();
-const LONE_SURROGATE = /\p{Surrogate}/u;
 
 interface Dependencies {
   readonly transport: Transport;
@@ -369,7 +368,7 @@ export class DrivenRegisterNode implements RegisterNode {
     const isShort =
       key.length * MAX_BYTES_PER_CHARACTER <= maxKeyBytes ||
       ENCODER.encode(key).length <= maxKeyBytes;
-    if (key !== "" && isShort && !LONE_SURROGATE.test(key)) return key;
+    if (key !== "" && isShort && key.isWellFormed()) return key;
     const rule = `key must be a well-formed string of 1 to ${maxKeyBytes} bytes in UTF-8`;
     throw new PaxosError("invalid-option", `${rule}, not ${describeValue(key)}`);
   }

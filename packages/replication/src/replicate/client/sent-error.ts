@@ -1,5 +1,4 @@
 /** Converts the error of an action or a query to storable values, and back. */
-import { types } from "node:util";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
 import { ValueCopier } from "../state/value-copier.ts";
@@ -33,7 +32,7 @@ const MAX_DETAIL_BYTES = 64 * 1024;
 const MAX_STACK_LENGTH = MAX_DETAIL_BYTES / 8;
 
 export function isError(value: unknown): value is Error {
-  return types.isNativeError(value) || attempt(() => value instanceof Error) === true;
+  return Error.isError(value) || attempt(() => value instanceof Error) === true;
 }
 
 /** Returns the parts of an error that are always sent. */
