@@ -4,6 +4,7 @@ import { createMemoryStore } from "@quorate/distributed-lock/memory";
 import { connectKv, startKvNode } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
 import { connect as connectClient, replicate } from "@quorate/raft";
+import { systemClock } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createTcpTransport } from "@quorate/transport/tcp";
 import { expect, it, onTestFinished } from "vitest";
@@ -129,6 +130,21 @@ it("replicated calls that share a batch each have their phases, and the action n
   expect(sdk.named("inside").map((span) => span.parentSpanContext)).toEqual(
     Array(10).fill(undefined),
   );
+});
+
+it("the time for which an action runs counts as applying it", async () => {
+  const sdk = startSdk();
+  let skippedMs = 0;
+  const clock = Object.create(systemClock, { now: { value: () => systemClock.now() + skippedMs } });
+  const slow = { state: {}, actions: { work: () => (skippedMs += 50) } };
+  await using node = await replicate(
+    { ...slow, directory: "/data", listen: "127.0.0.1:0", serveClients: true },
+    { fileSystem: new MemoryFileSystem(), clock },
+  );
+  await using client = await connectClient({ nodes: node.address });
+  for (const caller of [node, client]) await sdk.request(() => caller.actions.work());
+  for (const [{ attributes }] of [sdk.named("action work"), sdk.named("serve work")])
+    expect(attributes["quorate.write.apply_ms"]).toBeGreaterThanOrEqual(50);
 });
 
 it("a client's calls that share a batch each continue on the node, and a query has a span", async () => {

@@ -13,10 +13,15 @@ export class WriteTiming {
     this.#phaseStartMs = clock.now();
   }
 
-  /** Ends a phase, and starts the next. The time of a phase that is repeated adds up. */
-  end(phase: keyof WritePhases): void {
+  /**
+   * Ends a phase, and starts the next. The time of a phase that is repeated adds up.
+   *
+   * @param runMs The part of the phase in which actions ran, which counts toward the next phase.
+   */
+  end(phase: keyof WritePhases, runMs = 0): void {
     const nowMs = this.#clock.now();
-    this.#phases[phase] = (this.#phases[phase] ?? 0) + nowMs - this.#phaseStartMs;
-    this.#phaseStartMs = nowMs;
+    const endMs = Math.max(this.#phaseStartMs, nowMs - runMs);
+    this.#phases[phase] = (this.#phases[phase] ?? 0) + endMs - this.#phaseStartMs;
+    this.#phaseStartMs = endMs;
   }
 }

@@ -3,15 +3,24 @@ import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import type { WritePhases } from "@quorate/runtime/tracing";
 import { batchTraces } from "@quorate/transport/internal";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
+import type { Submission } from "../submission.ts";
 import type { CallsRequest, Reply } from "./protocol.ts";
 
 export const SERVED: OperationChannel<"replicate:serve"> = new OperationChannel("replicate:serve");
+
+type BatchId = Pick<Submission, "caller" | "sequence">;
+
+interface TracedAttempt {
+  readonly sequence: number;
+  readonly timing: WriteTiming;
+  submission?: Submission;
+}
 
 /** Publishes each call in a client's batch as an operation in the trace of its caller. */
 export class ServedCalls {
   readonly #clock: Clock;
   /** The latest attempt of each client that has one in flight. */
-  readonly #attempts = new Map<string, { sequence: number; timing: WriteTiming }>();
+  readonly #attempts = new Map<string, TracedAttempt>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -44,9 +53,27 @@ export class ServedCalls {
     }
   }
 
-  endPhase(caller: string, sequence: number, phase: keyof WritePhases): void {
-    if (!SERVED.hasSubscribers) return;
+  /** Ends the batch's time in the queue. */
+  submitted(submission: Submission): void {
+    const attempt = this.#attemptOf(submission);
+    if (!attempt) return;
+    attempt.submission = submission;
+    attempt.timing.end("queueMs");
+  }
+
+  /** Reports that the local replica is about to apply the batch. */
+  applying(batch: BatchId): void {
+    const attempt = this.#attemptOf(batch);
+    attempt?.timing.end("replicationMs", attempt.submission?.firstRunMs);
+  }
+
+  applied(batch: BatchId): void {
+    this.#attemptOf(batch)?.timing.end("applyMs");
+  }
+
+  #attemptOf({ caller, sequence }: BatchId): TracedAttempt | undefined {
+    if (!SERVED.hasSubscribers) return undefined;
     const attempt = this.#attempts.get(caller);
-    if (attempt?.sequence === sequence) attempt.timing.end(phase);
+    return attempt?.sequence === sequence ? attempt : undefined;
   }
 }
