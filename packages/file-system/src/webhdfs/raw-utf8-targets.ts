@@ -29,7 +29,7 @@ export function createUtf8Server(options: ServerOptions): Server {
     encoders.set(socket, encoder);
     // The server's own listener has run, so the parser is the socket's only reader.
     const parsers = socket.listeners("data");
-    socket.removeAllListeners("data").on("data", (chunk: Buffer) => {
+    socket.removeAllListeners("data").on("data", (chunk) => {
       const encoded = encoder.encode(chunk);
       for (const parse of parsers) parse.call(socket, encoded);
     });
@@ -46,7 +46,7 @@ class RequestLineEncoder {
     this.#request = request;
   }
 
-  encode(chunk: Buffer): Buffer {
+  encode(chunk: Buffer<ArrayBuffer>): Buffer<ArrayBuffer> {
     if (this.#request?.complete) {
       this.#request = undefined;
       this.#isInRequestLine = true;
