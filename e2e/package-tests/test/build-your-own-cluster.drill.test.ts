@@ -35,10 +35,11 @@ const repeated = (commands, output) => command(commands, output, "sh repeat");
 /** Continues step 8: it is backed up before its last command, and restored into a new cluster. */
 function withRestore(markdown) {
   const commands = instructionsIn(markdown).flatMap((each) => each.commands ?? []);
-  const start = commands.find((each) => each.includes("start.sh node"));
   const stop = commands.at(-1);
   const backup = (verb) =>
     command(`node app.ts backup ${verb} backups --config cluster.toml >&2; echo $?`, "0");
+  const start = (machine, ...process) =>
+    command(`ssh 10.0.0.${machine} sh hotels/start.sh ${process.join(" ")}`);
   const book = (path, result) =>
     repeated(`call -X PUT https://10.0.0.2:7302/book/${path}`, JSON.stringify({ result }));
   const counts = (rooms) => {
@@ -50,12 +51,15 @@ function withRestore(markdown) {
     backup("create"),
     command(stop),
     repeated('ps -o stat= -p "$(cat machines/*/hotels/*.pid | paste -sd,)" | grep -v Z'),
-    command("rm -r machines/*/hotels/data"),
-    command(start),
-    counts({}),
-    // The stream must have a checkpoint of the empty cluster.
-    repeated("ls machines/10.0.0.3/hotels/data/a1/checkpoints | grep -c -m 1 ^checkpoint", "1"),
+    // Only the nodes lose their data, so the stream still has checkpoints of the old cluster.
+    command("rm -r machines/*/hotels/data/n[123]"),
+    ...[1, 2, 3].map((machine) => start(machine, "node", `n${machine}`)),
+    start(2, "gateway", "g2"),
+    repeated("grep -c 'the gateway listens' machines/10.0.0.2/hotels/g2.log", "2"),
     backup("restore"),
+    start(2, "bookings", "b2"),
+    start(2, "mailer", "m2"),
+    start(3, "analytics", "a1"),
     book("ritz/101/bob", "taken"),
     book("ritz/102/cy", "booked"),
     counts({ plaza: 1, ritz: 2 }),

@@ -47,13 +47,11 @@ describe("a restore of live counts and a cleaner that writes", { timeout: 600_00
     const names = await readdir(join(inn.directory, "data"));
     expect(names.filter((name) => name.includes("restore"))).toEqual(["counts.before-restore-1"]);
 
-    // The stream already runs, and has checkpoints of the empty cluster.
+    // A service that writes nothing may already run. A stream may not, as its sink claims a prefix.
     await loseNodes();
-    await rm(join(inn.directory, "data", "counts"), { recursive: true });
-    await inn.start(...NODES, "g1", "d1", "counts");
-    const checkpoints = () => readdir(join(inn.directory, "data", "counts", "checkpoints"));
-    await expect.poll(checkpoints, SOON).toContainEqual(expect.stringContaining("checkpoint-"));
+    await inn.start(...NODES, "g1", "d1");
     expect(await inn.backup("restore")).toContain("rooms: restored");
+    await inn.start("counts");
     await book(inn, 41, 43);
   });
 
