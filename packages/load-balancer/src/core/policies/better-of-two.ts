@@ -5,7 +5,7 @@ import { WeightedRandomChooser } from "./random.ts";
 
 /**
  * Samples two candidates by weight and picks the cheaper one, or the first in a tie, in O(1). See
- * `FullScan` for why the cost is a method.
+ * `FullScan` for why the comparison is a method.
  */
 export abstract class BetterOfTwo implements Chooser {
   readonly #sampler: WeightedRandomChooser;
@@ -14,7 +14,8 @@ export abstract class BetterOfTwo implements Chooser {
     this.#sampler = new WeightedRandomChooser(fleet, random);
   }
 
-  protected abstract costOf(slot: number, nowMs: number): number;
+  /** Returns no cost, because V8 boxes a fraction that a call returns unless it is inlined. */
+  protected abstract isCheaper(slot: number, than: number, nowMs: number): boolean;
 
   update(candidates: Candidates): void {
     this.#sampler.update(candidates);
@@ -23,6 +24,6 @@ export abstract class BetterOfTwo implements Chooser {
   pick(nowMs: number): number {
     const one = this.#sampler.pick();
     const other = this.#sampler.another(one);
-    return this.costOf(other, nowMs) < this.costOf(one, nowMs) ? other : one;
+    return this.isCheaper(other, one, nowMs) ? other : one;
   }
 }

@@ -71,8 +71,8 @@ class TwoChoicesChooser extends BetterOfTwo {
     this.#bias = bias;
   }
 
-  protected override costOf(slot: number): number {
-    return requestCost(this.#fleet, slot, this.#bias);
+  protected override isCheaper(slot: number, than: number): boolean {
+    return requestCost(this.#fleet, slot, this.#bias) < requestCost(this.#fleet, than, this.#bias);
   }
 }
 

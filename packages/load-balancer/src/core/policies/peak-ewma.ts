@@ -39,7 +39,18 @@ class PeakEwmaChooser extends BetterOfTwo {
     this.#estimates = estimates;
   }
 
-  protected override costOf(slot: number, nowMs: number): number {
+  protected override isCheaper(slot: number, than: number, nowMs: number): boolean {
+    let cost = 0;
+    let otherCost = 0;
+    // A loop, because V8 has the budget to inline `#costOf` only once.
+    for (let turn = 0; turn < 2; turn++) {
+      cost = otherCost;
+      otherCost = this.#costOf(turn === 0 ? slot : than, nowMs);
+    }
+    return cost < otherCost;
+  }
+
+  #costOf(slot: number, nowMs: number): number {
     const inFlight = this.#fleet.inFlight[slot] as number;
     const estimateMs = this.#estimates.decayedMs(slot, nowMs);
     return estimateMs === 0 ? inFlight * UNKNOWN_MS : estimateMs * (inFlight + 1);
