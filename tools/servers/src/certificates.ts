@@ -1,5 +1,11 @@
+// The same library as in `cluster`, because two major versions of it fail in one thread.
+import "reflect-metadata"; // oxlint-disable-line import/no-unassigned-import
+import { KeyObject, type webcrypto } from "node:crypto";
 import { isIP } from "node:net";
-import { generate } from "selfsigned";
+import * as x509 from "@peculiar/x509";
+
+const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+const YEAR_MS = 365 * 86_400_000;
 
 /** TLS credentials in PEM format. */
 export interface TestCertificate {
@@ -11,6 +17,12 @@ export interface TestCertificate {
 interface Validity {
   readonly from: Date;
   readonly to: Date;
+}
+
+interface Identity {
+  readonly commonName: string;
+  readonly cert: string;
+  readonly key: webcrypto.CryptoKey;
 }
 
 /** A throwaway certificate authority for one test. */
@@ -33,44 +45,48 @@ export function createAuthority(validity?: Validity): Promise<TestAuthority> {
 async function authority(
   commonName: string,
   period?: Validity,
-  parent?: { key: string; cert: string; root: string; chain: string },
+  parent?: Identity & { readonly root: string; readonly chain: string },
 ): Promise<TestAuthority> {
-  const ca = await generate([{ name: "commonName", value: commonName }], {
-    ...(period && { notBeforeDate: period.from, notAfterDate: period.to }),
-    ...(parent && { ca: parent }),
-    keyType: "ec",
-    algorithm: "sha256",
-    extensions: [
-      { name: "basicConstraints", cA: true, critical: true },
-      { name: "keyUsage", keyCertSign: true, digitalSignature: true, critical: true },
-    ],
-  });
+  const { keyCertSign, digitalSignature } = x509.KeyUsageFlags;
+  const ca = await generate(commonName, period, parent, [
+    new x509.BasicConstraintsExtension(true, undefined, true),
+    new x509.KeyUsagesExtension(keyCertSign | digitalSignature, true),
+  ]);
   const root = parent?.root ?? ca.cert;
   const chain = parent ? `\n${ca.cert}${parent.chain}` : "";
   return {
     intermediate: (validity) =>
-      authority(`intermediate of ${commonName}`, validity, {
-        key: ca.private,
-        cert: ca.cert,
-        root,
-        chain,
-      }),
+      authority(`intermediate of ${commonName}`, validity, { ...ca, root, chain }),
     async issue(name, validity, usage) {
-      const node = await generate([{ name: "commonName", value: name }], {
-        keyType: "ec",
-        algorithm: "sha256",
-        ...(validity && { notBeforeDate: validity.from, notAfterDate: validity.to }),
-        ca: { key: ca.private, cert: ca.cert },
-        extensions: [
-          { name: "subjectAltName", altNames: [subject(name)] },
-          ...(usage ? [{ name: "extKeyUsage" as const, [usage]: true }] : []),
-        ],
-      });
-      return { ca: root, cert: node.cert + chain, key: node.private };
+      const node = await generate(name, validity, ca, [
+        new x509.SubjectAlternativeNameExtension([
+          { type: isIP(name) ? "ip" : "dns", value: name },
+        ]),
+        ...(usage ? [new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage[usage]])] : []),
+      ]);
+      const key = KeyObject.from(node.key).export({ type: "pkcs8", format: "pem" });
+      return { ca: root, cert: node.cert + chain, key: String(key) };
     },
   };
 }
 
-function subject(name: string): { type: 2; value: string } | { type: 7; ip: string } {
-  return isIP(name) ? { type: 7, ip: name } : { type: 2, value: name };
+/** Creates a key and its certificate, which is self-signed without an `issuer`. */
+async function generate(
+  commonName: string,
+  validity: Validity | undefined,
+  issuer: Identity | undefined,
+  extensions: x509.Extension[],
+): Promise<Identity> {
+  const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+  const certificate = await x509.X509CertificateGenerator.create({
+    subject: [{ CN: [commonName] }],
+    issuer: [{ CN: [issuer?.commonName ?? commonName] }],
+    notBefore: validity?.from ?? new Date(),
+    notAfter: validity?.to ?? new Date(Date.now() + YEAR_MS),
+    signingAlgorithm: ALGORITHM,
+    publicKey: keys.publicKey,
+    signingKey: issuer?.key ?? keys.privateKey,
+    extensions,
+  });
+  return { commonName, cert: certificate.toString("pem"), key: keys.privateKey };
 }
