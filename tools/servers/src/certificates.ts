@@ -65,7 +65,7 @@ async function authority(
         ...(usage ? [new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage[usage]])] : []),
       ]);
       const key = KeyObject.from(node.key).export({ type: "pkcs8", format: "pem" });
-      return { ca: root, cert: node.cert + chain, key: String(key) };
+      return { ca: root, cert: node.cert + chain, key };
     },
   };
 }

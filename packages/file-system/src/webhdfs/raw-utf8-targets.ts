@@ -29,7 +29,7 @@ export function createUtf8Server(options: ServerOptions): Server {
     encoders.set(socket, encoder);
     // The server's own listener has run, so the parser is the socket's only reader.
     const parsers = socket.listeners("data");
-    socket.removeAllListeners("data").on("data", (chunk) => {
+    socket.removeAllListeners("data").on("data", (chunk: Buffer<ArrayBuffer>) => {
       const encoded = encoder.encode(chunk);
       for (const parse of parsers) parse.call(socket, encoded);
     });
