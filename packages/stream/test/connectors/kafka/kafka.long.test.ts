@@ -392,7 +392,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
     }
 
     async function transactionStates(): Promise<ReadonlyMap<string, string>> {
-      const { listTransactionsV0 } = await import("@platformatic/kafka");
+      const { listTransactionsV0 } = await import("@platformatic/kafka/apis");
       const connections = await broker.admin.connectToBrokers();
       const [connection] = [...connections.values()];
       const found = await listTransactionsV0.api.async(connection!, [], [], -1n, null);
