@@ -34,9 +34,15 @@ def same(found):
   print("same" if rows(found) == rows(table) else rows(found))
 `;
 
+/** Python can hang at its exit after pyarrow has written a data set, so this skips the cleanup. */
+const EXIT = "\nimport os; sys.stdout.flush(); os._exit(0)";
+
 function python(code: string, path: string): string {
   const env = { ...process.env, PYTHONPATH: LIBRARIES };
-  return execFileSync("python3", ["-c", PRELUDE + code, path], { env, encoding: "utf8" }).trim();
+  return execFileSync("python3", ["-c", PRELUDE + code + EXIT, path], {
+    env,
+    encoding: "utf8",
+  }).trim();
 }
 
 const columns = {
