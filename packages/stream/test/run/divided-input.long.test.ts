@@ -159,7 +159,7 @@ async function divided({ operator, sides, runs, readsDirectory, hazard }: Plan) 
     await start(finish, true);
   } catch (error) {
     if (hazard === "closed early") expect(String(error)).toContain("an earlier run has closed");
-    else if (logs.some((log) => log.hasStalled)) expect(String(error)).toContain("last line");
+    else if (logs.some((log) => log.hasStalled)) expect(String(error)).toMatch(CUT_LINE);
     else throw error;
     return "refused";
   }
@@ -167,6 +167,8 @@ async function divided({ operator, sides, runs, readsDirectory, hazard }: Plan) 
   return sink.committed.map(String).toSorted();
 }
 
+/** A line that is cut within its time has a time below 40 ms, and is refused as a late record. */
+const CUT_LINE = /last line|record's time is 1970-01-01T00:00:00\.0[0-3]\dZ/;
 const CRASH = new Error("crash");
 
 it("commits the same output however the input is divided into runs, files and rotations, or refuses", async () => {
