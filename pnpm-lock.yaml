@@ -72,8 +72,8 @@ importers:
         specifier: '*'
         version: 1.1.2
       eventsource-parser:
-        specifier: 4.1.5
-        version: 4.1.5
+        specifier: 3.1.2
+        version: 3.1.2
       fastify:
         specifier: ^5.12.10
         version: 5.12.10
@@ -1817,8 +1817,8 @@ importers:
         specifier: workspace:*
         version: link:../runtime
       eventsource-parser:
-        specifier: 4.1.5
-        version: 4.1.5
+        specifier: 3.1.2
+        version: 3.1.2
       jiti:
         specifier: ^2.7.0
         version: 2.7.0
@@ -6358,9 +6358,9 @@ packages:
   eventemitter2@6.4.9:
     resolution: {integrity: sha512-JEPTiaOt9f04oa6NOkc4aH+nVp5I3wEjpHbIPqfgCdD5v5bUzy7xQqwcVO2aDQgOWhI28da57HksMrzK9HlRxg==}
 
-  eventsource-parser@4.1.5:
-    resolution: {integrity: sha512-W8eS0vvOGqLnx/n2a5FSwmKeoktn5WXooTRAm4jH6pgEupDyWTR+ganTV4PeKVexNP5WSLyNDmDycvbyYUM4vg==}
-    engines: {node: '>=22.12'}
+  eventsource-parser@3.1.2:
+    resolution: {integrity: sha512-/5t4SYyW9BKNYLq0xUpyZlEILwcKHo60oz4fQWIUuLiWuP1rCOfEj+yKX2Yby2dgwFW+Uz3mGPN+VUKIXq+FYA==}
+    engines: {node: '>=18.0.0'}
 
   expect-type@1.4.0:
     resolution: {integrity: sha512-KfYbmpRm0VbLjEvVa9yGwCi9GI34xvi7A/HXYWQO65CSD2u3MczUJSuwXKFIxlGsgBQizV9q5J9NHj4VG0n+pA==}
@@ -12493,7 +12493,7 @@ snapshots:
 
   eventemitter2@6.4.9: {}
 
-  eventsource-parser@4.1.5: {}
+  eventsource-parser@3.1.2: {}
 
   expect-type@1.4.0: {}
 

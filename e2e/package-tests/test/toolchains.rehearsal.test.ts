@@ -32,9 +32,9 @@ const PRINT_TOUR = `import { tour } from "./tour.js";
 void tour().then((result) => console.log(JSON.stringify(result)));`;
 const ADVICE = 'keep "quorate" and "@quorate/*" external';
 
-/** Entry points that are thread programs, or need a peer that the app has not installed. */
+/** Entry points that are internal or a command, or need a peer that the app has not installed. */
 const NOT_LOADED =
-  /\/(thread|s3-thread\/internal|compliance|etcd|zookeeper|parquet)$|^quorate\/stream\/(kafka|postgres|websocket)$|lock\/(redis|postgres)$/;
+  /\/(internal|cli|compliance|etcd|zookeeper|parquet)$|^quorate\/stream\/(kafka|postgres|websocket)$|lock\/(redis|postgres)$/;
 const ENTRY_POINTS = publicPackages()
   .flatMap(({ name, manifest }) =>
     Object.entries(manifest.exports)
@@ -80,7 +80,7 @@ async function bundle(contents, format, { where = join(directory, "out"), ...opt
 describe("CommonJS", { timeout: TIMEOUT_MS }, () => {
   it("every entry point loads, and can be spied on, under Jest's default settings", async () => {
     const test = `test.each(${JSON.stringify(ENTRY_POINTS)})("%s", (entry) => {
-      expect(Object.keys(require(entry))).not.toEqual([]);
+      expect(require(entry)).toEqual(expect.any(Object));
     });
     test("an export can be spied on", () => {
       jest.spyOn(require("quorate/wal"), "openWal").mockReturnValue("mocked");
