@@ -12,6 +12,18 @@ const mutants: MutantsOfTarget = {
       original: 'if (record.kind === "hard-state") return this.hardStatePlace;',
       planted: 'if (record.kind === "hard-state") return undefined;',
     },
+    {
+      bug: "the cleaner drops live entries without reading them",
+      file: `${HOST}/group-places.ts`,
+      original: "if (place > 0 && place < this.#entriesFrom) this.#entriesFrom = place;",
+      planted: "",
+    },
+    {
+      bug: "the cleaner misses the live entry at a mark",
+      file: `${HOST}/group-places.ts`,
+      original: "if (place <= lastPlace && found.push(place) > limit) return;",
+      planted: "if (place < lastPlace && found.push(place) > limit) return;",
+    },
   ],
 };
 

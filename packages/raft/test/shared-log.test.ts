@@ -43,6 +43,71 @@ describe("a shared log", () => {
   });
 });
 
+describe("cleaning a shared log", () => {
+  const PAYLOAD = "compacted".padEnd(600);
+
+  /** Writes 100 entries of "busy", and among them a hard state and two entries of "slow". */
+  async function filled() {
+    const disk = new MemoryFileSystem();
+    const log = await open(disk);
+    await log.append("slow", NOTHING, hardState(1));
+    for (let index = 1; index <= 100; index++) {
+      await appendText(log, "busy", index, PAYLOAD);
+      if (index % 40 === 0) await appendText(log, "slow", index / 40, `slow ${index / 40}`);
+    }
+    return { disk, log };
+  }
+
+  /** Changes every stored copy of `text`, so that reading its record fails. */
+  async function corrupt(disk: MemoryFileSystem, text: string): Promise<void> {
+    for (const name of await disk.list("/log")) {
+      const file = await disk.open(`/log/${name}`);
+      const content = Buffer.alloc(await file.size());
+      await file.read(content, 0);
+      const changed = content.toString("latin1").replaceAll(text, text.toUpperCase());
+      await file.writeDurably(Buffer.from(changed, "latin1"), 0);
+      await file.close();
+    }
+  }
+
+  it("reads no dead record, and retains the live ones among them", async () => {
+    const { disk, log } = await filled();
+    await corrupt(disk, "compacted");
+    for (let index = 101; index <= 150; index++)
+      await appendText(log, "busy", index, "".padEnd(600));
+    log.dropBefore("busy", 150);
+    await setImmediate();
+    await appendText(log, "slow", 3, "slow 3");
+    await log.close();
+    disk.crash();
+    const slow = await (await open(disk)).load("slow");
+    expect(slow.hardState).toMatchObject({ term: 1 });
+    expect(slow.entries.map(textOf)).toEqual(["slow 1", "slow 2", "slow 3"]);
+  });
+
+  it("does not copy a corrupt live record, and rejects further writes", async () => {
+    const { disk, log } = await filled();
+    await corrupt(disk, "slow 1");
+    log.dropBefore("busy", 100);
+    await setImmediate();
+    await expect(appendText(log, "slow", 3, "slow 3")).rejects.toMatchObject({ code: "damaged" });
+  });
+
+  it("does not restore a record that is superseded while it is read", async () => {
+    const { disk, log } = await filled();
+    log.dropBefore("busy", 100);
+    await log.append("slow", NOTHING, hardState(2));
+    await setImmediate();
+    await log.close();
+    expect((await (await open(disk)).load("slow")).hardState).toMatchObject({ term: 2 });
+  });
+});
+
+function appendText(log: SharedLog, group: string, index: number, text: string): Promise<void> {
+  const entries = [createEntry(1, "command", bytes(text))];
+  return log.append(group, { ...NOTHING, firstIndex: index, entries });
+}
+
 it.each<[string, (log: SharedLog) => unknown]>([
   ["compacted", (log) => log.dropBefore("red", 5)],
   ["replaced", (log) => log.append("red", { ...NOTHING, firstIndex: 1, entries: [sized(1)] })],

@@ -16,6 +16,8 @@ export class GroupPlaces {
   #entryBytes = 0;
   /** The length of the hard state's record, or of the deletion's. */
   #stateBytes = 0;
+  /** No entry has a place below this, so that most calls of `collectUpTo` need no search. */
+  #entriesFrom = Infinity;
 
   /** The total length of the live records. */
   get bytes(): number {
@@ -45,6 +47,25 @@ export class GroupPlaces {
     return record.kind === "entry" ? this.entryAt(record.index) : undefined;
   }
 
+  /**
+   * Adds the places up to `lastPlace` to `found`, without placeholders. May stop early once `found`
+   * has more than `limit`.
+   */
+  collectUpTo(lastPlace: number, found: number[], limit: number): void {
+    for (const place of [this.hardStatePlace, this.deletionPlace]) {
+      if (place !== undefined && place > 0 && place <= lastPlace) found.push(place);
+    }
+    if (this.#entriesFrom > lastPlace) return;
+    // Copies are appended at the end of the log, so the places are in no particular order.
+    let lowest = Infinity;
+    for (const place of this.#entries) {
+      if (place < 0) continue;
+      if (place <= lastPlace && found.push(place) > limit) return;
+      lowest = Math.min(lowest, place);
+    }
+    this.#entriesFrom = lowest;
+  }
+
   /** Adds a new record. An entry must be the next one. */
   add(record: SharedRecord, place: number, length: number): void {
     if (record.kind === "entry") return this.addEntry(record.index, place, length);
@@ -53,7 +74,7 @@ export class GroupPlaces {
   }
 
   addEntry(index: number, place: number, length: number): void {
-    this.#entries[index - this.#firstIndex] = place;
+    this.#setEntry(index, place);
     this.#lengths[index - this.#firstIndex] = length;
     this.#entryBytes += length;
   }
@@ -62,7 +83,7 @@ export class GroupPlaces {
   set(record: SharedRecord, place: number): void {
     if (record.kind === "hard-state") this.hardStatePlace = place;
     if (record.kind === "deleting") this.deletionPlace = place;
-    if (record.kind === "entry") this.#entries[record.index - this.#firstIndex] = place;
+    if (record.kind === "entry") this.#setEntry(record.index, place);
   }
 
   cutAfter(index: number): void {
@@ -82,6 +103,11 @@ export class GroupPlaces {
     this.#entries = this.#entries.slice(count);
     this.#entryBytes -= sum(this.#lengths.splice(0, count));
     this.#firstIndex += count;
+  }
+
+  #setEntry(index: number, place: number): void {
+    this.#entries[index - this.#firstIndex] = place;
+    if (place > 0 && place < this.#entriesFrom) this.#entriesFrom = place;
   }
 }
 

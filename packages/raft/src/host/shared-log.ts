@@ -68,6 +68,7 @@ export class SharedLog {
       bytes: () => this.#bytes,
       lastSettled: () => this.#inFlight[0] ?? Infinity,
       isLive: (place, bytes) => this.#isLiveAt(place, decodeRecord(bytes)),
+      livePlaces: (lastPlace, limit) => this.#livePlaces(lastPlace, limit),
       moved: (from, to, bytes) => {
         const record = decodeRecord(bytes);
         if (this.#isLiveAt(from, record)) this.#groups.get(record.group)!.set(record, to);
@@ -209,7 +210,7 @@ export class SharedLog {
     }
     this.#addToTotals(places, 1);
     this.#inFlight.push(before);
-    const written = await this.#log.appendPlaced(encoded);
+    const written = await this.#cleaner.append(encoded);
     this.#inFlight.shift();
     for (const [at, record] of records.entries()) {
       // A later call may have superseded the record while it was being written.
@@ -228,6 +229,15 @@ export class SharedLog {
 
   #isLiveAt(place: number, record: SharedRecord): boolean {
     return this.#groups.get(record.group)?.get(record) === place;
+  }
+
+  #livePlaces(lastPlace: number, limit: number): number[] | undefined {
+    const found: number[] = [];
+    for (const places of this.#groups.values()) {
+      places.collectUpTo(lastPlace, found, limit);
+      if (found.length > limit) return undefined;
+    }
+    return found;
   }
 
   async #read(group: string, index: number): Promise<Entry | undefined> {
