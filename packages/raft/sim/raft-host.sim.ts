@@ -36,6 +36,7 @@ const target: SimulationTarget = swarmTarget<LedgerNode<RaftNode<WatchedLedger>>
   begin: (context) => {
     const voters = context.swarm.names;
     const maxLogBytesInMemory = pick(context.random.fork("log in memory"), [0, 2_000, 1_000_000]);
+    const maxSnapshotAfterPercent = pick(context.random.fork("snapshot spacing"), [0, 50]);
     return new LedgerRun(context, async (environment, settings, machine, { bootstrap }) => {
       const { clock, random, transport } = environment;
       const timing = {
@@ -55,6 +56,7 @@ const target: SimulationTarget = swarmTarget<LedgerNode<RaftNode<WatchedLedger>>
           ...settings,
           voters,
           maxLogBytesInMemory,
+          maxSnapshotAfterPercent,
           // Short enough that the group is sometimes idle between client requests.
           electionTimeoutMs: 300,
           heartbeatMs: 50,

@@ -63,6 +63,22 @@ describe("a Raft node", () => {
     expect(seldom).toBeLessThan(10);
   });
 
+  it("a snapshot that was delayed for its cost is taken without a further write", async () => {
+    const cluster = await started({ snapshotAfterBytes: 200, maxSnapshotAfterPercent: 100 }, 1);
+    const only = await cluster.leader();
+    const taken = (): number => only.log.metrics().snapshotsTaken;
+    only.disk.onOperation = ({ operation }) =>
+      operation === "rename" ? new Promise((done) => cluster.clock.setTimer(100, done)) : undefined;
+    await propose(cluster, only, "x".repeat(2_000));
+    await cluster.until(() => taken() === 1);
+    await propose(cluster, only, "x".repeat(300));
+    await cluster.pass(4_000);
+    expect(taken()).toBe(1);
+    await cluster.pass(2_000);
+    expect(taken()).toBe(2);
+    await cluster.stop();
+  });
+
   it("an exception from the state machine stops the node: its state cannot be trusted", async () => {
     const cluster = await started({}, 1);
     const only = await cluster.leader();

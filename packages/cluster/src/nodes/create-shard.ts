@@ -87,6 +87,8 @@ const PAXOS_WINDOW = 4_096;
 const SNAPSHOT_AFTER_BYTES = 16 * 1_024 * 1_024;
 /** Minimum log growth relative to the last snapshot, so that a large store rarely rewrites itself. */
 const SNAPSHOT_AFTER_PERCENT = 25;
+/** Maximum log growth while snapshots would take over 2% of the time. It bounds a restart's replay. */
+const MAX_SNAPSHOT_AFTER_PERCENT = 50;
 /** Entries retained before a snapshot. More are retained while a live follower needs them. */
 const CATCH_UP_ENTRIES = 2_000;
 /** A shard retains between this many and twice this many past revisions, which bounds memory. */
@@ -159,6 +161,7 @@ function logOptions(name: string, nodeId: string, node: ShardOptions): LogContex
     ...(name === COORDINATION ? COORDINATION_TIMING : TIMING),
     snapshotAfterBytes: Math.ceil(SNAPSHOT_AFTER_BYTES / shards.length),
     snapshotAfterPercent: SNAPSHOT_AFTER_PERCENT,
+    maxSnapshotAfterPercent: MAX_SNAPSHOT_AFTER_PERCENT,
     catchUpEntries: CATCH_UP_ENTRIES,
   };
   // Unless its options set `bootstrap`, an empty Raft replica asks the initial voters whether it

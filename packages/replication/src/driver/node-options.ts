@@ -61,6 +61,15 @@ export interface NodeOptions {
    */
   readonly snapshotAfterPercent?: number;
   /**
+   * Spaces snapshots by their cost. A snapshot that is due waits for 50 times the duration of the
+   * last one, but only until the applied entries reach this percentage of that snapshot's size.
+   * This saves CPU time under heavy load, and a restart during that load replays more entries. Has
+   * no effect at or below `snapshotAfterPercent`.
+   *
+   * @default 0
+   */
+  readonly maxSnapshotAfterPercent?: number;
+  /**
    * Maximum size of the applied, persisted entries that stay in memory. Older entries are read
    * from disk when a lagging follower needs them. May be 0.
    *
@@ -94,6 +103,7 @@ export interface NodeOptions {
 type WithoutDefault =
   | "group"
   | "snapshotAfterPercent"
+  | "maxSnapshotAfterPercent"
   | "catchUpBytes"
   | "maxLogBytesInMemory"
   | "maxSnapshotBytesPerSecond";
@@ -129,6 +139,7 @@ export const NODE_OPTION_RULES: OptionRules<NodeOptions> = {
   maxCommandBytes: is.integer({ min: 1, max: LARGEST_COMMAND_BYTES }),
   snapshotAfterBytes: POSITIVE_INTEGER,
   snapshotAfterPercent: NON_NEGATIVE_INTEGER,
+  maxSnapshotAfterPercent: NON_NEGATIVE_INTEGER,
   maxLogBytesInMemory: NON_NEGATIVE_INTEGER,
   catchUpEntries: NON_NEGATIVE_INTEGER,
   catchUpBytes: NON_NEGATIVE_INTEGER,
