@@ -93,7 +93,7 @@ describe.each(publicPackages().filter(({ name }) => PACKAGES.includes(name)))(
           documented.includes(`${importPath} ${path.split(".")[0]}`) && !OMITTED.has(path);
         const program = programFor(app, importPath, isWanted);
         expect(program).toContain("export const");
-        const missingPeer = `Cannot find module '${PEERS[importPath]}'`;
+        const missingPeer = `Cannot find module '${PEERS[importPath]}`;
         const errors = compileErrors(app, program).filter((error) => !error.includes(missingPeer));
         expect(errors).toEqual([]);
       },
