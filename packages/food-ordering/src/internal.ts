@@ -6,7 +6,7 @@ export { isHealthy } from "./cluster-checks.ts";
 export { DISPATCH_LOCK, Dispatcher, highestToken } from "./deliveries.ts";
 export { type FeatureConfig, featureRules, FEATURES } from "./features.ts";
 export { LIVE_PREFIX } from "./live/prefix.ts";
-export { mergePages, newOrder } from "./orders.ts";
+export { mergePages, newOrder, ORDER_REQUEST_SCHEMA } from "./orders.ts";
 export { REVIEWS } from "./reviews.ts";
 export { LIVE_PROCESS_ID } from "./running-cluster.ts";
 export { shardStatuses } from "./status.ts";

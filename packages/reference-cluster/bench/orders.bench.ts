@@ -24,34 +24,43 @@ import { Client } from "pg";
 import { LatencyRecorder } from "@quorate/cluster/metrics/internal";
 import { generateOrders, HttpCaller } from "@quorate/food-ordering/load/internal";
 import { Child } from "@quorate/test-kit/built-command";
+import { withEqualPeer } from "./equal-peer.ts";
 
 /** Runs the built packages, as users do. */
 const COMMAND = join(import.meta.dirname, "../bin/quorate.js");
 const CALLERS = 64;
-const WARM_MS = 20_000;
-const MEASURED_MS = 15_000;
+/**
+ * Numbers of orders instead of times, so that all systems store the same data, and a run includes
+ * the same snapshots on any machine.
+ */
+const ORDERS = { warm: 40_000, measured: 160_000 };
+const QUICK_ORDERS = { warm: 0, measured: 200 };
 const POSTGRES = "PostgreSQL, synchronous standby";
+const EQUAL_PEER = "nginx, Fastify and PostgreSQL, three copies";
 const NODES = 3;
-/** The goals, as multiples of PostgreSQL's rate. */
-const GOAL_RATIOS = { throughGateway: 1.25, insideNodes: 2 };
+/** The goals, as multiples of the peers' rates. */
+const GOAL_RATIOS = {
+  throughGateway: { [POSTGRES]: 1.25, [EQUAL_PEER]: 2 },
+  insideNodes: { [POSTGRES]: 2 },
+};
 
 /**
  * 64 callers place orders over HTTP, durable on a majority of three nodes, all on one machine. The
  * upper bound is a bare `node:http` server that stores nothing, with the same callers.
  *
- * The cluster runs one order service (`--services 1`), as each peer does. In the second case,
- * there is no gateway or service: each node has the HTTP handler and a third of the callers.
+ * The cluster runs one order service (`--services 1`), as each peer does. Only the equal peer also
+ * has its validation, gateway, live counts and third copy. In the second case, there is no gateway
+ * or service: each node has the HTTP handler and a third of the callers.
  */
 const bench: Bench = defineBench(async (options) => {
-  const warmMs = options.quick ? 0 : WARM_MS;
-  const measuredMs = options.quick ? 200 : MEASURED_MS;
+  const orders = options.quick ? QUICK_ORDERS : ORDERS;
 
   const ours = async (...flags: string[]): Promise<Sample> => {
     const data = await mkdtemp(join(options.dataDirectory, "orders-"));
     const up = [COMMAND, "up", "--no-workload", "--services", "1", "--port", "0", "--data", data];
     const cluster = new Child([...up, ...flags]);
     try {
-      return await load([await cluster.url()], warmMs, measuredMs);
+      return await load([await cluster.url()], orders);
     } finally {
       await cluster.interrupt();
       await rm(data, { recursive: true, force: true });
@@ -69,8 +78,7 @@ const bench: Bench = defineBench(async (options) => {
       const ports = await Promise.all(children.map((child) => once(child, "message")));
       return await load(
         ports.map(([port]) => `http://127.0.0.1:${port}`),
-        warmMs,
-        measuredMs,
+        orders,
       );
     } finally {
       for (const child of children) if (child.connected) child.disconnect();
@@ -109,6 +117,9 @@ const bench: Bench = defineBench(async (options) => {
     }
   };
 
+  const equalPeer = (): Promise<Sample> =>
+    withEqualPeer(orders.warm + orders.measured, (url) => load([url], orders));
+
   const etcd = async (): Promise<Sample> => {
     const servers = await startEtcdCluster();
     try {
@@ -119,11 +130,14 @@ const bench: Bench = defineBench(async (options) => {
   };
 
   if (noPostgres) reportMissingPeer("PostgreSQL", noPostgres);
+  const hasNginx = hasProgram("nginx");
+  if (!hasNginx) reportMissingPeer("nginx", "not installed (apt-get install nginx-light)");
   const hasEtcd = hasProgram("etcd");
   if (!hasEtcd) reportMissingPeer("etcd", "not installed (apt-get install etcd-server)");
   const peers: Record<string, () => Promise<Sample>> = {
     "Quorate with one shard": () => ours("--shards", "1"),
     ...(!noPostgres && { [POSTGRES]: postgres }),
+    ...(!noPostgres && hasNginx && { [EQUAL_PEER]: equalPeer }),
     ...(hasEtcd && { "etcd, three members": etcd }),
   };
   return [
@@ -133,7 +147,7 @@ const bench: Bench = defineBench(async (options) => {
       ours,
       peers,
       limit: async () => (await peer("nothing")).value,
-      ...(!noPostgres && { goal: timesPostgres(GOAL_RATIOS.throughGateway) }),
+      ...(!noPostgres && { goal: timesPeers(GOAL_RATIOS.throughGateway) }),
     }),
     await measured<string>(options, {
       case: `orders with the HTTP handler inside the nodes, ${CALLERS} callers`,
@@ -141,29 +155,32 @@ const bench: Bench = defineBench(async (options) => {
       ours: insideNodes,
       ...(!noPostgres && {
         peers: { [POSTGRES]: postgres },
-        goal: timesPostgres(GOAL_RATIOS.insideNodes),
+        goal: timesPeers(GOAL_RATIOS.insideNodes),
       }),
     }),
   ];
 });
 export default bench;
 
-function timesPostgres(ratio: number): NonNullable<Case<string>["goal"]> {
+/** The highest of the goals for the peers that ran. */
+function timesPeers(ratios: Readonly<Record<string, number>>): NonNullable<Case<string>["goal"]> {
   return ({ ours, peers }) => {
-    const goal = ratio * peers[POSTGRES]!;
+    const goal = Math.max(
+      ...Object.entries(peers).map(([name, rate]) => rate * (ratios[name] ?? 0)),
+    );
     return { goal, met: ours >= goal };
   };
 }
 
 /** Each caller places its next order when the previous one has a response. */
-async function load(urls: readonly string[], warmMs: number, measuredMs: number): Promise<Sample> {
+async function load(urls: readonly string[], orders: typeof ORDERS): Promise<Sample> {
   const clients = urls.map((url) => new HttpCaller(url, CALLERS, systemClock));
   const requests = generateOrders("bench");
   const latencies = new LatencyRecorder();
-  const placeFor = async (ms: number): Promise<void> => {
-    const endMs = performance.now() + ms;
+  const placeAll = async (count: number): Promise<void> => {
+    let left = count;
     const place = async (client: HttpCaller): Promise<void> => {
-      while (performance.now() < endMs) {
+      while (left-- > 0) {
         const { outcome, sentAtMs, endedAtMs } = await client.place(requests.next().value);
         if (outcome.kind !== "acknowledged") throw new Error(`${outcome.kind}: ${outcome.reason}`);
         latencies.record(endedAtMs - sentAtMs);
@@ -174,10 +191,10 @@ async function load(urls: readonly string[], warmMs: number, measuredMs: number)
     );
   };
   try {
-    await placeFor(warmMs);
+    await placeAll(orders.warm);
     latencies.reset();
     const beganMs = performance.now();
-    await placeFor(measuredMs);
+    await placeAll(orders.measured);
     const seconds = (performance.now() - beganMs) / 1_000;
     return { value: latencies.count / seconds, p50Ms: latencies.p50Ms, p99Ms: latencies.p99Ms };
   } finally {
