@@ -1,7 +1,10 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { systemClock } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { createKvClient, encodeCommand, type KvClient, KvStateMachine, put } from "../src/index.ts";
+import { RequestSender } from "../src/client/request-sender.ts";
 import { encodeReplies } from "../src/protocol/reply-codec.ts";
 import {
   type Reply,
@@ -63,6 +66,56 @@ class ShownNode {
 }
 
 const KEYS = Array.from({ length: 10 }, (_, at) => `k${at}`);
+
+describe("a request sender on the system clock", () => {
+  /** Records the number of requests in each message. The test settles the replies. */
+  function recordingSender() {
+    const sizes: number[] = [];
+    const replies: PromiseWithResolvers<Uint8Array>[] = [];
+    const request = (_node: string, _protocol: string, message: Uint8Array) => {
+      sizes.push(decodeRequests(message).requests.length);
+      replies.push(Promise.withResolvers());
+      return replies.at(-1)!.promise;
+    };
+    const transport = { request, maxMessageBytes: 2 ** 24 };
+    const sender = new RequestSender({ transport, clock: systemClock }, "kv", { generation: 0 });
+    const write = { kind: "propose", timeoutMs: 100, command: encodeCommand(put("k", "v")) };
+    /** Sends a write, and lets its microtasks run, as they do after an I/O callback. */
+    const send = async (): Promise<void> => {
+      sender.send("node", write, { silenceMs: 100, maxMs: 100 }, { settle() {}, late() {} });
+      await Promise.resolve();
+    };
+    return { sizes, replies, send };
+  }
+
+  it("puts the writes of a turn's separate callbacks into one message while it is busy", async () => {
+    const { sizes, send } = recordingSender();
+    for (let at = 0; at < 5; at++) await send();
+    await nextTurn();
+    expect(sizes).toEqual([1, 4]);
+  });
+
+  it("does not delay a lone write, also after a reply or a failure", async () => {
+    const { sizes, replies, send } = recordingSender();
+    await send();
+    replies[0].resolve(encodeReplies([{ kind: "deferred" }], MAX_REPLY_BYTES));
+    await nextTurn();
+    await send();
+    replies[1].reject(new Error("the connection was lost"));
+    await nextTurn();
+    await send();
+    expect(sizes).toEqual([1, 1, 1]);
+  });
+
+  it("still sends while timers are faked", async () => {
+    const { sizes, send } = recordingSender();
+    await send();
+    vi.useFakeTimers();
+    await send().finally(() => vi.useRealTimers());
+    await nextTurn();
+    expect(sizes).toEqual([1, 1]);
+  });
+});
 
 describe("calls from one turn of the event loop", () => {
   let node: ShownNode;

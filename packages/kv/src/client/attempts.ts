@@ -65,7 +65,7 @@ export class Attempts {
     this.#clock = dependencies.clock;
     this.#random = dependencies.random;
     this.#leader = new LeaderTracker(options.nodes);
-    this.#sender = new RequestSender(dependencies.transport, protocolOf(options.store), store);
+    this.#sender = new RequestSender(dependencies, protocolOf(options.store), store);
     this.#stopping = stopping;
   }
 

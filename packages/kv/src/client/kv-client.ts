@@ -47,7 +47,8 @@ export type RangeOptions = ReadCallOptions & Omit<Range, "kind" | "key" | "range
  * before another.
  *
  * Calls made in the same turn of the event loop share a message, up to 256 of them, if they have
- * the same kind, consistency and timeout. That is much cheaper than sending them one by one.
+ * the same kind, consistency and timeout. That is much cheaper than sending them one by one. An
+ * idle client sends its first calls without waiting for the rest of the turn.
  *
  * Small byte arrays in results share Node.js's buffer pool, so pass `new Uint8Array(value)` to a
  * worker thread. A client can have 100,000 watches.
