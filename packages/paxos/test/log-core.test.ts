@@ -362,6 +362,19 @@ describe("a prepare for a trimmed slot", () => {
   });
 });
 
+it("a node keeps the last window of applied slots in memory, for a candidate that lags", () => {
+  const cluster = led(3, { maxLogBytesInMemory: 2 ** 24, window: 8 });
+  for (let at = 0; at < 20; at++) {
+    cluster.propose("n1", `${at}`.padEnd(20_000));
+    cluster.settle();
+  }
+  cluster.run(50);
+  for (const id of ["n1", "n2", "n3"]) {
+    const { log, decided } = cluster.acceptor(id);
+    expect(log.firstInMemory).toBe(decided - 8 + 1);
+  }
+});
+
 describe("a log larger than maxLogBytesInMemory", () => {
   it("sends evicted entries from disk to a lagging node, in order", () => {
     const cluster = led(3, { maxLogBytesInMemory: 100, maxAppendBytes: 60 });

@@ -17,7 +17,6 @@ export {
   type Persisted,
 } from "./core/durability.ts";
 export { EarlyElection } from "./core/early-election.ts";
-export { EntryList } from "./core/entry-list.ts";
 export {
   bytesOnDisk,
   copiedEntry,

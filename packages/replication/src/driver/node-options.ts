@@ -70,8 +70,9 @@ export interface NodeOptions {
    */
   readonly maxSnapshotAfterPercent?: number;
   /**
-   * Maximum size of the applied, persisted entries that stay in memory. Older entries are read
-   * from disk when a lagging follower needs them. May be 0.
+   * Maximum size of the applied, persisted entries that stay in memory for lagging nodes. Older
+   * entries are read from disk. While no node lags, about 64 KiB stay, and with Paxos the last
+   * `window` entries. May be 0.
    *
    * @default 16 MiB
    */

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { EntryList } from "@quorate/replication/internal";
 
 /**
  * Returns a hash of everything that is reachable from `value` through properties, Maps and Sets.
@@ -27,8 +26,6 @@ function describe(value: unknown, instances: Map<object, number>): string {
   if (typeof value === "string") return `${value.length}"${value}`;
   if (typeof value !== "object" || value === null) return `${value as number}`;
   if (value instanceof Uint8Array) return `<${value.join()}>`;
-  // An entry's place in a pooled buffer differs between two runs that reach the same state.
-  if (value instanceof EntryList) return describe(value.slice(0, value.length), instances);
   if (value instanceof ArrayBuffer) throw new Error("a state has a buffer without a view");
   if (Array.isArray(value)) return `[${describeAll(value, instances)}]`;
   if (value instanceof Map || value instanceof Set) return describe([...value], instances);

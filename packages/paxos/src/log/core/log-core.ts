@@ -77,7 +77,8 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     this.#role = new Follower(this.#member);
     this.#earlyElection = new EarlyElection(this.#member);
     this.#catchUp = new CatchUpSender(this.#member);
-    this.#delivery = new Delivery(this.#member, this.#member.persistence);
+    // A candidate may be a window behind, and is refused if it needs entries that are only on disk.
+    this.#delivery = new Delivery(this.#member, this.#member.persistence, options.window);
   }
 
   /** A leader reports `candidate` until no entry of an earlier leader can come between its own. */
