@@ -132,7 +132,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a retry within one batch is applied twice",
       file: `${REPLICATION}/sessioned-state-machine.ts`,
-      original: "if (this.#freshSequences?.has(session.sequence)) this.#flush();",
+      original: "if (this.#sessions.isPending(session)) this.#flush();",
       planted: "",
     },
     {

@@ -21,6 +21,9 @@ export type Lookup =
   | { readonly kind: "applied"; readonly result: Uint8Array }
   | { readonly kind: "expired" };
 
+/** Stands in for the result of a command between `lookUp` and `remember`. */
+const PENDING = new Uint8Array(0);
+
 /** Random session IDs start here, above every log index, and remain safe integers. */
 const FIRST_RANDOM_ID = 2 ** 52;
 
@@ -100,7 +103,8 @@ export class SessionTable {
 
   /**
    * Looks up a command, marks its session as used, and discards the results the client has
-   * received.
+   * received. A new command counts against `maxResultsPerSession` from now on, so that the next
+   * lookup does not depend on how a node divides the log into batches. Pass its result to `remember`.
    */
   lookUp({ sessionId, sequence, answeredBelow }: SessionCommand): Lookup {
     const session = this.#sessions.get(sessionId);
@@ -109,23 +113,30 @@ export class SessionTable {
     discardBelow(session, answeredBelow);
     const result = session.results.get(sequence);
     if (result) return { kind: "applied", result };
-    return { kind: sequence < session.discardedBelow ? "expired" : "new" };
+    if (sequence < session.discardedBelow) return { kind: "expired" };
+    session.results.set(sequence, PENDING);
+    if (session.results.size > this.#limits.maxResultsPerSession) {
+      discardBelow(session, smallest(session.results.keys()) + 1);
+    }
+    return { kind: "new" };
+  }
+
+  /** Whether `lookUp` has reported the command as new, and its result is still missing. */
+  isPending({ sessionId, sequence }: SessionCommand): boolean {
+    return this.#sessions.get(sessionId)?.results.get(sequence) === PENDING;
   }
 
   /** Returns the retained result of an applied command, without changing the table. */
   resultOf({ sessionId, sequence }: SessionCommand): Uint8Array | undefined {
-    return this.#sessions.get(sessionId)?.results.get(sequence);
+    const result = this.#sessions.get(sessionId)?.results.get(sequence);
+    return result === PENDING ? undefined : result;
   }
 
   /** Retains the result of a command that `lookUp` reported as new. */
   remember({ sessionId, sequence }: SessionCommand, result: Uint8Array): void {
     const session = this.#sessions.get(sessionId);
     // A later command in the same batch may already have acknowledged this one.
-    if (!session || sequence < session.discardedBelow) return;
-    session.results.set(sequence, result);
-    if (session.results.size > this.#limits.maxResultsPerSession) {
-      discardBelow(session, smallest(session.results.keys()) + 1);
-    }
+    if (session && sequence >= session.discardedBelow) session.results.set(sequence, result);
   }
 
   /**

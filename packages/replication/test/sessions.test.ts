@@ -1,5 +1,5 @@
 import * as fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Ledger } from "../src/compliance/ledger.ts";
 import { type Applied, SessionedStateMachine } from "../src/sessioned-state-machine.ts";
 import { encodeLogCommand, type LogCommand } from "../src/log-command.ts";
@@ -242,6 +242,25 @@ describe("sessions are deterministic", () => {
         expect(await snapshotOf(other.machine)).toEqual(await snapshotOf(one.machine));
       }),
     );
+  });
+
+  it.each([1, 2, 3, 4])(
+    "a late command below the retained results has expired, in batches of %i",
+    (size) => {
+      const { ledger, machine } = sessioned({ maxResultsPerSession: 2 });
+      feed(machine, [open()]);
+      const commands = [2, 3, 4, 1].map((sequence) => inSession(1, sequence, `${sequence}`));
+      expect(shown(feed(machine, commands, [size]))).toEqual(["1", "2", "3", "session-expired"]);
+      expect(ledger.lines).toEqual(["2", "3", "4"]);
+    },
+  );
+
+  it("commands of different sessions share a call of apply, even with equal sequence numbers", () => {
+    const { ledger, machine } = sessioned();
+    feed(machine, [open(), open()]);
+    const apply = vi.spyOn(ledger, "apply");
+    feed(machine, [inSession(1, 1, "a"), inSession(2, 1, "b")], [2]);
+    expect(apply).toHaveBeenCalledOnce();
   });
 
   it("a node restored from a snapshot behaves exactly like the node that took it", async () => {

@@ -1,6 +1,7 @@
 import { FileSystemError } from "@quorate/runtime";
 import { describe, expect, it, vi } from "vitest";
-import { applyCommands } from "../src/sessioned-state-machine.ts";
+import { applyCommands, SessionedStateMachine } from "../src/sessioned-state-machine.ts";
+import { copyCommands } from "../src/command-bytes.ts";
 import { failureOf } from "../src/driver/failure.ts";
 import { restoreInto, snapshotOf } from "../src/machine-snapshots.ts";
 import type { StateMachine } from "../src/state-machine.ts";
@@ -28,27 +29,29 @@ async function* twoChunks(thenThrow?: Error): AsyncIterable<Uint8Array> {
 it.each([[[0]], [[3]], [[2, 0, 9_000, 1]]])(
   "apply may retain and modify commands of %j bytes without changing the log",
   (sizes) => {
-    const machine = machineWith({
-      apply: (entries) => entries.map(({ command }) => command.fill(command[0] + 1)),
-    });
-    const filled = (first: number) =>
-      sizes.map((size, at) =>
-        (at % 2 ? new Uint8Array(size) : Buffer.alloc(size)).fill(first + at),
-      );
-    const log = filled(1);
-    const entries = log.map((command, index) => ({ index, command }));
-    const retained = applyCommands(machine, entries, () => false);
-    applyCommands(machine, COMMANDS, () => false);
-    expect(log).toStrictEqual(filled(1));
-    expect(retained).toStrictEqual(filled(2));
+    const machine = new SessionedStateMachine(
+      machineWith({
+        apply: (entries) => entries.map(({ command }) => command.fill(command[0] + 1)),
+      }),
+    );
+    const filled = (first: number, headBytes: number) =>
+      sizes.map((size, at) => {
+        const bytes = at % 2 ? new Uint8Array(headBytes + size) : Buffer.alloc(headBytes + size);
+        return bytes.fill(first + at, headBytes);
+      });
+    // A plain command follows one zero byte.
+    const log = filled(1, 1);
+    const retained = machine.apply(log.map((command, index) => ({ index, command })));
+    machine.apply([{ index: 9, command: Uint8Array.of(0, 1, 2) }]);
+    expect(log).toStrictEqual(filled(1, 1));
+    expect(retained).toStrictEqual(filled(2, 0).map((result) => ({ kind: "result", result })));
   },
 );
 
 it("retained commands do not keep the application's other buffers alive", () => {
-  const machine = machineWith({ apply: (entries) => entries.map(({ command }) => command) });
   const buffers = Array.from({ length: 1_000 }, (_, index) => {
-    const command = Buffer.from("x".repeat(3_000)).subarray(0, 32);
-    return applyCommands(machine, [{ index, command }], () => false)[0].buffer;
+    const record = Buffer.from("x".repeat(3_000)).subarray(0, 32);
+    return copyCommands([{ index, record, start: 8 }])[0].command.buffer;
   });
   const held = [...new Set(buffers)].reduce((sum, { byteLength }) => sum + byteLength, 0);
   expect(held).toBeLessThan(2 * 32_000);

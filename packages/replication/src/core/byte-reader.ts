@@ -83,6 +83,11 @@ export class ByteReader {
     return this.#bytes.subarray(at);
   }
 
+  skip(length: number): this {
+    this.#advance(length);
+    return this;
+  }
+
   get isAtEnd(): boolean {
     return this.#at === this.#bytes.length;
   }

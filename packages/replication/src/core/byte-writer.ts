@@ -76,6 +76,12 @@ export class ByteWriter {
     return this;
   }
 
+  /** Leaves `length` bytes unwritten, for a header that is filled in later. */
+  skip(length: number): this {
+    this.#reserve(length);
+    return this;
+  }
+
   /** Overwrites the four bytes at offset `at`, for example with a checksum. */
   setUint32(at: number, value: number): void {
     const bytes = this.#bytes;

@@ -40,8 +40,9 @@ const TYPES = [
 const HEADER_BYTES = 128;
 const LENGTH_PREFIX_BYTES = 4;
 
-export function encodeMessage(message: Message): Uint8Array {
-  const writer = ByteWriter.pooled(initialCapacity(message)).byte(TYPES.indexOf(message.type));
+export function encodeMessage(message: Message, headroomBytes: number = 0): Uint8Array {
+  const writer = ByteWriter.pooled(headroomBytes + initialCapacity(message));
+  writer.skip(headroomBytes).byte(TYPES.indexOf(message.type));
   if ("ballot" in message) writeBallot(writer, message.ballot);
   if ("storageIdentity" in message)
     writer.number(message.storageIdentity.storageId).byte(message.storageIdentity.votes ? 1 : 0);

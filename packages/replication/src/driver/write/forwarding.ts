@@ -3,7 +3,12 @@ import { is } from "@quorate/runtime/options/internal";
 import { type Transport, TransportError, type Unsubscribe } from "@quorate/transport";
 import { ByteReader } from "../../core/byte-reader.ts";
 import { ByteWriter } from "../../core/byte-writer.ts";
-import { decodeLogCommand, encodeLogCommand, type LogCommand } from "../../log-command.ts";
+import {
+  decodeLogCommand,
+  type LogCommand,
+  maxBytesOf,
+  writeLogCommand,
+} from "../../log-command.ts";
 import type { Outcome, RejectedOutcome, RejectionReason, UnknownReason } from "../../outcome.ts";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
@@ -28,6 +33,8 @@ const UNKNOWN_REASONS: readonly UnknownReason[] = [
   "stopped",
   "connection-lost",
 ];
+/** The space that `ByteWriter.text` reserves for the JSON before a result. */
+const MAX_HEAD_BYTES = 140;
 /** The outcome when a response cannot be decoded. It proves nothing about the command. */
 const NO_RESPONSE: Outcome<never> = { kind: "unknown", reason: "connection-lost" };
 /** The outcome when the leader was replaced without having responded. */
@@ -196,13 +203,13 @@ export class Forwarding {
     signal: AbortSignal | undefined,
   ): Promise<Forwarded> {
     const { transport, protocol } = this.#parts;
-    const entry = encodeLogCommand(command);
-    const request = new ByteWriter(8 + entry.length).number(timeoutMs).raw(entry).finish();
+    const request = ByteWriter.pooled(8 + maxBytesOf(command)).number(timeoutMs);
+    writeLogCommand(request, command);
     const options = signal ? { timeoutMs, signal } : { timeoutMs };
     try {
       const response = await this.#requests.wait(
         leader,
-        transport.request(leader, protocol, request, options),
+        transport.request(leader, protocol, request.finish(), options),
       );
       return response ? decodeOutcome(response, command.kind === "open-session") : ABANDONED;
     } catch (error) {
@@ -250,10 +257,14 @@ function encodeOutcome(outcome: Forwarded): Uint8Array {
   if (outcome.kind !== "committed" || typeof outcome.result === "number") {
     return new ByteWriter(64).text(JSON.stringify(outcome)).finish();
   }
-  const { result, ...head } = outcome;
+  const { index, result } = outcome;
   // Anything else would be sent as zeros. The error makes the forwarding node report `unknown`.
   validate.argument("the state machine's result", result, is.bytes);
-  return new ByteWriter(64 + result.length).text(JSON.stringify(head)).raw(result).finish();
+  const head = `{"kind":"committed","index":${index}}`;
+  return ByteWriter.pooled(MAX_HEAD_BYTES + result.length)
+    .text(head)
+    .raw(result)
+    .finish();
 }
 
 function decodeOutcome(bytes: Uint8Array, isSessionId: boolean): Forwarded {
