@@ -130,7 +130,7 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
-      bug: "a retry within one batch is applied twice",
+      bug: "a retry within one batch is answered before its first attempt is applied",
       file: `${REPLICATION}/sessioned-state-machine.ts`,
       original: "if (this.#sessions.isPending(session)) this.#flush();",
       planted: "",
