@@ -88,6 +88,12 @@ const mutants: MutantsOfTarget = {
       original: "const DRAIN_RATE = 0.1;",
       planted: "const DRAIN_RATE = 1;",
     },
+    {
+      bug: "a replaced leader holds up the others to repeat its round",
+      file: "packages/replication/src/replicate/runner.ts",
+      original: "else if (this.#belongsToNewLeader(waiting))",
+      planted: "else if (false)",
+    },
   ],
 };
 
