@@ -1,7 +1,7 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { makeDirectories, replaceFile } from "@quorate/runtime/internal";
 import { systemFileSystem } from "@quorate/runtime";
-import { type webcrypto, X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import { appendFile, chmod, readFile, stat } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
@@ -156,7 +156,7 @@ async function ignoreKeysInGit(directory: string): Promise<void> {
 interface Authority {
   readonly pem: string;
   readonly subject: string;
-  readonly key: webcrypto.CryptoKey;
+  readonly key: CryptoKey;
 }
 
 async function openAuthority(directory: string, cluster: string, now: Date): Promise<Authority> {
@@ -259,7 +259,7 @@ function namesOf({ subjectAltName = "" }: X509Certificate): readonly string[] {
   return subjectAltName.split(", ");
 }
 
-async function privatePem(key: webcrypto.CryptoKey): Promise<string> {
+async function privatePem(key: CryptoKey): Promise<string> {
   const x509 = await loadX509();
   const encoded = await crypto.subtle.exportKey("pkcs8", key);
   return `${x509.PemConverter.encode(encoded, "PRIVATE KEY")}\n`;
