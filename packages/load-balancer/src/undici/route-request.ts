@@ -20,7 +20,7 @@ export function routeRequest(
   }
   const { balancer, settings } = balancing;
   const { origins } = settings;
-  const request = withUpgradeOverHttp1(withReusableHeaders(options));
+  const request = withUpgradeOverHttp1(withReusableHeaders(withoutDispatcher(options)));
   // Most origins are already normalized, and parsing one costs more than a pick.
   const isListed = !request.origin || origins?.has(request.origin as string) === true;
   const origin = isListed ? undefined : normalizeOrigin(request.origin!);
@@ -44,6 +44,15 @@ function withReusableHeaders(request: Dispatcher.DispatchOptions): Dispatcher.Di
   const headers = request.headers as IterableIterator<string[]> | null | undefined;
   if (typeof headers?.next !== "function") return request;
   return { ...request, headers: [...headers].flat() };
+}
+
+/** In a library with its own undici 7, `request` passes this option on, and undici 8 rejects it. */
+function withoutDispatcher(
+  request: Dispatcher.DispatchOptions & { readonly dispatcher?: unknown },
+): Dispatcher.DispatchOptions {
+  if (!request.dispatcher) return request;
+  const { dispatcher: _, ...rest } = request;
+  return rest;
 }
 
 /** Many servers that offer HTTP/2 accept upgrades only over HTTP/1.1. An `Agent` reads this option. */

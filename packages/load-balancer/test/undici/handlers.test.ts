@@ -42,6 +42,16 @@ it("a handler of undici 7 works through Dispatcher1Wrapper", async () => {
   expect(await send(`${UNDICI_7} onError`, new Dispatcher1Wrapper(dispatcher))).toBe(UNDICI_7);
 });
 
+it("the option dispatcher, which the request() of undici 7 passes on, is ignored", async () => {
+  const { dispatcher } = setUp();
+  const { promise, resolve } = Promise.withResolvers();
+  dispatcher.dispatch(
+    { path: "/", method: "GET", dispatcher },
+    { onResponseStart: (_, status) => resolve(status), onResponseError: (_, e) => resolve(e) },
+  );
+  expect(await promise).toBe(200);
+});
+
 it("the global FormData is sent, although undici accepts only its own", async () => {
   const body = new FormData();
   body.set("guest", "ada");
