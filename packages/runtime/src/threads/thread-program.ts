@@ -25,8 +25,7 @@ export interface ThreadProgram {
 /**
  * Returns the program of a worker thread, for a package that runs either built or from its sources.
  *
- * For a built package, the program is the module's URL. Node.js 20 cannot load TypeScript in a
- * worker, whatever flags the process has. From the sources, the program is therefore a line of code
+ * For a built package, the program is the module's URL. From the sources, it is a line of code
  * that first registers `@oxc-node/core`, and the export condition `@quorate/source` is set.
  *
  * @param importMetaUrl `import.meta.url` of the calling module. A CommonJS bundle has none.
