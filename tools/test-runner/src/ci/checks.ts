@@ -27,7 +27,6 @@ const OTHER_PARTS = [
   "site",
   "fresh-test",
   "postgres-18",
-  "windows",
   "benchmarks",
   "chaos",
   "explore",
@@ -39,7 +38,7 @@ export function allChecks(): readonly string[] {
   const longFiles = filesMatching("packages/*.long.test.ts", "tools/*.long.test.ts");
   const packages = [...new Set(longFiles.map((file) => file.split("/", 2).join("/")))];
   const mutants = filesMatching("packages/*/sim/*.mutants.ts");
-  const rehearsals = filesMatching("*.rehearsal.test.ts", ":!*/windows.*");
+  const rehearsals = filesMatching("*.rehearsal.test.ts");
   return [
     ...GATE_PARTS,
     "fresh-seeds",
