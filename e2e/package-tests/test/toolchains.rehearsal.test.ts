@@ -42,6 +42,11 @@ const ENTRY_POINTS = publicPackages()
       .map(([subpath]) => `quorate/${name}${subpath.slice(1)}`),
   )
   .filter((entry) => !NOT_LOADED.test(entry));
+const ONLY_TYPES = [
+  "quorate/cluster/nodes",
+  "quorate/replication/driver",
+  "quorate/runtime/tracing",
+];
 
 let directory;
 let app;
@@ -80,7 +85,8 @@ async function bundle(contents, format, { where = join(directory, "out"), ...opt
 describe("CommonJS", { timeout: TIMEOUT_MS }, () => {
   it("every entry point loads, and can be spied on, under Jest's default settings", async () => {
     const test = `test.each(${JSON.stringify(ENTRY_POINTS)})("%s", (entry) => {
-      expect(require(entry)).toEqual(expect.any(Object));
+      const hasOnlyTypes = ${JSON.stringify(ONLY_TYPES)}.includes(entry);
+      expect(Object.keys(require(entry)).length === 0).toBe(hasOnlyTypes);
     });
     test("an export can be spied on", () => {
       jest.spyOn(require("quorate/wal"), "openWal").mockReturnValue("mocked");
