@@ -76,7 +76,7 @@ export function namesOf(path: string): string[] {
   if (!path.startsWith("/")) reject("must start with /");
   const names = path.split("/").filter((name) => name !== "");
   if (names.length > MAX_DEPTH) reject(`has more than ${MAX_DEPTH} components`);
-  if (path.includes("\0") || /\p{Surrogate}/u.test(path))
+  if (path.includes("\0") || !path.isWellFormed())
     reject("contains a NUL character or an unpaired surrogate");
   for (const name of names) {
     if (name === "." || name === "..") reject(`must not have the component "${name}"`);

@@ -54,7 +54,7 @@ export function keyOf(prefix: string, name: string): string {
   if (Buffer.byteLength(key) > MAX_KEY_BYTES) throw rule(`have at most ${MAX_KEY_BYTES} bytes`);
   if (key.split("/").some((part) => part === "." || part === ".."))
     throw rule("have no path segment . or ..");
-  if (/\p{Surrogate}/u.test(key)) throw rule("be valid Unicode");
+  if (!key.isWellFormed()) throw rule("be valid Unicode");
   return key;
 }
 

@@ -75,7 +75,8 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
 
     it("stop rejects pending requests with stopped and resets streams", async () => {
       const { alice, bob } = fixture();
-      const [running, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+      const running = Promise.withResolvers<void>();
+      const aborted = Promise.withResolvers<void>();
       bob.onRequest("slow", (_from, _message, signal) => {
         signal.addEventListener("abort", () => aborted.resolve());
         running.resolve();

@@ -158,7 +158,8 @@ export function requestCases(factory: TransportClusterFactory): void {
 
     it("reject with their signal's reason when it aborts, and abort the handler's signal", async () => {
       const { alice, bob } = fixture();
-      const [running, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+      const running = Promise.withResolvers<void>();
+      const aborted = Promise.withResolvers<void>();
       bob.onRequest("slow", (_from, _message, signal) => {
         signal.addEventListener("abort", () => aborted.resolve());
         running.resolve();
@@ -174,7 +175,8 @@ export function requestCases(factory: TransportClusterFactory): void {
 
     it("reject with connection-lost when the connection breaks, and abort the handler's signal", async () => {
       const { alice, bob, cluster } = fixture();
-      const [running, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+      const running = Promise.withResolvers<void>();
+      const aborted = Promise.withResolvers<void>();
       bob.onRequest("slow", (_from, _message, signal) => {
         signal.addEventListener("abort", () => aborted.resolve());
         running.resolve();

@@ -224,7 +224,7 @@ export function parseChangeKey(key: string): {
  * an emoji, for example) are the same character, so a string that has one is escaped as JSON.
  */
 function formatKey(key: Key): string {
-  const needsEscaping = typeof key === "string" && /\p{Surrogate}/u.test(key);
+  const needsEscaping = typeof key === "string" && !key.isWellFormed();
   return needsEscaping ? `json/${JSON.stringify(key)}` : `${typeof key}/${key}`;
 }
 

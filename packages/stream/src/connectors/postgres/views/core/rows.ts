@@ -93,7 +93,7 @@ export function toJson(value: Value): string {
   if (typeof value === "number" && !Number.isFinite(value)) return `"${value}"`;
   if (typeof value !== "string") return String(value);
   // `slice` can leave half of a surrogate pair, which becomes U+FFFD, as in a query's parameter.
-  return JSON.stringify(value.replace(/\p{Surrogate}/gu, "\uFFFD"));
+  return JSON.stringify(value.toWellFormed());
 }
 
 export function hasText(value: Value): boolean {
