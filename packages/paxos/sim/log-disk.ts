@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/replication/internal";
+import { Entries, type Entry } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import {
   coreOptions,
@@ -65,7 +65,7 @@ export class LogDisk extends ExploredDisk<Write<LogRecord>> {
         this.configurations = record.configurations;
         continue;
       }
-      for (const [at, entry] of record.entries.entries()) {
+      for (const [at, entry] of [...record.entries].entries()) {
         this.accepted.set(record.first + at, { slot: record.first + at, ballot, entry });
       }
     }
@@ -167,10 +167,10 @@ export class LogDisk extends ExploredDisk<Write<LogRecord>> {
 
 function splitRun(record: LogRecord): LogRecord[] {
   if (record.kind === "state") return [record];
-  const slots = record.entries.map((entry, at) => ({
+  const slots = [...record.entries].map((entry, at) => ({
     ...record,
     first: record.first + at,
-    entries: [entry],
+    entries: Entries.of([entry]),
   }));
-  return [{ ...record, entries: [] }, ...slots];
+  return [{ ...record, entries: Entries.NONE }, ...slots];
 }

@@ -10,16 +10,16 @@ const mutants: MutantsOfTarget = {
       bug: "a node keeps its own entry in a learned slot if its ballot is higher",
       file: `${LOG}/acceptor.ts`,
       original:
-        "this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, [entry]);",
+        "this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, Entries.of([entry]));",
       planted: `const own = this.log.ballotAt(slot);
-        if (!own || higherBallot(own, ballot) !== own) this.#put(ballot, slot, [entry]);`,
+        if (!own || higherBallot(own, ballot) !== own) this.#put(ballot, slot, Entries.of([entry]));`,
     },
     {
       bug: "a learned slot lowers the ballot of the node's own entry",
       file: `${LOG}/acceptor.ts`,
       original:
-        "this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, [entry]);",
-      planted: "this.#put(ballot, slot, [entry]);",
+        "this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, Entries.of([entry]));",
+      planted: "this.#put(ballot, slot, Entries.of([entry]));",
     },
     {
       bug: "a durable machine applies a slot while its node's disk still has another entry there",

@@ -42,8 +42,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a queued command is proposed after its deadline",
       file: `${LOG}/proposal-queue.ts`,
-      original: "if (this.#nowMs - queuedAtMs <= dropAfterMs) return entry;",
-      planted: "if (dropAfterMs > 0) return entry;",
+      original: "if (this.#nowMs - queuedAtMs <= dropAfterMs) {",
+      planted: "if (dropAfterMs > 0) {",
     },
     {
       bug: "a leader queues commands that will time out before they are proposed",

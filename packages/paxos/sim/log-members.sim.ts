@@ -129,7 +129,8 @@ function expireCommand(cluster: LogCoreCluster, leader: string, expired: Set<str
   const { leadership, server } = cluster.core(leader);
   if (leadership!.lastIndex <= server.acceptor.log.lastIndex) return false;
   const text = `expired ${expired.size}`;
-  const propose = (): unknown => cluster.act(leader, (core) => core.propose(bytes(text), 1, true));
+  const propose = (): unknown =>
+    cluster.act(leader, (core) => core.propose(bytes(text), undefined, 1, true));
   if (typeof propose() !== "number") return false;
   expired.add(text);
   cluster.tick(leader, 2);

@@ -1,4 +1,4 @@
-import { type Entry, payloadOf } from "@quorate/replication/internal";
+import { type Entries, type Entry, payloadOf } from "@quorate/replication/internal";
 import type { Witness } from "@quorate/test-kit/explorer";
 import type { Ballot } from "../src/index.ts";
 import type { Write } from "../src/core/persistence.ts";
@@ -57,9 +57,9 @@ export class LogWitness implements Witness {
 
   #reportEntries(
     kind: "sent" | "accepted" | "stored",
-    run: { readonly ballot: Ballot; readonly first: number; readonly entries: readonly Entry[] },
+    run: { readonly ballot: Ballot; readonly first: number; readonly entries: Entries },
   ): void {
-    for (const [at, entry] of run.entries.entries()) {
+    for (const [at, entry] of [...run.entries].entries()) {
       this.#report({
         kind,
         by: this.#by,

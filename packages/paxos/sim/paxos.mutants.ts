@@ -9,8 +9,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a write is reported as durable before it is",
       file: `${LOG}/storage/log-wal-storage.ts`,
-      original: "    await this.#wal.append(records);\n    return write.persisted();",
-      planted: "    void this.#wal.append(records).catch(() => {});\n    return write.persisted();",
+      original: "    await this.#wal.appendPacked(records);\n    return write.persisted();",
+      planted:
+        "    void this.#wal.appendPacked(records).catch(() => {});\n    return write.persisted();",
     },
     {
       bug: "a promise is lost when the log is compacted",

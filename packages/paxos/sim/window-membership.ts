@@ -70,7 +70,7 @@ export class WindowMembership implements Membership {
     while (this.#decidedUpTo < acceptor.decided) {
       const index = ++this.#decidedUpTo;
       const entry =
-        acceptor.log.entryAt(index) ?? ready.committed[index - ready.firstCommittedIndex];
+        acceptor.log.entryAt(index) ?? [...ready.committed][index - ready.firstCommittedIndex];
       if (!entry) throw new Error(`${id} decides the empty slot ${index}`);
       if (entry.kind !== "configuration") continue;
       const listed = JSON.parse(Buffer.from(payloadOf(entry)).toString()) as {

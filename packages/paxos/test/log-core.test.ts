@@ -1,4 +1,4 @@
-import { createEntry, nextEra } from "@quorate/replication/internal";
+import { createEntry, Entries, nextEra } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { isolated } from "@quorate/sim/stepped-cores";
 import { bytes, textOf } from "@quorate/test-kit/explorer";
@@ -107,7 +107,7 @@ describe("accept raises the promise too", () => {
     const cluster = led();
     const { promised } = cluster.acceptor("n3");
     const ballot = { round: promised.round + 5, node: "n2", incarnation: 1 };
-    const accept = { type: "accept", ballot, first: 1, entries: [], decided: 0 } as const;
+    const accept = { type: "accept", ballot, first: 1, entries: Entries.NONE, decided: 0 } as const;
     cluster.act("n3", (core) => core.receive("n2", accept));
     expect(cluster.acceptor("n3").promised).toEqual(ballot);
     expect(compareBallots(cluster.disk("n3").promised, ballot)).toBe(0);
@@ -598,7 +598,7 @@ describe("a stable leader", () => {
     const entries = [createEntry(1, "configuration", encodeMembership(membership))];
     const messages: LogMessage[] = [
       { type: "configurations", upTo: 20, configurations: [{ index: 1, ...membership }] },
-      { type: "accept", ballot, first: 1, entries, decided: 20 },
+      { type: "accept", ballot, first: 1, entries: Entries.of(entries), decided: 20 },
     ];
     cluster.allowForgery();
     for (const message of messages) cluster.deliver({ from: "n1", to: "n2", message });
@@ -656,8 +656,8 @@ describe("a leader whose window is full", () => {
     const cluster = led(3, { window: 1 });
     cluster.delivers = ({ message }) => message.type !== "accept";
     cluster.propose("n1", "first");
-    cluster.act("n1", (core) => core.propose(bytes("abandoned"), 20, true));
-    cluster.act("n1", (core) => core.propose(bytes("retried"), 20, false));
+    cluster.act("n1", (core) => core.propose(bytes("abandoned"), undefined, 20, true));
+    cluster.act("n1", (core) => core.propose(bytes("retried"), undefined, 20, false));
     cluster.run(30);
     return cluster;
   }
@@ -671,8 +671,12 @@ describe("a leader whose window is full", () => {
 
   it("rejects a proposal that would time out in the queue", () => {
     const cluster = congested();
-    expect(cluster.act("n1", (core) => core.propose(bytes("impatient"), 20))).toBe("overloaded");
-    expect(cluster.act("n1", (core) => core.propose(bytes("patient"), 500))).toBeTypeOf("number");
+    expect(cluster.act("n1", (core) => core.propose(bytes("impatient"), undefined, 20))).toBe(
+      "overloaded",
+    );
+    expect(cluster.act("n1", (core) => core.propose(bytes("patient"), undefined, 500))).toBeTypeOf(
+      "number",
+    );
   });
 });
 

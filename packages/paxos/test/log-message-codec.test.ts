@@ -1,4 +1,4 @@
-import { createEntry } from "@quorate/replication/internal";
+import { createEntry, Entries } from "@quorate/replication/internal";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeMembership } from "../src/log/core/configuration.ts";
@@ -58,7 +58,7 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
     ballot,
     first: number,
     decided: number,
-    entries: fc.array(entry, { maxLength: 5 }),
+    entries: fc.array(entry, { maxLength: 5 }).map((entries) => Entries.of(entries)),
   }),
   of("accepted", { ballot, storageIdentity, match: number }),
   of("missing", { ballot, storageIdentity, first: number, match: number }),
@@ -130,7 +130,7 @@ describe("configuration entries", () => {
       ballot: { round: 1, node: "a", incarnation: 1 },
       first: 1,
       decided: 0,
-      entries: [createEntry(1, "configuration", new TextEncoder().encode(json))],
+      entries: Entries.of([createEntry(1, "configuration", new TextEncoder().encode(json))]),
     });
     expect(decodeLogMessage(bytes)).toBeUndefined();
   });

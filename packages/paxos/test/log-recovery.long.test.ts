@@ -1,5 +1,5 @@
 import { Ledger } from "@quorate/replication/compliance";
-import { createEntry, nextEra } from "@quorate/replication/internal";
+import { createEntry, Entries, nextEra } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { crashAtEachStep, recoveryCases } from "@quorate/test-kit/log-cases";
@@ -31,7 +31,7 @@ const NEW: Ballot = { ...OLD, round: nextEra(OLD.round, seededRandom("era")) + 1
 
 function accepted(first: number, ...texts: string[]): AcceptedRecord {
   const entries = texts.map((text) => createEntry(2, "command", new TextEncoder().encode(text)));
-  return { kind: "accepted", ballot: OLD, first, entries, decided: 0 };
+  return { kind: "accepted", ballot: OLD, first, entries: Entries.of(entries), decided: 0 };
 }
 
 /** Returns the disk of a node that has accepted three slots, and one more after a gap. */

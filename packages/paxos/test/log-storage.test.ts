@@ -1,4 +1,4 @@
-import { createEntry, type Entry } from "@quorate/replication/internal";
+import { createEntry, Entries, type Entry } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import * as fc from "fast-check";
@@ -53,7 +53,7 @@ function write(...records: LogRecord[]): Write<LogRecord> {
 }
 
 function accepted(ballot: Ballot, first: number, texts: string[], decided = 0): LogRecord {
-  return { kind: "accepted", ballot, first, entries: entries(...texts), decided };
+  return { kind: "accepted", ballot, first, entries: Entries.of(entries(...texts)), decided };
 }
 
 function promised(ballot: Ballot, decided = 0): LogRecord {

@@ -47,7 +47,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "truncation without conflict: every append cuts what follows",
       file: `${CORE}/follower.ts`,
-      original: "if (present === entry.term) return;",
+      original: "if (present === cursor.term) continue;",
       planted: "",
     },
     {

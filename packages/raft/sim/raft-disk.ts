@@ -1,3 +1,4 @@
+import { Entries } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import {
   coreOptions,
@@ -30,7 +31,7 @@ export class RaftDisk extends GaplessDisk<Write> {
   complete({ hardState, resetTo, firstIndex, entries }: Write): void {
     if (hardState) this.hardState = hardState;
     if (resetTo) this.log.resetTo(resetTo);
-    if (firstIndex !== NO_INDEX) this.log.put(firstIndex, entries);
+    if (firstIndex !== NO_INDEX) this.log.put(firstIndex, [...entries]);
   }
 
   backs(message: Message, to: string): boolean {
@@ -68,12 +69,15 @@ export class RaftDisk extends GaplessDisk<Write> {
       hardState: undefined,
       resetTo: undefined,
       firstIndex: NO_INDEX,
-      entries: [],
+      entries: Entries.NONE,
     };
     return [
       ...(hardState ? [{ hardState }] : []),
       ...(resetTo || firstIndex <= this.log.lastIndex ? [{ resetTo, firstIndex }] : []),
-      ...entries.map((entry, at) => ({ firstIndex: firstIndex + at, entries: [entry] })),
+      ...Array.from(entries, (entry, at) => ({
+        firstIndex: firstIndex + at,
+        entries: Entries.of([entry]),
+      })),
     ].map((fields) => new Write({ ...nothing, ...fields }));
   }
 

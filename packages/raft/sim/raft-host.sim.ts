@@ -1,4 +1,4 @@
-import { createEntry, FailureDetector } from "@quorate/replication/internal";
+import { createEntry, Entries, FailureDetector } from "@quorate/replication/internal";
 import { pick } from "@quorate/runtime";
 import {
   FAULT_KINDS,
@@ -93,7 +93,9 @@ async function sharedStorage(
       const written = bounded.persist(write);
       const firstIndex = nextIndex++;
       // If this write fails, the ledger's own write fails too.
-      log.append("other", { resetTo: undefined, firstIndex, entries }).catch(() => {});
+      log
+        .append("other", { resetTo: undefined, firstIndex, entries: Entries.of(entries) })
+        .catch(() => {});
       log.dropBefore("other", firstIndex);
       return written;
     },

@@ -34,7 +34,7 @@ export function raftNodes(
     const bounded = withBoundedLog(files, MAX_LOG_BYTES, clock);
     const pending = new Set<Write>();
     const persist = async (write: Write): ReturnType<typeof bounded.persist> => {
-      hooks?.onWrite(name, write.firstIndex, write.entries);
+      hooks?.onWrite(name, write.firstIndex, [...write.entries]);
       const startMs = clock.now();
       pending.add(write);
       const proof = await bounded.persist(write);

@@ -61,7 +61,7 @@ export class RaftWitness implements Witness {
       this.#storedTerm = hardState.term;
       this.#report({ kind: "hard-state", by, ...hardState, last: this.#storedLast });
     }
-    const newest = entries.at(-1);
+    const newest = [...entries].at(-1);
     const last = newest ? { index: firstIndex + entries.length - 1, term: newest.term } : resetTo;
     if (!last) return;
     this.#storedLast = last;
@@ -70,7 +70,7 @@ export class RaftWitness implements Witness {
 
   #reportEntries({ firstIndex, entries }: Write): void {
     const { id: by, log } = this.#core.server;
-    for (const [offset, { term, record }] of entries.entries()) {
+    for (const [offset, { term, record }] of [...entries].entries()) {
       const at = { index: firstIndex + offset, term };
       const previousTerm = log.termAt(at.index - 1)!;
       this.#report({ kind: "appended", by, at, previousTerm, bytes: record.join() });

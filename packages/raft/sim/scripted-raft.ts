@@ -45,6 +45,8 @@ export class CoreCluster extends ScriptedCluster<Message, RaftCore, RaftDisk> {
   /** A node's log, with each entry as "term:text". */
   logOf(id: string): string[] {
     const entries = this.core(id).server.log.slice(1);
-    return entries.map((entry) => `${entry.term}:${entry.kind === "noop" ? "-" : textOf(entry)}`);
+    return [...entries].map(
+      (entry) => `${entry.term}:${entry.kind === "noop" ? "-" : textOf(entry)}`,
+    );
   }
 }

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Ledger } from "@quorate/replication/compliance";
-import { nextEra } from "@quorate/replication/internal";
+import { Entries, nextEra } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { lockDirectory } from "@quorate/runtime/directory-lock";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
@@ -106,7 +106,7 @@ describe("a core with data from before a recovery", () => {
     const messages: readonly Message[] = [
       { type: "vote-request", term: term + 1, last },
       { type: "pre-vote-request", term: term + 1, last },
-      { type: "append-request", term, previous, commitIndex: 1, entries: [] },
+      { type: "append-request", term, previous, commitIndex: 1, entries: Entries.NONE },
     ];
     for (const message of messages) {
       expect(() => cluster.core("n1").receive("n2", message)).toThrow("from before the cluster");

@@ -1,8 +1,9 @@
+import { Entries } from "@quorate/replication/internal";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { SharedLog } from "../src/host/shared-log.ts";
 
-export const NOTHING = { resetTo: undefined, firstIndex: 0, entries: [] };
+export const NOTHING = { resetTo: undefined, firstIndex: 0, entries: Entries.NONE };
 
 export function open(disk: MemoryFileSystem): Promise<SharedLog> {
   const options = { directory: "/log", segmentBytes: 4_096, slackRecords: 10 };

@@ -1,6 +1,6 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { createEntry, type Entry } from "@quorate/replication/internal";
+import { createEntry, Entries, type Entry } from "@quorate/replication/internal";
 import { bytes, textOf } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import { SharedLog } from "../src/host/shared-log.ts";
@@ -34,11 +34,15 @@ function change(log: SharedLog, group: string, plain: PlainLog, random: Random):
         createEntry(plain.term, "command", bytes(`${group} ${at + next} ${plain.term}`)),
       );
       plain.entries = [...plain.entries.slice(0, at - firstIndex), ...entries];
-      return log.append(group, { resetTo: undefined, firstIndex: at, entries });
+      return log.append(group, {
+        resetTo: undefined,
+        firstIndex: at,
+        entries: Entries.of(entries),
+      });
     }
     case "reset": {
       const index = lastIndex + integerBetween(random, 0, 9);
-      Object.assign(plain, { firstIndex: index + 1, entries: [] });
+      Object.assign(plain, { firstIndex: index + 1, entries: Entries.NONE });
       return log.append(group, { ...NOTHING, resetTo: { index, term: plain.term } });
     }
     case "drop": {

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { createEntry, type Entry } from "@quorate/replication/internal";
+import { createEntry, Entries, type Entry } from "@quorate/replication/internal";
 import { bytes, textOf } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import { SharedLog } from "../src/host/shared-log.ts";
@@ -13,7 +13,11 @@ describe("a shared log", () => {
     await log.append("kept", NOTHING, hardState(1));
     const entries = Array.from({ length: 50 }, () => createEntry(1, "command", new Uint8Array(99)));
     for (let firstIndex = 1; firstIndex < 500; firstIndex += entries.length) {
-      await log.append("gone", { resetTo: undefined, firstIndex, entries }, hardState(1));
+      await log.append(
+        "gone",
+        { resetTo: undefined, firstIndex, entries: Entries.of(entries) },
+        hardState(1),
+      );
     }
     const files = (await disk.list("/log")).length;
     await log.delete("gone", async () => {});
@@ -31,7 +35,11 @@ describe("a shared log", () => {
     await log.append("idle", NOTHING, hardState(1));
     for (let index = 1; index <= 2_000; index++) {
       const entries = [createEntry(1, "command", bytes(`busy ${index}`))];
-      await log.append("busy", { resetTo: undefined, firstIndex: index, entries });
+      await log.append("busy", {
+        resetTo: undefined,
+        firstIndex: index,
+        entries: Entries.of(entries),
+      });
       log.dropBefore("busy", index - 5);
     }
     await log.close();
@@ -105,21 +113,24 @@ describe("cleaning a shared log", () => {
 
 function appendText(log: SharedLog, group: string, index: number, text: string): Promise<void> {
   const entries = [createEntry(1, "command", bytes(text))];
-  return log.append(group, { ...NOTHING, firstIndex: index, entries });
+  return log.append(group, { ...NOTHING, firstIndex: index, entries: Entries.of(entries) });
 }
 
 it.each<[string, (log: SharedLog) => unknown]>([
   ["compacted", (log) => log.dropBefore("red", 5)],
-  ["replaced", (log) => log.append("red", { ...NOTHING, firstIndex: 1, entries: [sized(1)] })],
+  [
+    "replaced",
+    (log) => log.append("red", { ...NOTHING, firstIndex: 1, entries: Entries.of([sized(1)]) }),
+  ],
   ["reset", (log) => log.append("red", { ...NOTHING, resetTo: { index: 9, term: 1 } })],
   ["deleted", (log) => log.delete("red", async () => {})],
 ])("reclaims the space of a few large entries that are %s", async (_, release) => {
   for (const restarts of [false, true]) {
     const disk = new MemoryFileSystem();
     let log = await open(disk);
-    await log.append("blue", { ...NOTHING, firstIndex: 1, entries: [sized(20_000)] });
+    await log.append("blue", { ...NOTHING, firstIndex: 1, entries: Entries.of([sized(20_000)]) });
     const entries = [50_000, 50_000, 50_000, 50_000, 1].map(sized);
-    await log.append("red", { ...NOTHING, firstIndex: 1, entries });
+    await log.append("red", { ...NOTHING, firstIndex: 1, entries: Entries.of(entries) });
     if (restarts) log = await log.close().then(() => open(disk));
     await release(log);
     await setImmediate();

@@ -13,7 +13,7 @@ it("a large probe is sent once, and again only when the follower turns out to la
   const copies = () =>
     cluster.sent.filter(
       ({ to, message }) =>
-        to === follower && message.entries?.some(({ kind }) => kind === "command"),
+        to === follower && [...(message.entries ?? [])].some(({ kind }) => kind === "command"),
     );
   cluster.connect(({ to }) => to !== follower);
   cluster.elect(leader);

@@ -1,7 +1,7 @@
 import { isolated } from "@quorate/sim/stepped-cores";
 import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
-import { createEntry } from "@quorate/replication/internal";
+import { createEntry, Entries } from "@quorate/replication/internal";
 import { CoreCluster } from "../sim/scripted-raft.ts";
 
 /** A leader that has compacted entries which the partitioned `n3` is missing. */
@@ -144,8 +144,8 @@ describe("log compaction (§7)", () => {
     const stale = [createEntry(term, "command", bytes("uncommitted"))];
     const request = { type: "append-request", term, previous, commitIndex: 2 } as const;
     cluster.allowForgery();
-    cluster.act("n2", (core) => core.receive("n1", { ...request, entries: stale }));
-    const early = { ...request, previous: { index: 0, term: 0 }, entries: [] };
+    cluster.act("n2", (core) => core.receive("n1", { ...request, entries: Entries.of(stale) }));
+    const early = { ...request, previous: { index: 0, term: 0 }, entries: Entries.NONE };
     cluster.act("n2", (core) => core.receive("n1", early));
     expect(cluster.sentOf("append-accepted").at(-1)).toMatchObject({ message: { matchIndex: 2 } });
   });

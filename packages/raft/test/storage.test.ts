@@ -2,7 +2,7 @@ import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { bytes, textOf } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
-import { createEntry, type Entry } from "@quorate/replication/internal";
+import { createEntry, Entries, type Entry } from "@quorate/replication/internal";
 import { type LogPosition, WalStorage } from "../src/index.ts";
 import { Write } from "../src/core/persistence.ts";
 
@@ -12,7 +12,12 @@ let sequence = 0;
 
 function write(fields: Partial<Omit<Write, "persisted" | "sequence">>): Write {
   const nothing = { hardState: undefined, firstIndex: 1, entries: [], resetTo: undefined };
-  return new Write({ ...nothing, ...fields, sequence: ++sequence });
+  return new Write({
+    ...nothing,
+    ...fields,
+    entries: Entries.of(fields.entries ?? []),
+    sequence: ++sequence,
+  });
 }
 
 function entries(term: number, ...texts: string[]): Entry[] {
@@ -22,7 +27,7 @@ function entries(term: number, ...texts: string[]): Entry[] {
 async function opened(disk: MemoryFileSystem, node = NODE) {
   const storage = new WalStorage(node, disk);
   const recovered = await storage.load();
-  const log = recovered.log.slice(1).map((entry) => `${entry.term}:${textOf(entry)}`);
+  const log = [...recovered.log.slice(1)].map((entry) => `${entry.term}:${textOf(entry)}`);
   return { storage, ...recovered, log, base: recovered.log.base };
 }
 

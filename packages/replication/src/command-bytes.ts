@@ -1,51 +1,49 @@
 /** Turns the records of log entries into the commands that a state machine receives. */
 import { Buffer } from "node:buffer";
+import { BufferPool } from "./core/buffer-pool.ts";
 import type { Committed } from "./state-machine.ts";
 
-/** A user's command, which is the part of its entry's `record` from `start` on. */
+/** The command at `index`, which is the part of `bytes` from `start` up to `end`. */
 export interface PlacedCommand {
   readonly index: number;
-  readonly record: Uint8Array;
+  readonly bytes: Uint8Array;
   readonly start: number;
+  readonly end: number;
 }
 
-const POOL_BYTES = 8 * 1_024;
-let pool: Buffer | undefined;
+/** In Node.js's shared pool, a retained command would keep the application's buffers alive. */
+const COPIES = new BufferPool();
+/** A larger copy gets a buffer of its own, which need not be zeroed. */
+const MAX_POOLED_BYTES = 1_024;
 
 /**
- * Allocates from a private pool. In Node.js's shared one, a command that the machine retains would
- * keep the application's other buffers alive.
+ * Returns the commands as plain `Uint8Array`s, whatever class the log's buffers have on this node.
+ * Commands with the same `bytes` must be in ascending order.
+ *
+ * @param isBorrowed Whether they may be views of the log. If not, each run is copied once. Decoders
+ * such as `v8.deserialize` return views of their input, so a machine that modified a decoded value
+ * would otherwise modify the log.
  */
-function allocate(bytes: number): Buffer {
-  if (bytes > POOL_BYTES / 2) return Buffer.allocUnsafeSlow(bytes);
-  if (!pool || bytes >= pool.length) pool = Buffer.alloc(POOL_BYTES);
-  const allocated = pool.subarray(0, bytes);
-  pool = pool.subarray(bytes);
-  return allocated;
+export function committedOf(commands: readonly PlacedCommand[], isBorrowed: boolean): Committed[] {
+  const committed: Committed[] = [];
+  for (let at = 0; at < commands.length;) {
+    const { bytes, start: from } = commands[at]!;
+    let next = at + 1;
+    while (next < commands.length && commands[next]!.bytes === bytes) next++;
+    const source = isBorrowed ? bytes : copyOf(bytes.subarray(from, commands[next - 1]!.end));
+    const { buffer } = source;
+    const shift = source.byteOffset - (isBorrowed ? 0 : from);
+    for (; at < next; at++) {
+      const { index, start, end } = commands[at]!;
+      committed.push({ index, command: new Uint8Array(buffer, shift + start, end - start) });
+    }
+  }
+  return committed;
 }
 
-/** Returns views of the log's own bytes. */
-export function viewCommands(commands: readonly PlacedCommand[]): Committed[] {
-  return commands.map(({ index, record, start }) => ({ index, command: record.subarray(start) }));
-}
-
-/**
- * Copies the commands out of the log's buffers. Decoders such as `v8.deserialize` return views of
- * their input, so a machine that modified a decoded value would otherwise modify the log. Whole
- * records are copied, because a view without the header would cost more than its few bytes.
- */
-export function copyCommands(commands: readonly PlacedCommand[]): Committed[] {
-  const all = allocate(commands.reduce((sum, { record }) => sum + record.length, 0));
-  const { buffer, byteOffset } = all;
-  let end = 0;
-  return commands.map(({ index, record, start }) => {
-    const from = end + start;
-    all.set(record, end);
-    end += record.length;
-    // The class is preserved, because `slice` and `toString` differ between the two.
-    const command = Buffer.isBuffer(record)
-      ? all.subarray(from, end)
-      : new Uint8Array(buffer, byteOffset + from, end - from);
-    return { index, command };
-  });
+function copyOf(bytes: Uint8Array): Uint8Array {
+  const { length } = bytes;
+  const copy = length > MAX_POOLED_BYTES ? Buffer.allocUnsafeSlow(length) : COPIES.allocate(length);
+  copy.set(bytes);
+  return copy;
 }

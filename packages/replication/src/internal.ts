@@ -17,8 +17,8 @@ export {
   type Persisted,
 } from "./core/durability.ts";
 export { EarlyElection } from "./core/early-election.ts";
+export { Entries, EntriesBuilder, type Run, runOf } from "./core/entries.ts";
 export {
-  bytesOnDisk,
   copiedEntry,
   createEntry,
   type Entry,
@@ -26,8 +26,10 @@ export {
   entryOf,
   LOG_START,
   payloadOf,
+  recordBytesOf,
   storedEntry,
 } from "./core/entry.ts";
+export { EntrySlab } from "./core/entry-slab.ts";
 export { aheadOfRecovery, eraOf, isOfLaterEra, nextEra, outlived } from "./core/era.ts";
 export { FollowerSet, type Tracked } from "./core/follower-set.ts";
 export {

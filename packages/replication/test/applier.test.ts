@@ -1,3 +1,4 @@
+import { Entries } from "../src/core/entries.ts";
 import { type Clock, pause } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it, vi } from "vitest";
@@ -56,10 +57,7 @@ describe("the applier", () => {
     const { clock, busy } = busyClock();
     const machine = inBackground(() => undefined);
     const { applier: subject } = applier(busy, machine);
-    subject.apply(
-      11,
-      Array.from({ length: 100 }, () => noop),
-    );
+    subject.apply(11, Entries.of(Array.from({ length: 100 }, () => noop)));
     expect(subject.last.index).toBeLessThan(40);
     expect(new SessionedStateMachine(machine).position).toEqual(subject.last);
     await clock.advance(10);
@@ -73,8 +71,8 @@ describe("the applier", () => {
       undefined,
       inBackground(() => backlog),
     );
-    subject.apply(11, [noop]);
-    subject.apply(12, [noop]);
+    subject.apply(11, Entries.of([noop]));
+    subject.apply(12, Entries.of([noop]));
     expect(subject.last.index).toBe(10);
     const waited = backlog;
     backlog = undefined;
@@ -87,7 +85,7 @@ describe("the applier", () => {
     const { applier: subject, restored } = applier();
     subject.restoreBegins();
     subject.restoreBegins();
-    subject.apply(31, [noop]);
+    subject.apply(31, Entries.of([noop]));
     await subject.restore({ index: 20, term: 1 }, state());
     expect(subject.last.index).toBe(20);
     await subject.restore({ index: 30, term: 1 }, state());
@@ -100,15 +98,17 @@ describe("the applier", () => {
     subject.restoreBegins();
     subject.restoreBegins();
     await subject.restore({ index: 30, term: 1 }, state());
-    subject.apply(31, [noop]);
+    subject.apply(31, Entries.of([noop]));
     subject.restoreEnds();
     expect(subject.last.index).toBe(31);
   });
 
   it("rejects entries that would leave a gap", () => {
     const { applier: subject } = applier();
-    expect(() => subject.apply(12, [noop])).toThrow("entry 12 would be applied after 10");
-    subject.apply(10, [noop, noop]);
+    expect(() => subject.apply(12, Entries.of([noop]))).toThrow(
+      "entry 12 would be applied after 10",
+    );
+    subject.apply(10, Entries.of([noop, noop]));
     expect(subject.last.index).toBe(11);
   });
 
@@ -116,10 +116,10 @@ describe("the applier", () => {
     const { clock, busy } = busyClock();
     const { applier: subject } = applier(busy);
     const entries = Array.from({ length: 10_000 }, () => noop);
-    subject.apply(11, entries);
+    subject.apply(11, Entries.of(entries));
     const afterFirstTurn = subject.last.index;
     expect(afterFirstTurn).toBeLessThan(5_000);
-    subject.apply(10_011, [noop]);
+    subject.apply(10_011, Entries.of([noop]));
     expect(subject.last.index).toBe(afterFirstTurn);
     for (let turn = 0; turn < 20; turn++) await clock.advance(1);
     expect(subject.last.index).toBe(10_011);
@@ -128,10 +128,7 @@ describe("the applier", () => {
   it("lets a restore overtake queued entries", async () => {
     const { clock, busy } = busyClock();
     const { applier: subject } = applier(busy);
-    subject.apply(
-      11,
-      Array.from({ length: 10_000 }, () => noop),
-    );
+    subject.apply(11, Entries.of(Array.from({ length: 10_000 }, () => noop)));
     subject.restoreBegins();
     await clock.advance(100);
     expect(subject.last.index).toBeLessThan(5_000);
@@ -143,10 +140,7 @@ describe("the applier", () => {
   it("applies nothing once it is stopped", async () => {
     const { clock, busy } = busyClock();
     const { applier: subject } = applier(busy);
-    subject.apply(
-      11,
-      Array.from({ length: 10_000 }, () => noop),
-    );
+    subject.apply(11, Entries.of(Array.from({ length: 10_000 }, () => noop)));
     const { index } = subject.last;
     subject.stop();
     await clock.advance(1_000);
@@ -167,7 +161,7 @@ describe("a snapshot of a machine without concurrentSnapshots", () => {
     });
     const { applier: subject } = applier(clock, machine);
     void subject.snapshot(never);
-    subject.apply(11, [noop]);
+    subject.apply(11, Entries.of([noop]));
     expect(subject.explain()).toEqual([]);
     subject.restoreBegins();
     const restoring = subject.restore({ index: 20, term: 1 }, state());
@@ -205,7 +199,7 @@ describe("a snapshot of a machine without concurrentSnapshots", () => {
     });
     const { applier: subject } = applier(undefined, machine);
     const writing = subject.snapshot(() => Promise.reject(new Error("disk full")));
-    subject.apply(11, [noop]);
+    subject.apply(11, Entries.of([noop]));
     await expect(writing).rejects.toThrow("disk full");
     expect(isClosed).toBe(true);
     expect(subject.last.index).toBe(11);
@@ -215,7 +209,7 @@ describe("a snapshot of a machine without concurrentSnapshots", () => {
 it("a snapshot of a machine with concurrentSnapshots does not defer entries", () => {
   const { applier: subject } = applier();
   void subject.snapshot(async () => {});
-  subject.apply(11, [noop]);
+  subject.apply(11, Entries.of([noop]));
   expect(subject.last.index).toBe(11);
 });
 
@@ -237,7 +231,7 @@ it.each(["async", "sync", "bound"] as const)(
     const writing = subject.snapshot(async (chunks) => {
       for await (const block of chunks) blocks.push(block);
     });
-    subject.apply(11, [noop]);
+    subject.apply(11, Entries.of([noop]));
     await writing;
     expect([Buffer.concat(blocks).at(-1), subject.last.index]).toEqual([10, 11]);
   },

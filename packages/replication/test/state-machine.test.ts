@@ -1,7 +1,7 @@
 import { FileSystemError } from "@quorate/runtime";
 import { describe, expect, it, vi } from "vitest";
 import { applyCommands, SessionedStateMachine } from "../src/sessioned-state-machine.ts";
-import { copyCommands } from "../src/command-bytes.ts";
+import { committedOf } from "../src/command-bytes.ts";
 import { failureOf } from "../src/driver/failure.ts";
 import { restoreInto, snapshotOf } from "../src/machine-snapshots.ts";
 import type { StateMachine } from "../src/state-machine.ts";
@@ -44,14 +44,16 @@ it.each([[[0]], [[3]], [[2, 0, 9_000, 1]]])(
     const retained = machine.apply(log.map((command, index) => ({ index, command })));
     machine.apply([{ index: 9, command: Uint8Array.of(0, 1, 2) }]);
     expect(log).toStrictEqual(filled(1, 1));
-    expect(retained).toStrictEqual(filled(2, 0).map((result) => ({ kind: "result", result })));
+    // Every node passes the same class, because `slice` and `toString` of a `Buffer` differ.
+    const results = filled(2, 0).map((bytes) => new Uint8Array(bytes));
+    expect(retained).toStrictEqual(results.map((result) => ({ kind: "result", result })));
   },
 );
 
 it("retained commands do not keep the application's other buffers alive", () => {
   const buffers = Array.from({ length: 1_000 }, (_, index) => {
-    const record = Buffer.from("x".repeat(3_000)).subarray(0, 32);
-    return copyCommands([{ index, record, start: 8 }])[0].command.buffer;
+    const bytes = Buffer.from("x".repeat(3_000)).subarray(0, 32);
+    return committedOf([{ index, bytes, start: 8, end: 32 }], false)[0].command.buffer;
   });
   const held = [...new Set(buffers)].reduce((sum, { byteLength }) => sum + byteLength, 0);
   expect(held).toBeLessThan(2 * 32_000);

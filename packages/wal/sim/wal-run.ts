@@ -51,9 +51,10 @@ export class WalRun {
     this.#world = createSimulation({ seed, disk: { latencyMs: this.#latencyMs }, damagedNodes: 1 });
     const segmentBytes = pick(this.#random, [512, 2_048, 8_192]);
     const maxQueuedBytes = pick(this.#random, [1_600, 2 ** 20]);
+    const isPacked = this.#random.fork("format").next() < 0.5;
     this.#node = this.#world.node("machine", async ({ fileSystem, random }) => {
       const options = { directory: "/log", segmentBytes, maxQueuedBytes, maxRecordBytes: 1_500 };
-      const wal = await openWal(options, { fileSystem, random });
+      const wal = await openWal({ ...options, isPacked }, { fileSystem, random });
       return { wal, state: await stateOf(wal) };
     });
   }

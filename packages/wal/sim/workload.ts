@@ -2,6 +2,7 @@ import { integerBetween, type Random } from "@quorate/runtime";
 import { isDiskError } from "@quorate/simulation";
 import { WalError, type Wal } from "../src/index.ts";
 import { type Call, type LogModel, make } from "@quorate/test-kit/log-model";
+import { pack } from "../src/packed-records.ts";
 import type { WalCoverage } from "./wal-coverage.ts";
 
 const KINDS = ["append", "truncateAfter", "dropBefore", "reset"] as const;
@@ -47,7 +48,7 @@ export class Workload {
 
   async #execute(call: Call): Promise<void> {
     const before = this.#wal.lastIndex;
-    const promise = make(this.#wal, call);
+    const promise = this.#make(call);
     const wasAccepted = call.kind !== "append" || this.#wal.lastIndex !== before;
     const state = wasAccepted ? this.#model.call(call) : undefined;
     try {
@@ -60,6 +61,15 @@ export class Workload {
     } catch (error) {
       this.#handleRejection(error, wasAccepted);
     }
+  }
+
+  /** Half of the appends pass their records in one buffer, whichever format the log has. */
+  #make(call: Call): Promise<unknown> {
+    if (call.kind !== "append" || call.records.length === 0 || this.#records % 2 === 0) {
+      return make(this.#wal, call);
+    }
+    const bytes = Buffer.concat(call.records.map((text) => pack(Buffer.from(text)).bytes));
+    return this.#wal.appendPacked([{ bytes, count: call.records.length }]);
   }
 
   #handleRejection(error: unknown, wasAccepted: boolean): void {

@@ -9,7 +9,7 @@ import { readUint53, writeUint53 } from "./uint53.ts";
  * | 0 | 4 | magic |
  * | 4 | 4 | CRC-32 of bytes 8 to 47, started from the segment's seed |
  * | 8 | 4 | header CRC of the previous batch, which chains the batches |
- * | 12 | 4 | CRC of the last record (0 if there is none), which ties the records to the header |
+ * | 12 | 4 | CRC of the last record (0 if there is none), or in a packed log of all, which ties the records to the header |
  * | 16 | 4 | number of records |
  * | 20 | 4 | total size of the records |
  * | 24 | 8 | batch number: that of the previous batch plus one |

@@ -1,6 +1,8 @@
 import { BATCH_HEADER_BYTES, type BatchHeader, readBatchHeader } from "./batch-header.ts";
 import type { FileWindow } from "./file-window.ts";
+import { checkPacked } from "./packed-records.ts";
 import { checkRecords } from "./record.ts";
+import type { SegmentHeader } from "./segment-header.ts";
 
 /** A batch whose header and records passed their checksums. */
 export interface ValidBatch {
@@ -23,7 +25,7 @@ export interface InvalidBatch {
 export async function readBatch(
   window: FileWindow,
   offset: number,
-  seed: number,
+  { seed, isPacked }: Pick<SegmentHeader, "seed" | "isPacked">,
   expected: { readonly number?: number; readonly previousCrc?: number } = {},
 ): Promise<ValidBatch | InvalidBatch> {
   const head =
@@ -32,7 +34,8 @@ export async function readBatch(
   if (!header || !matches(header, expected)) return { invalidAt: offset };
   const start = offset + BATCH_HEADER_BYTES;
   const body = window.peek(start, header.bodyBytes) ?? (await window.read(start, header.bodyBytes));
-  const { bounds, invalidAt } = checkRecords(body, header.recordCount, header.bodyCrc);
+  const check = isPacked ? checkPacked : checkRecords;
+  const { bounds, invalidAt } = check(body, header.recordCount, header.bodyCrc);
   if (invalidAt !== undefined) return { invalidAt: start + invalidAt };
   if (body.length < header.bodyBytes) return { invalidAt: start + body.length };
   return { header, body, bounds, end: start + header.bodyBytes };

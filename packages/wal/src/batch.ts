@@ -1,5 +1,7 @@
+import { crc32 } from "node:zlib";
 import { BATCH_HEADER_BYTES, writeBatchHeader } from "./batch-header.ts";
-import { storedBytes, writeRecord } from "./record.ts";
+import type { PackedRecords } from "./packed-records.ts";
+import { padded, storedBytes, writeRecord } from "./record.ts";
 
 /** The position of a batch in the checksum chain. */
 export interface Link {
@@ -30,6 +32,7 @@ export class Batch {
   #length = BATCH_HEADER_BYTES;
   #count = 0;
   #lastCrc = 0;
+  #isPacked = false;
 
   /** Takes ownership of `buffer`, and replaces it with a larger one when it is full. */
   constructor(firstIndex: number, retainFrom: number, buffer: Uint8Array) {
@@ -42,7 +45,7 @@ export class Batch {
 
   /** Size in bytes, including the header. */
   get length(): number {
-    return this.#length;
+    return padded(this.#length);
   }
 
   get recordCount(): number {
@@ -64,22 +67,36 @@ export class Batch {
     this.lastLiveIndex++;
   }
 
+  /** Copies records to the end of a packed log's batch. Do not call `add` on the same batch. */
+  addPacked({ bytes, count }: PackedRecords): void {
+    const end = this.#length + bytes.length;
+    if (padded(end) > this.#bytes.length) this.#grow(padded(end));
+    this.#bytes.set(bytes, this.#length);
+    this.#isPacked = true;
+    this.#length = end;
+    this.#count += count;
+    this.lastLiveIndex += count;
+  }
+
   /** Fills in the header. Returns the bytes to write and the CRC for the next link. */
   encode({ seed, number, previousCrc }: Link): {
     readonly bytes: Uint8Array;
     readonly crc: number;
   } {
+    const bytes = this.#bytes.subarray(0, this.length);
+    // The buffer may have the data of another log here.
+    for (let at = this.#length; at < bytes.length; at++) bytes[at] = 0;
     const header = {
       previousCrc,
-      bodyCrc: this.#lastCrc,
+      bodyCrc: this.#isPacked ? crc32(bytes.subarray(BATCH_HEADER_BYTES)) : this.#lastCrc,
       recordCount: this.#count,
-      bodyBytes: this.#length - BATCH_HEADER_BYTES,
+      bodyBytes: bytes.length - BATCH_HEADER_BYTES,
       number,
       retainFrom: this.retainFrom,
       firstIndex: this.firstIndex,
     };
     const crc = writeBatchHeader(this.#bytes, header, seed);
-    return { bytes: this.#bytes.subarray(0, this.#length), crc };
+    return { bytes, crc };
   }
 
   #grow(needed: number): void {

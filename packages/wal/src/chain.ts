@@ -5,12 +5,14 @@ import type { SegmentHeader } from "./segment-header.ts";
 /** The state at the end of the log, which the next batch or segment must continue. */
 export class Chain {
   readonly layout: LogLayout;
+  readonly isPacked: boolean;
   #logId: number;
   #batchNumber: number;
   #previousCrc: number;
   #isSealed = true;
 
   constructor(header: Omit<SegmentHeader, "number" | "seed">) {
+    this.isPacked = header.isPacked;
     this.#logId = header.logId;
     this.layout = new LogLayout(header.retainFrom, header.nextIndex);
     this.#batchNumber = header.batchNumber;
@@ -54,6 +56,7 @@ export class Chain {
   /** Builds the header of the next segment. */
   segmentHeader(number: number, seed: number): SegmentHeader {
     return {
+      isPacked: this.isPacked,
       seed,
       number,
       logId: this.#logId,
@@ -71,6 +74,7 @@ export class Chain {
   continueWith(header: SegmentHeader): boolean {
     const { previousCrc, batchNumber, retainFrom, nextIndex } = this.segmentHeader(0, 0);
     const continues =
+      header.isPacked === this.isPacked &&
       header.previousCrc === previousCrc &&
       header.batchNumber === batchNumber &&
       header.retainFrom === retainFrom &&

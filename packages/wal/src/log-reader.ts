@@ -45,10 +45,10 @@ async function* readBatches(
   // The yielded records are views into the window's buffer, so it must not be reused.
   const window = new FileWindow(file, await file.size(), { reuse: false });
   const head = await window.read(0, SEGMENT_HEADER_BYTES);
-  const { seed } = decodeSegmentHeader(head, run.segment);
+  const header = decodeSegmentHeader(head, run.segment);
   let { index, offset } = seekPointFor(run, from);
   while (index <= run.lastIndex) {
-    const batch = await readBatch(window, offset, seed);
+    const batch = await readBatch(window, offset, header);
     if ("invalidAt" in batch) {
       throw damaged({ segment: name, offset: batch.invalidAt }, "data is corrupt or missing");
     }

@@ -55,9 +55,10 @@ export class LogWriter {
 
   /** Creates an empty log. The random seed of its first segment doubles as the log's ID. */
   static async create(settings: Settings): Promise<LogWriter> {
-    const { fileSystem, directory, segmentBytes, firstIndex, random } = settings;
+    const { fileSystem, directory, segmentBytes, firstIndex, isPacked, random } = settings;
     const seed = newSeed(random);
     const chain = new Chain({
+      isPacked,
       logId: seed,
       retainFrom: firstIndex,
       nextIndex: firstIndex,
@@ -92,6 +93,10 @@ export class LogWriter {
   /** The locations of the durable records. */
   get layout(): LogLayout {
     return this.#chain.layout;
+  }
+
+  get isPacked(): boolean {
+    return this.#chain.isPacked;
   }
 
   get logId(): number {

@@ -39,6 +39,14 @@ export interface WalOptions {
    * @default 1
    */
   readonly firstIndex?: number;
+  /**
+   * Gives a new log the packed format, in which `appendPacked` is faster and records have no
+   * places. Ignored if the log exists.
+   *
+   * @default false
+   * @internal
+   */
+  readonly isPacked?: boolean;
 }
 
 /** The second argument of `openWal`: replacements for system facilities. */
@@ -82,6 +90,7 @@ const OPTION_RULES: OptionRules<WalOptions> = {
   maxRecordBytes: is.integer({ min: 1, max: MAX_RECORD_BYTES }),
   maxQueuedBytes: is.integer({ min: 1 }),
   firstIndex: is.integer({ min: 0 }),
+  isPacked: is.boolean,
 };
 
 const DEPENDENCY_RULES: OptionRules<WalDependencies & { readonly clock?: unknown }> = {
@@ -107,6 +116,7 @@ export function resolveSettings(options: WalOptions, dependencies?: WalDependenc
     maxRecordBytes: MAX_RECORD_BYTES,
     maxQueuedBytes: 256 * MIB,
     firstIndex: 1,
+    isPacked: false,
     fileSystem: systemFileSystem,
     random: systemRandom,
     ...checked,

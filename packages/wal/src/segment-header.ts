@@ -10,7 +10,7 @@ import { damaged, WalError } from "./wal-error.ts";
  * | offset | bytes | field |
  * |---|---|---|
  * | 0 | 8 | magic |
- * | 8 | 4 | format version |
+ * | 8 | 4 | format version: 2 in a packed log, and otherwise 1 |
  * | 12 | 4 | CRC-32 of the other 60 bytes |
  * | 16 | 4 | random seed for the CRCs of this segment's batch headers |
  * | 20 | 4 | CRC of the last batch before this segment |
@@ -22,6 +22,7 @@ import { damaged, WalError } from "./wal-error.ts";
  * | 60 | 4 | zeros |
  */
 export interface SegmentHeader {
+  readonly isPacked: boolean;
   readonly seed: number;
   readonly logId: number;
   readonly previousCrc: number;
@@ -33,13 +34,13 @@ export interface SegmentHeader {
 
 export const SEGMENT_HEADER_BYTES = 64;
 const MAGIC = new TextEncoder().encode("QuorWAL\n");
-const VERSION = 1;
+const VERSION = { plain: 1, packed: 2 } as const;
 
 export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
   const view = new DataView(bytes.buffer);
   bytes.set(MAGIC);
-  view.setUint32(8, VERSION, true);
+  view.setUint32(8, header.isPacked ? VERSION.packed : VERSION.plain, true);
   view.setUint32(16, header.seed, true);
   view.setUint32(20, header.previousCrc, true);
   writeUint53(view, 24, header.number);
@@ -67,11 +68,12 @@ export function decodeSegmentHeader(bytes: Uint8Array, number: number): SegmentH
   if (view.getUint32(12, true) !== checksum(bytes))
     throw damaged(at, "the segment header is corrupt");
   const version = view.getUint32(8, true);
-  if (version !== VERSION) {
-    const message = `${name} has format version ${version}, but this release reads only version ${VERSION}`;
+  if (version !== VERSION.plain && version !== VERSION.packed) {
+    const message = `${name} has format version ${version}, but this release reads only versions ${VERSION.plain} and ${VERSION.packed}`;
     throw new WalError("unsupported-version", message, { at });
   }
   const header = {
+    isPacked: version === VERSION.packed,
     seed: view.getUint32(16, true),
     logId: view.getUint32(56, true),
     previousCrc: view.getUint32(20, true),

@@ -72,7 +72,7 @@ export class SegmentScan {
     this.#seed = header.seed;
     this.#position = SEGMENT_HEADER_BYTES;
     this.#lastBatchAt = SEGMENT_HEADER_BYTES;
-    this.#invalidAt = await this.#followChain(window, this.#chain);
+    this.#invalidAt = await this.#followChain(window, this.#chain, header);
     // The attempt to read another batch header has buffered these bytes, if they exist.
     this.#hasEndMarker = isEndMarker(window.peek(this.#position, END_MARKER_BYTES), this.#seed);
     this.#checkedBytes += this.#position;
@@ -98,10 +98,10 @@ export class SegmentScan {
   }
 
   /** Resolves to the offset of the first header or record that is not part of the chain. */
-  async #followChain(window: FileWindow, chain: Chain): Promise<number> {
+  async #followChain(window: FileWindow, chain: Chain, header: SegmentHeader): Promise<number> {
     for (;;) {
       const expected = { number: chain.batchNumber + 1, previousCrc: chain.previousCrc };
-      const batch = await readBatch(window, this.#position, this.#seed, expected);
+      const batch = await readBatch(window, this.#position, header, expected);
       if ("invalidAt" in batch) return batch.invalidAt;
       chain.add(this.#segment, this.#position, batch.header);
       this.#lastBatchAt = this.#position;

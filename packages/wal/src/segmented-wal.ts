@@ -8,6 +8,7 @@ import type { Run } from "./log-layout.ts";
 import { type IndexedRecord, readRun } from "./log-reader.ts";
 import type { LogWriter } from "./log-writer.ts";
 import { type ReadOptions, resolveReadOptions, type Settings, validate } from "./options.ts";
+import { pack, type PackedRecords, unpack } from "./packed-records.ts";
 import { PlaceCollector, requirePlace } from "./place.ts";
 import { PlaceReader } from "./place-reader.ts";
 import type { WalRecovery } from "./recovery.ts";
@@ -78,7 +79,20 @@ export class SegmentedWal implements Wal {
     return this.#append(records, unexpected);
   }
 
+  appendPacked(runs: readonly PackedRecords[]): Promise<number> {
+    if (!this.#writer.isPacked) return this.append(runs.flatMap(unpack));
+    return new Promise((resolve, reject) => {
+      this.#requireOpen();
+      this.#queue.appendPacked(runs);
+      const index = this.#queue.lastIndex;
+      // The caller has batched its records, and its further work should overlap the write.
+      if (this.#queue.wait({ index, resolve, reject })) this.#startWriting();
+      else resolve(index);
+    });
+  }
+
   async appendPlaced(records: readonly Uint8Array[], unexpected?: unknown): Promise<Float64Array> {
+    this.#requirePlaces();
     const collector = new PlaceCollector();
     await this.#append(records, unexpected, collector);
     return collector.places;
@@ -86,6 +100,7 @@ export class SegmentedWal implements Wal {
 
   async readAt(place: number): Promise<Uint8Array> {
     this.#requireOpen();
+    this.#requirePlaces();
     requirePlace(place, this.#writer.currentSegment);
     try {
       return await this.#places.read(place);
@@ -149,7 +164,8 @@ export class SegmentedWal implements Wal {
     return new Promise((resolve, reject) => {
       this.#requireOpen();
       const checked = checkedRecords(records, unexpected, this.#settings.maxRecordBytes);
-      this.#queue.append(checked, collector);
+      if (this.#writer.isPacked) this.#queue.appendPacked(checked.map(pack));
+      else this.#queue.append(checked, collector);
       this.#wait({ index: this.#queue.lastIndex, resolve, reject });
     });
   }
@@ -281,6 +297,12 @@ export class SegmentedWal implements Wal {
       ? " because this process opened the directory again; share one Wal instead"
       : "";
     throw new WalError("closed", `the log in ${this.#settings.directory} is closed${reason}`);
+  }
+
+  #requirePlaces(): void {
+    if (!this.#writer.isPacked) return;
+    const message = `${this.#settings.directory} has the log of a consensus node, whose records have no places; use append and read`;
+    throw new WalError("invalid-option", message);
   }
 
   #requireNotFailed(): void {

@@ -10,6 +10,7 @@ import {
   type WalDependencies,
   type WalOptions,
 } from "./options.ts";
+import type { PackedRecords } from "./packed-records.ts";
 import { recover, type WalRecovery } from "./recovery.ts";
 import { SegmentedWal } from "./segmented-wal.ts";
 import { openError } from "./wal-error.ts";
@@ -45,6 +46,13 @@ export interface Wal {
    * appended; `failed` if the outcome is unknown.
    */
   append(records: readonly Uint8Array[]): Promise<number>;
+  /**
+   * Same as `append`, for records that already have their lengths. They are not validated. A packed
+   * log copies each element as a whole, and starts the write within this call.
+   *
+   * @internal
+   */
+  appendPacked(runs: readonly PackedRecords[]): Promise<number>;
   /** Same as `append`, but resolves to each record's place: its disk address, for `readAt`. */
   appendPlaced(records: readonly Uint8Array[]): Promise<Float64Array>;
   /**

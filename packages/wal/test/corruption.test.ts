@@ -350,7 +350,7 @@ describe("segment files", () => {
 
   it("a later format version is reported and not modified", async () => {
     const disk = await diskWith(three, small);
-    patchHeader(disk, FIRST, 8, 2);
+    patchHeader(disk, FIRST, 8, 3);
     const before = await contentOf(disk);
     const error = await errorOf(open(disk, small));
     expect(error).toMatchObject({ code: "unsupported-version", segment: segment(1) });

@@ -1,4 +1,4 @@
-import { ConfiguredLog } from "@quorate/replication/internal";
+import { ConfiguredLog, Entries } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import {
   coreOptions,
@@ -33,7 +33,7 @@ export class ZabDisk extends GaplessDisk<Write> {
         throw new Error(`a write after ${after.index} leaves a gap on disk`);
       this.log.resetTo(after);
     }
-    this.log.put(after.index + 1, entries);
+    this.log.put(after.index + 1, [...entries]);
     this.currentEpoch = currentEpoch;
   }
 
@@ -76,13 +76,16 @@ export class ZabDisk extends GaplessDisk<Write> {
       sequence,
       acceptedEpoch,
       isReplaced,
-      entries: [],
+      entries: Entries.NONE,
       currentEpoch: this.currentEpoch,
     };
-    const ends = [after, ...entries.map(({ term }, at) => ({ index: after.index + 1 + at, term }))];
+    const ends = [
+      after,
+      ...Array.from(entries, ({ term }, at) => ({ index: after.index + 1 + at, term })),
+    ];
     return [
       { after },
-      ...entries.map((entry, at) => ({ after: ends[at]!, entries: [entry] })),
+      ...Array.from(entries, (entry, at) => ({ after: ends[at]!, entries: Entries.of([entry]) })),
       ...(currentEpoch === this.currentEpoch ? [] : [{ after: ends.at(-1)!, currentEpoch }]),
     ].map((fields) => new Write({ ...shared, ...fields }));
   }

@@ -34,9 +34,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the current epoch is stored before the history of its write",
       file: `${ZAB}/storage/zab-storage.ts`,
-      original: "    for (const { record } of entries) records.push(record);",
+      original: "    for (const run of entries.runs) records.push(run);",
       planted:
-        "    if (currentEpoch !== this.#marker.currentEpoch) this.#addMarker(records, { currentEpoch });\n    for (const { record } of entries) records.push(record);",
+        "    if (currentEpoch !== this.#marker.currentEpoch) this.#addMarker(records, { currentEpoch });\n    for (const run of entries.runs) records.push(run);",
     },
     {
       bug: "leadership is transferred to a learner",

@@ -27,7 +27,7 @@ export function zabNodes(
     const files = new ZabStorage(owner, fileSystem, random.fork("wal"));
     const bounded = withBoundedLog(files, MAX_LOG_BYTES, clock);
     const persist: typeof bounded.persist = (write) => {
-      hooks?.onWrite(name, write.after.index + 1, write.entries);
+      hooks?.onWrite(name, write.after.index + 1, [...write.entries]);
       return bounded.persist(write);
     };
     const storage = { ...bounded, persist };

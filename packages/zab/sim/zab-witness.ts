@@ -45,7 +45,7 @@ export class ZabWitness implements Witness {
       this.#report({ kind: "elected", by, epoch, members, ...history });
     }
     let previousEpoch = write?.after.term ?? 0;
-    for (const [offset, { term, record }] of write?.entries.entries() ?? []) {
+    for (const [offset, { term, record }] of [...(write?.entries ?? [])].entries()) {
       const at = { index: write!.after.index + 1 + offset, term };
       this.#report({ kind: "appended", by, epoch, at, previousEpoch, bytes: record.join() });
       previousEpoch = term;
@@ -62,7 +62,10 @@ export class ZabWitness implements Witness {
     if (acceptedEpoch !== earlierEpoch) {
       this.#report({ kind: "accepted", by, epoch: acceptedEpoch, ...history });
     }
-    const last = { index: after.index + entries.length, term: entries.at(-1)?.term ?? after.term };
+    const last = {
+      index: after.index + entries.length,
+      term: [...entries].at(-1)?.term ?? after.term,
+    };
     this.#onDisk = { acceptedEpoch, currentEpoch, last };
     if (currentEpoch !== acceptedEpoch) return;
     this.#report({ kind: "synchronized", by, epoch: currentEpoch, last });

@@ -89,9 +89,9 @@ function specMessage(
       const known = Math.max(0, before.commitIndex - message.previous.index);
       if (known > 0 && known >= message.entries.length) return undefined;
       const index = message.previous.index + known;
-      const term = known === 0 ? message.previous.term : message.entries[known - 1]!.term;
+      const term = known === 0 ? message.previous.term : [...message.entries][known - 1]!.term;
       const entries = message.entries.slice(known);
-      return { ...common, ...append({ index, term }, entries, message.commitIndex) };
+      return { ...common, ...append({ index, term }, [...entries], message.commitIndex) };
     }
     case "heartbeat":
     case "commit-notice":

@@ -1,4 +1,4 @@
-import { ElectionTimer, invariant } from "@quorate/replication/internal";
+import { ElectionTimer, type Entries, invariant } from "@quorate/replication/internal";
 import type { AppendRequest, Heartbeat, InstallSnapshot, Quiesce, Received } from "./message.ts";
 import type { Role, Server } from "./server.ts";
 
@@ -109,24 +109,27 @@ export class Follower implements Role {
       return;
     }
     const lastVerified = previous.index + entries.length;
-    for (let at = 0; at < entries.length; at++) this.#put(previous.index + 1 + at, entries[at]!);
+    this.#put(previous.index + 1, entries);
     // Entries after those in this message are not known to match the leader's.
     this.#server.commitTo(Math.min(commitIndex, lastVerified));
     this.#accept(from, lastVerified);
   }
 
   /** Only a conflict removes entries. A delayed, shorter append removes nothing. */
-  #put(index: number, entry: AppendRequest["entries"][number]): void {
+  #put(first: number, entries: Entries): void {
     const { log, commitIndex, persistence } = this.#server;
-    const present = log.termAt(index);
-    if (present === entry.term) return;
-    if (present !== undefined) {
-      invariant(index > commitIndex, `committed entry ${index} conflicts with the leader's`);
-      log.truncateAfter(index - 1);
-      persistence.guard(index);
+    const cursor = entries.cursor();
+    for (let index = first; cursor.next(); index++) {
+      const present = log.termAt(index);
+      if (present === cursor.term) continue;
+      if (present !== undefined) {
+        invariant(index > commitIndex, `committed entry ${index} conflicts with the leader's`);
+        log.truncateAfter(index - 1);
+        persistence.guard(index);
+      }
+      persistence.logChangedFrom(index);
+      return log.appendAll(entries.slice(index - first));
     }
-    persistence.logChangedFrom(index);
-    log.append(entry);
   }
 
   #heartbeat(from: string, { commitIndex, readRound, term }: Heartbeat): void {

@@ -1,8 +1,7 @@
 import {
   type Configuration,
-  createEntry,
   encodeMembers,
-  type Entry,
+  Entries,
   type EntryKind,
   invariant,
   type Members,
@@ -57,7 +56,8 @@ export class Leader implements Role {
       // An inquiry checks whether a follower has lost entries. No log has an entry of the next
       // term, so the follower rejects this append with its last position, and echoes `id` as the
       // index.
-      sendInquiry: (to, id) => this.#sendAppend(to, { index: id, term: server.term + 1 }, []),
+      sendInquiry: (to, id) =>
+        this.#sendAppend(to, { index: id, term: server.term + 1 }, Entries.NONE),
     });
     this.#transfer = new Transfer(this.followerSet.all, (node, { progress }) =>
       server.voters.has(node) ? progress.matchIndex : undefined,
@@ -111,12 +111,11 @@ export class Leader implements Role {
   }
 
   /** Appends an entry and returns its index. The next flush sends and writes it. */
-  append(kind: EntryKind, payload?: Uint8Array): number {
+  append(kind: EntryKind, payload?: Uint8Array, head?: Uint8Array): number {
     this.#quiescence.end();
     const { log, term } = this.#server;
-    const entry = createEntry(term, kind, payload);
-    log.append(entry);
-    this.#uncommittedBytes += entry.record.length;
+    log.appendNew(term, kind, payload, head);
+    this.#uncommittedBytes += log.sizeAt(log.lastIndex)!;
     return log.lastIndex;
   }
 
@@ -307,7 +306,7 @@ export class Leader implements Role {
     this.#delivery.confirmReads(confirmed);
   }
 
-  #sendAppend(to: string, previous: LogPosition, entries: readonly Entry[]): void {
+  #sendAppend(to: string, previous: LogPosition, entries: Entries): void {
     const { outbox, term, commitIndex } = this.#server;
     outbox.send(to, { type: "append-request", term, previous, commitIndex, entries });
   }

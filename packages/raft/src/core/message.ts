@@ -1,4 +1,4 @@
-import type { Entry, Members } from "@quorate/replication/internal";
+import type { Entries, Members } from "@quorate/replication/internal";
 import type { LogPosition } from "@quorate/replication/driver";
 
 /*
@@ -48,7 +48,7 @@ export interface AppendRequest {
   readonly term: number;
   readonly previous: LogPosition;
   readonly commitIndex: number;
-  readonly entries: readonly Entry[];
+  readonly entries: Entries;
 }
 
 /** Guarantees that the follower's log durably matches the leader's up to `matchIndex`. */

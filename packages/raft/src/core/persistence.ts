@@ -1,4 +1,4 @@
-import { Durability, DurableWrite, type Entry } from "@quorate/replication/internal";
+import { Durability, DurableWrite, type Entries } from "@quorate/replication/internal";
 import type { LogPosition } from "@quorate/replication/driver";
 import type { PromisingMessage } from "./message.ts";
 import type { RaftLog } from "./raft-log.ts";
@@ -15,7 +15,7 @@ export class Write extends DurableWrite {
   readonly hardState: HardState | undefined;
   /** Index of the first of `entries`. Existing entries from this index on are dropped first. */
   readonly firstIndex: number;
-  readonly entries: readonly Entry[];
+  readonly entries: Entries;
   /**
    * If set, the log is emptied and continues after this position, before `entries` are appended.
    */

@@ -188,11 +188,12 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
    * Appends a command and returns its index. Appends nothing and returns undefined if this node is
    * not the leader, or `overloaded` if too much is uncommitted or a transfer is in progress.
    */
-  propose(payload: Uint8Array): number | "overloaded" | undefined {
+  propose(payload: Uint8Array, head?: Uint8Array): number | "overloaded" | undefined {
     this.wake();
     const leader = this.#leading;
     if (!leader) return undefined;
-    return leader.hasCapacityFor(payload.length) ? leader.append("command", payload) : "overloaded";
+    if (!leader.hasCapacityFor(payload.length + (head?.length ?? 0))) return "overloaded";
+    return leader.append("command", payload, head);
   }
 
   /**

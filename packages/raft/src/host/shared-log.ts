@@ -140,9 +140,8 @@ export class SharedLog {
       records.push({ kind: "cut", group, index: firstIndex - 1 });
       places.cutAfter(firstIndex - 1);
     }
-    for (const [at, entry] of entries.entries()) {
-      records.push({ kind: "entry", group, index: firstIndex + at, entry });
-    }
+    let index = firstIndex;
+    for (const entry of entries) records.push({ kind: "entry", group, index: index++, entry });
     await this.#write(places, records);
   }
 

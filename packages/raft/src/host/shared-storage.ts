@@ -1,10 +1,5 @@
 import { rmdir } from "node:fs/promises";
-import {
-  bytesOnDisk,
-  type Entry,
-  type Persisted,
-  SnapshotStore,
-} from "@quorate/replication/internal";
+import { Entries, type Entry, type Persisted, SnapshotStore } from "@quorate/replication/internal";
 import type { LogPosition } from "@quorate/replication/driver";
 import { type FileSystem, FileSystemError } from "@quorate/runtime";
 import { usesSystemPaths } from "@quorate/runtime/internal";
@@ -15,7 +10,7 @@ import type { RaftStorage } from "../storage/raft-storage.ts";
 import { recover, requireOwn } from "../storage/recovered-state.ts";
 import type { SharedLog } from "./shared-log.ts";
 
-const NO_ENTRIES = { resetTo: undefined, firstIndex: 0, entries: [] } as const;
+const NO_ENTRIES = { resetTo: undefined, firstIndex: 0, entries: Entries.NONE } as const;
 
 /** Storage of one group: snapshots in its own directory, and everything else in the shared log. */
 export class SharedStorage implements RaftStorage {
@@ -62,7 +57,7 @@ export class SharedStorage implements RaftStorage {
   }
 
   bytesOf({ entries }: Write): number {
-    return bytesOnDisk(entries);
+    return entries.bytesOnDisk;
   }
 
   read(first: number, last: number): Promise<readonly Entry[]> {

@@ -1,5 +1,11 @@
 import { ReplicationError } from "@quorate/replication";
-import { createEntry, encodeMembers, nextEra, withSurvivor } from "@quorate/replication/internal";
+import {
+  createEntry,
+  encodeMembers,
+  Entries,
+  nextEra,
+  withSurvivor,
+} from "@quorate/replication/internal";
 import type { RecoverDependencies, RecoverOptions, Recovery } from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
 import type { Wal, WalDependencies } from "@quorate/wal";
@@ -81,7 +87,9 @@ export async function makeOnlyVoter({
   const members = encodeMembers({ voters: [nodeId] });
   const entry = createEntry(nextEra(hardState.term, random), "configuration", members);
   const place = { sequence: 1, firstIndex: last.index + 1, resetTo: undefined };
-  await storage.persist(new Write({ ...place, hardState: undefined, entries: [entry] }));
+  await storage.persist(
+    new Write({ ...place, hardState: undefined, entries: Entries.of([entry]) }),
+  );
   return { last, voters, isChanged: true };
 }
 

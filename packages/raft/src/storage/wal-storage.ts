@@ -1,6 +1,6 @@
 import { ReplicationError } from "@quorate/replication";
 import {
-  bytesOnDisk,
+  type Entries,
   type Entry,
   namesIn,
   type Persisted,
@@ -114,7 +114,7 @@ export class WalStorage implements RaftStorage {
   }
 
   bytesOf({ entries }: Write): number {
-    return bytesOnDisk(entries);
+    return entries.bytesOnDisk;
   }
 
   async read(first: number, last: number): Promise<readonly Entry[]> {
@@ -174,7 +174,7 @@ export class WalStorage implements RaftStorage {
       );
     }
     this.#log = await (this.#options.openWal ?? openWal)(
-      { directory, ...(segmentBytes === undefined ? {} : { segmentBytes }) },
+      { directory, isPacked: true, ...(segmentBytes === undefined ? {} : { segmentBytes }) },
       { fileSystem: this.#fileSystem, random: this.#random },
     );
     const { logId } = this.#log;
@@ -199,8 +199,8 @@ export class WalStorage implements RaftStorage {
     return entries.length > 0 && firstIndex === this.#log.lastIndex + 1;
   }
 
-  #append(entries: readonly Entry[]): Promise<number> {
-    return this.#log.append(entries.map(({ record }) => record));
+  #append(entries: Entries): Promise<number> {
+    return this.#log.appendPacked(entries.runs);
   }
 
   #persistInSteps(write: Write): Promise<Persisted> {

@@ -27,10 +27,19 @@ export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #failure: (reason: string) => Error;
   #at = 0;
+  #end: number;
 
   constructor(bytes: Uint8Array, failure: (reason: string) => Error = corrupt) {
     this.#bytes = bytes;
     this.#failure = failure;
+    this.#end = bytes.length;
+  }
+
+  /** Reads only the input from `start` up to `end`, which costs less than a view of it. */
+  within(start: number, end: number): this {
+    this.#at = start;
+    this.#end = end;
+    return this;
   }
 
   byte(): number {
@@ -79,8 +88,8 @@ export class ByteReader {
   /** Reads the remaining bytes, as a view of the input. */
   rest(): Uint8Array {
     const at = this.#at;
-    this.#at = this.#bytes.length;
-    return this.#bytes.subarray(at);
+    this.#at = this.#end;
+    return this.#bytes.subarray(at, this.#end);
   }
 
   skip(length: number): this {
@@ -89,12 +98,12 @@ export class ByteReader {
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
+    return this.#at === this.#end;
   }
 
   /** Throws if any bytes remain. Call it after the last field. */
   end(): void {
-    const left = this.#bytes.length - this.#at;
+    const left = this.#end - this.#at;
     if (left > 0) throw this.#failure(`${left} bytes follow the last field`);
   }
 
@@ -111,8 +120,8 @@ export class ByteReader {
   #advance(length: number): number {
     const at = this.#at;
     this.#at += length;
-    if (this.#at <= this.#bytes.length) return at;
-    throw this.#failure(`expected ${this.#at} bytes, but found only ${this.#bytes.length}`);
+    if (this.#at <= this.#end) return at;
+    throw this.#failure(`expected ${this.#at} bytes, but found only ${this.#end}`);
   }
 }
 

@@ -84,11 +84,7 @@ export class ByteWriter {
 
   /** Overwrites the four bytes at offset `at`, for example with a checksum. */
   setUint32(at: number, value: number): void {
-    const bytes = this.#bytes;
-    bytes[at] = value;
-    bytes[at + 1] = value >>> 8;
-    bytes[at + 2] = value >>> 16;
-    bytes[at + 3] = value >>> 24;
+    setUint32(this.#bytes, at, value);
   }
 
   /** Bytes written so far. */
@@ -122,6 +118,14 @@ export class ByteWriter {
     }
     return at;
   }
+}
+
+/** Writes a little-endian 32-bit integer. */
+export function setUint32(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value;
+  bytes[at + 1] = value >>> 8;
+  bytes[at + 2] = value >>> 16;
+  bytes[at + 3] = value >>> 24;
 }
 
 /** Returns the number of bytes written. Characters that do not fit before `end` are omitted. */

@@ -27,27 +27,60 @@ export const LOG_START: LogPosition = { index: 0, term: 0 };
 /** One byte for the kind, then the term as a little-endian 48-bit unsigned integer. */
 export const HEADER_BYTES = 7;
 const KINDS = Object.keys(ENTRY_KIND) as EntryKind[];
-/** Maximum number of bytes that the write-ahead log adds to a record. */
-const LOG_OVERHEAD_BYTES = 16;
-const NO_PAYLOAD = new Uint8Array(0);
+export const NO_PAYLOAD: Uint8Array = new Uint8Array(0);
 /** Entries leave the log in order, so those that share a slab release it together. */
 const RECORDS = new BufferPool();
 
+/** Creates an entry outside a log. Its payload is `head` and then `body`. */
 export function createEntry(
   term: number,
   kind: EntryKind,
-  payload: Uint8Array = NO_PAYLOAD,
+  body?: Uint8Array,
+  head?: Uint8Array,
 ): Entry {
-  const record = RECORDS.allocate(HEADER_BYTES + payload.length);
-  record[0] = ENTRY_KIND[kind];
-  const low = term % 2 ** 24;
-  const high = (term - low) / 2 ** 24;
-  for (let at = 0; at < 3; at++) {
-    record[1 + at] = low >>> (8 * at);
-    record[4 + at] = high >>> (8 * at);
-  }
-  record.set(payload, HEADER_BYTES);
+  const record = RECORDS.allocate(recordBytesOf(body, head));
+  writeRecord(record, 0, term, kind, body, head);
   return { term, kind, record };
+}
+
+/** The size of a record whose payload is `head` and then `body`. */
+export function recordBytesOf(
+  body: Uint8Array = NO_PAYLOAD,
+  head: Uint8Array = NO_PAYLOAD,
+): number {
+  return HEADER_BYTES + head.length + body.length;
+}
+
+/** Encodes such a record at `start`. `head` should be short. */
+export function writeRecord(
+  into: Uint8Array,
+  start: number,
+  term: number,
+  kind: EntryKind,
+  body: Uint8Array = NO_PAYLOAD,
+  head: Uint8Array = NO_PAYLOAD,
+): void {
+  into[start] = ENTRY_KIND[kind];
+  const high = Math.floor(term / 2 ** 24);
+  const low = term - high * 2 ** 24;
+  for (let at = 0; at < 3; at++) {
+    into[start + 1 + at] = low >>> (8 * at);
+    into[start + 4 + at] = high >>> (8 * at);
+  }
+  for (let at = 0; at < head.length; at++) into[start + HEADER_BYTES + at] = head[at]!;
+  into.set(body, start + HEADER_BYTES + head.length);
+}
+
+/** The kind of the record at `start`, or undefined if it is invalid. */
+export function kindAt(bytes: Uint8Array, start: number): EntryKind | undefined {
+  return KINDS[bytes[start] ?? KINDS.length];
+}
+
+/** The term of the record at `start`. */
+export function termAt(bytes: Uint8Array, start: number): number {
+  const low = bytes[start + 1]! | (bytes[start + 2]! << 8) | (bytes[start + 3]! << 16);
+  const high = bytes[start + 4]! | (bytes[start + 5]! << 8) | (bytes[start + 6]! << 16);
+  return high * 2 ** 24 + low;
 }
 
 /** Copies an entry, so that the buffer it was read from can be released. */
@@ -59,11 +92,9 @@ export function copiedEntry({ term, kind, record }: Entry): Entry {
 
 /** Parses a record from `createEntry`. Returns undefined if it is invalid. */
 export function entryOf(record: Uint8Array): Entry | undefined {
-  const kind = KINDS[record[0] ?? KINDS.length];
+  const kind = kindAt(record, 0);
   if (kind === undefined || record.length < HEADER_BYTES) return undefined;
-  const low = record[1]! | (record[2]! << 8) | (record[3]! << 16);
-  const high = record[4]! | (record[5]! << 8) | (record[6]! << 16);
-  return { term: high * 2 ** 24 + low, kind, record };
+  return { term: termAt(record, 0), kind, record };
 }
 
 /**
@@ -75,13 +106,6 @@ export function storedEntry(index: number, record: Uint8Array): Entry {
   const entry = entryOf(record);
   if (entry) return entry;
   throw new ReplicationError("damaged", `record ${index} of the log is not an entry`);
-}
-
-/** Estimates the size of entries on disk, including the overhead that dominates small ones. */
-export function bytesOnDisk(entries: readonly Entry[]): number {
-  let bytes = 0;
-  for (const { record } of entries) bytes += record.length + LOG_OVERHEAD_BYTES;
-  return bytes;
 }
 
 export function payloadOf(entry: Entry): Uint8Array {

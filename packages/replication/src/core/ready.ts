@@ -1,4 +1,5 @@
-import type { Entry, LogPosition } from "./entry.ts";
+import type { Entries } from "./entries.ts";
+import type { LogPosition } from "./entry.ts";
 
 /** The work that a core has produced since the last call of `ready`. */
 export interface Ready<Message, Write> {
@@ -9,7 +10,7 @@ export interface Ready<Message, Write> {
   /** If set, restore this node's newest snapshot before applying `committed`. */
   readonly restore: LogPosition | undefined;
   /** Entries to apply, in order. The first has the index `firstCommittedIndex`. */
-  readonly committed: readonly Entry[];
+  readonly committed: Entries;
   readonly firstCommittedIndex: number;
   /** Reads that may be served once their index is applied. */
   readonly reads: readonly ConfirmedRead[];

@@ -8,7 +8,7 @@ export interface StoredLog {
   readonly base: LogPosition;
   readonly lastIndex: number;
   /** Returns the available entries from `from` to `to`, inclusive. */
-  slice(from: number, to: number): readonly Entry[];
+  slice(from: number, to: number): Iterable<Entry>;
 }
 
 /**

@@ -99,13 +99,13 @@ export class Follower {
     // The last index that both the log and the proposal reach. If their zxids match there, so do
     // all earlier ones.
     const shared = Math.min(log.lastIndex, end);
-    const epochAtShared = entries[shared - previous.index - 1]?.term ?? previous.term;
+    const epochAtShared = entries.termAt(shared - previous.index - 1) ?? previous.term;
     if (shared < previous.index || !this.#contains({ index: shared, term: epochAtShared })) {
       if (this.#gapAfter !== log.lastIndex) peer.reportHistory(leader);
       this.#gapAfter = log.lastIndex;
       return;
     }
-    for (let at = shared - previous.index; at < entries.length; at++) log.append(entries[at]!);
+    log.appendAll(entries.slice(shared - previous.index));
     peer.commitTo(Math.min(commitIndex, end));
     // Before NEWLEADER, the entries after `end` are not known to be this leader's.
     peer.acknowledge(leader, peer.history.isSynchronized ? log.lastIndex : end);

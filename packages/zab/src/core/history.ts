@@ -2,7 +2,7 @@ import {
   type ConfiguredLog,
   Durability,
   DurableWrite,
-  type Entry,
+  type Entries,
   invariant,
   type Members,
 } from "@quorate/replication/internal";
@@ -27,7 +27,7 @@ export class Write extends DurableWrite {
   readonly after: Zxid;
   /** Whether a snapshot that ends at `after` has replaced the history. */
   readonly isReplaced: boolean;
-  readonly entries: readonly Entry[];
+  readonly entries: Entries;
   readonly currentEpoch: number;
 
   constructor(fields: Omit<Write, "persisted">) {

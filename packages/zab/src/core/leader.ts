@@ -8,6 +8,7 @@ import {
   type Members,
   ReadRounds,
   Reconfiguration,
+  recordBytesOf,
 } from "@quorate/replication/internal";
 import { FollowerSet, Transfer } from "@quorate/replication/internal";
 import { FollowerLink, type Leadership } from "./follower-link.ts";
@@ -88,10 +89,11 @@ export class Leader implements Leadership {
     return this.#mustStepDown;
   }
 
-  propose(payload: Uint8Array): number | "overloaded" {
+  propose(payload: Uint8Array, head?: Uint8Array): number | "overloaded" {
     const bytes = this.#uncommittedBytes;
-    const isFull = bytes > 0 && bytes + payload.length > this.peer.options.maxUncommittedBytes;
-    return isFull || this.isTransferring ? "overloaded" : this.#append("command", payload);
+    const added = payload.length + (head?.length ?? 0);
+    const isFull = bytes > 0 && bytes + added > this.peer.options.maxUncommittedBytes;
+    return isFull || this.isTransferring ? "overloaded" : this.#append("command", payload, head);
   }
 
   /** Returns false if another change is in progress. */
@@ -164,12 +166,13 @@ export class Leader implements Leadership {
     return confirmed.concat(this.reads.takeConfirmed(reached)); // A sole voter needs no pong.
   }
 
-  #append(kind: EntryKind, payload?: Uint8Array): number {
+  #append(kind: EntryKind, payload?: Uint8Array, head?: Uint8Array): number {
     const { log, term } = this.peer;
-    const entry = createEntry(term, kind, payload);
-    this.#uncommittedBytes += entry.record.length;
-    if (this.#waiting) return log.lastIndex + this.#waiting.push(entry);
-    log.append(entry);
+    this.#uncommittedBytes += recordBytesOf(payload, head);
+    if (this.#waiting) {
+      return log.lastIndex + this.#waiting.push(createEntry(term, kind, payload, head));
+    }
+    log.appendNew(term, kind, payload, head);
     return log.lastIndex;
   }
 

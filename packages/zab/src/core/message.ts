@@ -1,4 +1,4 @@
-import { type Entry, isAtLeastAsUpToDate } from "@quorate/replication/internal";
+import { type Entries, isAtLeastAsUpToDate } from "@quorate/replication/internal";
 import type { LogPosition } from "@quorate/replication/driver";
 
 /*
@@ -72,7 +72,7 @@ export interface Proposal {
   readonly epoch: number;
   readonly previous: Zxid;
   readonly commitIndex: number;
-  readonly entries: readonly Entry[];
+  readonly entries: Entries;
 }
 
 /** The sender durably has the leader's history up to `index`. */

@@ -118,8 +118,8 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     this.#advance();
   }
 
-  propose(payload: Uint8Array): number | "overloaded" | undefined {
-    return this.leadership?.propose(payload);
+  propose(payload: Uint8Array, head?: Uint8Array): number | "overloaded" | undefined {
+    return this.leadership?.propose(payload, head);
   }
 
   read(id: number): boolean {

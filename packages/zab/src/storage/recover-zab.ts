@@ -1,5 +1,11 @@
 import { ReplicationError } from "@quorate/replication";
-import { createEntry, encodeMembers, nextEra, withSurvivor } from "@quorate/replication/internal";
+import {
+  createEntry,
+  encodeMembers,
+  Entries,
+  nextEra,
+  withSurvivor,
+} from "@quorate/replication/internal";
 import type { RecoverDependencies, RecoverOptions, Recovery } from "@quorate/replication/driver";
 import { Write } from "../core/history.ts";
 import { ZabStorage } from "./zab-storage.ts";
@@ -49,7 +55,7 @@ export function recoverZab(
             acceptedEpoch,
             after: log.last,
             isReplaced: false,
-            entries,
+            entries: Entries.of(entries),
             currentEpoch,
           }),
         );

@@ -1,7 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
 import {
-  type StorageIds,
-  bytesOnDisk,
   CLUSTER_ID_KEY,
   ConfiguredLog,
   decodeMembers,
@@ -10,7 +8,10 @@ import {
   type LogStorage,
   type Persisted,
   requireOwnSnapshot,
+  type Run as RecordRun,
+  runOf,
   SnapshotStore,
+  type StorageIds,
   storedEntry,
 } from "@quorate/replication/internal";
 import type { FileSystem, Random } from "@quorate/runtime";
@@ -76,7 +77,11 @@ export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
     const witness = new LogWitness(directory, this.#dependencies.fileSystem);
     await witness.requireLog();
     await this.snapshots.load();
-    const place = { directory: `${directory}/log`, ...(segmentBytes && { segmentBytes }) };
+    const place = {
+      directory: `${directory}/log`,
+      isPacked: true,
+      ...(segmentBytes && { segmentBytes }),
+    };
     const {
       wal,
       marker,
@@ -114,15 +119,16 @@ export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
 
   async persist(write: Write): Promise<Persisted> {
     const { acceptedEpoch, after, entries, currentEpoch } = write;
-    const records: Uint8Array[] = [];
+    const records: RecordRun[] = [];
     const isCut = after.index !== this.#last.index || after.term !== this.#last.term;
     if (isCut || acceptedEpoch !== this.#marker.acceptedEpoch) {
       this.#addMarker(records, { acceptedEpoch, after });
     }
-    for (const { record } of entries) records.push(record);
-    this.#last = { index: after.index + entries.length, term: entries.at(-1)?.term ?? after.term };
+    for (const run of entries.runs) records.push(run);
+    const term = entries.termAt(entries.length - 1) ?? after.term;
+    this.#last = { index: after.index + entries.length, term };
     if (currentEpoch !== this.#marker.currentEpoch) this.#addMarker(records, { currentEpoch });
-    await this.#wal.append(records);
+    await this.#wal.appendPacked(records);
     // Not awaited, because a later write could then complete before this one. If the compaction
     // fails, so does the next write.
     if (write.isReplaced) this.compact(after).catch(() => {});
@@ -130,7 +136,7 @@ export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
   }
 
   bytesOf({ entries }: Write): number {
-    return bytesOnDisk(entries);
+    return entries.bytesOnDisk;
   }
 
   async read(first: number, last: number): Promise<readonly Entry[]> {
@@ -214,17 +220,18 @@ export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
   }
 
   async #mark(changes: Partial<Marker>): Promise<void> {
-    const records: Uint8Array[] = [];
+    const records: RecordRun[] = [];
     this.#addMarker(records, changes);
-    await this.#wal.append(records);
+    await this.#wal.appendPacked(records);
   }
 
   /** Adds a marker to `records`, which must be appended next. */
-  #addMarker(records: Uint8Array[], changes: Partial<Marker>): void {
+  #addMarker(records: RecordRun[], changes: Partial<Marker>): void {
     const previousIndex = this.#last.index;
     this.#marker = { ...this.#marker, previousIndex, after: this.#last, ...changes };
     this.#last = this.#marker.after;
-    this.#runs.push({ at: this.#wal.lastIndex + 1 + records.length, index: this.#last.index });
-    records.push(encodeMarker(this.#marker));
+    const at = records.reduce((sum, { count }) => sum + count, this.#wal.lastIndex + 1);
+    this.#runs.push({ at, index: this.#last.index });
+    records.push(runOf([encodeMarker(this.#marker)]));
   }
 }

@@ -326,7 +326,7 @@ export class ExploredNode {
     this.conditions?.check(ready, changesEnded);
     this.#readPath?.settle(ready);
     if (restore && restore.index > this.#applied.index) this.#applied = restore;
-    ready.committed.forEach((entry, at) => this.#apply(ready.firstCommittedIndex + at, entry));
+    [...ready.committed].forEach((entry, at) => this.#apply(ready.firstCommittedIndex + at, entry));
     for (const range of ready.entriesToRead ?? []) this.#readEntries(range);
     for (const to of ready.snapshotsToSend) this.#sendSnapshot(to);
   }

@@ -1,7 +1,11 @@
+import { Entries } from "@quorate/replication/internal";
+
 /** Deep equality of plain data. An undefined property equals a missing one. */
 export function isSame(one: unknown, other: unknown): boolean {
   if (one === other) return true;
   if (typeof one !== "object" || typeof other !== "object" || !one || !other) return false;
+  if (one instanceof Entries) return isSame([...one], other);
+  if (other instanceof Entries) return isSame(one, [...other]);
   if (one instanceof Uint8Array && other instanceof Uint8Array)
     return Buffer.compare(one, other) === 0;
   return (

@@ -219,7 +219,9 @@ export class ScriptedCluster<
       }
     }
     for (const { committed, firstCommittedIndex, reads, abandonedReads } of readies) {
-      committed.forEach((entry, at) => this.applied.get(id)!.set(firstCommittedIndex + at, entry));
+      [...committed].forEach((entry, at) =>
+        this.applied.get(id)!.set(firstCommittedIndex + at, entry),
+      );
       for (const read of reads) this.reads.get(id)!.push(read);
       for (const read of abandonedReads) this.abandonedReads.get(id)!.push(read);
     }

@@ -60,7 +60,7 @@ function labelOf(message: Message): string {
     case "ack-epoch":
       return "promised";
     case "proposal":
-      return `entry ${message.previous.index + 1}: ${Buffer.from(payloadOf(message.entries[0]!)).toString()}`;
+      return `entry ${message.previous.index + 1}: ${Buffer.from(payloadOf([...message.entries][0]!)).toString()}`;
     case "new-leader":
       return "that is all";
     case "ack":

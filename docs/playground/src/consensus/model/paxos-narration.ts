@@ -31,7 +31,7 @@ export function labelPaxosMessage(message: LogMessage): MessageLabel {
       return { text: "ballot too low", topic: "election", kind: "refusal" };
     case "accept": {
       const { entries } = message;
-      const text = entries.length > 0 ? `accept ${nameOfEntries(entries)}` : "log check";
+      const text = entries.length > 0 ? `accept ${nameOfEntries([...entries])}` : "log check";
       return { text, topic: "entry", kind: "request" };
     }
     case "accepted":
@@ -129,14 +129,14 @@ function explainAccept(
   if (entries.length === 0) return `{} told ${from} how far the log is complete.`;
   const slot = shownSlot(first);
   const slots = nameOfRange("slot", slot, slot + entries.length - 1);
-  const replaced = entries.flatMap((entry, at) => {
+  const replaced = [...entries].flatMap((entry, at) => {
     const cell = before.log[slot - 1 + at];
     return cell && cell.value !== valueOf(entry) ? [nameOfValue(cell.value)] : [];
   });
   const instead =
     replaced.length > 0 ? `, in place of ${listOf(replaced)} from a lower ballot` : "";
   const gap = reply?.type === "missing" ? " Earlier slots are still missing." : "";
-  return `{} accepted ${nameOfEntries(entries)} in ${slots} with ballot ${formatBallot(ballot)}${instead}.${gap}`;
+  return `{} accepted ${nameOfEntries([...entries])} in ${slots} with ballot ${formatBallot(ballot)}${instead}.${gap}`;
 }
 
 function nameOfEntries(entries: readonly Entry[]): string {

@@ -66,7 +66,7 @@ class Disk {
     }
     const { ballot, first, entries } = record;
     this.#promised = higherBallot(this.#promised, ballot);
-    for (const [at, entry] of entries.entries()) {
+    for (const [at, entry] of [...entries].entries()) {
       this.#accepted.set(first + at, { slot: first + at, ballot, entry });
     }
   }

@@ -126,8 +126,10 @@ export function stateOf(
   },
 ): NodeState {
   const { term, commitIndex: committed } = core.server;
-  const log = core.server.log
-    .slice(1)
-    .map((entry) => ({ value: valueOf(entry), term: entry.term, termLabel: String(entry.term) }));
+  const log = [...core.server.log.slice(1)].map((entry) => ({
+    value: valueOf(entry),
+    term: entry.term,
+    termLabel: String(entry.term),
+  }));
   return { id, role: core.role, term, termLabel: String(term), log, committed };
 }

@@ -1,5 +1,6 @@
 import {
   aheadOfRecovery,
+  Entries,
   type Entry,
   invariant,
   isOfLaterEra,
@@ -176,17 +177,13 @@ export class LogAcceptor {
    * Phase 2b for consecutive slots. Accepting also raises the promise. Returns false if a higher
    * ballot was promised.
    */
-  accept(ballot: Ballot, first: number, entries: readonly Entry[]): boolean {
+  accept(ballot: Ballot, first: number, entries: Entries): boolean {
     if (!this.#raise(ballot)) return false;
     for (let at = 0; at < entries.length; at++) {
       if (!this.#isNew(first + at, ballot)) continue;
       let end = at + 1;
       while (end < entries.length && this.#isNew(first + end, ballot)) end++;
-      this.#put(
-        ballot,
-        first + at,
-        at === 0 && end === entries.length ? entries : entries.slice(at, end),
-      );
+      this.#put(ballot, first + at, entries.slice(at, end));
       at = end;
     }
     this.#recount();
@@ -225,7 +222,7 @@ export class LogAcceptor {
       // The reported ballot may be lower than the deciding one, so even an entry accepted in it may
       // be wrong, and is replaced. The slot's ballot never decreases, because this node's
       // acceptance may be part of the deciding quorum.
-      this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, [entry]);
+      this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, Entries.of([entry]));
       this.#decideUpTo(slot);
     }
     // These slots count toward `match` only as decided ones, and a restart must not lower it.
@@ -235,9 +232,9 @@ export class LogAcceptor {
 
   #decideUpTo(upTo: number): void {
     for (let slot = this.#decided + 1; slot <= upTo; slot++) {
-      const entry = this.log.entryAt(slot);
-      invariant(entry, "a slot without an entry would be decided");
-      if (entry.kind === "configuration") this.#configure(slot, entry);
+      const kind = this.log.kindAt(slot);
+      invariant(kind, "a slot without an entry would be decided");
+      if (kind === "configuration") this.#configure(slot, this.log.entryAt(slot)!);
     }
     this.#decided = Math.max(this.#decided, upTo);
     this.#configurationsKnownUpTo = Math.max(this.#configurationsKnownUpTo, this.#decided);
@@ -319,13 +316,14 @@ export class LogAcceptor {
     return accepted === undefined || !isSameBallot(accepted, ballot);
   }
 
-  #put(ballot: Ballot, first: number, entries: readonly Entry[]): void {
+  #put(ballot: Ballot, first: number, entries: Entries): void {
     invariant(first > this.#decided, "a decided slot would be overwritten");
-    for (let at = 0; at < entries.length; at++) {
-      const replacedTerm = this.log.termAt(first + at);
-      if (replacedTerm && replacedTerm !== entries[at]!.term) this.#persistence.guard(first + at);
-      this.log.put(first + at, ballot, entries[at]!);
+    const cursor = entries.cursor();
+    for (let slot = first; slot <= this.log.lastIndex && cursor.next(); slot++) {
+      const replacedTerm = this.log.termAt(slot);
+      if (replacedTerm && replacedTerm !== cursor.term) this.#persistence.guard(slot);
     }
+    this.log.put(first, ballot, entries);
     const decided = this.#decided;
     this.#persistence.record({ kind: "accepted", ballot, first, entries, decided }, 0, first);
   }

@@ -1,10 +1,12 @@
 import type { MembershipChange } from "@quorate/replication/driver";
 import {
   createEntry,
+  Entries,
   type Entry,
   type EntryKind,
   invariant,
   ReadRounds,
+  recordBytesOf,
 } from "@quorate/replication/internal";
 import { type Delivery, type FollowerSet, Transfer } from "@quorate/replication/internal";
 import { compareBallots, isSameBallot } from "../../core/ballot.ts";
@@ -137,10 +139,14 @@ export class Leader implements Role {
    * Assigns the next slot to an entry and returns it. The next `flush` proposes it if the window
    * allows.
    */
-  append(kind: EntryKind, payload?: Uint8Array, dropAfterMs: number = Infinity): number {
-    const entry = createEntry(this.#member.term, kind, payload);
-    this.#queue.push(entry, dropAfterMs);
-    this.#undecidedBytes += entry.record.length;
+  append(
+    kind: EntryKind,
+    payload?: Uint8Array,
+    head?: Uint8Array,
+    dropAfterMs: number = Infinity,
+  ): number {
+    this.#queue.push(this.#member.term, kind, payload, head, dropAfterMs);
+    this.#undecidedBytes += recordBytesOf(payload, head);
     return this.lastIndex;
   }
 
@@ -298,7 +304,7 @@ export class Leader implements Role {
       }
     }
     if (recovered.length + queued === 0) return;
-    const entries = recovered.concat(
+    const entries = Entries.of(recovered).concat(
       this.#queue.take(queued, (bytes) => (this.#undecidedBytes -= bytes)),
     );
     this.#proposedUpTo += entries.length;

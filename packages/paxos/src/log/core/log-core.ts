@@ -189,14 +189,15 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
    */
   propose(
     payload: Uint8Array,
+    head?: Uint8Array,
     timeoutMs: number = Infinity,
     mayDrop: boolean = false,
   ): number | "overloaded" | undefined {
     const leader = this.#leading;
     if (!leader?.isEstablished) return undefined;
-    if (leader.isTransferring || !leader.hasCapacityFor(payload.length, timeoutMs))
-      return "overloaded";
-    return leader.append("command", payload, mayDrop ? timeoutMs : Infinity);
+    const bytes = payload.length + (head?.length ?? 0);
+    if (leader.isTransferring || !leader.hasCapacityFor(bytes, timeoutMs)) return "overloaded";
+    return leader.append("command", payload, head, mayDrop ? timeoutMs : Infinity);
   }
 
   read(id: number): boolean {

@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/replication/internal";
+import type { Entries } from "@quorate/replication/internal";
 import type { Ballot } from "../../core/ballot.ts";
 import type { DecidedConfiguration } from "./configurations.ts";
 
@@ -25,7 +25,7 @@ export interface AcceptedRecord {
   readonly kind: "accepted";
   readonly ballot: Ballot;
   readonly first: number;
-  readonly entries: readonly Entry[];
+  readonly entries: Entries;
   /** Same as in `StateRecord`. */
   readonly decided: number;
 }

@@ -1,6 +1,7 @@
 import {
   ByteReader,
   ByteWriter,
+  Entries,
   type Entry,
   entryOf,
   payloadOf,
@@ -38,7 +39,6 @@ const TYPES = [
  * Initial buffer size for the fields of a message. Enough unless the ballot's node name is long.
  */
 const HEADER_BYTES = 128;
-const LENGTH_PREFIX_BYTES = 4;
 
 export function encodeMessage(message: Message, headroomBytes: number = 0): Uint8Array {
   const writer = ByteWriter.pooled(headroomBytes + initialCapacity(message));
@@ -72,7 +72,7 @@ export function encodeMessage(message: Message, headroomBytes: number = 0): Uint
       break;
     case "accept":
       writer.number(message.first).number(message.decided).number(message.entries.length);
-      for (const { record } of message.entries) writer.bytes(record);
+      message.entries.writeTo(writer);
       break;
     case "accepted":
       writer.number(message.match);
@@ -182,10 +182,7 @@ function readIdentity(reader: ByteReader): StorageIdentity {
 
 /** Accepts are large and frequent, so their buffer is allocated once instead of growing. */
 function initialCapacity(message: Message): number {
-  let length = HEADER_BYTES;
-  if (message.type !== "accept") return length;
-  for (const { record } of message.entries) length += LENGTH_PREFIX_BYTES + record.length;
-  return length;
+  return HEADER_BYTES + (message.type === "accept" ? message.entries.runBytes : 0);
 }
 
 function encodeSlot({ slot, ballot, entry }: AcceptedSlot): Uint8Array {
@@ -198,8 +195,9 @@ function decodeAccept(reader: ByteReader): Accept {
   const ballot = readBallot(reader);
   const first = reader.number();
   const decided = reader.number();
-  const entries: Entry[] = [];
-  for (let left = reader.number(); left > 0; left--) entries.push(readEntry(reader));
+  const count = reader.number();
+  const entries = Entries.parse(reader.rest(), decodeMembership, malformed);
+  if (entries.length !== count) throw malformed(`expected ${count} entries, not ${entries.length}`);
   return { type: "accept", ballot, first, entries, decided };
 }
 

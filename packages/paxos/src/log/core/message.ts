@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/replication/internal";
+import type { Entries } from "@quorate/replication/internal";
 import type { Ballot } from "../../core/ballot.ts";
 import type { StorageIdentity } from "./configuration.ts";
 import type { DecidedConfiguration } from "./configurations.ts";
@@ -72,7 +72,7 @@ export interface Accept {
   readonly type: "accept";
   readonly ballot: Ballot;
   readonly first: number;
-  readonly entries: readonly Entry[];
+  readonly entries: Entries;
   readonly decided: number;
 }
 

@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/replication/internal";
+import { Entries } from "@quorate/replication/internal";
 import { FollowerSet } from "@quorate/replication/internal";
 import type { StorageIdentity } from "./configuration.ts";
 import type { Member } from "./member.ts";
@@ -21,7 +21,7 @@ export class Peers {
         commitIndex: () => acceptor.decided,
         sendEntries: (to, previous, entries) => this.#sendAccept(to, previous + 1, entries),
         // An empty accept beyond the log makes the follower reply `missing`, with its match.
-        sendInquiry: (to, id) => this.#sendAccept(to, id + 1, []),
+        sendInquiry: (to, id) => this.#sendAccept(to, id + 1, Entries.NONE),
         // Keeps an inquiry's ID beyond the log, which grows while the inquiry waits on a slow link.
         // Otherwise its reply could pass for the rejection of a real accept.
         inquiryOffset: 2 ** 24,
@@ -135,7 +135,7 @@ export class Peers {
     outbox.send(to, { type: "heartbeat", ballot, decided, readRound });
   }
 
-  #sendAccept(to: string, first: number, entries: readonly Entry[]): void {
+  #sendAccept(to: string, first: number, entries: Entries): void {
     const { promised: ballot, decided } = this.#member.acceptor;
     this.#member.outbox.send(to, { type: "accept", ballot, first, entries, decided });
   }

@@ -1,7 +1,19 @@
-import { createEntry, type Entry } from "@quorate/replication/internal";
+import {
+  type Entries,
+  EntriesBuilder,
+  type EntryKind,
+  EntrySlab,
+  recordBytesOf,
+} from "@quorate/replication/internal";
 
+const NOOP_BYTES = recordBytesOf();
+
+/** An entry, whose record is the part of `bytes` from `start` up to `end`. */
 interface Queued {
-  readonly entry: Entry;
+  readonly term: number;
+  readonly bytes: Uint8Array;
+  readonly start: number;
+  readonly end: number;
   readonly queuedAtMs: number;
   readonly dropAfterMs: number;
 }
@@ -9,6 +21,7 @@ interface Queued {
 /** A leader's entries that have a slot, but cannot be proposed until the window advances. */
 export class ProposalQueue {
   #queued: Queued[] = [];
+  readonly #slab = new EntrySlab();
   #nowMs = 0;
 
   get length(): number {
@@ -25,8 +38,18 @@ export class ProposalQueue {
     this.#nowMs += elapsedMs;
   }
 
-  push(entry: Entry, dropAfterMs: number): void {
-    this.#queued.push({ entry, queuedAtMs: this.#nowMs, dropAfterMs });
+  /** Adds an entry whose payload is a copy of `head` and then `body`. */
+  push(
+    term: number,
+    kind: EntryKind,
+    body: Uint8Array | undefined,
+    head: Uint8Array | undefined,
+    dropAfterMs: number,
+  ): void {
+    const start = this.#slab.write(term, kind, body, head);
+    const { bytes } = this.#slab;
+    const end = start + recordBytesOf(body, head);
+    this.#queued.push({ term, bytes, start, end, queuedAtMs: this.#nowMs, dropAfterMs });
   }
 
   /**
@@ -34,12 +57,18 @@ export class ProposalQueue {
    * skipped, because the callers of later entries already know their slots. `onDropped` is called
    * with the bytes that this saves.
    */
-  take(count: number, onDropped: (bytes: number) => void): Entry[] {
-    return this.#queued.splice(0, count).map(({ entry, queuedAtMs, dropAfterMs }) => {
-      if (this.#nowMs - queuedAtMs <= dropAfterMs) return entry;
-      const noop = createEntry(entry.term, "noop");
-      onDropped(entry.record.length - noop.record.length);
-      return noop;
-    });
+  take(count: number, onDropped: (bytes: number) => void): Entries {
+    const taken = new EntriesBuilder();
+    for (const queued of this.#queued.splice(0, count)) {
+      const { term, bytes, start, end, queuedAtMs, dropAfterMs } = queued;
+      if (this.#nowMs - queuedAtMs <= dropAfterMs) {
+        taken.add(bytes, start, end);
+      } else {
+        const noop = this.#slab.write(term, "noop");
+        taken.add(this.#slab.bytes, noop, noop + NOOP_BYTES);
+        onDropped(end - start - NOOP_BYTES);
+      }
+    }
+    return taken.finish();
   }
 }

@@ -1,4 +1,10 @@
-import { BoundedLog, type Entry, invariant, LOG_START } from "@quorate/replication/internal";
+import {
+  BoundedLog,
+  Entries,
+  type Entry,
+  invariant,
+  LOG_START,
+} from "@quorate/replication/internal";
 import type { LogPosition } from "@quorate/replication/driver";
 import type { Ballot } from "../../core/ballot.ts";
 
@@ -18,7 +24,7 @@ export class SlotLog extends BoundedLog {
 
   constructor(base: LogPosition = LOG_START, accepted: readonly AcceptedSlot[] = []) {
     super(base);
-    for (const { slot, ballot, entry } of accepted) this.put(slot, ballot, entry);
+    for (const { slot, ballot, entry } of accepted) this.put(slot, ballot, Entries.of([entry]));
   }
 
   /** The ballot in which the slot's entry was accepted, or undefined if the slot is empty. */
@@ -26,21 +32,23 @@ export class SlotLog extends BoundedLog {
     return this.#ballots[slot - this.firstIndex];
   }
 
-  put(slot: number, ballot: Ballot, entry: Entry): void {
-    const at = slot - this.firstIndex;
-    if (at < 0) return;
-    while (this.#ballots.length < at) this.#ballots.push(undefined);
-    this.#ballots[at] = ballot;
-    this.set(slot, entry);
+  /** Stores entries in the slots from `first` on, except in those that are compacted. */
+  put(first: number, ballot: Ballot, entries: Entries): void {
+    const from = Math.max(first, this.firstIndex);
+    const stored = entries.slice(from - first);
+    if (stored.length === 0) return;
+    const start = from - this.firstIndex;
+    while (this.#ballots.length < start) this.#ballots.push(undefined);
+    for (let at = start; at < start + stored.length; at++) this.#ballots[at] = ballot;
+    this.set(from, stored);
   }
 
   /** Returns the entries from `from` to `to`, inclusive. All of them must be in memory. */
-  slice(from: number, to: number): Entry[] {
+  slice(from: number, to: number): Entries {
     const entries = this.inMemory(from, to);
-    const isComplete =
-      entries.length === Math.max(0, to - from + 1) && !entries.includes(undefined);
+    const isComplete = entries.length === Math.max(0, to - from + 1);
     invariant(isComplete, `slots ${from} to ${to} are not all in memory`);
-    return entries as Entry[];
+    return entries;
   }
 
   /**
@@ -54,7 +62,11 @@ export class SlotLog extends BoundedLog {
   /** Returns the accepted slots from `from` to `to` that are in memory. */
   accepted(from: number, to: number = this.lastIndex): AcceptedSlot[] {
     const first = Math.max(from, this.firstInMemory);
-    return this.asAccepted(first, this.inMemory(first, to));
+    const length = Math.min(to, this.lastIndex) - first + 1;
+    return this.asAccepted(
+      first,
+      Array.from({ length }, (_, at) => this.entryAt(first + at)),
+    );
   }
 
   /** Pairs entries that start at slot `first` with their slots and ballots. Skips empty slots. */

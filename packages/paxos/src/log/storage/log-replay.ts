@@ -1,5 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
-import { entryOf, isOfLaterEra } from "@quorate/replication/internal";
+import { Entries, entryOf, isOfLaterEra } from "@quorate/replication/internal";
 import type { LogPosition } from "@quorate/replication/driver";
 import { diagnoseLog } from "@quorate/replication/internal";
 import { openWal, type Wal, type WalDependencies, WalError, type WalOptions } from "@quorate/wal";
@@ -102,14 +102,14 @@ class LogReplay {
     if (!entry || !this.#run) {
       throw new ReplicationError("damaged", `record ${index} of the log has an unknown kind`);
     }
-    this.#log.put(this.#nextSlot, this.#run.ballot, entry);
+    this.#log.put(this.#nextSlot, this.#run.ballot, Entries.of([entry]));
     this.#runs.at(-1)!.lastSlot = this.#nextSlot++;
   }
 
   /** @throws {ReplicationError} `damaged` if a decided entry is missing. */
   finish(): Replayed {
     for (let slot = this.#log.base.index + 1; slot <= this.#decided; slot++) {
-      if (this.#log.entryAt(slot)) continue;
+      if (this.#log.kindAt(slot)) continue;
       throw new ReplicationError("damaged", `slot ${slot} is decided, but its entry is missing`);
     }
     const { index } = this.#log.base;

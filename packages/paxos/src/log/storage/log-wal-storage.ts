@@ -1,13 +1,14 @@
 import { ReplicationError } from "@quorate/replication";
 import {
-  type StorageIds,
-  bytesOnDisk,
   CLUSTER_ID_KEY,
   type Entry,
   LOG_START,
   type Persisted,
   requireOwnSnapshot,
+  type Run as RecordRun,
+  runOf,
   SnapshotStore,
+  type StorageIds,
   storedEntry,
   validate,
 } from "@quorate/replication/internal";
@@ -105,7 +106,11 @@ export class LogWalStorage implements PaxosLogStorage {
     await this.snapshots.load();
     const snapshot = this.snapshots.newest ?? LOG_START;
     const { wal, found } = await openLog(
-      { directory: `${directory}/log`, ...(segmentBytes === undefined ? {} : { segmentBytes }) },
+      {
+        directory: `${directory}/log`,
+        isPacked: true,
+        ...(segmentBytes === undefined ? {} : { segmentBytes }),
+      },
       { fileSystem: this.#fileSystem, random: this.#random },
       snapshot,
       this.#options.openWal,
@@ -138,16 +143,16 @@ export class LogWalStorage implements PaxosLogStorage {
   }
 
   async persist(write: Write<LogRecord>): Promise<Persisted> {
-    const records: Uint8Array[] = [];
+    const records: RecordRun[] = [];
     for (const record of write.records) this.#add(record, records);
-    await this.#wal.append(records);
+    await this.#wal.appendPacked(records);
     return write.persisted();
   }
 
   bytesOf({ records }: Write<LogRecord>): number {
     let bytes = 0;
     for (const record of records) {
-      if (record.kind === "accepted") bytes += bytesOnDisk(record.entries);
+      if (record.kind === "accepted") bytes += record.entries.bytesOnDisk;
     }
     return bytes;
   }
@@ -192,19 +197,19 @@ export class LogWalStorage implements PaxosLogStorage {
     }
   }
 
-  #add(record: LogRecord, records: Uint8Array[]): void {
+  #add(record: LogRecord, records: RecordRun[]): void {
     if (record.kind === "accepted") return this.#addRun(record, records);
     const { promised, decided, configurations, contestedRound } = record;
     this.#state = { ...this.#state, promised, decided, configurations, contestedRound };
     if (record.restoredUpTo) this.#state = { ...this.#state, restoredUpTo: record.restoredUpTo };
-    records.push(encodeState(this.#state));
+    records.push(runOf([encodeState(this.#state)]));
   }
 
-  #addRun({ ballot, first, decided, entries }: AcceptedRecord, records: Uint8Array[]): void {
-    const at = this.#wal.lastIndex + 1 + records.length;
+  #addRun({ ballot, first, decided, entries }: AcceptedRecord, records: RecordRun[]): void {
+    const at = records.reduce((sum, { count }) => sum + count, this.#wal.lastIndex + 1);
     this.#runs.push({ at, firstSlot: first, lastSlot: first + entries.length - 1 });
-    records.push(encodeRunHead({ ballot, first, decided }));
-    for (const { record } of entries) records.push(record);
+    records.push(runOf([encodeRunHead({ ballot, first, decided })]));
+    for (const run of entries.runs) records.push(run);
   }
 
   async #recordStorageId(node: string, storageId: number): Promise<void> {

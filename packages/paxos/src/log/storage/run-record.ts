@@ -19,7 +19,7 @@ export const RUN_BYTE = 17;
 /** The buffer grows for a node with a long name. */
 const USUAL_HEAD_BYTES = 128;
 
-/** The entries follow as separate records, so they are written without being copied. */
+/** The entries follow as separate records. */
 export function encodeRunHead({ ballot, first, decided }: RunHead): Uint8Array {
   const writer = ByteWriter.pooled(USUAL_HEAD_BYTES).byte(RUN_BYTE).number(first).number(decided);
   writeBallot(writer, ballot);

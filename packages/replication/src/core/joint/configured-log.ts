@@ -1,7 +1,8 @@
-import { invariant, ReplicationError } from "../../replication-error.ts";
+import { invariant } from "../../replication-error.ts";
 import { BoundedLog } from "../bounded-log.ts";
 import type { ByteReader } from "../byte-reader.ts";
-import { type Entry, entryOf, LOG_START, type LogPosition, payloadOf } from "../entry.ts";
+import { Entries } from "../entries.ts";
+import { type Entry, type EntryKind, LOG_START, type LogPosition, payloadOf } from "../entry.ts";
 import { Configuration, decodeMembers, type Members } from "./configuration.ts";
 
 /** A configuration and the index from which it applies. */
@@ -20,7 +21,7 @@ export class ConfiguredLog extends BoundedLog {
   #configured: Configured[] = [];
 
   /** @param members The members at `base`, unless they are the initial voters. */
-  constructor(base: LogPosition = LOG_START, entries: readonly Entry[] = [], members?: Members) {
+  constructor(base: LogPosition = LOG_START, entries: Iterable<Entry> = [], members?: Members) {
     super(base);
     this.#configure(members);
     for (const entry of entries) this.append(entry);
@@ -50,8 +51,8 @@ export class ConfiguredLog extends BoundedLog {
   }
 
   /** The entries `from` to `to` inclusive, as far as they are in memory. */
-  slice(from: number, to: number = this.lastIndex): Entry[] {
-    return this.inMemory(from, to) as Entry[];
+  slice(from: number, to: number = this.lastIndex): Entries {
+    return this.inMemory(from, to);
   }
 
   /** The last index for which the entries from `from` on fit in `maxBytes`. At least `from`. */
@@ -59,11 +60,24 @@ export class ConfiguredLog extends BoundedLog {
     return this.reachWithin(from, this.lastIndex, maxBytes);
   }
 
+  /** Appends a copy of an entry. */
   append(entry: Entry): void {
-    this.push(entry);
-    if (entry.kind !== "configuration") return;
-    const configuration = new Configuration(decodeMembers(payloadOf(entry)));
-    this.#configured.push({ index: this.lastIndex, configuration });
+    this.appendNew(entry.term, entry.kind, payloadOf(entry));
+  }
+
+  /** Appends a new entry, whose payload is a copy of `head` and then `body`. */
+  appendNew(term: number, kind: EntryKind, body?: Uint8Array, head?: Uint8Array): void {
+    this.push(term, kind, body, head);
+    if (kind === "configuration") this.#addConfiguration(this.lastIndex);
+  }
+
+  /** Appends entries, and may retain their buffers. */
+  appendAll(entries: Entries): void {
+    const first = this.lastIndex + 1;
+    this.set(first, entries);
+    for (let index = first; index < first + entries.length; index++) {
+      if (this.kindAt(index) === "configuration") this.#addConfiguration(index);
+    }
   }
 
   /** Drops the entries after `index`. */
@@ -97,6 +111,11 @@ export class ConfiguredLog extends BoundedLog {
     return { index, term: this.termAt(index) ?? 0 };
   }
 
+  #addConfiguration(index: number): void {
+    const configuration = new Configuration(decodeMembers(payloadOf(this.entryAt(index)!)));
+    this.#configured.push({ index, configuration });
+  }
+
   #configure(members: Members | undefined): void {
     const { index } = this.base;
     this.#configured = members ? [{ index, configuration: new Configuration(members) }] : [];
@@ -104,18 +123,10 @@ export class ConfiguredLog extends BoundedLog {
 }
 
 /**
- * Reads the entries that end a message. It validates all of them, because a follower could not
- * reject one halfway through appending them.
+ * Reads and validates the entries that end a message.
  *
  * @throws {ReplicationError} `corrupt`.
  */
-export function readEntries(reader: ByteReader): Entry[] {
-  const entries: Entry[] = [];
-  while (!reader.isAtEnd) {
-    const entry = entryOf(reader.bytes());
-    if (!entry) throw new ReplicationError("corrupt", "a message has an invalid entry");
-    if (entry.kind === "configuration") decodeMembers(payloadOf(entry));
-    entries.push(entry);
-  }
-  return entries;
+export function readEntries(reader: ByteReader): Entries {
+  return Entries.parse(reader.rest(), decodeMembers);
 }

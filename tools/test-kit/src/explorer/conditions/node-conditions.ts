@@ -118,7 +118,7 @@ export class NodeConditions {
     if (!disk.holds(firstInMemory - 1))
       throw new Error(`${id} evicts an entry that is not on its disk`);
     if (ready.restore) this.#restored(ready.restore);
-    ready.committed.forEach((entry, at) =>
+    [...ready.committed].forEach((entry, at) =>
       this.#applied(ready.firstCommittedIndex + at, entry, commitIndex),
     );
     for (const { id: changeId, index } of changes) {

@@ -1,3 +1,5 @@
+import { Entries, type Run } from "@quorate/replication/internal";
+
 /** A write-ahead log in memory, whose changes become durable one record at a time, on request. */
 export class RecordLog {
   readonly recovery = { segments: 1 };
@@ -34,6 +36,10 @@ export class RecordLog {
     const last = (this.lastIndex += records.length);
     await this.#enqueue(...records.map((record) => () => this.#records.push(record)));
     return last;
+  }
+
+  appendPacked(runs: readonly Run[]): Promise<number> {
+    return this.append(Array.from(new Entries(runs), ({ record }) => record));
   }
 
   async truncateAfter(index: number): Promise<void> {
