@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { compileFunction } from "node:vm";
-import { QuorateError } from "@quorate/runtime/errors";
+import { mayHaveBeenApplied, QuorateError } from "@quorate/runtime/errors";
 import { build } from "esbuild";
 import { beforeAll, describe, expect, it } from "vitest";
 import { publicPackages } from "@quorate/packaging/workspace";
@@ -29,6 +29,12 @@ async function exportedErrorClasses() {
     }
   }
   return found;
+}
+
+/** The codes that the file of an error class declares, in its union type and in a constant. */
+function codesIn(file) {
+  const lists = readFileSync(file, "utf8").match(/(type \w+Code|_CODES) =[^;]*;/g) ?? [];
+  return [...lists.join().matchAll(/"([a-z-]+)"/g)].map(([, code]) => code);
 }
 
 /** Loads a second copy of each class, and of the base class, from a minified CommonJS bundle. */
@@ -72,5 +78,27 @@ describe("exported error classes", () => {
       const matches = namesWhere((other) => error instanceof other.original);
       expect({ name, matches }).toEqual({ name, matches: ancestors });
     }
+  });
+
+  // A new code must be put on one side. After checking every place that throws it, run `vitest -u`.
+  it("say for each code whether a write may have been applied, also in another copy", async () => {
+    const lines = classes.flatMap(({ name, file, original, copy }) => {
+      const codes = codesIn(file).filter((code) => new original(code, "", "").code === code);
+      const answers = (errorClass) =>
+        codes.map((code) => mayHaveBeenApplied(new errorClass(code, "", "")));
+      expect(answers(copy), name).toEqual(answers(original));
+      const where = (answer) => codes.filter((_, at) => answers(original)[at] === answer).join(" ");
+      return codes.length > 0 ? `${name}\n  maybe: ${where(true)}\n  never: ${where(false)}\n` : [];
+    });
+    const table = lines.toSorted().join("").replaceAll(" \n", "\n");
+    await expect(table).toMatchFileSnapshot("error-effects.txt");
+  });
+
+  it("assume an effect for a code that a newer process has sent", () => {
+    const denying = namesWhere(({ original }) => {
+      const error = new original("a-new-code", "", "");
+      return error.code === "a-new-code" && !mayHaveBeenApplied(error);
+    });
+    expect(denying).toEqual(["ConsistentHashingError"]);
   });
 });

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -40,6 +40,7 @@ export class ClusterError extends QuorateError<ClusterErrorCode> {
 export class ChangeRejected extends ClusterError {
   static {
     brandError(this, "ChangeRejected");
+    declareNoEffect(this, ["not-ready"]);
   }
 
   constructor(message: string) {

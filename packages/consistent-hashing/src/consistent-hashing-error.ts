@@ -58,4 +58,9 @@ export class ConsistentHashingError extends BaseError {
 
   override readonly name = "ConsistentHashingError";
   declare readonly code: ConsistentHashingErrorCode;
+
+  /** Always false, because a call that throws changes nothing. */
+  get mayHaveBeenApplied(): boolean {
+    return false;
+  }
 }

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 
 /**
  * The reason a call failed. The list is closed, so callers can switch on it exhaustively.
@@ -33,6 +33,15 @@ export type LockErrorCode =
 export class LockError extends QuorateError<LockErrorCode> {
   static {
     brandError(this, "LockError");
+    declareNoEffect(this, [
+      "invalid-option",
+      "acquire-timeout",
+      "aborted",
+      "session-expired",
+      "overloaded",
+      "stale-token",
+      "stopped",
+    ]);
   }
 
   override readonly name: string = "LockError";

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -32,6 +32,17 @@ export type DfsErrorCode =
 export class DfsError extends QuorateError<DfsErrorCode> {
   static {
     brandError(this, "DfsError");
+    declareNoEffect(this, [
+      "not-found",
+      "already-exists",
+      "not-a-folder",
+      "is-a-folder",
+      "not-empty",
+      "invalid-path",
+      "invalid-option",
+      "too-large",
+      "unavailable",
+    ]);
   }
 
   override readonly name = "DfsError";

@@ -1,3 +1,4 @@
+import { nonAtomically } from "@quorate/runtime/errors/internal";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { type Attributes, cut, extentsOf, lengthOf, pathOf } from "./core/entries.ts";
 import { holdersOf } from "./core/placement.ts";
@@ -303,12 +304,14 @@ export class DistributedFileSystem {
     await this.#names.change([path], ([found]) => ({
       writes: this.#names.put(found, { ...fileAt(found), copies }),
     }));
-    const nodes = (await this.#store.members()).map(({ name }) => name);
-    for (const { block } of extentsOf(fileAt(await this.#names.find(path)).pieces)) {
-      if (block === undefined) continue;
-      await this.#setWanted(block, copies);
-      this.#calls.hint(nodes, [block]);
-    }
+    await nonAtomically(async () => {
+      const nodes = (await this.#store.members()).map(({ name }) => name);
+      for (const { block } of extentsOf(fileAt(await this.#names.find(path)).pieces)) {
+        if (block === undefined) continue;
+        await this.#setWanted(block, copies);
+        this.#calls.hint(nodes, [block]);
+      }
+    });
   }
 
   /** Returns the locations of a file's blocks, so that work can be scheduled near the data. */
@@ -348,7 +351,7 @@ export class DistributedFileSystem {
   async drain(node: string, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
     validate.argument("node", node, is.string);
     const { signal } = validate.options("drain", options, { signal: is.abortSignal });
-    await drain(this.#store, this.#calls, node, signal);
+    await nonAtomically(() => drain(this.#store, this.#calls, node, signal));
   }
 
   /** Reverses `drain`, so that the node receives replicas again. */
@@ -366,7 +369,7 @@ export class DistributedFileSystem {
    * @throws {DfsError} `unavailable` if a node does not respond. The other nodes are still purged.
    */
   purgeOrphans(): Promise<number> {
-    return purgeOrphans(this.#store, this.#calls);
+    return nonAtomically(() => purgeOrphans(this.#store, this.#calls));
   }
 
   #startWrite(method: string, path: string, options: WriteOptions): Promise<Writing> {

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -94,6 +94,13 @@ export type KvErrorCode =
 export class KvError extends QuorateError<KvErrorCode> {
   static {
     brandError(this, "KvError");
+    declareNoEffect(this, [
+      ...COMMAND_ERROR_CODES,
+      "invalid-option",
+      "unavailable",
+      "overloaded",
+      "stopped",
+    ]);
   }
 
   override readonly name = "KvError";

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { nonAtomically } from "@quorate/runtime/errors/internal";
 import { timeOrderedId } from "@quorate/runtime/internal";
 import { readRecords, writeRecords } from "@quorate/runtime/backup-records/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
@@ -53,7 +54,7 @@ export function leaderlessBackup(client: LeaderlessClient): LeaderlessBackup {
         const message = `cannot restore into a leaderless store that holds ${used.size} keys`;
         throw new LeaderlessError("not-empty", message);
       }
-      return importRecords(client.remote, readRecords(RECORD_KIND, source()));
+      return nonAtomically(() => importRecords(client.remote, readRecords(RECORD_KIND, source())));
     },
   };
 }

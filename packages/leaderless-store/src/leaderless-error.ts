@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -14,6 +14,7 @@ export type LeaderlessErrorCode = "invalid-option" | "invalid-data" | "interrupt
 export class LeaderlessError extends QuorateError<LeaderlessErrorCode> {
   static {
     brandError(this, "LeaderlessError");
+    declareNoEffect(this, ["invalid-option", "invalid-data", "not-empty"]);
   }
 
   override readonly name = "LeaderlessError";
@@ -23,6 +24,7 @@ export class LeaderlessError extends QuorateError<LeaderlessErrorCode> {
 export class UnavailableError extends QuorateError<"unavailable"> {
   static {
     brandError(this, "UnavailableError");
+    declareNoEffect(this, ["unavailable"]);
   }
 
   override readonly name = "UnavailableError";

@@ -1,4 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
+import { mayHaveBeenApplied } from "@quorate/runtime/errors";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { inScopeOf } from "@quorate/runtime/tracing/internal";
 import { type AttemptOperation, endAttempt, startAttempt } from "./attempt-operation.ts";
 import type { BudgetedAttempts } from "./budgeted-attempts.ts";
@@ -94,6 +96,8 @@ export class Execution<T> {
   #attempts = 0;
   /** The part of `#attempts` that were failovers, which do not count toward `maxAttempts`. */
   #failovers = 0;
+  /** The attempts that have started, less those whose error proves that they had no effect. */
+  #attemptsInDoubt = 0;
   #isFinished = false;
   /** A rejection that was retried. It is more useful than the failure of a later attempt. */
   #rejection: Settled<T> | undefined;
@@ -125,7 +129,8 @@ export class Execution<T> {
       if (hedgeDelayMs !== undefined) void this.#hedgeAfter(hedgeDelayMs);
     });
     signal?.removeEventListener("abort", abort);
-    if ("error" in settled) throw settled.error;
+    if ("error" in settled)
+      throw this.#attemptsInDoubt > 0 ? markMaybeApplied(settled.error) : settled.error;
     return settled.value;
   }
 
@@ -148,11 +153,13 @@ export class Execution<T> {
     this.#excluded.add(pick.endpoint.id);
     const timedOut = this.#startTimeout(attempt, pick);
     let settled: Settled<T>;
+    this.#attemptsInDoubt++;
     try {
       const called = attempt.run(this.#call, pick);
       settled = { value: await (timedOut ? Promise.race([called, timedOut]) : called) };
     } catch (error) {
       settled = { error };
+      if (!mayHaveBeenApplied(error)) this.#attemptsInDoubt--;
     }
     attempt.timeout?.cancel();
     if (attempt.timeoutError) settled = { error: attempt.timeoutError };

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -29,6 +29,15 @@ export type LoadBalancerErrorCode =
 export class LoadBalancerError extends QuorateError<LoadBalancerErrorCode> {
   static {
     brandError(this, "LoadBalancerError");
+    declareNoEffect(this, [
+      "invalid-option",
+      "no-endpoints",
+      "overloaded",
+      "shed",
+      "deadline",
+      "circuit-open",
+      "stopped",
+    ]);
   }
 
   override readonly name = "LoadBalancerError";

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -50,6 +50,14 @@ export interface RecordLocation {
 export class MapReduceError extends QuorateError<MapReduceErrorCode> {
   static {
     brandError(this, "MapReduceError");
+    // After the other codes, the commit may have started, or another master may still finish it.
+    declareNoEffect(this, [
+      "invalid-job",
+      "invalid-input",
+      "bad-record",
+      "record-too-large",
+      "output-exists",
+    ]);
   }
 
   override readonly name = "MapReduceError";

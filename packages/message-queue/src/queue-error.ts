@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { describeValue, Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -61,6 +61,38 @@ export type QueueErrorCode =
 export class QueueError extends QuorateError<QueueErrorCode> {
   static {
     brandError(this, "QueueError");
+    declareNoEffect(this, [
+      "invalid-option",
+      "invalid-name",
+      "invalid-partitions",
+      "unknown-topic",
+      "topic-exists",
+      "unknown-group",
+      "group-in-use",
+      "other-protocol",
+      "too-large",
+      "too-many",
+      "not-empty",
+      "out-of-range",
+      "undecodable",
+      "corrupt",
+      "revoked",
+      "unavailable",
+      "overloaded",
+      "not-leader",
+      "closed",
+      "out-of-sequence",
+      "fenced-producer",
+      "unknown-producer",
+      "no-transaction",
+      "unknown-member",
+      "old-generation",
+      "rebalancing",
+      "fenced-instance",
+      "instance-in-use",
+      "fenced-member",
+      "old-epoch",
+    ]);
   }
 
   override readonly name = "QueueError";

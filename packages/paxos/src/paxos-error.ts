@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -35,6 +35,7 @@ export type PaxosErrorCode =
 export class PaxosError extends QuorateError<PaxosErrorCode> {
   static {
     brandError(this, "PaxosError");
+    declareNoEffect(this, ["invalid-option", "too-large", "overloaded", "not-started"]);
   }
 
   override readonly name = "PaxosError";

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /** The location of an error in the input. */
@@ -27,6 +27,12 @@ export type RecordsErrorCode =
 export class RecordsError extends QuorateError<RecordsErrorCode> {
   static {
     brandError(this, "RecordsError");
+    declareNoEffect(this, [
+      "invalid-option",
+      "invalid-input",
+      "invalid-record",
+      "record-too-large",
+    ]);
   }
 
   override readonly name = "RecordsError";

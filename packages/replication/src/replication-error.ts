@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { messageOf, Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -71,6 +71,16 @@ export const validate: Validator = new Validator(
 export class ReplicationError extends QuorateError<ReplicationErrorCode> {
   static {
     brandError(this, "ReplicationError");
+    declareNoEffect(this, [
+      "invalid-option",
+      "unavailable",
+      "stopped",
+      "not-storable",
+      "too-large",
+      "overloaded",
+      "version-mismatch",
+      "not-empty",
+    ]);
   }
 
   override readonly name = "ReplicationError";

@@ -1,3 +1,10 @@
+export {
+  declareNoEffect,
+  markMaybeApplied,
+  markNotApplied,
+  nonAtomically,
+} from "./possible-effect.ts";
+
 /** Key of a branded class's own static property, which holds the symbol on its prototype. */
 export const BRAND: symbol = Symbol.for("quorate.error-brand");
 

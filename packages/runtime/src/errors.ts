@@ -4,6 +4,9 @@
  * @packageDocumentation
  */
 import { BRAND, brandError } from "./error-brand.ts";
+import { codeAllowsEffect } from "./possible-effect.ts";
+
+export { mayHaveBeenApplied } from "./possible-effect.ts";
 
 /**
  * An error with a machine-readable `code` and, if another error led to it, a `cause`.
@@ -23,6 +26,11 @@ export class QuorateError<Code extends string = string> extends Error {
   constructor(code: Code, message: string, options?: ErrorOptions) {
     super(message, options);
     this.code = code;
+  }
+
+  /** The result of {@link mayHaveBeenApplied} for this error. That function also takes outcomes. */
+  get mayHaveBeenApplied(): boolean {
+    return codeAllowsEffect(this);
   }
 
   static override [Symbol.hasInstance](value: unknown): boolean {

@@ -1,4 +1,4 @@
-import { brandError } from "./error-brand.ts";
+import { brandError, declareNoEffect } from "./error-brand.ts";
 import { QuorateError } from "./errors.ts";
 
 /**
@@ -31,6 +31,7 @@ export type FileSystemErrorCode =
 export class FileSystemError extends QuorateError<FileSystemErrorCode> {
   static {
     brandError(this, "FileSystemError");
+    declareNoEffect(this, ["not-found", "already-exists", "closed", "in-use", "invalid-option"]);
   }
 
   override readonly name = "FileSystemError";

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect, markNotApplied } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -21,11 +21,13 @@ export type ShardingErrorCode =
 export class ShardingError extends QuorateError<ShardingErrorCode> {
   static {
     brandError(this, "ShardingError");
+    // A move can also fail with `invalid-option` after earlier steps.
+    declareNoEffect(this, ["cross-shard"]);
   }
 
   override readonly name = "ShardingError";
 }
 
-export const validate: Validator = new Validator(
-  (message) => new ShardingError("invalid-option", message),
+export const validate: Validator = new Validator((message) =>
+  markNotApplied(new ShardingError("invalid-option", message)),
 );

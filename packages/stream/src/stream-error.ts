@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect, markNotApplied } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 import type { RecordLocation } from "./core/record-location.ts";
 
@@ -75,6 +75,8 @@ export interface StreamErrorOptions extends ErrorOptions {
 export class StreamError extends QuorateError<StreamErrorCode> {
   static {
     brandError(this, "StreamError");
+    // A run can fail with any code after it has written output.
+    declareNoEffect(this, []);
   }
 
   override readonly name = "StreamError";
@@ -93,6 +95,6 @@ export class StreamError extends QuorateError<StreamErrorCode> {
 }
 
 /** Validates options and arguments, and throws `invalid-option`. */
-export const validate: Validator = new Validator(
-  (message) => new StreamError("invalid-option", message),
+export const validate: Validator = new Validator((message) =>
+  markNotApplied(new StreamError("invalid-option", message)),
 );

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect, markNotApplied } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
 
 /**
@@ -30,11 +30,13 @@ export type TransactionsErrorCode =
 export class TransactionsError extends QuorateError<TransactionsErrorCode> {
   static {
     brandError(this, "TransactionsError");
+    // A saga can also fail with `invalid-option` after earlier steps.
+    declareNoEffect(this, ["refused"]);
   }
 
   override readonly name = "TransactionsError";
 }
 
-export const validate: Validator = new Validator(
-  (message) => new TransactionsError("invalid-option", message),
+export const validate: Validator = new Validator((message) =>
+  markNotApplied(new TransactionsError("invalid-option", message)),
 );

@@ -1,5 +1,5 @@
-import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { mayHaveBeenApplied, QuorateError } from "@quorate/runtime/errors";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 
 /**
  * Why a call failed. With these codes, the other side definitely did not act:
@@ -49,23 +49,24 @@ export type TransportErrorCode =
 export class TransportError extends QuorateError<TransportErrorCode> {
   static {
     brandError(this, "TransportError");
+    declareNoEffect(this, [
+      "invalid-option",
+      "not-started",
+      "unknown-peer",
+      "unreachable",
+      "too-large",
+      "overloaded",
+      "no-handler",
+      "already-handled",
+      "address-in-use",
+      "refused",
+    ]);
   }
 
   override readonly name = "TransportError";
 }
 
-const NOT_SENT: ReadonlySet<TransportErrorCode> = new Set([
-  "invalid-option",
-  "not-started",
-  "unknown-peer",
-  "unreachable",
-  "too-large",
-  "overloaded",
-  "no-handler",
-  "refused",
-] as const);
-
 /** Whether a request's error proves that the other side's handler did not run. */
 export function wasNotSent(error: unknown): boolean {
-  return error instanceof TransportError && NOT_SENT.has(error.code);
+  return error instanceof TransportError && !mayHaveBeenApplied(error);
 }

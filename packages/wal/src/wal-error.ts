@@ -1,7 +1,7 @@
 import { basename } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 import { describeValue } from "@quorate/runtime/options/internal";
 
 /**
@@ -45,6 +45,13 @@ export interface WalPosition {
 export class WalError extends QuorateError<WalErrorCode> {
   static {
     brandError(this, "WalError");
+    declareNoEffect(this, [
+      "invalid-option",
+      "unsupported-version",
+      "too-large",
+      "overloaded",
+      "out-of-range",
+    ]);
   }
 
   override readonly name = "WalError";

@@ -1,4 +1,5 @@
 import { Backoff } from "@quorate/runtime";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import type { WaitOptions } from "../acquire/acquire-options.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
@@ -59,7 +60,7 @@ export async function runOnce<R>(
   let result: OnceResult<R> | undefined;
   // `isFinished` is set if the body returned without a way of noticing that its lock was lost. Only
   // then is its work known to be complete, so that the tick may be recorded late.
-  const progress = { isFinished: false };
+  const progress = { isFinished: false, wasHeld: false };
   const observed: OnceBody<R> = async (held) => {
     const returned = await runObserved(held, (it) => body(it, tick));
     progress.isFinished = returned.isFinished;
@@ -67,11 +68,14 @@ export async function runOnce<R>(
   };
   try {
     await mutex.run(async (held) => {
+      progress.wasHeld = true;
       result = await runUnlessRecorded(env, held, tick, observed, atMostOnce);
     }, options);
   } catch (error) {
     // Losing the lock does not matter once the result is certain.
     if (result) return result;
+    // The tick may have been recorded as started, and the body may have run.
+    if (progress.wasHeld) markMaybeApplied(error);
     const hasExpired = error instanceof LockLost && error.cause !== "revoked";
     if (!hasExpired || !progress.isFinished || atMostOnce) throw error;
     const outcome = await recordLate(env, mutex, tick, options).then(

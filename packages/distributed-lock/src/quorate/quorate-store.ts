@@ -14,6 +14,7 @@ import {
   type WriteOutcome,
 } from "@quorate/kv";
 import type { Clock } from "@quorate/runtime";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { blockersOf } from "../core/admission.ts";
 import { isNoticeQueue, noticeQueueOf } from "../core/tries.ts";
@@ -425,5 +426,9 @@ function writeError(
   outcome: Exclude<WriteOutcome<unknown>, { readonly kind: "committed" }>,
 ): StoreError {
   const code = REFUSALS.includes(outcome.reason) ? "refused" : "unreachable";
-  return new StoreError(code, `the outcome of the write is ${outcome.kind}: ${outcome.reason}`);
+  const error = new StoreError(
+    code,
+    `the outcome of the write is ${outcome.kind}: ${outcome.reason}`,
+  );
+  return outcome.kind === "unknown" ? markMaybeApplied(error) : error;
 }

@@ -1,5 +1,5 @@
 import { QuorateError } from "@quorate/runtime/errors";
-import { brandError } from "@quorate/runtime/errors/internal";
+import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
 
 /**
  * The reason why a store rejected a call. The list is closed. The locks retry only `unreachable`.
@@ -26,6 +26,7 @@ export type StoreErrorCode =
 export class StoreError extends QuorateError<StoreErrorCode> {
   static {
     brandError(this, "StoreError");
+    declareNoEffect(this, ["invalid-option", "refused", "stopped"]);
   }
 
   override readonly name = "StoreError";

@@ -1,5 +1,6 @@
 import type { ExtendedKvClient, KvClient } from "@quorate/kv";
 import { pause } from "@quorate/runtime";
+import { nonAtomically } from "@quorate/runtime/errors/internal";
 import { is } from "@quorate/runtime/options/internal";
 import type { Piece } from "../core/entries.ts";
 import { DfsError, validate } from "../dfs-error.ts";
@@ -147,7 +148,7 @@ export function filesBackup(
       const plan = await planRestore(parts);
       await waitForNodes(plan);
       const staging = `/.restore-${store.randomId()}`;
-      await new FilesImport({ fs, staging, maxCopies }, plan).run(parts);
+      await nonAtomically(() => new FilesImport({ fs, staging, maxCopies }, plan).run(parts));
       let bytes = 0;
       for (const { pieces } of plan.files.values())
         for (const { length } of pieces) bytes += length;

@@ -1,4 +1,5 @@
 import type { CommittedOutcome } from "@quorate/replication";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { importBackup, type ImportOptions } from "../backup/import-backup.ts";
 import { MemoryEngine } from "../engine/memory-engine.ts";
@@ -63,9 +64,12 @@ export async function importParts(
   const entries = backup.reads.range("\0", "\0");
   const total = bytesOf(entries);
   let done = 0;
+  let hasWritten = false;
   const load = async (piece: Piece): Promise<void> => {
     const outcome = await write({ kind: "load", revision, ...piece });
-    if (outcome.kind !== "committed") throw restoreError(outcome);
+    if (outcome.kind !== "committed")
+      throw hasWritten ? markMaybeApplied(restoreError(outcome)) : restoreError(outcome);
+    hasWritten = true;
     done += bytesOf(piece.kvs);
     onProgress?.(done, total);
   };

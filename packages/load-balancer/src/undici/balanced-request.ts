@@ -1,5 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Clock, Timer } from "@quorate/runtime";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import type { Dispatcher } from "undici";
 import { attemptTimeoutError, isCallerError } from "../evidence.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
@@ -273,6 +274,7 @@ export class BalancedRequest {
   }
 
   #fail(error: Error): void {
+    if (this.#attemptCount > 0) markMaybeApplied(error);
     this.#settle(error);
     this.failCaller(error);
   }

@@ -2,6 +2,7 @@
  * Restores a chain of parts in two passes. The first verifies every part and finds the runs that
  * later ones replace, so a corrupt backup leaves the target untouched. The second sends the data.
  */
+import { nonAtomically } from "@quorate/runtime/errors/internal";
 import { randomId } from "../broker.ts";
 import type { LeaderLink } from "../client/leader-link.ts";
 import { DEAD_LETTER_GROUP } from "../core/dead-letters.ts";
@@ -50,6 +51,14 @@ export async function importParts(
     const message = `cannot restore into a queue that is not empty: "${used}" has had messages; stop the publishers, and restore into new nodes or delete that topic`;
     throw new QueueError("not-empty", message);
   }
+  return nonAtomically(() => importPlanned(link, parts, plan));
+}
+
+async function importPlanned(
+  link: LeaderLink,
+  parts: readonly OpenPart[],
+  plan: Plan,
+): Promise<Record<string, number>> {
   const { topics, groups } = plan.state;
   // New IDs keep a backup of the copy from continuing a backup of the original.
   const ids = new Map(topics.map(({ id }) => [id, randomId(link.options.random)]));

@@ -1,4 +1,5 @@
 import { crc32c } from "@quorate/runtime/crc32c/internal";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { describeValue, is, type OptionRules } from "@quorate/runtime/options/internal";
 import { randomId } from "../broker.ts";
 import {
@@ -170,7 +171,7 @@ export class DeadLetters<T> {
       // These two codes would claim that the call had no effect.
       const code = hasCode(cause, "unavailable", "closed") ? "unknown" : cause.code;
       const message = `stopped after resolving ${resolved} dead letters: ${cause.message}`;
-      throw new QueueError(code, message, { cause });
+      throw markMaybeApplied(new QueueError(code, message, { cause }));
     }
     return { resolved, skipped: [...skipped] };
   }

@@ -1,4 +1,5 @@
 import { Backoff, pause } from "@quorate/runtime";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { unsupportedRelease } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { RequestHandler, Transport } from "@quorate/transport";
@@ -198,9 +199,11 @@ export class LeaderLink {
         // Every supported release knows every call. A call that is added later needs its own advice.
         if (isUnknownCall(error)) {
           const problem = `${messageOf(error)}; ${unsupportedRelease("the leader of the queue")}`;
-          throw new QueueError("invalid-option", problem);
+          const outdated = new QueueError("invalid-option", problem);
+          throw isInDoubt ? markMaybeApplied(outdated) : outdated;
         }
-        if (!isTransient(error)) throw error;
+        // A rejection covers only this attempt, and may be the result of an earlier one.
+        if (!isTransient(error)) throw isInDoubt ? markMaybeApplied(error) : error;
         isInDoubt ||= name in commands && hasCode(error, "unknown");
         cause = error as Error;
       }

@@ -1,4 +1,5 @@
 import { pause } from "@quorate/runtime";
+import { mayHaveBeenApplied } from "@quorate/runtime/errors";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { hasCode, isTransient, QueueError, validate } from "../queue-error.ts";
 import type { Claim } from "./claim.ts";
@@ -171,7 +172,7 @@ async function* batchesOf<T>(
       if (isTransient(error)) return { kind: "unknown" };
       if (!hasCode(error, "revoked", "closed")) throw error;
       claim.release();
-      return { kind: "rejected" };
+      return { kind: mayHaveBeenApplied(error) ? "unknown" : "rejected" };
     }
   };
   for await (const { records, next } of claim.pages()) {

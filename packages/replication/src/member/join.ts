@@ -1,5 +1,6 @@
 /** The two steps by which a node joins a running cluster: one before its log starts, one after. */
 import { pause } from "@quorate/runtime";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { TransportError } from "@quorate/transport";
 import { requireThat } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
@@ -87,7 +88,9 @@ export async function completeJoin(
     if (hasRole && status.appliedIndex >= index && allMembers(status).includes(address)) return;
     if (status.role === "stopped" || link.clock.now() >= limits.deadlineMs) {
       const message = `${address} was added but has not caught up (${log.explain().join("; ")})`;
-      throw new ReplicationError("unavailable", `${message}. The join continues whenever it runs`);
+      throw markMaybeApplied(
+        new ReplicationError("unavailable", `${message}. The join continues whenever it runs`),
+      );
     }
     await pause(link.clock, RETRY_MS);
   }

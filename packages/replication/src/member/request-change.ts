@@ -1,4 +1,5 @@
 import { type Clock, pause } from "@quorate/runtime";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { wasNotSent } from "@quorate/transport/internal";
 import { ReplicationError } from "../replication-error.ts";
@@ -52,17 +53,18 @@ export async function requestChange(
   const isRemoval = action === "remove" || action === "confirm-removed";
   const failed = `cannot ${isRemoval ? "remove" : "add"} ${address}`;
   let mayBeApplied = false;
+  const withDoubt = (error: unknown): unknown => (mayBeApplied ? markMaybeApplied(error) : error);
   for (;;) {
-    signal?.throwIfAborted();
+    if (signal?.aborted) throw withDoubt(signal.reason);
     const response = await attempt(link, call);
     if (response.kind === "done") {
       return { index: response.index, wasMember: response.wasMember || mayBeApplied };
     }
-    signal?.throwIfAborted();
-    if (response.kind === "invalid") {
-      throw new ReplicationError("invalid-option", `${failed}: ${response.reason}`);
-    }
     mayBeApplied ||= response.kind === "unknown";
+    if (signal?.aborted) throw withDoubt(signal.reason);
+    if (response.kind === "invalid") {
+      throw withDoubt(new ReplicationError("invalid-option", `${failed}: ${response.reason}`));
+    }
     if (response.kind === "no-quorum" || link.clock.now() + RETRY_MS >= deadlineMs) {
       const effect = mayBeApplied
         ? "The change may still take effect; it is safe to repeat it"

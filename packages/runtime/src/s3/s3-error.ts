@@ -1,4 +1,4 @@
-import { brandError } from "../error-brand.ts";
+import { brandError, declareNoEffect } from "../error-brand.ts";
 import { QuorateError } from "../errors.ts";
 import { Validator } from "../options/validator.ts";
 
@@ -9,6 +9,7 @@ export type S3ErrorCode = "invalid-option" | "not-found" | "refused" | "unavaila
 export class S3Error extends QuorateError<S3ErrorCode> {
   static {
     brandError(this, "S3Error");
+    declareNoEffect(this, ["invalid-option", "not-found"]);
   }
 
   override readonly name = "S3Error";

@@ -136,6 +136,11 @@ export class UncommittedWrite extends Error {
     this.response = response;
   }
 
+  /** The response is 504 unless this write was rejected, and the request made no other write. */
+  get mayHaveBeenApplied(): boolean {
+    return this.response.status === 504;
+  }
+
   /** Hono's default error handler calls this. */
   getResponse(): Response {
     return toResponse(this.response);

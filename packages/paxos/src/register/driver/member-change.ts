@@ -1,4 +1,5 @@
 import type { Clock } from "@quorate/runtime";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { type Transport, TransportError } from "@quorate/transport";
 import { type Ballot, higherBallot } from "../../core/ballot.ts";
 import { MAX_NODES } from "../../core/quorum/node-set.ts";
@@ -80,7 +81,11 @@ export class MemberChange {
       const reason = this.#parts.cancellation();
       if (reason) return { kind: "unknown", reason };
       const config = await this.#current();
-      const next = config && (await this.#nextOf(config));
+      const next =
+        config &&
+        (await this.#nextOf(config).catch((error: unknown) => {
+          throw this.#hasProposed ? markMaybeApplied(error) : error;
+        }));
       if (next === "done") {
         return { kind: "committed", result: config!.members.map(({ node }) => node) };
       }

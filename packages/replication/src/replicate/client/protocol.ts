@@ -1,5 +1,6 @@
 /** The requests of `connect()` and the replies of a node. Both are encoded like the state. */
-import type { ReplicationErrorCode } from "../../replication-error.ts";
+import { markNotApplied } from "@quorate/runtime/errors/internal";
+import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
 import type { ActionEvent } from "../action-history.ts";
 import type { Call } from "../entry.ts";
 import { encodeValue } from "../state/state-codec.ts";
@@ -160,5 +161,7 @@ export function encodeDetailed(thrown: unknown, maxBytes: number): Uint8Array | 
 export function unwrap(result: SentResult, origin: ErrorOrigin): unknown {
   if (result.kind === "returned") return result.value;
   if (result.kind !== "error") throw result.value;
-  throw reviveError(result, origin);
+  const error = reviveError(result, origin);
+  // An action that throws is rolled back. A node of 0.2.0 also sends `outcome-unknown` this way.
+  throw error instanceof ReplicationError ? error : markNotApplied(error);
 }
