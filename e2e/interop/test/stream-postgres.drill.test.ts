@@ -16,7 +16,9 @@ const codeOf = (page: string) =>
     readFileSync(join(ROOT, "docs/reference", page), "utf8").matchAll(/^```\w[^\n]*\n(.*?)^```/gms),
     ([, code]) => code,
   );
-const [PREPARE, VIEWS, QUERY, , VIEW_TEST, FRESHNESS, RETIRE] = codeOf("stream-postgres.md");
+const [PREPARE, VIEWS, QUERY] = codeOf("stream-postgres.md");
+const [VIEW_TEST] = codeOf("stream-postgres-views.md");
+const [FRESHNESS, RETIRE] = codeOf("stream-postgres-deploy.md");
 const [PREPARE_HISTORY, HISTORY, START_OVER] = codeOf("stream-postgres-pipelines.md");
 const PROGRAMS = {
   "revenue.mts": VIEWS,
