@@ -158,10 +158,8 @@ describe.skipIf(REDIS.missing)(`the guides on Redis ${REDIS.missing ?? ""}`, () 
     expect(statuses).toEqual(Array(accepted).fill(200));
   });
 
-  it('both programs of "Coming from redlock" run unchanged', async () => {
-    const [redlock, quorate] = codeBlocks("../../docs/reference/distributed-lock-redis.md").slice(
-      1,
-    );
+  it('both programs of "Switch from redlock" run unchanged', async () => {
+    const [redlock, quorate] = codeBlocks("../../docs/reference/distributed-lock-redlock.md");
     // Only the benchmarks depend on redlock.
     expect(await outputOf(redlock!, env(), join(PACKAGE, "bench"))).toEqual(["transferring"]);
     expect(await outputOf(quorate!, env())).toEqual(["transferring"]);

@@ -9,17 +9,11 @@ import type { Workbench } from "./workbench.ts";
 const packageDirectory = join(import.meta.dirname, "../..");
 const FRAGMENT = /```ts fragment\n([^]*?)```/;
 
-/** Stores with a reference page of their own. Its first `ts fragment` block is the example. */
-const OWN_PAGES: Readonly<Record<string, string>> = { Redis: "redis", PostgreSQL: "postgres" };
-
+/** Returns the first `ts fragment` block of the store's reference page. */
 function readExample(serverName: string): string {
-  const pathOf = (page: string): string =>
-    join(packageDirectory, `../../docs/reference/distributed-lock-${page}.md`);
-  const ownPage = OWN_PAGES[serverName];
-  const text = ownPage
-    ? readFileSync(pathOf(ownPage), "utf8")
-    : readFileSync(pathOf("backends"), "utf8").split(`## ${serverName}\n`)[1];
-  const code = FRAGMENT.exec(text ?? "")?.[1];
+  const page = serverName === "PostgreSQL" ? "postgres" : serverName.toLowerCase();
+  const path = join(packageDirectory, `../../docs/reference/distributed-lock-${page}.md`);
+  const code = FRAGMENT.exec(readFileSync(path, "utf8"))?.[1];
   if (code === undefined) throw new Error(`the reference has no example for ${serverName}`);
   return code;
 }
