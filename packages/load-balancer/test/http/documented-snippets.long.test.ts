@@ -1,13 +1,12 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer, type Server } from "node:http";
+import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type INestApplication, Logger, type MiddlewareConsumer, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
 import express from "express";
 import fastify from "fastify";
-import { request } from "undici";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, it, onTestFinished } from "vitest";
 import {
   createProxyHandler,
   drainProxy,
@@ -18,12 +17,14 @@ import {
 } from "../../src/http/index.ts";
 import type { LoadBalancer } from "../../src/index.ts";
 import { authenticate, expectGateway, login, mirrorBalancer } from "./gateway.ts";
-import { listen } from "./proxied.ts";
 
 type Run = (...values: readonly unknown[]) => Promise<unknown>;
 const AsyncFunction = (async () => {}).constructor as new (...source: readonly string[]) => Run;
 
-const PAGE = new URL("../../../../docs/reference/load-balancer-http.md", import.meta.url);
+const PAGE = new URL(
+  "../../../../docs/reference/load-balancer-http-frameworks.md",
+  import.meta.url,
+);
 
 /** Runs the page's snippet that contains `marker`, and returns the value of `result` after it. */
 async function runSnippet<T>(marker: string, result: string, extra: object = {}): Promise<T> {
@@ -52,7 +53,7 @@ const portOf = (server: Server): number => (server.address() as AddressInfo).por
 
 type Started = readonly [server: Server, shutDown: () => Promise<void>];
 
-describe("the snippets in the proxy's reference page", () => {
+describe("the snippets in the proxy's page on frameworks", () => {
   it("Express", async () => {
     const [server, shutDown] = await runSnippet<Started>("express()", "[server, shutDown]");
     if (!server.listening) await once(server, "listening");
@@ -92,12 +93,5 @@ describe("the snippets in the proxy's reference page", () => {
     await app.listen(0, "127.0.0.1");
     onTestFinished(async () => void (await Promise.all([proxy?.close(), app.close()])));
     await expectGateway(portOf(app.getHttpServer()), "/api/orders?x=1");
-  });
-
-  it("hooks", async () => {
-    const proxy = await runSnippet<ReverseProxy>("x-served-by", "proxy");
-    onTestFinished(() => proxy.close());
-    const { headers } = await request(`http://127.0.0.1:${await listen(createServer(proxy))}`);
-    expect(headers["x-served-by"]).toBe("a");
   });
 });
