@@ -8,11 +8,13 @@ import { hasProgram } from "@quorate/servers";
 import { afterAll, describe, expect, it } from "vitest";
 import { run } from "../src/command.ts";
 
-const PAGE = readFileSync(join(ROOT, "docs/reference/cluster-deploy.md"), "utf8");
+const PAGES = ["cluster-deploy.md", "cluster-docker.md"]
+  .map((page) => readFileSync(join(ROOT, "docs/reference", page), "utf8"))
+  .join("\n");
 /** The first block of each language is a complete file. */
 const FILES = new Map(
   Array.from(
-    PAGE.matchAll(/```(\w+)\n(.*?)```/gs),
+    PAGES.matchAll(/```(\w+)\n(.*?)```/gs),
     ([, kind, text]) => [kind, text] as const,
   ).toReversed(),
 );

@@ -30,8 +30,10 @@ function assemble([first, ...steps]: string[]): string {
 }
 
 const PROGRAMS = {
-  declare: assemble(stepsOf("cluster-declare.md")),
-  requests: assemble(stepsOf("cluster-requests.md")),
+  declare: assemble(["cluster-declare.md", "cluster-processes.md"].flatMap(stepsOf)),
+  requests: assemble(
+    ["cluster-requests.md", "cluster-public.md", "cluster-streaming.md"].flatMap(stepsOf),
+  ),
 };
 
 /** Inside this package, so that the programs' imports resolve. */

@@ -11,7 +11,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { run } from "../src/command.ts";
 import { compileRecipe } from "./recipe-project.ts";
 
-const GUIDE = readFileSync(join(ROOT, "docs/reference/cluster-operate.md"), "utf8");
+const GUIDE = readFileSync(join(ROOT, "docs/reference/cluster-metrics.md"), "utf8");
 const [, RULES] = /```yaml\n(groups:[^]*?)```/.exec(GUIDE);
 const WAIT = { timeout: 120_000, interval: 500 };
 
