@@ -8,6 +8,7 @@ import {
   Progress,
   ReadRounds,
   Reconfiguration,
+  recordBytesOf,
 } from "@quorate/replication/internal";
 import type { LogPosition } from "@quorate/replication/driver";
 import { type Delivery, FollowerSet, Transfer } from "@quorate/replication/internal";
@@ -115,7 +116,7 @@ export class Leader implements Role {
     this.#quiescence.end();
     const { log, term } = this.#server;
     log.appendNew(term, kind, payload, head);
-    this.#uncommittedBytes += log.sizeAt(log.lastIndex)!;
+    this.#uncommittedBytes += recordBytesOf(payload, head);
     return log.lastIndex;
   }
 
@@ -331,9 +332,8 @@ export class Leader implements Role {
       voter === id ? this.#ownMatchIndex : this.followerSet.progressOf(voter)!.matchIndex,
     );
     if (index <= this.#server.commitIndex || log.termAt(index) !== term) return;
-    for (let at = this.#server.commitIndex + 1; at <= index; at++) {
-      if (at >= this.#firstOwnIndex) this.#uncommittedBytes -= log.sizeAt(at)!;
-    }
+    const firstCounted = Math.max(this.#server.commitIndex + 1, this.#firstOwnIndex);
+    this.#uncommittedBytes -= log.sizeOf(firstCounted, index);
     this.#server.commitTo(index);
   }
 

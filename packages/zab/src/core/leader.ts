@@ -182,9 +182,8 @@ export class Leader implements Leadership {
       voter === peer.id ? this.#ownAcknowledged : this.links.get(voter)!.acknowledged,
     );
     if (index < this.initial.index) return;
-    for (let at = Math.max(peer.commitIndex, this.initial.index) + 1; at <= index; at++) {
-      this.#uncommittedBytes -= peer.log.sizeAt(at)!;
-    }
+    const firstCounted = Math.max(peer.commitIndex, this.initial.index) + 1;
+    this.#uncommittedBytes -= peer.log.sizeOf(firstCounted, index);
     peer.commitTo(index);
     if (!this.#waiting) return;
     for (const entry of this.#waiting) peer.log.append(entry);

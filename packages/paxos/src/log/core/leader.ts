@@ -390,9 +390,7 @@ export class Leader implements Role {
   #decided(first: number, last: number): void {
     const { acceptor } = this.#member;
     const { configurations } = acceptor;
-    for (let slot = Math.max(first, this.#recoveredUpTo + 1); slot <= last; slot++) {
-      this.#undecidedBytes -= acceptor.log.sizeAt(slot)!;
-    }
+    this.#undecidedBytes -= acceptor.log.sizeOf(Math.max(first, this.#recoveredUpTo + 1), last);
     const before = configurations.latest;
     acceptor.decide(last);
     invariant(acceptor.decided === last, "the leader decided a slot that it has not accepted");

@@ -73,10 +73,10 @@ export class ConfiguredLog extends BoundedLog {
 
   /** Appends entries, and may retain their buffers. */
   appendAll(entries: Entries): void {
-    const first = this.lastIndex + 1;
-    this.set(first, entries);
-    for (let index = first; index < first + entries.length; index++) {
-      if (this.kindAt(index) === "configuration") this.#addConfiguration(index);
+    let index = this.lastIndex + 1;
+    this.set(index, entries);
+    for (const cursor = entries.cursor(); cursor.next(); index++) {
+      if (cursor.kind === "configuration") this.#addConfiguration(index);
     }
   }
 
