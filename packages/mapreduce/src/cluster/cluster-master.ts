@@ -104,7 +104,8 @@ export class ClusterMaster implements Master {
   /** Resumes from the journal. Throws if the output's `begin` does. */
   async begin({ inputs, previous, error }: JournaledJob): Promise<void> {
     const isNew = inputs.length === 0 && previous.length === 0;
-    if (!error) await this.#step.output.begin(isNew ? this.#runId : undefined);
+    const { output } = this.#step;
+    if (!error) await (isNew ? output.begin(this.#runId) : output.begin(undefined, this.#runId));
     this.#step.begin(inputs, []);
     const { outcome } = this.state;
     if (error) void this.#fail(error);

@@ -14,6 +14,9 @@ import { commitBadRecords } from "../task/bad-records.ts";
 import type { JobOutput, StepOutputs } from "./job-plan.ts";
 import { stepOutput, stepsDirectory } from "./step-output.ts";
 
+/** Starts the name of the directory that shows which run owns the unfinished work. */
+const RUN_MARKER = "run-";
+
 const RULES: OptionRules<CommitterOptions> = {
   output: required(is.nonEmptyString),
   job: required(is.nonEmptyString),
@@ -67,8 +70,9 @@ export function committedOutputs(
       step + 1 < steps ? committedOutput(stepOutput(options, step, steps), { disk }) : last;
     return {
       ...own,
-      begin: async (newRunId) => {
+      begin: async (newRunId, resumedRunId) => {
         if (newRunId !== undefined) removeEarlierRun(disk, options, newRunId);
+        if (resumedRunId !== undefined) rejectReplacedRun(disk, options, resumedRunId);
         await last.begin(); // Reports an existing output before the first step runs.
         if (own === last) return;
         await own.begin();
@@ -110,7 +114,7 @@ export function rejectFinishedId(options: CommitterOptions): void {
  */
 function removeEarlierRun(disk: Disk, options: CommitterOptions, runId: string): void {
   const committer = new OutputCommitter(options, { disk });
-  const marker = join(stepsDirectory(options), `run-${runId}`);
+  const marker = join(stepsDirectory(options), RUN_MARKER + runId);
   writing(`cannot prepare the output ${options.output}`, () => {
     if (disk.exists(marker) || committer.isCommitted()) return;
     committer.abort();
@@ -118,6 +122,21 @@ function removeEarlierRun(disk: Disk, options: CommitterOptions, runId: string):
     committer.begin(); // Syncs the removals, and rejects an existing output before it gets a marker.
     disk.makeDirectory(marker);
   });
+}
+
+/** The journal of a replaced run would take the tasks that its successor has committed for its own. */
+function rejectReplacedRun(disk: Disk, options: CommitterOptions, runId: string): void {
+  const directory = stepsDirectory(options);
+  const names = writing(`cannot read ${directory}`, () =>
+    disk.exists(directory) ? disk.list(directory) : [],
+  );
+  const markers = names.filter((name) => name.startsWith(RUN_MARKER));
+  if (markers.length === 0 || markers.includes(RUN_MARKER + runId)) return;
+  throw new MapReduceError(
+    "output-exists",
+    `a later run of job "${options.job}" has removed this run's work on ${options.output}; ` +
+      "resume the journal of that run, or start a new one",
+  );
 }
 
 function syncDirectory(disk: Disk, directory: string): void {

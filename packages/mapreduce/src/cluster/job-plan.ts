@@ -66,9 +66,10 @@ export interface JobOutput {
    *
    * @param newRunId The plan's `runId`, if the journal shows that no task has started. The first
    * call with this ID removes what an unfinished run with the same job ID has left.
-   * @throws {MapReduceError} `output-exists`.
+   * @param resumedRunId The plan's `runId` otherwise.
+   * @throws {MapReduceError} `output-exists`, also if a later run has removed the resumed one's work.
    */
-  begin(newRunId?: string): Promise<void>;
+  begin(newRunId?: string, resumedRunId?: string): Promise<void>;
   /** Commits the attempt's output atomically and durably. If it rejects, nothing was committed. */
   commit(attempt: AttemptId): Promise<void>;
   /**

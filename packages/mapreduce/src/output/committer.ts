@@ -1,4 +1,6 @@
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
+import { filesBelow } from "../disk/files-below.ts";
+import { rejectForeignFiles } from "./foreign-files.ts";
 import { isHiddenFileName } from "@quorate/records/internal";
 import type { Disk } from "../disk/disk.ts";
 import { rejectUrl } from "../disk/local-path.ts";
@@ -204,7 +206,10 @@ export class OutputCommitter {
       );
     }
     const isEmpty = this.#disk.isDirectory(output) && this.#disk.list(output).length === 0;
-    if (isEmpty || this.#disk.exists(join(output, SUCCESS_NAME))) return;
+    if (isEmpty) return;
+    if (this.#disk.exists(join(output, SUCCESS_NAME))) {
+      return rejectForeignFiles(output, filesBelow(this.#disk, output));
+    }
     throw new MapReduceError(
       "output-exists",
       `cannot overwrite ${output}: it has no ${SUCCESS_NAME} file, so it is not the output of a job`,
@@ -238,10 +243,10 @@ export class OutputCommitter {
       throw new MapReduceError("output-failed", `task ${task} has no committed attempt`);
     }
     for (const file of filesBelow(this.#disk, directory)) {
-      const part = join(this.#staging, relative(directory, file));
+      const part = join(this.#staging, file);
       rejectNameCollision(this.#disk, dirname(part), directories);
       this.#disk.makeDirectory(dirname(part));
-      this.#disk.rename(file, part);
+      this.#disk.rename(join(directory, file), part);
     }
   }
 
@@ -279,12 +284,5 @@ function hasParquetFiles(disk: Disk, directory: string): boolean {
     return name.includes("=") && disk.isDirectory(path)
       ? hasParquetFiles(disk, path)
       : name.endsWith(".parquet");
-  });
-}
-
-function filesBelow(disk: Disk, directory: string): string[] {
-  return disk.list(directory).flatMap((name) => {
-    const path = join(directory, name);
-    return disk.isDirectory(path) ? filesBelow(disk, path) : [path];
   });
 }

@@ -2,6 +2,8 @@ import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join, posix } from "node:path";
+import { filesBelow } from "../disk/files-below.ts";
+import { rejectForeignFiles } from "./foreign-files.ts";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { DFS, dfsFailure, dfsTree, dfsUrl, inDfs } from "../disk/dfs-disk.ts";
@@ -30,7 +32,10 @@ export function requireDfsOutput(path: string, overwrite: boolean): boolean {
     const tree = dfsTree();
     if (!tree.exists(DFS + path)) return false;
     const success = DFS + posix.join(path, SUCCESS_NAME);
-    if (overwrite && tree.isDirectory(DFS + path) && tree.exists(success)) return true;
+    if (overwrite && tree.isDirectory(DFS + path) && tree.exists(success)) {
+      rejectForeignFiles(DFS + path, filesBelow(tree, DFS + path));
+      return true;
+    }
   } catch (cause) {
     throw uploadError(path, cause);
   }

@@ -2,7 +2,7 @@
  * Checks that the Parquet files in a Delta table's directory are exactly the table's rows. The log
  * is read only for that check. See https://github.com/delta-io/delta/blob/master/PROTOCOL.md.
  */
-import { dirname, posix, resolve, sep } from "node:path";
+import { posix, sep } from "node:path";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { TableFiles } from "../input/file-input.ts";
 import type { OpenedFile } from "../input/opened-file.ts";
@@ -46,29 +46,23 @@ const READER_FEATURES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Files that are named individually are not checked, because their caller has chosen them.
- *
+ * @param files The files to read, which may be a part of the table or include other files.
  * @throws {MapReduceError} `invalid-input`
  */
-export async function checkDeltaTables(table: TableFiles): Promise<void> {
-  const named = new Set(table.paths.map((path) => resolve(path)));
-  const files = table.files.filter((each) => !named.has(resolve(each)));
-  const checked = new Set<string>();
-  for (const file of files) {
-    for (let at = dirname(file); !checked.has(at) && at !== "."; at = dirname(at)) {
-      checked.add(at);
-      if (!table.exists(`${at}/_delta_log`)) continue;
-      try {
-        const snapshot = await replayLog(table, `${at}/_delta_log`);
-        checkFeatures(snapshot);
-        checkFiles(table, at, files, snapshot);
-      } catch (cause) {
-        const message =
-          `${at} is a Delta table that cannot be read as plain Parquet: ${messageOf(cause)}. ` +
-          "Export it, or pass the paths of its current files";
-        throw new MapReduceError("invalid-input", message, { cause });
-      }
-    }
+export async function checkDeltaTable(
+  table: TableFiles,
+  root: string,
+  files: readonly string[],
+): Promise<void> {
+  try {
+    const snapshot = await replayLog(table, `${root}/_delta_log`);
+    checkFeatures(snapshot);
+    checkFiles(table, root, files, snapshot);
+  } catch (cause) {
+    const message =
+      `${root} is a Delta table that cannot be read as plain Parquet: ${messageOf(cause)}. ` +
+      "Export it, or pass the paths of its current files";
+    throw new MapReduceError("invalid-input", message, { cause });
   }
 }
 
@@ -120,7 +114,6 @@ function checkFeatures({ protocol, metaData }: Snapshot): void {
     throw new Error("it uses column mapping, so its files have other names for columns");
 }
 
-/** @param found The files to read, which may be a part of the table or include other files. */
 function checkFiles(
   table: TableFiles,
   root: string,

@@ -13,7 +13,7 @@ import type { TablePart } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { parsePartitions } from "../output/partitioned-directories.ts";
 import { MAX_REQUESTS, s3PathOf } from "../s3/buckets.ts";
-import { checkDeltaTables } from "./delta-table.ts";
+import { checkTableFormats } from "./table-formats.ts";
 
 const INTEGER = /^(0|-?[1-9]\d*)$/;
 const DATE = /^\d{4}-\d\d-\d\d$/;
@@ -31,7 +31,7 @@ export async function parquetTable(
   selected: readonly string[] | undefined,
 ): Promise<ReadonlyMap<string, TablePart>> {
   const { paths, files } = table;
-  await checkDeltaTables(table);
+  await checkTableFormats(table);
   const stored = await concurrently(files, MAX_REQUESTS, (file) =>
     table.read(file, ParquetFile.columnNames),
   );

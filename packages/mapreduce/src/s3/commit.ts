@@ -11,6 +11,7 @@
  * - File names have their run's ID, so a delayed delete cannot remove a later run's file.
  * - Records are never deleted, because a delayed run could then create one again.
  */
+import { rejectForeignFiles } from "../output/foreign-files.ts";
 import { emitWarning } from "@quorate/runtime/internal";
 import {
   abortUpload,
@@ -113,7 +114,12 @@ function checkReplaceable(
   if (objects.length === 0) return;
   const isResult =
     lastRecords(objects).has(prefix) || objects.some(({ key }) => key === prefix + SUCCESS_NAME);
-  if (overwrite && isResult) return;
+  if (overwrite && isResult) {
+    return rejectForeignFiles(
+      url,
+      objects.map(({ key }) => key.slice(prefix.length)),
+    );
+  }
   const advice = overwrite
     ? `it has no ${SUCCESS_NAME} file, so it is not the output of a job and is never overwritten`
     : "choose another directory, or set overwrite";

@@ -190,6 +190,7 @@ it.each(["job", "chain"])("a %s keeps only the tasks that its own run committed"
   await expect(run("tuesday", pausedAtStart)).rejects.toThrow("killed");
   await expect(run("tuesday", killedAtEnd)).rejects.toThrow("killed");
   await beginLate();
+  await expect(run("monday", job.output)).rejects.toThrow("a later run");
   await run("tuesday", job.output);
 
   expect(readFileSync(path("out/part-00000"), "utf8")).toBe("tuesday\n");

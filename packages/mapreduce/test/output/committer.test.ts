@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { describe, expect, it } from "vitest";
 import { OutputCommitter } from "../../src/output/committer.ts";
 import { recoverOutput } from "../../src/output/recover-output.ts";
@@ -86,6 +87,23 @@ describe("OutputCommitter", () => {
     expect(() => runJob(disk, "third", true)).toThrow("is not the output of a job");
     expect(disk.list(OUTPUT)).toEqual(["part-00000", "place=far"]);
   });
+
+  it.each(["notes.md", "place=far/chart.png", ".git/HEAD", "weekly/_SUCCESS"])(
+    "does not overwrite an output to which %s was added, even after the job has begun",
+    (file) => {
+      const disk = diskWith("first");
+      const late = new OutputCommitter({ output: OUTPUT, job: "late", overwrite: true }, { disk });
+      late.begin();
+      disk.makeDirectory(dirname(`${OUTPUT}/${file}`));
+      write(disk, `${OUTPUT}/${file}`, "mine");
+      expect(() => runJob(disk, "second", true)).toThrow(`would delete "${file}"`);
+      expect(() => late.commitJob(0)).toThrow(`would delete "${file}"`);
+      disk.remove(`${OUTPUT}/${file}`);
+      write(disk, `${OUTPUT}/.part-00000.crc`, "");
+      runJob(disk, "third", true);
+      expect(outputOf(disk)).toBe("third");
+    },
+  );
 
   it("a job cannot commit while a task has no committed attempt", () => {
     const disk = diskWith(undefined);

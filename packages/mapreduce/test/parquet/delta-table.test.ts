@@ -90,3 +90,15 @@ describe("a Delta table", () => {
     });
   });
 });
+
+it.each([
+  ["a Hudi table", ".hoodie", "hoodie.properties"],
+  ["an Iceberg table", "metadata", "00001-4b1e.metadata.json"],
+])("%s is rejected, unless its files are named", async (format, directory, name) => {
+  const table = tableOf({ "data/a": { n: 1 } });
+  expect(await rowsOf(parquetFiles(`${table}/data`))).toEqual([{ n: 1 }]);
+  mkdirSync(`${table}/${directory}`);
+  writeFileSync(`${table}/${directory}/${name}`, "");
+  await expect(rowsOf(parquetFiles(`${table}/data`))).rejects.toThrow(`${table} is ${format}`);
+  expect(await rowsOf(parquetFiles(`${table}/data/a`))).toEqual([{ n: 1 }]);
+});
