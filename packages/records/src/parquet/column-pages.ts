@@ -1,4 +1,5 @@
 /** Reads the pages of a column chunk from the file, one at a time. */
+import { crc32 } from "node:zlib";
 import type { ColumnMetaData, DataReader, DecodedArray, Encoding, SchemaTree } from "hyparquet";
 import { parquetHeader } from "hyparquet/src/column.js";
 import { decompressPage } from "hyparquet/src/datapage.js";
@@ -130,7 +131,12 @@ export class ColumnPages {
         `a page has ${bytes} bytes, more than ${maxPageBytes}; raise maxRowGroupBytes to allow it`,
       );
     }
-    return new Uint8Array(this.#source.slice(start, this.#position));
+    const stored = new Uint8Array(this.#source.slice(start, this.#position));
+    // The checksum is optional. It covers the bytes as they are stored, and is a signed integer.
+    if (header.crc !== undefined && (crc32(stored) | 0) !== header.crc) {
+      throw new Error("a page does not match its checksum");
+    }
+    return stored;
   }
 
   #decompress(stored: Uint8Array, bytes: number): Uint8Array {

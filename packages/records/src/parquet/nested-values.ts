@@ -75,8 +75,10 @@ function valueReader(node: SchemaTree, levels: Levels, entriesOf: EntriesOf): Re
   }
   const names = node.children.map(({ element }) => element.name);
   const fields = node.children.map((child) => fieldReader(child, levels, entriesOf));
+  // Assigning `__proto__` sets the prototype, unless the object already has such a property.
+  const template = names.includes("__proto__") ? { ["__proto__"]: null } : undefined;
   const read = (): object => {
-    const struct: Record<string, unknown> = {};
+    const struct: Record<string, unknown> = template ? { ...template } : {};
     for (let at = 0; at < names.length; at++) struct[names[at]!] = fields[at]!.read();
     return struct;
   };
