@@ -65,6 +65,7 @@ export const FOLLOW_RULES: OptionRules<FollowOptions> = {
 };
 
 export const PRUNE_RULES: OptionRules<Retention & { readonly dryRun?: boolean }> = {
+  verify: is.boolean,
   days: required(NON_NEGATIVE),
   daily: NON_NEGATIVE,
   positions: POSITIONS,

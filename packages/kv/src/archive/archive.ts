@@ -241,7 +241,7 @@ export class Archive {
 
   /**
    * Removes the parts that the retention policy does not need, and returns them. It first reads the
-   * full parts that replace them, unless those are encrypted and `objects` does not decrypt them.
+   * full parts that replace them, and throws `invalid-option` if it cannot, unless `verify` is false.
    *
    * With `dryRun: true`, it only returns them. If a part that a retained state needs is missing,
    * nothing is removed from that history.

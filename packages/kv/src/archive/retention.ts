@@ -1,4 +1,5 @@
 import { emitWarning } from "@quorate/runtime/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
 import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
 import { Chains, endOf } from "./chains.ts";
@@ -15,6 +16,11 @@ export interface Retention {
   readonly daily?: number;
   /** Retains the parts that these positions need, whatever their age. @default [] */
   readonly positions?: readonly Position[];
+  /**
+   * Whether to reject pruning if a part that replaces removed ones cannot be checked, because it is
+   * encrypted and no keys were given, or because reading is not permitted. @default true
+   */
+  readonly verify?: boolean;
 }
 
 /**
@@ -40,7 +46,7 @@ export async function prunable(
     for (const part of replacementsOf(new Set(removed), all)) {
       if (checked.has(part)) continue;
       checked.add(part);
-      if (await isCorrupt(objects, part)) corrupt.add(part);
+      if (await isCorrupt(objects, part, retention)) corrupt.add(part);
     }
     if (corrupt.size === known) return removed;
   }
@@ -70,14 +76,28 @@ function replacementsOf(
   return replacements;
 }
 
-/** Pruning needs neither keys nor read access, so a part that cannot be read is trusted. */
+/** Rethrows only a transient error. Pruning with `verify: false` needs no read access. */
 function ignoreUnreadable(error: unknown): undefined {
   if (error instanceof KvError && error.code === "unavailable") throw error;
 }
 
-async function isCorrupt(objects: ObjectStore, part: ArchivedPart): Promise<boolean> {
-  const fault = await checkPart(objects, part).catch(ignoreUnreadable);
-  if (!fault || (await isEncrypted(objects, part))) return false;
+async function isCorrupt(
+  objects: ObjectStore,
+  part: ArchivedPart,
+  { verify = true }: Retention,
+): Promise<boolean> {
+  const requireCheck = (cause: unknown): undefined => {
+    if (!verify) return;
+    const message =
+      `nothing was pruned, because ${part.name} replaces older parts and cannot be checked ` +
+      `(${messageOf(cause)}); pass its keys or allow reading it, or set verify: false`;
+    throw new KvError("invalid-option", message, { cause });
+  };
+  const fault = await checkPart(objects, part).catch(
+    (error: unknown) => ignoreUnreadable(error) ?? requireCheck(error),
+  );
+  if (!fault) return false;
+  if (await isEncrypted(objects, part)) return requireCheck(fault.error) ?? false;
   const message = `Retaining the backup parts that ${part.name} replaces: ${fault.error.message}`;
   emitWarning("QUORATE_BACKUP_CORRUPT", message);
   return true;

@@ -4,7 +4,7 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Archive, type BackupSource, type PointInTime } from "../../src/archive/index.ts";
-import { createKvClient, KvStateMachine, serveKv } from "../../src/index.ts";
+import { createKvClient, KvError, KvStateMachine, serveKv } from "../../src/index.ts";
 import { startLocalKv } from "../../src/local/index.ts";
 import { put, run } from "../machine.ts";
 import { MemoryObjects } from "./memory-objects.ts";
@@ -345,6 +345,29 @@ describe("corrupt and missing parts", () => {
     objects.corrupt(full);
     expect(await archive.prune({ days: 0 })).toHaveLength(3);
     expect(await valueAt()).toBe("d");
+  });
+
+  it.each<[string, () => AsyncGenerator<Uint8Array>]>([
+    [
+      "encrypted",
+      async function* () {
+        yield Buffer.from("quorate-encrypted-object, and so on");
+      },
+    ],
+    [
+      "unreadable",
+      () => {
+        throw new KvError("refused", "access is denied");
+      },
+    ],
+  ])("prune trusts a replacement that is %s only with verify: false", async (_, get) => {
+    await consolidated();
+    await clock.advance(DAY_MS);
+    const before = await archive.parts();
+    vi.spyOn(objects, "get").mockImplementation(get);
+    await expect(archive.prune({ days: 0 })).rejects.toThrow("or set verify: false");
+    expect(await archive.parts()).toEqual(before);
+    expect(await archive.prune({ days: 0, verify: false })).not.toEqual([]);
   });
 
   it("prune retains positions, and verify reports those that are not restorable", async () => {

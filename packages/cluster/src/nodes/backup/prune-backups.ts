@@ -78,7 +78,8 @@ export async function pruneBackups(
   for (const unneeded of parts.values()) await remove(unneeded);
   for (const store of await catalog.stores()) {
     const positions = needed.positions.get(store) ?? [];
-    const policy = { days: windowMs / DAY_MS, daily, dryRun, positions };
+    // The keys and the newest restore point were checked above. Older keys may be gone.
+    const policy = { days: windowMs / DAY_MS, daily, dryRun, positions, verify: false };
     parts.set(store, [...(await catalog.archive(store, clock).prune(policy))]);
   }
   return { manifests: hasPoints ? manifests : undefined, parts };
