@@ -187,6 +187,32 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
     },
   );
 
+  it("a state that takes the name of a dropped one starts empty", async () => {
+    const counted =
+      (...names: readonly string[]): Version =>
+      (stream) =>
+        stream
+          .process<number>((context) => {
+            const counts = names.map((name) => context.state.value<number>(name));
+            return {
+              onRecord() {
+                for (const count of counts) count.set((count.get() ?? 0) + 1);
+                for (const count of counts) context.emit(count.get()!);
+              },
+            };
+          })
+          .named("sums");
+    for (const kept of [["kept"], []]) {
+      const versions = [
+        [counted("reused", ...kept), at(0)],
+        [counted(...kept), []],
+        [counted("reused", ...kept), at(1)],
+      ] as const;
+      const out = await runVersions(backend, versions, () => {}, 1);
+      expect(out.slice(out.length / 2)).toEqual([1, ...kept.map(() => 2)]);
+    }
+  });
+
   it("a state may lose its time to live", async () => {
     const counted =
       (ttl?: { ttlMs: number }): Version =>

@@ -114,15 +114,9 @@ describe("restored state", () => {
 });
 
 describe("incorrect use of state", () => {
-  it("warns about a state that is declared in onRecord, and rejects it after a restore", () => {
-    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    const factory: Factory = ({ state }) => ({ onRecord: () => state.value("lazy").set(1) });
-    const first = start(factory);
-    first.push("a");
-    expect(String(warn.mock.lastCall?.[0])).toContain("state lazy is declared too late");
-    warn.mockRestore();
-    const restored = [first.job.checkpoint(1)];
-    expect(() => start(factory, restored)).toThrow("the state lazy, which the program does not");
+  it("rejects a state that is declared in onRecord, which no restart could restore", () => {
+    const job = start(({ state }) => ({ onRecord: () => state.value("lazy").set(1) }));
+    expect(() => job.push("a")).toThrow("state lazy is declared too late");
   });
 
   it("rejects a write without a current key", () => {

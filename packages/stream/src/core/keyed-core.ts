@@ -97,7 +97,6 @@ export abstract class KeyedCore<K extends Key, Out> {
     };
     this.rows.migrations = migrations;
     this.rows.definition = definition;
-    this.rows.isRestored = restored.length > 0;
     rejectUnusedMigrations(this.rows);
     try {
       const own = restoredOwn(restored, codec);

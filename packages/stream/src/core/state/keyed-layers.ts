@@ -150,7 +150,7 @@ export interface Form extends RowForm {
   /** The new index of each stored slot, or -1 if its state was removed. */
   readonly places: readonly number[];
   readonly migrations: readonly (((value: unknown) => unknown) | undefined)[];
-  /** Whether any state needs a migration. */
+  /** Whether any state needs a migration or was removed, so that the rows must be written again. */
   readonly isOld: boolean;
   /** Receives the name of each removed state that had a value. */
   readonly discarded: Set<string>;
@@ -163,12 +163,13 @@ export function formOf<K>({ names, versions = {} }: RowForm, rows: KeyedRows<K>)
     if (!migrate || !rows.tables.has(name)) return migrate;
     return (stored: unknown) => migratedTable(stored as object, migrate);
   });
+  const places = names.map((name) => rows.names.indexOf(name));
   return {
     names,
     versions,
-    places: names.map((name) => rows.names.indexOf(name)),
+    places,
     migrations,
-    isOld: migrations.some((migrate) => migrate !== undefined),
+    isOld: migrations.some((migrate) => migrate !== undefined) || places.includes(-1),
     discarded: rows.discardedStates,
   };
 }
@@ -192,7 +193,8 @@ function adopt<K extends Key>(
   row.used += timers.length;
   if (row.used === 0) return row.parts || form.isOld ? rows.discard(row) : undefined;
   rows.adopt(row);
-  // Write every migrated row to the next layer, so that later layers never mix two versions.
+  // Write the row to the next layer, so that later layers never mix two versions, and a later state
+  // with the name of a removed one does not get its values.
   if (form.isOld) {
     rows.enter(row);
     rows.touch();

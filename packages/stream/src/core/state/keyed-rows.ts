@@ -40,8 +40,6 @@ export class KeyedRows<K> {
   /** Migrations for states whose format has changed. */
   migrations: StateMigrations = {};
   definition: StateDefinition | undefined;
-  /** Whether the operator started from a checkpoint. */
-  isRestored = false;
   /** The undeclared states of which the restore has discarded a value. */
   readonly discardedStates: Set<string> = new Set();
   /** The names of the states that are a `TableState`. */

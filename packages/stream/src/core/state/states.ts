@@ -1,4 +1,3 @@
-import { emitWarning } from "@quorate/runtime/internal";
 import { is } from "@quorate/runtime/options/internal";
 import { isMap } from "node:util/types";
 import { formatValue } from "../../check-values.ts";
@@ -85,7 +84,12 @@ export function statesOf(host: ExpiryHost, expiring: ExpiringCell[]): OperatorSt
   ): Cell => {
     validate.argument("the name of a state", name, is.string);
     // `definition` is set by the restore, which discards the values of undeclared states.
-    if (rows.definition) reportLateState(name, rows.isRestored);
+    if (rows.definition) {
+      const message =
+        `state ${name} is declared too late to be restored from a checkpoint; ` +
+        "declare it in the function passed to process, before that returns";
+      throw new StreamError("invalid-option", message);
+    }
     const slot = slotOf(name, holds);
     if (!ttl) return new SlotCell(rows, slot);
     const expirySlot = slotOf(name + EXPIRY_SUFFIX);
@@ -210,16 +214,4 @@ function aggregatingState<In, Acc, Out>(
     add: (value) => cell.put(add(accumulator(), value)),
     clear: () => cell.put(undefined),
   };
-}
-
-/**
- * Reports a state that was declared too late to be restored. It works until the first restart, so
- * this only warns. After a restore it would give wrong results, so this throws.
- */
-function reportLateState(name: string, isRestored: boolean): void {
-  const message =
-    `state ${name} is declared too late to be restored from a checkpoint; ` +
-    "declare it in the function passed to process, before that returns";
-  if (isRestored) throw new StreamError("invalid-option", message);
-  emitWarning("QUORATE_STREAM_LATE_STATE", message, { state: name });
 }
