@@ -220,7 +220,7 @@ it.each([
   },
 );
 
-it("nodes that have not agreed on a version with job IDs still restore the jobs", async () => {
+it("a restore fails rather than omit job IDs, and can be repeated once the nodes agree on a version", async () => {
   const fileSystem = new MemoryFileSystem();
   const source = await started({ directory: "/source" }, { fileSystem });
   await source.createTopic("t", { groups: ["g"] });
@@ -230,12 +230,19 @@ it("nodes that have not agreed on a version with job IDs still restore the jobs"
   const link = QueueClient.linkOf(target);
   const call = link.call.bind(link);
   const gated = new QueueError("unavailable", "cannot use restoreJobIds until every node knows it");
-  vi.spyOn(link, "call").mockImplementation((name, ...rest) =>
-    name === "restoreJobIds" ? Promise.reject(gated) : call(name, ...rest),
-  );
+  const spy = vi
+    .spyOn(link, "call")
+    .mockImplementation((name, ...rest) =>
+      name === "restoreJobIds" ? Promise.reject(gated) : call(name, ...rest),
+    );
+  await expect(target.restore("/backup")).rejects.toThrow("until every node knows it");
+  spy.mockRestore();
   await target.restore("/backup");
   const jobs = target.topic("t").jobs({ group: "g" });
-  expect([await jobs.counts(), await jobs.get("id")]).toMatchObject([{ waiting: 1 }, undefined]);
+  expect([await jobs.counts(), await jobs.get("id")]).toMatchObject([
+    { waiting: 1 },
+    { offset: 0 },
+  ]);
 });
 
 it("a restored ID names the latest unfinished job", async () => {

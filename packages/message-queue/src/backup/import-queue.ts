@@ -2,6 +2,7 @@
  * Restores a chain of parts in two passes. The first verifies every part and finds the runs that
  * later ones replace, so a corrupt backup leaves the target untouched. The second sends the data.
  */
+import { JOB_ID_HEADER } from "../client/messages.ts";
 import { nonAtomically } from "@quorate/runtime/errors/internal";
 import { randomId } from "../broker.ts";
 import type { LeaderLink } from "../client/leader-link.ts";
@@ -12,7 +13,7 @@ import { keyOf, type PartitionKey, splitKey } from "../core/state.ts";
 import { QueueError } from "../queue-error.ts";
 import { recordsOf } from "../records.ts";
 import { type CapturedState, partitionsOf } from "./captured-state.ts";
-import { JobIdWriter, JOBS_PER_COMMAND } from "./job-id-writer.ts";
+import { awaitJobIdSupport, JobIdWriter, JOBS_PER_COMMAND } from "./job-id-writer.ts";
 import { corruptPart, digestOf, type FirstRecord, readPart } from "./part-records.ts";
 import { stateAfter, verifyState } from "./state-changes.ts";
 
@@ -33,6 +34,7 @@ interface Plan {
   readonly runs: readonly Run[];
   /** The offsets to restore in each partition. */
   readonly ranges: ReadonlyMap<PartitionKey, { readonly start: number; readonly end: number }>;
+  readonly hasJobIds: boolean;
 }
 
 /** Size of one command, unless a single batch is larger. */
@@ -51,6 +53,7 @@ export async function importParts(
     const message = `cannot restore into a queue that is not empty: "${used}" has had messages; stop the publishers, and restore into new nodes or delete that topic`;
     throw new QueueError("not-empty", message);
   }
+  if (plan.hasJobIds) await awaitJobIdSupport(link);
   return nonAtomically(() => importPlanned(link, parts, plan));
 }
 
@@ -91,6 +94,7 @@ async function importPlanned(
 
 async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
   let state: CapturedState | undefined;
+  let hasJobIds = false;
   let first: FirstRecord | undefined;
   const runs: (Run & { readonly offset: number })[] = [];
   const starts = new Map<PartitionKey, number>();
@@ -109,8 +113,10 @@ async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
       } else {
         const key = runs.at(-1)?.key;
         if (key === undefined) throw corruptPart("its records are out of order");
-        if (record.type === "batches") splitBatches(record.batches);
-        else starts.set(key, Math.max(record.offset, starts.get(key) ?? 0));
+        if (record.type === "batches") {
+          const batches = splitBatches(record.batches);
+          hasJobIds ||= batches.some((batch) => batch.includes(JOB_ID_HEADER));
+        } else starts.set(key, Math.max(record.offset, starts.get(key) ?? 0));
       }
     }
     if (isFirst) throw corruptPart(`part ${index + 1} is empty`);
@@ -128,7 +134,7 @@ async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
     ([key, { start, end }]) =>
       [key, { start: Math.max(start, starts.get(key) ?? 0), end }] as const,
   );
-  return { state, runs, ranges: new Map(ranges) };
+  return { state, runs, ranges: new Map(ranges), hasJobIds };
 }
 
 /** Returns the name of a topic that has or had messages. */

@@ -1,5 +1,6 @@
 // Rebuilds the IDs of unfinished jobs from the headers of their messages. Unlike a copy of the
 // table, these always match the captured instant, and add nothing to an incremental part.
+import { hasCode } from "../queue-error.ts";
 import { emitWarning } from "@quorate/runtime/internal";
 import type { LeaderLink } from "../client/leader-link.ts";
 import { headersOf, JOB_ID_HEADER, newJobOf } from "../client/messages.ts";
@@ -25,14 +26,23 @@ interface Progress extends Pick<Partition, "replaced"> {
   readonly positions: readonly (Position | undefined)[];
 }
 
+/**
+ * Waits until every node has reported that it can restore job IDs. The probe names no topic.
+ *
+ * @throws {QueueError} `unavailable`, naming the nodes that have not.
+ */
+export async function awaitJobIdSupport(link: LeaderLink): Promise<void> {
+  await link.call("restoreJobIds", { key: keyOf("", 0), ids: [] }).catch((error: unknown) => {
+    if (!hasCode(error, "unknown-topic")) throw error;
+  });
+}
+
 /** Restores the job IDs of one topic. */
 export class JobIdWriter {
   readonly #link: LeaderLink;
   readonly #name: string;
   readonly #partitions: readonly Progress[];
   #hasWarned = false;
-  /** False once the target has rejected `restoreJobIds` because a node's version is too old. */
-  #isSupported = true;
 
   constructor(
     link: LeaderLink,
@@ -56,30 +66,20 @@ export class JobIdWriter {
 
   /** Sends the IDs in these batches, from the offset `start` on. `key` is that of the target. */
   async write(key: PartitionKey, batches: readonly Buffer[], start: number): Promise<void> {
-    if (!this.#isSupported) return;
     const progress = this.#partitions[splitKey(key)[1]]!;
     const all = batches.flatMap((batch) => unfinishedIn(batch, progress, start));
-    try {
-      for (let at = 0; at < all.length; at += JOBS_PER_COMMAND) {
-        const ids = all.slice(at, at + JOBS_PER_COMMAND);
-        if (!(await this.#link.call("restoreJobIds", { key, ids })))
-          this.#warn(`a topic holds at most ${MAX_JOB_IDS} IDs`);
-      }
-    } catch (error) {
-      // The leader rejects the command with this text until the nodes have agreed on a version.
-      const isGated = String(error).includes("until every node knows it");
-      if (!isGated) throw error;
-      this.#isSupported = false;
-      this.#warn((error as Error).message);
+    for (let at = 0; at < all.length; at += JOBS_PER_COMMAND) {
+      const ids = all.slice(at, at + JOBS_PER_COMMAND);
+      if (!(await this.#link.call("restoreJobIds", { key, ids }))) this.#warnOfLimit();
     }
   }
 
-  #warn(reason: string): void {
+  #warnOfLimit(): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
     emitWarning(
       "QUORATE_QUEUE_JOB_IDS_OMITTED",
-      `jobs of "${this.#name}" are restored without their IDs, so get, cancel and replace will not find them: ${reason}`,
+      `a topic holds at most ${MAX_JOB_IDS} job IDs, so get, cancel and replace will not find the other restored jobs of "${this.#name}"`,
     );
   }
 }

@@ -1,4 +1,3 @@
-import { emitWarning } from "@quorate/runtime/internal";
 import { describeValue } from "@quorate/runtime/options/internal";
 import { checkedOperations } from "../history/check-operations.ts";
 import type { Invocation, Operation } from "../history/operation.ts";
@@ -66,8 +65,8 @@ const MAX_MINIMIZE_STEPS = 5_000_000;
  * number of concurrent operations and of open writes per partition, so keep both small.
  * `operations` may be in any order, and the same history always gives the same result.
  *
- * A completed read or dequeue with no output matches any state, so it emits a process warning. So
- * does a history in which only some operations have a key.
+ * A history is malformed if a completed read or dequeue has no output, which would match any state,
+ * or if only some of its operations have a key.
  *
  * Source: M. Herlihy, J. Wing, "Linearizability: a correctness condition for concurrent objects",
  * TOPLAS 12(3), 1990. See `Search` for the algorithm.
@@ -85,7 +84,7 @@ export function checkLinearizability<State, Input extends Invocation, Output>(
   const { maxMemoryBytes, maxSteps, minCompletedOperations } = checkedOptions(options);
   if (minCompletedOperations > 0) checkCompletedCount(all, minCompletedOperations);
   checkAgainstModel(all, model);
-  if (model.partition === byKey) warnAboutMissingKey(all);
+  if (model.partition === byKey) checkKeys(all);
   const memo = new ConfigurationMemo(maxMemoryBytes);
   const limits: SearchLimits = { stepsLeft: maxSteps };
   const order = new Map<string, readonly Operation<Input, Output>[]>();
@@ -121,21 +120,18 @@ function checkAgainstModel<State, Input extends Invocation, Output>(
   operations: readonly Operation<Input, Output>[],
   model: Model<State, Input, Output>,
 ): void {
-  let readWithoutOutput: Input | undefined;
   for (const { input, output, return: returned } of operations) {
     if (returned === null) {
       // The search can skip an open operation, so give the model a chance to reject it here.
       synchronous(model, "step", model.step(model.initial, input, undefined));
     } else if (output === undefined && needsOutput(model, input)) {
-      readWithoutOutput ??= input;
+      throw new CheckerError(
+        "malformed-history",
+        `a completed ${input.op} of ${describeValue(input.key)} has no output, so any result ` +
+          "would be accepted; record null, not undefined, for a missing value",
+      );
     }
   }
-  if (!readWithoutOutput) return;
-  emitWarning(
-    "QUORATE_READ_WITHOUT_OUTPUT",
-    `a completed ${readWithoutOutput.op} of ${describeValue(readWithoutOutput.key)} has no ` +
-      "output, so any result is accepted; record null, not undefined, for a missing value",
-  );
 }
 
 /** Whether the operation is a read, or a dequeue, whose lost element would otherwise go unnoticed. */
@@ -148,12 +144,12 @@ function needsOutput<State, Input extends Invocation, Output>(
 }
 
 /** A history without any key describes one object. A mixture suggests a misspelled `key`. */
-function warnAboutMissingKey(operations: readonly Operation[]): void {
+function checkKeys(operations: readonly Operation[]): void {
   const keyless = operations.find(({ input }) => input.key === undefined);
   if (!keyless || operations.every(({ input }) => input.key === undefined)) return;
-  emitWarning(
-    "QUORATE_MISSING_KEY",
-    `a ${keyless.input.op} has no key, so it is checked separately from the operations that ` +
+  throw new CheckerError(
+    "malformed-history",
+    `a ${keyless.input.op} has no key, so it would be checked separately from the operations that ` +
       `have one; its fields are ${Object.keys(keyless.input).join(", ")}`,
   );
 }

@@ -1,4 +1,3 @@
-import { emitWarning } from "@quorate/runtime/internal";
 import { describeValue, is } from "@quorate/runtime/options/internal";
 import { CheckerError, validate } from "../checker/checker-error.ts";
 import { OPERATIONS } from "./check-operations.ts";
@@ -7,10 +6,9 @@ import type { Invocation, Operation } from "./operation.ts";
 /**
  * Formats a history as JSON Lines, one operation per line, in the given order. Each line ends with
  * a newline and has the fields `client`, `op`, `key`, `value`, `output`, `call` and `return`. Other
- * fields of an input are not written. JSON writes NaN and infinities as `null`, so they emit a
- * process warning.
+ * fields of an input are not written.
  *
- * @throws {CheckerError} `invalid-option`.
+ * @throws {CheckerError} `invalid-option`, also for NaN or an infinity, which JSON cannot represent.
  */
 export function formatHistory(operations: readonly Operation[]): string {
   validate.argument("operations", operations, OPERATIONS);
@@ -19,10 +17,10 @@ export function formatHistory(operations: readonly Operation[]): string {
     ({ input, output }) => hasNonFiniteNumber(input.value) || hasNonFiniteNumber(output),
   );
   if (lossy >= 0) {
-    emitWarning(
-      "QUORATE_LOSSY_HISTORY",
-      `operation ${lossy} contains NaN or an infinity, which is written as null, so the saved ` +
-        "history can get a different verdict; record such numbers as strings",
+    throw new CheckerError(
+      "invalid-option",
+      `operation ${lossy} contains NaN or an infinity, which JSON would write as null; ` +
+        "record such numbers as strings",
     );
   }
   return text;

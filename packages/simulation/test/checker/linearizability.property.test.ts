@@ -83,7 +83,13 @@ describe("linearizability after many operations", () => {
         fc.property(histories, fc.integer({ min: 24, max: 34 }), (history, before) => {
           const reads = Array.from({ length: before }, (_, at): Operation<never, never> => {
             const read = { op: "read", key: "x" } as never;
-            return { client: "before", input: read, call: at - 1_000, return: at - 1_000 };
+            return {
+              client: "before",
+              input: read,
+              output: 0 as never,
+              call: at - 1_000,
+              return: at - 1_000,
+            };
           });
           const expected = isLinearizableByBruteForce(history, model);
           const { kind } = checkLinearizability([...reads, ...history], model);

@@ -67,7 +67,7 @@ export function corrupted<Input extends Invocation, Output>(
       const call = operation.call + shift;
       changed[at] = {
         ...operation,
-        output: other,
+        output: other === undefined ? operation.output : other,
         call,
         return: operation.return + shift,
       };

@@ -94,12 +94,9 @@ describe("checkLinearizability", () => {
     );
   });
 
-  it("warns about a completed read without an output, and not about a write", () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    check([write, read]);
-    expect(warn).not.toHaveBeenCalled();
-    check([write, { ...read, output: undefined }]);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining("record null"), expect.anything()]]);
+  it("rejects a completed read without an output, but not such a write", () => {
+    expect(() => check([write, read])).not.toThrow();
+    expect(() => check([write, { ...read, output: undefined }])).toThrow("record null");
   });
 });
 
@@ -125,24 +122,21 @@ describe("the checker's functions", () => {
 describe("a recording mistake", () => {
   const misspelled = { ...read, input: { op: "read", kye: key } };
 
-  it.each<[string, () => unknown]>([
+  it.each<[string, string, () => unknown]>([
     [
-      "QUORATE_READ_WITHOUT_OUTPUT",
+      "has no output",
+      "malformed-history",
       () => check([at("ada", 1, 2, { op: "dequeue", key })], queueModel()),
     ],
-    ["QUORATE_MISSING_KEY", () => check([write, misspelled])],
-    ["QUORATE_LOSSY_HISTORY", () => formatHistory([{ ...read, output: Number.NaN }])],
-    ["QUORATE_LOSSY_HISTORY", () => formatHistory([{ ...read, output: [Infinity] }])],
-  ])("emits %s", (code, call) => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    call();
-    expect(warn.mock.calls).toEqual([[expect.any(String), expect.objectContaining({ code })]]);
+    ["has no key", "malformed-history", () => check([write, misspelled])],
+    ["NaN", "invalid-option", () => formatHistory([{ ...read, output: Number.NaN }])],
+    ["an infinity", "invalid-option", () => formatHistory([{ ...read, output: [Infinity] }])],
+  ])("that could change the verdict is an error: %s", (message, code, call) => {
+    expect(call).toThrow(errorWith(code, message));
   });
 
   it("is not suspected in a history without any key", () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    check([misspelled]);
-    expect(warn).not.toHaveBeenCalled();
+    expect(() => check([misspelled])).not.toThrow();
   });
 
   it.each<[string, unknown]>([
