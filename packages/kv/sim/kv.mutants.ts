@@ -228,7 +228,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "prune removes an intact chain in favor of a corrupt full part",
       file: "packages/kv/src/archive/retention.ts",
-      original: "if (await isCorrupt(objects, part)) corrupt.add(part);",
+      original: "if (await isCorrupt(objects, part, retention)) corrupt.add(part);",
       planted: "",
     },
     {

@@ -1,7 +1,7 @@
 /** Tracks whether the call that threw an error may have changed anything. */
 
 /** Key of the codes, on an error class's prototype, that prove that a call had no effect. */
-const NO_EFFECT_CODES = Symbol("codes without effect");
+const NO_EFFECT_CODES: unique symbol = Symbol("codes without effect");
 const DEFAULT_NO_EFFECT_CODES = ["invalid-option"];
 
 interface CodedError {
