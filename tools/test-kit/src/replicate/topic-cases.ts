@@ -76,6 +76,23 @@ export function topicCases(consensus: Consensus): void {
       expect(second[1]).not.toBe(first[1]);
     });
 
+    test("identical subscriptions share one run of their query, and each has its own result", async () => {
+      const runs: string[] = [];
+      const counts = (state: any, label: string) => (runs.push(label), [...state.counts]);
+      const { follow, emit, clock } = await startCounters(consensus, where, {
+        queries: { counts },
+      });
+      await emit("a");
+      const subscribeAll = (label: string) =>
+        Array.from({ length: 200 }, () => follow("a", { query: "counts", args: [label] }));
+      const all = [...subscribeAll("x"), ...subscribeAll("y")];
+      await clock.advance(100);
+      await emit("a", "hello");
+      expect(runs).toEqual(["x", "y"]);
+      expect(all).toEqual(all.map(() => [{ gap: [["a", 1]] }, "hello"]));
+      expect(new Set(all.map(([first]: any) => first.gap)).size).toBe(400);
+    });
+
     test.for([
       ["broken", "no such room"],
       ["missing", 'the definition has no query "missing"'],

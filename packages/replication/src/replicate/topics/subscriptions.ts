@@ -7,10 +7,15 @@
  *   is linearizable, so its result is at that index or a later one.
  * - None is repeated. Events are buffered while the query runs, and those up to the index of its
  *   result are dropped, because the result includes their effects.
+ *
+ * Subscriptions with the same topic, query and arguments share a run of the query. None joins a run
+ * that has started, whose result could lack a call that resolved before the subscription was made.
  */
 import { emitFailure } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
+import { defer } from "../action-history.ts";
 import type { Call } from "../entry.ts";
+import { encodeValue } from "../state/state-codec.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import { isObject } from "../state/value-kind.ts";
 import type { TopicEvent } from "./emitted-events.ts";
@@ -24,6 +29,8 @@ export interface Subscription extends Pick<TopicSubscribeOptions, "onConnection"
    * The index of its last `gap` update; only later events are delivered. Infinity while one is due.
    */
   gapIndex: number;
+  /** The run of its query that it waits for. */
+  run?: QueryRun | undefined;
   hasThrown?: true;
 }
 
@@ -33,8 +40,13 @@ export type IndexedQuery = (
   signal: AbortSignal,
 ) => Promise<{ readonly index: number; readonly result: unknown } | undefined>;
 
-interface RunningQuery {
+interface QueryRun {
+  /** The encoded topic, query and arguments. */
+  readonly key: string;
+  readonly query: Call;
+  readonly subscriptions: Set<Subscription>;
   readonly cancellation: AbortController;
+  /** The events that have arrived since the query started. */
   readonly events: TopicEvent[];
   bytes: number;
 }
@@ -48,8 +60,8 @@ export class Subscriptions {
   readonly byTopic: Map<string, Set<Subscription>> = new Map();
   readonly #query: IndexedQuery;
   readonly #onEmptyTopic: (topic: string) => void;
-  readonly #waiting = new Set<Subscription>();
-  readonly #running = new Map<Subscription, RunningQuery>();
+  readonly #waiting = new Map<string, QueryRun>();
+  readonly #running = new Map<string, QueryRun>();
   #size = 0;
 
   constructor(query: IndexedQuery, onEmptyTopic: (topic: string) => void) {
@@ -81,7 +93,7 @@ export class Subscriptions {
     const others = this.byTopic.get(topic);
     if (!others?.delete(subscription)) return;
     this.#size--;
-    this.#cancelQuery(subscription);
+    this.#leaveRun(subscription);
     if (others.size > 0) return;
     this.byTopic.delete(topic);
     this.#onEmptyTopic(topic);
@@ -95,9 +107,9 @@ export class Subscriptions {
     if (!this.has(subscription)) return;
     if (!subscription.query) return this.#deliverGap(subscription, index, undefined);
     subscription.gapIndex = Infinity;
-    this.#cancelQuery(subscription);
-    this.#waiting.add(subscription);
-    this.#runQueries();
+    this.#leaveRun(subscription);
+    subscription.run = this.#nextRun(subscription.topic, subscription.query);
+    subscription.run.subscriptions.add(subscription);
   }
 
   fail(subscription: Subscription, error: unknown): void {
@@ -108,11 +120,18 @@ export class Subscriptions {
 
   received(event: TopicEvent): void {
     for (const subscription of this.byTopic.get(event.topic) ?? []) {
-      const running = subscription.gapIndex === Infinity && this.#running.get(subscription);
-      if (!running) this.#deliver(subscription, event);
-      else if ((running.bytes += event.bytes) <= MAX_HELD_BYTES) running.events.push(event);
-      else this.start(subscription, event.index);
+      const { run } = subscription;
+      if (!run) this.#deliver(subscription, event);
+      else if (this.#running.get(run.key) === run) this.#hold(run, event);
     }
+  }
+
+  #hold(run: QueryRun, event: TopicEvent): void {
+    if (run.events.at(-1) === event) return;
+    run.events.push(event);
+    run.bytes += event.bytes;
+    if (run.bytes <= MAX_HELD_BYTES) return;
+    for (const subscription of run.subscriptions) this.start(subscription, event.index);
   }
 
   #deliverGap(subscription: Subscription, index: number, result: unknown): void {
@@ -125,33 +144,47 @@ export class Subscriptions {
       notify(subscription, { kind: "event", index, event: deepCopy(value) });
   }
 
-  #cancelQuery(subscription: Subscription): void {
-    this.#waiting.delete(subscription);
-    this.#running.get(subscription)?.cancellation.abort();
-    this.#running.delete(subscription);
+  #nextRun(topic: string, query: Call): QueryRun {
+    const key = encodeValue([topic, query]).toBase64();
+    return this.#waiting.getOrInsertComputed(key, () => {
+      defer(() => this.#runQueries());
+      const cancellation = new AbortController();
+      return { key, query, subscriptions: new Set(), cancellation, events: [], bytes: 0 };
+    });
+  }
+
+  #leaveRun(subscription: Subscription): void {
+    const { run } = subscription;
+    subscription.run = undefined;
+    if (!run?.subscriptions.delete(subscription) || run.subscriptions.size > 0) return;
+    run.cancellation.abort();
+    for (const runs of [this.#waiting, this.#running])
+      if (runs.get(run.key) === run) runs.delete(run.key);
   }
 
   #runQueries(): void {
-    for (const subscription of this.#waiting) {
+    for (const [key, run] of this.#waiting) {
       if (this.#running.size >= MAX_RUNNING_QUERIES) return;
-      this.#waiting.delete(subscription);
-      void this.#run(subscription).then(() => this.#runQueries());
+      if (this.#running.has(key)) continue;
+      this.#waiting.delete(key);
+      this.#running.set(key, run);
+      void this.#run(run).then(() => this.#runQueries());
     }
   }
 
-  async #run(subscription: Subscription): Promise<void> {
-    const running: RunningQuery = { cancellation: new AbortController(), events: [], bytes: 0 };
-    const { signal } = running.cancellation;
-    this.#running.set(subscription, running);
+  async #run({ query, subscriptions, cancellation, events }: QueryRun): Promise<void> {
     try {
-      const outcome = await this.#query(subscription.query!, signal);
-      if (!outcome || signal.aborted) return;
-      this.#running.delete(subscription);
-      this.#deliverGap(subscription, outcome.index, outcome.result);
-      for (const event of running.events)
-        if (this.has(subscription)) this.#deliver(subscription, event);
+      const outcome = await this.#query(query, cancellation.signal);
+      if (!outcome) return;
+      for (const subscription of subscriptions) {
+        this.#leaveRun(subscription);
+        // A listener may change its result, so only the last one gets the original.
+        const result = subscriptions.size > 0 ? deepCopy(outcome.result) : outcome.result;
+        this.#deliverGap(subscription, outcome.index, result);
+        for (const event of events) if (this.has(subscription)) this.#deliver(subscription, event);
+      }
     } catch (error) {
-      if (!signal.aborted) this.fail(subscription, error);
+      for (const subscription of subscriptions) this.fail(subscription, error);
     }
   }
 }
