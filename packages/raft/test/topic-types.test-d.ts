@@ -4,6 +4,7 @@ import {
   defineState,
   type EventContext,
   replicate,
+  type Replicated,
   type ReplicatedClient,
   replicateInMemory,
   subscribe,
@@ -17,7 +18,7 @@ const chat = defineState({
   events: {} as ChatEvent,
   actions: {
     post(state, room: string, text: string) {
-      expectTypeOf(this).toEqualTypeOf<EventContext<ChatEvent>>();
+      expectTypeOf(this).toExtend<EventContext<ChatEvent>>();
       this.emit(room, { type: "posted", text });
       // @ts-expect-error: only the declared events can be emitted.
       this.emit(room, { type: "opened" });
@@ -63,6 +64,13 @@ subscribe(client, "a", () => {}, { query: "posts" });
 // @ts-expect-error: the query must exist.
 subscribe(client, "a", () => {}, { query: "rooms" });
 
+// @ts-expect-error: the type of the events is not a query.
+await client.queries["~events"]();
+expectTypeOf(node).toExtend<Replicated<typeof chat>>();
+subscribe(node as Replicated<typeof chat>, "a", (update) => {
+  if (update.kind === "event") expectTypeOf(update.event).toEqualTypeOf<ChatEvent>();
+});
+
 const ticks = defineState({ state: {}, events: {} as { ticks: number }, actions: {} });
 subscribe(await replicate({ ...ticks, directory: "data" }), "a", (update) => {
   if (update.kind === "event") expectTypeOf(update.event).toEqualTypeOf<{ ticks: number }>();
@@ -73,7 +81,7 @@ const plain = defineState({
   state: {},
   actions: {
     tick() {
-      expectTypeOf(this).toEqualTypeOf<TimerContext>();
+      expectTypeOf(this).toExtend<TimerContext>();
     },
   },
 });

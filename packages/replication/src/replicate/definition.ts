@@ -27,8 +27,12 @@ export interface ActionContext {
   randomUUID(): string;
 }
 
-/** The value of `this` in an action, with the functions that change timers. */
-export interface TimerContext extends ActionContext {
+/**
+ * The value of `this` in an action, with the functions that change timers.
+ *
+ * @typeParam A The actions against which `schedule` is checked. Inside a definition, it is inferred.
+ */
+export interface TimerContext<A = any> extends ActionContext {
   /**
    * Runs `action` with `args` exactly once, at or after the time `at`. This replaces a pending timer
    * of the same name. If the calling action throws, nothing is scheduled.
@@ -37,10 +41,21 @@ export interface TimerContext extends ActionContext {
    * @throws {ReplicationError} `invalid-option`, `not-storable`; `overloaded` if 1,000,000 timers
    * are pending.
    */
-  schedule(name: string, at: number | Date, action: string, ...args: unknown[]): void;
+  schedule<Name extends string>(
+    name: string,
+    at: number | Date,
+    action: Name extends keyof A ? Name : string extends Name ? Name : keyof A,
+    ...args: ArgumentsOf<A, NoInfer<Name>>
+  ): void;
   /** Cancels a timer, and returns whether it was pending. */
   cancel(name: string): boolean;
 }
+
+type ArgumentsOf<A, Name> = Name extends keyof A
+  ? A[Name] extends (this: never, state: never, ...args: infer Args) => unknown
+    ? Args
+    : never
+  : unknown[];
 
 /**
  * Functions that change the state. Each receives the state and then the caller's arguments. An
@@ -51,8 +66,17 @@ export interface TimerContext extends ActionContext {
  */
 export type Actions<State, Context = TimerContext> = Record<
   string,
-  (this: Context, state: State, ...args: any[]) => unknown
->;
+  (state: State, ...args: any[]) => unknown
+> &
+  ThisType<Context>;
+
+/**
+ * Gives the actions a `this` that knows them. The condition delays that until `A` is inferred, since
+ * `return this.now` would otherwise end the inference. The union lets generic code pass a plain `A`.
+ */
+type WithContext<A, Event> = A | (A & (A extends unknown ? ThisType<ContextOf<A, Event>> : never));
+
+type ContextOf<A, Event> = [Event] extends [never] ? TimerContext<A> : EventContext<Event, A>;
 
 /** Synchronous functions that read the state. Each receives it and then the caller's arguments. */
 export type Queries<State> = Record<string, (state: State, ...args: any[]) => unknown>;
@@ -60,16 +84,16 @@ export type Queries<State> = Record<string, (state: State, ...args: any[]) => un
 /** The actions as a caller sees them: without the state parameter, and asynchronous. */
 export type ActionCalls<A> = {
   readonly [Name in keyof A]: A[Name] extends (
-    this: TimerContext,
+    this: never,
     state: never,
     ...args: infer Args
   ) => infer Result
     ? (...args: Args) => Promise<Result>
-    : never;
+    : Extract<A[Name], { readonly typeOfEvents: unknown }>;
 };
 
 /** The state and the code that changes it. Every node of a cluster is given the same definition. */
-export interface Definition<State extends object, A extends Actions<State, EventContext<any>>> {
+export interface Definition<State extends object, A extends Actions<State>> {
   /**
    * The state of a new cluster: an object, array, Map or Set. It is copied. Once the cluster has a
    * state, only new top-level properties of an object are added to that. A new cluster adopts that of an arbitrary node, and a node with a
@@ -77,7 +101,7 @@ export interface Definition<State extends object, A extends Actions<State, Event
    */
   readonly state: State;
   /** The functions that change the state, which must be synchronous and have no other effect. */
-  readonly actions: A;
+  readonly actions: WithContext<A, never>;
   /** The reads that nodes and clients can make by name. */
   readonly queries?: Queries<NoInfer<State>> | object | undefined;
   /**
@@ -106,14 +130,17 @@ export interface Definition<State extends object, A extends Actions<State, Event
  */
 export function defineState<
   State extends object,
-  A extends Actions<State, [Event] extends [never] ? TimerContext : EventContext<Event>>,
+  A extends Actions<State, ContextOf<any, Event>>,
   Q extends Queries<State> = Record<never, never>, // oxlint-disable-line typescript/no-generated-empty-object-type -- no queries
   Event = never,
 >(
-  definition: Definition<State, A> & { readonly queries?: Q } & EventsOption<Event>,
+  definition: Settings<State> & {
+    readonly actions: WithContext<A, Event>;
+    readonly queries?: Queries<NoInfer<State>> & Q;
+  } & EventsOption<Event>,
 ): [Event] extends [never]
-  ? Omit<Definition<State, A>, "queries"> & { readonly queries?: Q } & GivenQueries<Q>
-  : DefinitionWithEvents<State, A, Q, Event> {
+  ? Settings<State> & { readonly actions: NoInfer<A>; readonly queries?: Q } & GivenQueries<Q>
+  : DefinitionWithEvents<State, NoInfer<A>, Q, Event> {
   return definition as never;
 }
 
@@ -126,24 +153,36 @@ export interface EventsOption<Event = unknown> {
 }
 
 /**
- * Has the types that `replicate` and `connect` accept for any definition. The query `~events` exists
- * only as a type, from which `subscribe` infers that of the events.
+ * Has the types that `replicate` and `connect` accept for any definition. The type of the events
+ * is among those of the queries, because nodes and clients have these too. No such value exists.
  */
-type DefinitionWithEvents<State extends object, A, Q, Event> = Omit<
-  Definition<State, never>,
-  "actions" | "queries"
-> & {
-  readonly actions: { readonly [Name in keyof A]: OmitThisParameter<A[Name]> };
-  readonly queries: Q & { readonly "~events": () => Event };
+type DefinitionWithEvents<State extends object, A, Q, Event> = Settings<State> & {
+  readonly actions: A;
+  readonly queries: Q & { readonly "~events": { readonly typeOfEvents: Event } };
   readonly events: Event;
 };
 
+type Settings<State extends object> = Omit<Definition<State, never>, "actions" | "queries">;
+
 type GivenQueries<Q> = [keyof Q] extends [never] ? unknown : { readonly queries: Q };
+
+/** No state matches this type, because a state contains no functions. */
+interface AnyDefinition {
+  readonly state: any;
+  readonly actions: Actions<never>;
+  readonly queries?: object | undefined;
+  readonly migrate?: ((state: never, fromVersion: number) => unknown) | undefined;
+}
+
+/** The parts of `D`, which is the type of either a definition or a state. */
+export type StateOf<D> = D extends AnyDefinition ? D["state"] : D;
+export type ActionsOf<D> = D extends AnyDefinition ? D["actions"] : never;
+export type QueriesOf<D> = D extends AnyDefinition & { readonly queries: infer Q } ? Q : unknown;
 
 /** A validated definition with its defaults, without the user's types. */
 export interface Program {
   readonly state: object;
-  readonly actions: ReadonlyMap<string, Actions<object, EventContext<unknown>>[string]>;
+  readonly actions: ReadonlyMap<string, Actions<object>[string]>;
   readonly queries: ReadonlyMap<string, Queries<object>[string]>;
   readonly hasEvents: boolean;
   readonly version: number;
@@ -170,7 +209,7 @@ export const UNUSED_DEFINITION_RULES: Readonly<Record<string, Rule>> = Object.fr
 
 /** @throws {ReplicationError} `invalid-option`, `not-storable`. */
 export function toProgram<State extends object>(
-  definition: Definition<State, Actions<State, EventContext<any>>> & EventsOption,
+  definition: Definition<State, Actions<State>> & EventsOption,
 ): Program {
   const { state, actions, queries = {}, version = 1, migrate, setUpTimers } = definition;
   return {

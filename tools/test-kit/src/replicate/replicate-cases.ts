@@ -10,6 +10,7 @@ import { inMemoryCases } from "./in-memory-cases.ts";
 import { editCases, newVersionCases } from "./edit-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
 import { propertyCases } from "./property-cases.ts";
+import { rehearsalCases } from "./rehearsal-cases.ts";
 import { restartCases } from "./restart-cases.ts";
 import { roundCases } from "./round-cases.ts";
 import { stopCases } from "./stop-cases.ts";
@@ -71,6 +72,9 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("test time", () => {
     inMemoryCases(consensus);
+  });
+  describe("a rehearsed migration", () => {
+    rehearsalCases(consensus);
   });
   describe("lifecycle", () => {
     lifecycleCases(consensus);

@@ -7,7 +7,7 @@ export const SUBSCRIBERS: WeakMap<object, TopicFeed["subscribe"]> = new WeakMap(
 
 /** `defineState` records the type of the events among the queries, whose type every caller has. */
 interface QueriesWithEvents {
-  readonly "~events": () => Promise<unknown>;
+  readonly "~events": { readonly typeOfEvents: unknown };
 }
 
 type ResultOf<Query> = Query extends (...args: never) => Promise<infer Result> ? Result : undefined;
@@ -36,7 +36,9 @@ export function subscribe<
   source: { readonly actions: object; readonly queries: Queries },
   topic: string,
   listener: (
-    update: NoInfer<TopicUpdate<ResultOf<Queries["~events"]>, ResultOf<QueryOf<Queries, Name>>>>,
+    update: NoInfer<
+      TopicUpdate<Queries["~events"]["typeOfEvents"], ResultOf<QueryOf<Queries, Name>>>
+    >,
   ) => void,
   options?: TopicSubscribeOptions<Name, NoInfer<ArgumentsOf<QueryOf<Queries, Name>>>> &
     NoInfer<RequiredArguments<ArgumentsOf<QueryOf<Queries, Name>>>>,

@@ -1,7 +1,7 @@
 import type { TimerContext } from "../definition.ts";
 
 /** The value of `this` in an action of a definition that has `events`. */
-export interface EventContext<Event> extends TimerContext {
+export interface EventContext<Event, A = any> extends TimerContext<A> {
   /**
    * Sends a copy of `event` to the subscribers of `topic`, unless the action throws.
    *
