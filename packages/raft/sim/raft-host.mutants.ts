@@ -9,8 +9,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the cleaner drops the last hard state",
       file: `${HOST}/group-places.ts`,
-      original: 'if (record.kind === "hard-state") return this.hardStatePlace;',
-      planted: 'if (record.kind === "hard-state") return undefined;',
+      original: 'if (record.kind === "hard-state") return this.hardStatePlace === place;',
+      planted: 'if (record.kind === "hard-state") return false;',
     },
     {
       bug: "the cleaner drops live entries without reading them",
@@ -23,6 +23,18 @@ const mutants: MutantsOfTarget = {
       file: `${HOST}/group-places.ts`,
       original: "if (place <= lastPlace && found.push(place) > limit) return;",
       planted: "if (place < lastPlace && found.push(place) > limit) return;",
+    },
+    {
+      bug: "the cleaner copies a run without the index of its first live entry",
+      file: `${HOST}/shared-log.ts`,
+      original: "index: record.index + start, entries",
+      planted: "entries",
+    },
+    {
+      bug: "only the first entry of a run gets its place",
+      file: `${HOST}/group-places.ts`,
+      original: "index < record.index + record.entries.length; index++",
+      planted: "index <= record.index; index++",
     },
   ],
 };

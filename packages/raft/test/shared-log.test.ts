@@ -29,6 +29,37 @@ describe("a shared log", () => {
     expect(again.deletingGroups).toEqual([]);
   });
 
+  it("copies only the live entries of a run, so truncated ones do not return", async () => {
+    const disk = new MemoryFileSystem();
+    const log = await open(disk);
+    const append = (group: string, firstIndex: number, term: number, ...texts: string[]) => {
+      const entries = Entries.of(texts.map((text) => createEntry(term, "command", bytes(text))));
+      return log.append(group, { resetTo: undefined, firstIndex, entries });
+    };
+    await append("cut", 1, 1, "a", "b", "c", "d", "e");
+    await append("cut", 4, 2, "D");
+    log.dropBefore("cut", 2);
+    for (let index = 1; index <= 300; index++) {
+      await append("busy", index, 1, "x".repeat(100));
+      log.dropBefore("busy", index);
+    }
+    expect((await log.read("cut", 3, 4)).map(textOf)).toEqual(["c", "D"]);
+    await log.close();
+    const { firstIndex, entries } = await (await open(disk)).load("cut");
+    expect([firstIndex, ...entries.map(textOf)]).toEqual([2, "b", "c", "D"]);
+  });
+
+  it("reads any range of a write that needs several records", async () => {
+    const log = await open(new MemoryFileSystem());
+    const entries = Array.from({ length: 7 }, (_, at) =>
+      createEntry(at + 1, "command", new Uint8Array(400_000)),
+    );
+    await log.append("large", { resetTo: undefined, firstIndex: 1, entries: Entries.of(entries) });
+    expect((await log.read("large", 2, 7)).map(({ term }) => term)).toEqual([2, 3, 4, 5, 6, 7]);
+    expect(await log.read("large", 7, 8)).toEqual([]);
+    await log.close();
+  });
+
   it("stays about as large as its live records", async () => {
     const disk = new MemoryFileSystem();
     const log = await open(disk);

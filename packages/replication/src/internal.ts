@@ -17,7 +17,7 @@ export {
   type Persisted,
 } from "./core/durability.ts";
 export { EarlyElection } from "./core/early-election.ts";
-export { Entries, EntriesBuilder, type Run, runOf } from "./core/entries.ts";
+export { Entries, EntriesBuilder, LENGTH_BYTES, type Run, runOf } from "./core/entries.ts";
 export {
   copiedEntry,
   createEntry,

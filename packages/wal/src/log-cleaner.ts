@@ -21,6 +21,8 @@ export interface LogCleanerParts {
    * write through `LogCleaner.append`.
    */
   readonly livePlaces?: (lastPlace: number, limit: number) => readonly number[] | undefined;
+  /** Returns the bytes to copy of a live record, if it can have dead parts. */
+  readonly livePart?: (place: number, record: Uint8Array) => Uint8Array;
   /** Called when the copy of a record is durable, before the original is dropped. */
   readonly moved: (from: number, to: number, record: Uint8Array) => void;
 }
@@ -157,7 +159,7 @@ export class LogCleaner {
       places.map(async (place) => ({ place, record: await log.readAt(place) })),
     );
     // Some may have been superseded during the read. As in a scan, no `await` follows the check.
-    const live = read.filter(({ place, record }) => this.#parts.isLive(place, record));
+    const live = this.#liveAmong(read);
     this.#reportMoves(live, await this.#copy(live));
     await log.dropBefore(index + 1);
     this.#droppedBytes = bytes;
@@ -179,13 +181,20 @@ export class LogCleaner {
     const settled = read.filter(({ index }) => index <= lastSettled);
     const last = settled.at(-1);
     if (!last) return false;
-    const live = settled.filter(({ place, record }) => this.#parts.isLive(place, record));
+    const live = this.#liveAmong(settled);
     this.#reportMoves(live, await this.#copy(live));
     await log.dropBefore(last.index + 1);
     this.#droppedBytes += bytesOf(settled);
     const isCheap = settled.length <= FEW_RECORDS && bytesOf(live) <= STEP_BYTES;
     this.#stepBytes = isCheap ? Math.min(2 * this.#stepBytes, MAX_STEP_BYTES) : STEP_BYTES;
     return true;
+  }
+
+  #liveAmong(records: readonly PlacedRecord[]): PlacedRecord[] {
+    const { isLive, livePart } = this.#parts;
+    return records
+      .filter(({ place, record }) => isLive(place, record))
+      .map(({ place, record }) => ({ place, record: livePart?.(place, record) ?? record }));
   }
 
   #copy(live: readonly PlacedRecord[]): Promise<Float64Array> {

@@ -1,7 +1,7 @@
 import { copiedEntry, type Entry } from "@quorate/replication/internal";
 import type { Wal } from "@quorate/wal";
 import type { HardStateRecord } from "../storage/hard-state-record.ts";
-import { GroupPlaces } from "./group-places.ts";
+import { GroupPlaces, lengthsOf } from "./group-places.ts";
 import { decodeRecord, type SharedRecord } from "./shared-log-record.ts";
 
 /** The records of one group, as read from a shared log. */
@@ -64,9 +64,16 @@ class GroupReplay {
         this.#hardState = record.hardState;
         this.#places.add(record, place, length);
         return;
-      case "entry": {
-        this.#entries.set(record.index, { place, length, entry: copiedEntry(record.entry) });
-        this.#lastIndex = Math.max(this.#lastIndex, record.index);
+      case "run": {
+        const lengths = lengthsOf(record, length);
+        for (const [at, entry] of [...record.entries].entries()) {
+          this.#entries.set(record.index + at, {
+            place,
+            length: lengths[at]!,
+            entry: copiedEntry(entry),
+          });
+        }
+        this.#lastIndex = Math.max(this.#lastIndex, record.index + lengths.length - 1);
         return;
       }
       case "cut":

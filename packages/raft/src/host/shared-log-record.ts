@@ -1,5 +1,11 @@
 import { ReplicationError } from "@quorate/replication";
-import { ByteReader, ByteWriter, type Entry, entryOf } from "@quorate/replication/internal";
+import {
+  ByteReader,
+  ByteWriter,
+  decodeMembers,
+  Entries,
+  entryOf,
+} from "@quorate/replication/internal";
 import { crc32 } from "node:zlib";
 import {
   decodeHardState,
@@ -16,11 +22,12 @@ const CRC_BYTES = 4;
 const NO_CRC = new Uint8Array(CRC_BYTES);
 /** Checksum, kind, a group name of up to 64 characters with its length, and an index. */
 const MAX_HEADER_BYTES = CRC_BYTES + 1 + 1 + 64 + 8;
-const KINDS = ["hard-state", "entry", "cut", "reset", "deleting", "deleted"] as const;
+const KINDS = ["hard-state", "entry", "cut", "reset", "deleting", "deleted", "run"] as const;
 
 export type SharedRecord = { readonly group: string } & (
   | { readonly kind: "hard-state"; readonly hardState: HardStateRecord }
-  | { readonly kind: "entry"; readonly index: number; readonly entry: Entry }
+  /** The entries from `index` on. Earlier versions wrote one per record, with the kind `entry`. */
+  | { readonly kind: "run"; readonly index: number; readonly entries: Entries }
   /** Discards the group's entries after `index`. */
   | { readonly kind: "cut"; readonly index: number }
   /** Discards all of the group's entries. Its log continues after `index`. */
@@ -31,19 +38,21 @@ export type SharedRecord = { readonly group: string } & (
   | { readonly kind: "deleted" }
 );
 
+export type RunRecord = Extract<SharedRecord, { kind: "run" }>;
+
 export function encodeRecord(record: SharedRecord): Uint8Array {
-  const payloadBytes = record.kind === "entry" ? record.entry.record.length : 0;
+  const payloadBytes = record.kind === "run" ? record.entries.runBytes : 0;
   const writer = ByteWriter.pooled(MAX_HEADER_BYTES + payloadBytes).raw(NO_CRC);
   writer.byte(KINDS.indexOf(record.kind)).name(record.group);
   if (record.kind === "hard-state") writer.raw(encodeHardState(record.hardState));
   else if ("index" in record) writer.number(record.index);
-  if (record.kind === "entry") writer.raw(record.entry.record);
+  if (record.kind === "run") record.entries.writeTo(writer);
   writer.setUint32(0, crc32(writer.since(CRC_BYTES)));
   return writer.finish();
 }
 
 /**
- * A decoded entry shares the memory of `bytes`.
+ * Decoded entries may share the memory of `bytes`.
  *
  * @param isChecked Whether the log has already verified the bytes.
  * @throws {ReplicationError} `damaged`.
@@ -66,10 +75,17 @@ export function decodeRecord(bytes: Uint8Array, isChecked = false): SharedRecord
     case "deleting":
     case "deleted":
       return { kind, group };
+    case "run":
+      return {
+        kind,
+        group,
+        index: reader.number(),
+        entries: Entries.parse(reader.rest(), decodeMembers, damaged),
+      };
     case "entry": {
       const index = reader.number();
       const entry = entryOf(reader.rest());
-      if (entry) return { kind, group, index, entry };
+      if (entry) return { kind: "run", group, index, entries: Entries.of([entry]) };
       break;
     }
     case undefined:

@@ -1,4 +1,4 @@
-import type { Entry } from "@quorate/replication/internal";
+import { type Entries, type Entry, inRuns } from "@quorate/replication/internal";
 import type { FileSystem, Random } from "@quorate/runtime";
 import { LogCleaner } from "@quorate/wal/internal";
 import { openWal, type Wal, WalError } from "@quorate/wal";
@@ -9,6 +9,9 @@ import { toReplicationError } from "../storage/wal-storage.ts";
 import { replayGroups, type ReplayedGroup, type ReplayedLog } from "./replay-groups.ts";
 import { GroupPlaces } from "./group-places.ts";
 import { decodeRecord, encodeRecord, type SharedRecord } from "./shared-log-record.ts";
+
+/** Entries share a record up to this size, because reading one of them reads them all. */
+const MAX_RUN_BYTES = 2 ** 20;
 
 export interface SharedLogOptions {
   readonly directory: string;
@@ -28,8 +31,8 @@ export interface SharedLogOptions {
  * Stores the entries and hard states of many Raft groups in one write-ahead log, so that concurrent
  * writes of different groups share one disk write.
  *
- * A record is live while its group needs it: the latest hard state, an entry that was neither
- * truncated nor compacted, or the marker of an unfinished deletion. An in-memory index has the
+ * A record is live while its group needs it: the latest hard state, a run with an entry that was
+ * neither truncated nor compacted, or the marker of an unfinished deletion. An in-memory index has the
  * place (the address for `Wal.readAt`) of each live record. A cleaner reclaims space from the start
  * of the log: it appends the live records again, and drops the originals with all the others.
  *
@@ -41,6 +44,8 @@ export interface SharedLogOptions {
  *   commits in order, so the cleaner's drop becomes durable no earlier than that write.
  * - The cleaner examines no record of a write in flight, which it would take for dead because the
  *   index does not have its place yet.
+ * - A copy of a run has only its live entries, because on replay a truncated one would replace its
+ *   successor.
  * - The totals of live records and bytes are the sums over `#groups`. A change therefore subtracts
  *   its group from them first, and adds it again before the next `await`.
  */
@@ -69,9 +74,10 @@ export class SharedLog {
       lastSettled: () => this.#inFlight[0] ?? Infinity,
       isLive: (place, bytes) => this.#isLiveAt(place, decodeRecord(bytes)),
       livePlaces: (lastPlace, limit) => this.#livePlaces(lastPlace, limit),
+      livePart: (place, bytes) => this.#livePart(place, bytes),
       moved: (from, to, bytes) => {
         const record = decodeRecord(bytes);
-        if (this.#isLiveAt(from, record)) this.#groups.get(record.group)!.set(record, to);
+        this.#groups.get(record.group)?.move(record, from, to);
       },
     });
   }
@@ -141,7 +147,10 @@ export class SharedLog {
       places.cutAfter(firstIndex - 1);
     }
     let index = firstIndex;
-    for (const entry of entries) records.push({ kind: "entry", group, index: index++, entry });
+    for (const run of inRecords(entries)) {
+      records.push({ kind: "run", group, index, entries: run });
+      index += run.length;
+    }
     await this.#write(places, records);
   }
 
@@ -168,10 +177,16 @@ export class SharedLog {
 
   /** Reads the durable entries `first` to `last` inclusive. Returns none if any was compacted. */
   async read(group: string, first: number, last: number): Promise<readonly Entry[]> {
-    const entries: Promise<Entry | undefined>[] = [];
-    for (let index = first; index <= last; index++) entries.push(this.#read(group, index));
-    const read = await Promise.all(entries);
-    return read.every((entry) => entry !== undefined) ? read : [];
+    const places = this.#placesOf(group);
+    const reads: Promise<readonly Entry[]>[] = [];
+    for (let from = first, to = first; from <= last; from = ++to) {
+      const place = places.entryAt(from);
+      if (place === undefined) break;
+      while (to < last && places.entryAt(to + 1) === place) to++;
+      reads.push(this.#readRun(group, from, to, place));
+    }
+    const entries = (await Promise.all(reads)).flat();
+    return entries.length === last + 1 - first ? entries : [];
   }
 
   /** Releases a group's entries before `index` for cleaning. */
@@ -211,10 +226,8 @@ export class SharedLog {
     this.#inFlight.push(before);
     const written = await this.#cleaner.append(encoded);
     this.#inFlight.shift();
-    for (const [at, record] of records.entries()) {
-      // A later call may have superseded the record while it was being written.
-      if (places.get(record) === placeholder(at)) places.set(record, written[at]!);
-    }
+    for (const [at, record] of records.entries())
+      places.move(record, placeholder(at), written[at]!);
     this.#cleaner.run();
   }
 
@@ -227,7 +240,16 @@ export class SharedLog {
   }
 
   #isLiveAt(place: number, record: SharedRecord): boolean {
-    return this.#groups.get(record.group)?.get(record) === place;
+    return this.#groups.get(record.group)?.isLive(record, place) ?? false;
+  }
+
+  #livePart(place: number, bytes: Uint8Array): Uint8Array {
+    const record = decodeRecord(bytes, true);
+    if (record.kind !== "run") return bytes;
+    const { start, end } = this.#placesOf(record.group).liveRange(record, place)!;
+    if (end - start === record.entries.length) return bytes;
+    const entries = record.entries.slice(start, end);
+    return encodeRecord({ ...record, index: record.index + start, entries });
   }
 
   #livePlaces(lastPlace: number, limit: number): number[] | undefined {
@@ -239,18 +261,31 @@ export class SharedLog {
     return found;
   }
 
-  async #read(group: string, index: number): Promise<Entry | undefined> {
-    const place = this.#placesOf(group).entryAt(index);
-    if (place === undefined) return undefined;
+  /** Reads the entries `first` to `last`, which are all in the record at `place`. */
+  async #readRun(
+    group: string,
+    first: number,
+    last: number,
+    place: number,
+  ): Promise<readonly Entry[]> {
     try {
       const record = decodeRecord(await this.#log.readAt(place));
-      return record.kind === "entry" ? record.entry : undefined;
+      if (record.kind !== "run") return [];
+      return [...record.entries.slice(first - record.index, last + 1 - record.index)];
     } catch (error) {
       // The cleaner may have moved the record during the read.
       const isDropped = error instanceof WalError && error.code === "out-of-range";
-      const hasMoved = this.#placesOf(group).entryAt(index) !== place;
-      if (isDropped && hasMoved) return this.#read(group, index);
+      const hasMoved = this.#placesOf(group).entryAt(first) !== place;
+      if (isDropped && hasMoved) return this.read(group, first, last);
       throw toReplicationError(error);
     }
   }
+}
+
+/** Divides the entries of a write among records. */
+function inRecords(entries: Entries): Entries[] {
+  if (entries.recordBytes <= MAX_RUN_BYTES) return entries.length > 0 ? [entries] : [];
+  const sizes = Array.from(inRuns([...entries], MAX_RUN_BYTES), ({ length }) => length);
+  let end = 0;
+  return sizes.map((size) => entries.slice(end, (end += size)));
 }
