@@ -134,6 +134,12 @@ const mutants: MutantsOfTarget = {
       original: "if (this.#remainingMs <= 0) return this.#member.become.preVote();",
       planted: "if (this.#remainingMs <= 0) return;",
     },
+    {
+      bug: "replacing a slot discards the later ones",
+      file: "packages/replication/src/core/bounded-log.ts",
+      original: "if (!later) return;",
+      planted: "return;",
+    },
   ],
 };
 

@@ -51,6 +51,18 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
+      bug: "a follower appends the entries of a run that it already has",
+      file: `${CORE}/follower.ts`,
+      original: "entries.slice(index - first)",
+      planted: "entries",
+    },
+    {
+      bug: "a truncation leaves the removed entries in their span",
+      file: "packages/replication/src/core/bounded-log.ts",
+      original: "offsets.length = index - firstIndex + 1;",
+      planted: "",
+    },
+    {
       bug: "no truncation: conflicting entries stay",
       file: `${CORE}/follower.ts`,
       original: "log.truncateAfter(index - 1);",

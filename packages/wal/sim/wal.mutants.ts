@@ -91,6 +91,24 @@ const mutants: MutantsOfTarget = {
       original: "return numbers.slice(Math.max(0, gap));",
       planted: "return numbers;",
     },
+    {
+      bug: "the checksum of a packed batch is not verified",
+      file: `${SRC}/packed-records.ts`,
+      original: "if (crc32(body) !== bodyCrc) return { bounds: [], invalidAt: 0 };",
+      planted: "",
+    },
+    {
+      bug: "the next segment of a packed log has the plain format",
+      file: `${SRC}/chain.ts`,
+      original: "isPacked: this.isPacked,",
+      planted: "isPacked: this.isPacked && number <= 1,",
+    },
+    {
+      bug: "a run counts as one record in its batch",
+      file: `${SRC}/batch.ts`,
+      original: "this.#count += count;",
+      planted: "this.#count++;",
+    },
   ],
 };
 
