@@ -1739,6 +1739,9 @@ importers:
         specifier: workspace:*
         version: link:../transport
     devDependencies:
+      '@aws-sdk/client-s3':
+        specifier: ^3.1203.0
+        version: 3.1203.0
       fast-check:
         specifier: 'catalog:'
         version: 5.0.1

@@ -40,7 +40,7 @@ describe("the package that holds all of them", () => {
 
   it("has their commands", () => {
     const commands = packages.flatMap(({ bin }) => Object.keys(bin ?? {}));
-    expect(Object.keys(one.bin).toSorted()).toEqual(commands.toSorted());
+    expect(Object.keys(one.bin).toSorted()).toEqual([...new Set(commands)].toSorted());
   });
 
   it("needs nothing for its build that npm cannot read", () => {

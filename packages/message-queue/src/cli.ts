@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+import { printable, printLine } from "@quorate/runtime/command-output/internal";
 import { addMemberFlags } from "@quorate/replication/member/internal";
 import { CleanupStack } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
@@ -21,7 +22,6 @@ import { addJobCommands } from "./commands/jobs.ts";
 import { consume, type ConsumeFlags, produce } from "./commands/lines.ts";
 import { connect, type NetworkFlags } from "./commands/network.ts";
 import { addBackupCommands, addNodeCommands } from "./commands/operations.ts";
-import { printable, printLine } from "./commands/output.ts";
 import { serve, type ServeFlags } from "./commands/serve.ts";
 import { addGroupCommands, addTopicCommands, type WithQueue } from "./commands/topics.ts";
 import { ONLY_NODE } from "./node/start-log.ts";

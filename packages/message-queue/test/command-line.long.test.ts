@@ -1,3 +1,4 @@
+import { printable } from "@quorate/runtime/command-output/internal";
 import { freePort, startServer } from "@quorate/servers";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -5,7 +6,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { printable } from "../src/commands/output.ts";
 import { startTransport } from "../src/commands/network.ts";
 import { bytes, connectMessageQueue } from "../src/index.ts";
 import { until, valuesOf } from "./fixtures.ts";

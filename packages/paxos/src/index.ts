@@ -20,6 +20,7 @@ export type {
   ActionContext,
   ActionEvent,
   Actions,
+  BackupOptions,
   CallMetrics,
   Definition,
   EventContext,

@@ -51,8 +51,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a backup leaves out the timers",
       file: `${SOURCE}/backup-file.ts`,
-      original: "{ ...contents, header: { version, declared } }",
-      planted: "{ ...contents, timers: [], header: { version, declared } }",
+      original: "{ ...contents, header }",
+      planted: "{ ...contents, timers: [], header }",
     },
     {
       bug: "the action history reports no gap for the actions that a snapshot covered",

@@ -26,6 +26,7 @@ export type {
   ActionContext,
   ActionEvent,
   Actions,
+  BackupOptions,
   CallMetrics,
   Definition,
   EventContext,

@@ -38,7 +38,7 @@ import { messageOf, Validator } from "@quorate/runtime/options/internal";
  *   every node has `maxClients` clients, or too many timers are pending. The call was not applied.
  * - `out-of-sync`: no node's actions reproduce a call that release 0.2.0 has logged.
  * - `version-mismatch`: the state is newer than this node's code, or its migration failed.
- * - `not-empty`: a backup cannot be restored into a cluster that has been used.
+ * - `not-empty`: a backup cannot be restored into a cluster whose state a call has changed.
  */
 export type ReplicationErrorCode =
   | "invalid-option"

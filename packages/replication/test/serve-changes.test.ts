@@ -10,6 +10,8 @@ import {
 } from "../src/member/member-protocol.ts";
 import { serveChanges } from "../src/member/serve-changes.ts";
 
+const ROLES = { of: () => "member" as const };
+
 it.each([
   ["removes the former member within the term", "done", { removals: 1 }],
   ["removes no member after it has waited through an election", "retry", { termAfterRead: 2 }],
@@ -28,7 +30,12 @@ it.each([
     read: async () => ({ index: 1, value: (status.term = termAfterRead) }),
     reconfigure: vi.fn<() => Promise<object>>(async () => ({ kind: "committed", index: 2 })),
   };
-  serveChanges(leader, log as unknown as ReconfigurableNode, new Contacts(leader, clock, 1_000));
+  serveChanges(
+    leader,
+    log as unknown as ReconfigurableNode,
+    new Contacts(leader, clock, 1_000),
+    ROLES,
+  );
   const request = encodeJson({
     action: "prepare-join",
     address: "b:1",
@@ -53,7 +60,12 @@ it("a request to join that its sender abandons is cancelled at the leader", asyn
     read: (_: unknown, options: { signal: AbortSignal }) =>
       new Promise(() => (signal = options.signal)),
   };
-  serveChanges(leader, log as unknown as ReconfigurableNode, new Contacts(leader, clock, 1_000));
+  serveChanges(
+    leader,
+    log as unknown as ReconfigurableNode,
+    new Contacts(leader, clock, 1_000),
+    ROLES,
+  );
   const request = encodeJson({
     action: "prepare-join",
     address: "b:1",

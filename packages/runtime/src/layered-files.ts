@@ -20,6 +20,11 @@ export function encrypts(fileSystem: FileSystem | undefined): boolean {
   return fileSystem.isEncrypted === true || encrypts(fileSystem.underlying);
 }
 
+/** Whether a file is encrypted, given at least its first `ENCRYPTED_HEAD_BYTES`. */
+export function isEncryptedHead(head: Uint8Array): boolean {
+  return String.fromCharCode(...head.subarray(0, ENCRYPTED_HEAD_BYTES)) === ENCRYPTED_MAGIC;
+}
+
 /**
  * Call this before reporting a file as corrupt, because callers replace or delete corrupt files.
  *
@@ -27,7 +32,7 @@ export function encrypts(fileSystem: FileSystem | undefined): boolean {
  * @throws {FileSystemError} `io-error` if the file is encrypted and was read without decryption.
  */
 export function rejectEncrypted(path: string, head: Uint8Array): void {
-  if (String.fromCharCode(...head.subarray(0, ENCRYPTED_HEAD_BYTES)) !== ENCRYPTED_MAGIC) return;
+  if (!isEncryptedHead(head)) return;
   const message = `${path} is encrypted; pass an EncryptedFileSystem with its key as fileSystem`;
   throw new FileSystemError("io-error", path, message);
 }

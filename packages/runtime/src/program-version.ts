@@ -13,15 +13,20 @@ interface Program {
  * commit follows on standard error, so that a script reads only the version.
  */
 export function addVersionOption(program: Program, script: string | undefined): void {
-  const { version, gitHead } = (script && nearestManifest(script)) || {};
+  const { gitHead } = (script && nearestManifest(script)) || {};
   if (typeof gitHead === "string") {
     // Commander exits as soon as it has printed the version.
     program.on("option:version", () => {
       process.once("exit", () => process.stderr.write(`commit ${gitHead}\n`));
     });
   }
-  const text = typeof version === "string" ? version : "unknown";
-  program.version(text, "--version", "print the version");
+  program.version(versionOf(script), "--version", "print the version");
+}
+
+/** Returns the version of the package that contains `script`. */
+export function versionOf(script: string | undefined): string {
+  const version = script && nearestManifest(script)?.["version"];
+  return typeof version === "string" && version ? version : "unknown";
 }
 
 /** Follows symbolic links, because npm installs commands as links. */

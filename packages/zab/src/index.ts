@@ -21,6 +21,7 @@ export type {
   ActionContext,
   ActionEvent,
   Actions,
+  BackupOptions,
   CallMetrics,
   Definition,
   EventContext,

@@ -33,6 +33,8 @@ export interface TestAuthority {
     validity?: Validity,
     usage?: "serverAuth" | "clientAuth",
   ): Promise<TestCertificate>;
+  /** Issues a certificate whose subject has the organizational unit `quorate-ROLE`. */
+  issueFor(role: "member" | "operator" | "client", name: string): Promise<TestCertificate>;
   /** Creates an intermediate authority. The certificates that it issues include their chain. */
   intermediate(validity?: Validity): Promise<TestAuthority>;
 }
@@ -54,19 +56,25 @@ async function authority(
   ]);
   const root = parent?.root ?? ca.cert;
   const chain = parent ? `\n${ca.cert}${parent.chain}` : "";
+  const issue = async (
+    name: string,
+    validity?: Validity,
+    usage?: "serverAuth" | "clientAuth",
+    unit?: string,
+  ): Promise<TestCertificate> => {
+    const extensions = [
+      new x509.SubjectAlternativeNameExtension([{ type: isIP(name) ? "ip" : "dns", value: name }]),
+      ...(usage ? [new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage[usage]])] : []),
+    ];
+    const node = await generate(name, validity, ca, extensions, unit);
+    const key = KeyObject.from(node.key).export({ type: "pkcs8", format: "pem" });
+    return { ca: root, cert: node.cert + chain, key };
+  };
   return {
     intermediate: (validity) =>
       authority(`intermediate of ${commonName}`, validity, { ...ca, root, chain }),
-    async issue(name, validity, usage) {
-      const node = await generate(name, validity, ca, [
-        new x509.SubjectAlternativeNameExtension([
-          { type: isIP(name) ? "ip" : "dns", value: name },
-        ]),
-        ...(usage ? [new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage[usage]])] : []),
-      ]);
-      const key = KeyObject.from(node.key).export({ type: "pkcs8", format: "pem" });
-      return { ca: root, cert: node.cert + chain, key };
-    },
+    issue: (name, validity, usage) => issue(name, validity, usage),
+    issueFor: (role, name) => issue(name, undefined, undefined, `quorate-${role}`),
   };
 }
 
@@ -76,10 +84,11 @@ async function generate(
   validity: Validity | undefined,
   issuer: Identity | undefined,
   extensions: x509.Extension[],
+  unit?: string,
 ): Promise<Identity> {
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.create({
-    subject: [{ CN: [commonName] }],
+    subject: [...(unit ? [{ OU: [unit] }] : []), { CN: [commonName] }],
     issuer: [{ CN: [issuer?.commonName ?? commonName] }],
     notBefore: validity?.from ?? new Date(),
     notAfter: validity?.to ?? new Date(Date.now() + YEAR_MS),

@@ -8,10 +8,10 @@ import {
   type LoadSdk,
   S3Bucket,
   S3Error,
+  upload,
 } from "@quorate/runtime/s3/internal";
 import { KvError } from "../kv-error.ts";
 import type { ObjectStore } from "./object-store.ts";
-import { upload } from "./s3-upload.ts";
 
 export const loadSdk: LoadSdk = async () => {
   // Bundlers accept a missing optional dependency only inside `try`.

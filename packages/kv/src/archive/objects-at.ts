@@ -1,5 +1,5 @@
 import { is, type OptionRules, secret } from "@quorate/runtime/options/internal";
-import { bucketIn } from "@quorate/runtime/s3/internal";
+import { bucketIn, parseLocation } from "@quorate/runtime/s3/internal";
 import { KvError, validate } from "../kv-error.ts";
 import { bucketObjects, loadSdk } from "./bucket-objects.ts";
 import { directoryObjects } from "./directory-objects.ts";
@@ -23,7 +23,6 @@ const RULES: OptionRules<LocationOptions> = {
   env: secret(is.object()),
   signal: is.abortSignal,
 };
-const URL_PARTS = /^([a-z][a-z\d+.-]+):\/\/([^/]*)\/?(.*)$/is;
 
 /**
  * Returns the object store for a directory or for `s3://BUCKET/PREFIX`. The prefix and a trailing
@@ -45,12 +44,10 @@ const URL_PARTS = /^([a-z][a-z\d+.-]+):\/\/([^/]*)\/?(.*)$/is;
 export function objectsAt(location: string, options?: LocationOptions): ObjectStore {
   validate.argument("location", location, is.nonEmptyString);
   const { env = process.env, signal } = validate.options("objectsAt", options, RULES);
-  const [, scheme, bucket = "", path = ""] = URL_PARTS.exec(location) ?? [];
-  if (scheme === undefined) return directoryObjects(location);
-  if (scheme.toLowerCase() !== "s3") {
-    const message = `unsupported location ${scheme}://; use a directory or s3://BUCKET/PREFIX`;
+  const parsed = parseLocation(location, (message) => {
     throw new KvError("invalid-option", message);
-  }
-  const prefix = path === "" || path.endsWith("/") ? path : `${path}/`;
+  });
+  if (!parsed) return directoryObjects(location);
+  const { bucket, prefix } = parsed;
   return bucketObjects(() => bucketIn(env, bucket, loadSdk), { prefix, signal });
 }

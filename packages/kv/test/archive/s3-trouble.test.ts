@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { inspect } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { objectsAt, s3Objects } from "../../src/archive/index.ts";
-import { MIN_PART_BYTES, nextPartBytes } from "../../src/archive/s3-upload.ts";
+import { MIN_PART_BYTES, nextPartBytes } from "@quorate/runtime/s3/internal";
 import { patterned, text, textOf } from "./object-store-contract.ts";
 import {
   type Responder,

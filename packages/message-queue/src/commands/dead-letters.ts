@@ -1,10 +1,10 @@
 // The command `dead-letters`.
+import { type JsonFlag, printLine, write } from "@quorate/runtime/command-output/internal";
 import type { Command } from "commander";
 import type { DeadLetters } from "../client/dead-letters.ts";
 import { bytes } from "../client/messages.ts";
 import type { QueueClient } from "../client/queue-client.ts";
 import { parseNonEmpty } from "./flags.ts";
-import { type JsonFlag, printLine, write } from "./output.ts";
 import { formatLetter, type LetterFilter, requireKnownNames, shownLetter } from "./shown-letter.ts";
 import type { WithQueue } from "./topics.ts";
 

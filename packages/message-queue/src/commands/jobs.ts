@@ -1,9 +1,10 @@
 // The command `jobs`.
+import { type JsonFlag, printLine, printRows } from "@quorate/runtime/command-output/internal";
 import { type Command, InvalidArgumentError } from "commander";
 import type { JobReference, Jobs } from "../client/jobs.ts";
 import { bytes } from "../client/messages.ts";
 import { parseInteger, parseNonEmpty } from "./flags.ts";
-import { type JsonFlag, printLine, printRows, valueFields } from "./output.ts";
+import { valueFields } from "./value-fields.ts";
 import type { WithQueue } from "./topics.ts";
 
 interface Flags extends JsonFlag {

@@ -1,10 +1,11 @@
 // The commands `produce` and `consume`, which treat each line as one message.
+import { type JsonFlag, printLine, write } from "@quorate/runtime/command-output/internal";
 import { pause, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { sharedController } from "../client/leader-link.ts";
 import { bytes, type Message, type NewMessage } from "../client/messages.ts";
 import type { QueueClient } from "../client/queue-client.ts";
-import { type JsonFlag, printLine, valueFields, write } from "./output.ts";
+import { valueFields } from "./value-fields.ts";
 
 export interface ConsumeFlags extends JsonFlag {
   readonly group?: string;

@@ -1,13 +1,8 @@
 // How the command reaches a queue: by addresses, or by the names and addresses of named nodes.
+import { tlsOf } from "@quorate/replication/member/internal";
 import type { CleanupStack } from "@quorate/runtime/internal";
-import {
-  createTcpTransport,
-  type TcpAddress,
-  type TcpTransport,
-  type TlsOptions,
-} from "@quorate/transport/tcp";
+import { createTcpTransport, type TcpAddress, type TcpTransport } from "@quorate/transport/tcp";
 import { randomUUID } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { connectMessageQueue } from "../client/connect.ts";
 import type { QueueClient } from "../client/queue-client.ts";
 
@@ -60,10 +55,4 @@ export async function startTransport(
   });
   await transport.start();
   return transport;
-}
-
-export function tlsOf({ ca, cert, key }: NetworkFlags): TlsOptions | undefined {
-  if (!ca && !cert && !key) return undefined;
-  if (!ca || !cert || !key) throw new Error("--ca, --cert and --key must be given together");
-  return { ca: readFileSync(ca), cert: readFileSync(cert), key: readFileSync(key) };
 }

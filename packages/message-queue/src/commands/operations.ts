@@ -1,8 +1,8 @@
+import { type JsonFlag, printLine, printRows } from "@quorate/runtime/command-output/internal";
 import type { MemberList } from "@quorate/replication/member/internal";
 import type { Command } from "commander";
 import { ConnectedQueueClient } from "../client/connected-client.ts";
 import type { QueueClient } from "../client/queue-client.ts";
-import { type JsonFlag, printLine, printRows } from "./output.ts";
 import type { WithQueue } from "./topics.ts";
 
 const REMOVE_TIMEOUT_MS = 10_000;

@@ -1,8 +1,10 @@
+import { printable } from "@quorate/runtime/command-output/internal";
 import { ReplicationError } from "@quorate/replication";
 import {
   type MemberFlags,
   memberOptionsOf,
   serveProbes,
+  tlsOf,
 } from "@quorate/replication/member/internal";
 import { CleanupStack } from "@quorate/runtime/internal";
 import { leaveRoomForBuffers } from "@quorate/runtime/heap";
@@ -12,8 +14,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { serveKafka } from "../kafka/serve-kafka.ts";
 import { createMessageQueue, type MessageQueue } from "../message-queue.ts";
-import { type NetworkFlags, startTransport, tlsOf } from "./network.ts";
-import { printable } from "./output.ts";
+import { type NetworkFlags, startTransport } from "./network.ts";
 
 const PROBLEM_CHECK_MS = 1_000;
 /** The flags that only a node with an address accepts. */

@@ -1,7 +1,8 @@
 // Dead letters as the commands of this package and of `@quorate/cluster` show them.
+import { printable } from "@quorate/runtime/command-output/internal";
 import type { DeadLetter } from "../client/dead-letter-records.ts";
 import type { QueueClient } from "../client/queue-client.ts";
-import { printable, valueFields } from "./output.ts";
+import { valueFields } from "./value-fields.ts";
 
 /** A dead letter as JSON. */
 export type ShownLetter = Omit<DeadLetter<unknown>, "value" | "valueBytes" | "keyBytes"> &

@@ -1,9 +1,9 @@
 // The commands `topics` and `groups`.
+import { type JsonFlag, printLine, printRows } from "@quorate/runtime/command-output/internal";
 import type { Command } from "commander";
 import type { QueueClient } from "../client/queue-client.ts";
 import type { Retention, TopicSettings } from "../core/state.ts";
 import { parseInteger, parseLimit } from "./flags.ts";
-import { type JsonFlag, printLine, printRows } from "./output.ts";
 
 /** Connects to the queue, calls `use`, and disconnects. */
 export type WithQueue = (use: (queue: QueueClient) => Promise<void>) => Promise<void>;

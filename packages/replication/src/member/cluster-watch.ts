@@ -1,3 +1,4 @@
+import type { Transport } from "@quorate/transport";
 import { emitWarning, Listeners } from "@quorate/runtime/internal";
 import { pause } from "@quorate/runtime";
 import { eraOf, isOfLaterEra } from "../core/era.ts";
@@ -22,6 +23,8 @@ import { onView } from "./serve-view.ts";
 const PROBATION_MS = 60_000;
 
 interface WatchOptions {
+  /** Receives only the messages of members. */
+  readonly memberTransport: Transport;
   readonly intervalMs: number;
   readonly signal: AbortSignal;
   /** Whether the node may create its cluster at this start. */
@@ -68,7 +71,7 @@ export class ClusterWatch {
     this.#sendView = options.sendView;
     this.#seeds = options.seeds;
     const probationEndMs = options.isNew ? link.clock.now() + PROBATION_MS : -Infinity;
-    onView(link.transport, (from, view) => {
+    onView(options.memberTransport, (from, view) => {
       this.announcements.emit(from, view);
       if (link.clock.now() < probationEndMs && this.#isOriginal(view)) this.#duplicate.abort();
       // The next poll reports the conflict.

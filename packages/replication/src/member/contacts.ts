@@ -58,6 +58,10 @@ export class Contacts {
     return [...this.#lastNeededMs.keys()];
   }
 
+  has(address: string): boolean {
+    return this.#lastNeededMs.has(address);
+  }
+
   /** Starts dialing these nodes, or continues to. */
   dial(addresses: Iterable<string>): void {
     for (const address of addresses) {

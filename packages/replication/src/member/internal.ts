@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 export { canonicalAddresses } from "../identity/member-address.ts";
-export { addMemberFlags, type MemberFlags, memberOptionsOf } from "./member-flags.ts";
+export { addMemberFlags, type MemberFlags, memberOptionsOf, tlsOf } from "./member-flags.ts";
 export { MemberList } from "./member-list.ts";
 export {
   ADDRESSES_RULE,

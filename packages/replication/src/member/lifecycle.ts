@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { pause } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
+import type { Transport } from "@quorate/transport";
 import { requireThat } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { ReplicationError } from "../replication-error.ts";
@@ -11,14 +12,15 @@ import { createOrJoin } from "./first-start.ts";
 import { completeJoin, type JoinAttempt, prepareJoin, seedsOf } from "./join.ts";
 import { MemberLog } from "./member-log.ts";
 import type { MemberSettings } from "./member-options.ts";
-import { MAX_ATTEMPT_MS } from "./member-protocol.ts";
+import { allMembers, MAX_ATTEMPT_MS } from "./member-protocol.ts";
 import {
   describeDataLoss,
   removalError,
   type FinalState,
   type MemberRecord,
 } from "../identity/member-record.ts";
-import { type ClusterLink, RETRY_MS } from "./request-change.ts";
+import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
+import { Roles } from "./roles.ts";
 import { serveView } from "./serve-view.ts";
 import { UnlistedMembers } from "./unlisted-members.ts";
 
@@ -30,7 +32,7 @@ interface Parts<S extends StateMachine> {
   readonly intervalMs: number;
   /** Aborts when the member starts to stop. */
   readonly signal: AbortSignal;
-  readonly createNode: (options: ConsensusOptions) => ReconfigurableNode<S>;
+  readonly createNode: (options: ConsensusOptions, transport: Transport) => ReconfigurableNode<S>;
   readonly saveRecord: (record: MemberRecord) => Promise<void>;
 }
 
@@ -52,6 +54,9 @@ type DataState =
 export class Lifecycle<S extends StateMachine> {
   readonly log: MemberLog<S>;
   readonly watch: ClusterWatch;
+  readonly roles: Roles;
+  /** For the protocols between members. */
+  readonly memberTransport: Transport;
   readonly sendView: (peers?: Iterable<string>) => void;
   readonly #parts: Parts<S>;
   readonly #unlisted: UnlistedMembers;
@@ -70,7 +75,10 @@ export class Lifecycle<S extends StateMachine> {
     const initialVoters = [...new Set([address, ...peers])].sort();
     this.#record = stored ?? { address, algorithm, initialVoters, state: "member" };
     this.#data = stored ? "present" : "empty";
-    this.#unlisted = new UnlistedMembers(link, peers);
+    const named = [address, ...seedsOf(settings)];
+    this.roles = new Roles(link, () => [...new Set([...named, ...allMembers(this.log.status())])]);
+    this.memberTransport = this.roles.membersOnly();
+    this.#unlisted = new UnlistedMembers(link, peers, this.roles);
     this.log = new MemberLog(this.#createNode(), link.clock);
     this.sendView = serveView(link.transport, () => ({
       cluster: stored || join.length === 0 || this.#record.joined ? this.#record : undefined,
@@ -81,6 +89,7 @@ export class Lifecycle<S extends StateMachine> {
       waitsFor: this.#unlisted.addresses,
     }));
     const options = {
+      memberTransport: this.memberTransport,
       intervalMs,
       signal,
       isNew: !stored && join.length === 0,
@@ -106,6 +115,7 @@ export class Lifecycle<S extends StateMachine> {
       const state = await this.watch.nextPoll();
       if (state || this.#parts.signal.aborted) return state;
       if (this.#hasLostData && this.#mayRejoin) await this.#rejoin();
+      else if (this.#parts.settings.voting === true) await this.#promoteIfLearner();
     }
   }
 
@@ -232,6 +242,23 @@ export class Lifecycle<S extends StateMachine> {
     await this.#completeJoin();
   }
 
+  /** Makes one attempt for a learner that was restarted with `voting: true`. */
+  async #promoteIfLearner(): Promise<void> {
+    const { link, settings, signal } = this.#parts;
+    const { address } = settings;
+    try {
+      if (this.log.status().learners.includes(address)) {
+        const deadlineMs = link.clock.now() + MAX_ATTEMPT_MS;
+        const { cluster } = this.watch;
+        await requestChange(link, { action: "promote", address, cluster, deadlineMs, signal });
+      }
+      this.#joinProblem = undefined;
+    } catch (error) {
+      if (!(error instanceof ReplicationError)) throw error;
+      this.#joinProblem = `this learner has voting: true, but ${error.message}`;
+    }
+  }
+
   #prepareJoin(): Promise<MemberRecord> {
     return this.#attempt((attempt) => prepareJoin(attempt, this.#parts.algorithm));
   }
@@ -277,12 +304,13 @@ export class Lifecycle<S extends StateMachine> {
     // The group is part of every protocol name, so nodes that disagree about the initial voters
     // never receive each other's votes or entries.
     const group = createHash("sha256").update(initialVoters.join()).digest("hex").slice(0, 16);
-    return this.#parts.createNode({
+    const options = {
       directory,
       initialVoters,
       log: { ...log, group },
       ...(joined && { joined: { voters: joined.voters, isComplete: !this.isJoining } }),
-    });
+    };
+    return this.#parts.createNode(options, this.memberTransport);
   }
 }
 

@@ -1,5 +1,6 @@
 // The flags that the commands of all members share.
-import type { NetworkAddress } from "@quorate/transport/tcp";
+import { readFileSync } from "node:fs";
+import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import type { MemberOptions } from "./member-options.ts";
 
 /** The values of the flags that `addMemberFlags` declares. */
@@ -52,4 +53,15 @@ export function memberOptionsOf<Address extends NetworkAddress>(
   const { listen, advertiseNode: advertise, peers, waitForAllPeers, join, joinTimeoutMs } = flags;
   const voting = flags.learner && false;
   return { listen, advertise, peers, waitForAllPeers, join, voting, joinTimeoutMs };
+}
+
+/** Reads the files that the flags `--ca`, `--cert` and `--key` name. */
+export function tlsOf({
+  ca,
+  cert,
+  key,
+}: { readonly [Flag in keyof TlsOptions]?: string | undefined }): TlsOptions | undefined {
+  if (!ca && !cert && !key) return undefined;
+  if (!ca || !cert || !key) throw new Error("--ca, --cert and --key must be given together");
+  return { ca: readFileSync(ca), cert: readFileSync(cert), key: readFileSync(key) };
 }

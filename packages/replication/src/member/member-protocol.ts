@@ -32,14 +32,19 @@ export interface ClusterView {
   readonly waitsFor?: readonly string[] | undefined;
 }
 
+/** The actions that a node can request only for its own address. */
+export const OWN_ACTIONS = ["prepare-join", "add-voter", "add-learner", "confirm-removed"] as const;
+
 /**
  * Every action is idempotent.
  *
  * - `prepare-join`: checks that the address can be dialed, and removes a member that has the same
  *   address. The sender's directory is empty, so that member's data is lost.
  * - `confirm-removed`: succeeds if the address is not a member, and never removes one.
+ * - `promote`: makes a learner a voter, and never adds a member.
+ * - `lead`: makes the address the leader. `step-down`: makes any other voter the leader.
  */
-const ACTIONS = ["prepare-join", "add-voter", "add-learner", "remove", "confirm-removed"] as const;
+const ACTIONS = [...OWN_ACTIONS, "remove", "promote", "lead", "step-down"] as const;
 
 export interface ChangeRequest {
   readonly action: (typeof ACTIONS)[number];

@@ -16,7 +16,10 @@ import type { MemberSettings } from "./member-options.ts";
  * none of the optional methods.
  */
 export type MemberTransport = Transport &
-  Partial<Pick<TcpTransport, "addPeer" | "removePeer" | "identify" | "explain" | "reloadTls">>;
+  Partial<Pick<TcpTransport, "addPeer" | "removePeer" | "identify" | "explain" | "reloadTls">> & {
+    /** @internal */
+    readonly certificateOf?: TcpTransport["certificateOf"];
+  };
 
 export function createMemberTransport(
   { address, listen, clusterName, tls }: MemberSettings,

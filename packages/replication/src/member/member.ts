@@ -15,9 +15,10 @@ import type { StateMachine } from "../state-machine.ts";
 import { warn } from "./cluster-watch.ts";
 import type { Lifecycle } from "./lifecycle.ts";
 import { canonicalAddress } from "../identity/member-address.ts";
-import { allMembers } from "./member-protocol.ts";
+import { allMembers, type ChangeRequest } from "./member-protocol.ts";
 import { describeDuplicate, removalError, type FinalState } from "../identity/member-record.ts";
 import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
+import type { Roles } from "./roles.ts";
 import { MEMBER_METRICS } from "./metric-tables.ts";
 
 /** A running node of a cluster, together with its transport. */
@@ -121,6 +122,9 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
   readonly address: string;
   readonly log: ReconfigurableNode<S>;
   readonly transport: Transport;
+  /** For the protocols between members. */
+  readonly memberTransport: Transport;
+  readonly roles: Roles;
   readonly #parts: RunningParts<S>;
   readonly #errorListeners = new Listeners<[error: ReplicationError]>();
   #progress: "behind" | "checking" | "caught-up" = "behind";
@@ -132,6 +136,8 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
     this.address = parts.link.transport.nodeId;
     this.log = parts.lifecycle.log;
     this.transport = parts.link.transport;
+    this.memberTransport = parts.lifecycle.memberTransport;
+    this.roles = parts.lifecycle.roles;
     this.#parts = parts;
     this.log.onLeader(() => void this.#catchUp());
     void this.#catchUp();
@@ -153,9 +159,29 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
     const checked = validate.options("remove", options, REMOVE_RULES);
     const address = given === this.address ? given : canonicalAddress("address", given);
     if (address === this.address) return this.#leave(checked);
-    const wasMember = await this.#requestRemoval(address, checked);
+    await this.removeWithoutStopping(address, checked);
+  }
+
+  /** Same as `remove`, but if that is this node, it runs until its next poll shows the removal. */
+  async removeWithoutStopping(address: string, options: RemoveOptions): Promise<void> {
+    const wasMember = await this.#request("remove", address, options);
     const members = allMembers(this.members()).join(", ");
     requireThat(wasMember, `cannot remove ${address}: it is not a member (members: ${members})`);
+  }
+
+  async promote(given: NetworkAddress, options?: WaitOptions): Promise<void> {
+    const checked = validate.options("promote", options, WAIT_RULES);
+    await this.#request("promote", canonicalAddress("address", given), checked);
+  }
+
+  async transferLeadership(to?: NetworkAddress, options?: WaitOptions): Promise<void> {
+    const checked = validate.options("transferLeadership", options, WAIT_RULES);
+    if (to !== undefined) await this.#request("lead", canonicalAddress("to", to), checked);
+    else {
+      const { leader } = this.log.status();
+      if (leader === undefined) throw new ReplicationError("unavailable", "there is no leader");
+      await this.#request("step-down", leader, checked);
+    }
   }
 
   explain(): string[] {
@@ -231,7 +257,7 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
   async #leave(options: RemoveOptions): Promise<void> {
     this.#pendingLeaves++;
     try {
-      await this.#requestRemoval(this.address, options);
+      await this.#request("remove", this.address, options);
     } catch (error) {
       // The watch may have noticed the removal first, and stopped the node.
       if (this.#final?.state !== "removed") throw error;
@@ -241,11 +267,16 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
     await this.#retire("removed");
   }
 
-  async #requestRemoval(address: string, options: RemoveOptions): Promise<boolean> {
+  /** Resolves to whether the address was a member. */
+  async #request(
+    action: ChangeRequest["action"],
+    address: string,
+    options: RemoveOptions,
+  ): Promise<boolean> {
     const { link, lifecycle, stopping } = this.#parts;
     const { force = false, timeoutMs = DEFAULT_CHANGE_TIMEOUT_MS, signal } = options;
     const { wasMember } = await requestChange(link, {
-      action: "remove",
+      action,
       address,
       force,
       cluster: lifecycle.watch.cluster,

@@ -20,6 +20,17 @@ export const RETRY_MS = 50;
 /** Time for the leader's response to arrive after its own timeout, or after it was replaced. */
 const RESPONSE_MARGIN_MS = 500;
 
+const VERBS: Record<ChangeRequest["action"], string> = {
+  "prepare-join": "add",
+  "add-voter": "add",
+  "add-learner": "add",
+  "confirm-removed": "remove",
+  remove: "remove",
+  promote: "promote",
+  lead: "transfer the leadership to",
+  "step-down": "transfer the leadership from",
+};
+
 /** The parts of a node that talk to the rest of its cluster. */
 export interface ClusterLink {
   readonly transport: MemberTransport;
@@ -49,8 +60,7 @@ export async function requestChange(
   call: ChangeCall,
 ): Promise<{ readonly index: number; readonly wasMember: boolean }> {
   const { action, address, deadlineMs, signal } = call;
-  const isRemoval = action === "remove" || action === "confirm-removed";
-  const failed = `cannot ${isRemoval ? "remove" : "add"} ${address}`;
+  const failed = `cannot ${VERBS[action]} ${address}`;
   let mayBeApplied = false;
   for (;;) {
     signal?.throwIfAborted();

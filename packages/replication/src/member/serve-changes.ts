@@ -10,8 +10,10 @@ import {
   type ChangeResponse,
   decodeChangeRequest,
   encodeJson,
+  OWN_ACTIONS,
 } from "./member-protocol.ts";
 import type { MemberTransport } from "./member-transport.ts";
+import { describeMissingRole, type Roles } from "./roles.ts";
 
 const CHANGE_IN_PROGRESS: ChangeResponse = {
   kind: "retry",
@@ -23,11 +25,18 @@ export function serveChanges(
   transport: MemberTransport,
   log: ReconfigurableNode,
   contacts: Contacts,
+  roles: Pick<Roles, "of">,
 ): Unsubscribe {
   return transport.onRequest(CHANGE_PROTOCOL, async (from, bytes, signal) => {
     const request = decodeChangeRequest(bytes);
-    if (!request || (request.action !== "remove" && request.address !== from)) {
+    const isOwn = OWN_ACTIONS.some((action) => action === request?.action);
+    if (!request || (isOwn && request.address !== from)) {
       return encodeJson({ kind: "invalid", reason: "the membership request is not valid" });
+    }
+    // A node that has been removed may no longer count as a member, and must still learn of it.
+    if (roles.of(from) === "client" && request.action !== "confirm-removed") {
+      const reason = describeMissingRole(isOwn ? "member" : "operator");
+      return encodeJson({ kind: "invalid", reason });
     }
     try {
       return encodeJson(await handle(request, log, contacts, signal));
@@ -75,6 +84,23 @@ async function handle(
       if (isMember()) return { kind: "invalid", reason: `${address} is a member` };
       // Committing a change that alters nothing proves that the earlier removal is final.
       return apply({ remove: address });
+    case "promote":
+      if (!isMember()) return { kind: "invalid", reason: "it is not a member" };
+      return apply({ add: address });
+    case "lead":
+    case "step-down": {
+      if (!voters.includes(address)) return { kind: "invalid", reason: "it is not a voter" };
+      const isDone = (address === nodeId) === (action === "lead");
+      if (!isDone && voters.length === 1)
+        return { kind: "invalid", reason: "it is the only voter" };
+      // A node that was deposed without knowing it must not report success.
+      if (isDone) await log.read(() => undefined, { timeoutMs, signal });
+      else if (action === "step-down") await log.transferLeadership();
+      // A transfer suspends writes until it fails, so it is not attempted in vain.
+      else if (log.status().followers?.[address]?.active) await log.transferLeadership(address);
+      else return { kind: "no-quorum", reason: "it does not respond to the leader" };
+      return { kind: "done", index: 0, wasMember: true };
+    }
     case "remove":
       if (voters.length === 1 && voters[0] === address) {
         return { kind: "invalid", reason: "the node is the last voter; add another voter first" };

@@ -89,10 +89,18 @@ const POLL_MS = 1_000;
  * @throws {TransportError} `address-in-use`; `refused` if the nodes in `join` reject the handshake.
  * @throws {FileSystemError} `in-use` if another node is using the directory.
  */
-export async function startMember<S extends StateMachine>(
+export function startMember<S extends StateMachine>(
   options: MemberOptions,
   parts: MemberParts<S>,
 ): Promise<Member<S>> {
+  return startRunningMember(options, parts);
+}
+
+/** Same as `startMember`, with the methods that only this package uses. */
+export async function startRunningMember<S extends StateMachine>(
+  options: MemberOptions,
+  parts: MemberParts<S>,
+): Promise<RunningMember<S>> {
   const [given, checked] = validate.withDependencies(
     "startMember",
     options,
@@ -121,7 +129,7 @@ async function start<S extends StateMachine>(
   requested: MemberSettings,
   parts: MemberParts<S>,
   cleanup: CleanupStack,
-): Promise<Member<S>> {
+): Promise<RunningMember<S>> {
   const { consensus, clock = systemClock, random = systemRandom } = parts;
   const { fileSystem = systemFileSystem } = parts;
   const { settings, stored } = await openDirectory(requested, consensus, fileSystem, cleanup);
@@ -144,8 +152,14 @@ async function start<S extends StateMachine>(
     link,
     intervalMs,
     signal: stopping.signal,
-    createNode: (options) =>
-      consensus.createNode(options, { transport, machine, clock, random, fileSystem }),
+    createNode: (options, memberTransport) =>
+      consensus.createNode(options, {
+        transport: memberTransport,
+        machine,
+        clock,
+        random,
+        fileSystem,
+      }),
     saveRecord: async (record) => {
       if (!mustJoin || record.joined) return saveRecord(record);
       throw withDirectoryAdvice(stateWithoutLog(machine), directory, machine);
@@ -159,7 +173,7 @@ async function start<S extends StateMachine>(
   cleanup.add(() => parts.beforeStop?.());
   cleanup.add(() => lifecycle.sendView());
   cleanup.add(() => stopping.abort(stoppedError(address)));
-  serveChanges(transport, log, link.contacts);
+  serveChanges(transport, log, link.contacts, lifecycle.roles);
   await new Promise<void>((resolve, reject) => {
     // A join would otherwise run into its timeout, and not report the reason.
     const unsubscribe = log.onFailure((error) => {

@@ -6,6 +6,7 @@ import {
   describeMismatch,
 } from "./member-protocol.ts";
 import type { ClusterLink } from "./request-change.ts";
+import type { Roles } from "./roles.ts";
 
 /** One is enough to make a node wait. More only give it more ways to find the leader. */
 const MAX_MEMBERS = 64;
@@ -22,12 +23,13 @@ export class UnlistedMembers {
   readonly #found = new Map<string, ClusterKey>();
 
   /** Call it before the transport starts. */
-  constructor(link: ClusterLink, peers: readonly string[]) {
+  constructor(link: ClusterLink, peers: readonly string[], roles: Roles) {
     this.#link = link;
     this.#peers = peers;
     link.transport.onPeer(({ peer, state }) => {
       if (state !== "up") this.#connected.delete(peer);
-      else if (isAddress(peer) && !peers.includes(peer)) this.#connected.add(peer);
+      else if (isAddress(peer) && !peers.includes(peer) && roles.mayBeSurvivor(peer))
+        this.#connected.add(peer);
     });
   }
 

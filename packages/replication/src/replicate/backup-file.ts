@@ -9,11 +9,17 @@ import type { FrozenReplica } from "./replica.ts";
 import { decodeImage, encodeImage } from "./state-image.ts";
 import { listTimers, type TimerInfo } from "./timer-control.ts";
 
+type StoredBackup = VersionedState & Pick<StateBackup, "createdAtMs" | "index">;
+
 /** The contents of a backup. Changing them does not change the file. */
 export interface StateBackup<State = unknown> {
   /** The state as it was stored, without a migration. */
   readonly state: State;
   readonly version: number;
+  /** When it was taken, in milliseconds since 1970. Undefined in a backup of release 0.2.0. */
+  readonly createdAtMs: number | undefined;
+  /** The log index of the state in the cluster that wrote it. Undefined like `createdAtMs`. */
+  readonly index: number | undefined;
   /** The pending timers, in the order in which they would run, and then the failed ones. */
   readonly timers: readonly TimerInfo[];
 }
@@ -33,35 +39,61 @@ export async function openBackup<D extends { readonly state: unknown }>(
   validate.argument("path", path, is.nonEmptyString);
   const rules = { ...UNUSED_DEFINITION_RULES, fileSystem: MEMBER_DEPENDENCY_RULES.fileSystem };
   const { fileSystem = systemFileSystem } = validate.options("openBackup", dependencies, rules);
-  const { state, version, timers } = await readBackup(fileSystem, path);
-  return { state, version, timers: listTimers(timers.toSorted((a, b) => a.atMs - b.atMs)) };
+  const { state, version, createdAtMs, index, timers } = await readBackup(fileSystem, path);
+  const sorted = timers.toSorted((a, b) => a.atMs - b.atMs);
+  return { state, version, createdAtMs, index, timers: listTimers(sorted) };
 }
 
 /** Writes a backup to an empty file. */
 export function writeBackup(
   file: File,
-  { version, declared, ...contents }: FrozenReplica,
+  { version, declared, index, history, lastChange, ...contents }: FrozenReplica,
+  createdAtMs: number,
+  signal?: AbortSignal,
 ): Promise<void> {
+  const header = { version, declared, createdAtMs, index, history, lastChange };
   const chunks = async function* (): AsyncIterable<Uint8Array> {
-    yield* encodeImage("backup", { ...contents, header: { version, declared } });
+    for (const chunk of encodeImage("backup", { ...contents, header })) {
+      signal?.throwIfAborted();
+      yield chunk;
+    }
   };
   return SnapshotFile.write(file, chunks());
 }
 
 /** @throws {ReplicationError} `corrupt`. */
-export async function readBackup(fileSystem: FileSystem, path: string): Promise<VersionedState> {
+export function readBackup(fileSystem: FileSystem, path: string): Promise<StoredBackup> {
+  return withVerified(fileSystem, path, async (body) => {
+    const { header, state, timers } = await decodeImage("backup", body.read());
+    const { version, declared, createdAtMs, index, history, lastChange } = header as StoredBackup;
+    return { state, timers, version, declared, createdAtMs, index, history, lastChange };
+  });
+}
+
+/** Checks the length and the checksum, without decoding. @throws {ReplicationError} `corrupt`. */
+export function verifyBackup(fileSystem: FileSystem, path: string): Promise<void> {
+  return withVerified(fileSystem, path, async () => {});
+}
+
+async function withVerified<Result>(
+  fileSystem: FileSystem,
+  path: string,
+  use: (body: SnapshotFile) => Promise<Result>,
+): Promise<Result> {
   const file = await fileSystem.open(path, { readOnly: true });
   try {
     const body = await SnapshotFile.open(path, file);
     await body.verify();
-    const { header, state, timers } = await decodeImage("backup", body.read());
-    const { version, declared } = header as Pick<VersionedState, "version" | "declared">;
-    return { state, timers, version, declared };
+    return await use(body);
   } catch (cause) {
     if (!(cause instanceof ReplicationError)) throw cause;
-    const message = `${path} is truncated, corrupt, or not a backup of replicate()`;
-    throw new ReplicationError("corrupt", message, { cause });
+    throw corruptBackup(path, cause);
   } finally {
     await file.close();
   }
+}
+
+export function corruptBackup(name: string, cause: unknown): ReplicationError {
+  const message = `${name} is truncated, corrupt, or not a backup of replicate()`;
+  return new ReplicationError("corrupt", message, { cause });
 }

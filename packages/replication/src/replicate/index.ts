@@ -6,6 +6,7 @@
  */
 export type { ActionEvent } from "./action-history.ts";
 export { openBackup, type StateBackup } from "./backup-file.ts";
+export type { BackupMetrics, BackupOptions } from "./backups/backup-schedule.ts";
 export type { ClientLimits } from "./client/client-server.ts";
 export {
   connect,
@@ -25,6 +26,7 @@ export {
 export type { CallMetrics } from "./pending-calls.ts";
 export type { ReplicateOptions } from "./replicate.ts";
 export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
+export type { FollowerLag } from "./replicated.ts";
 export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";
 export { subscribe } from "./topics/subscribe.ts";
 export type { EventContext, TopicSubscribeOptions, TopicUpdate } from "./topics/topics.ts";

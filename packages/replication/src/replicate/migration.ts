@@ -9,7 +9,13 @@ import { kindOf } from "./state/value-kind.ts";
 import { setUpTimers } from "./timer-control.ts";
 import { describeOrphan, type ScheduledCall } from "./timers.ts";
 
-export interface VersionedState {
+/** Same as in `Progress`. Backups and states of earlier releases have neither. */
+export interface Lineage {
+  readonly history?: string | undefined;
+  readonly lastChange?: string | undefined;
+}
+
+export interface VersionedState extends Lineage {
   readonly state: object;
   readonly version: number;
   readonly timers: readonly ScheduledCall[];
@@ -53,7 +59,13 @@ export async function migrate(
     const kept = declared.filter((name) =>
       [program.state, result].some((one) => Object.hasOwn(one, name)),
     );
-    return { state: result, version: program.version, timers, declared: kept };
+    return {
+      state: result,
+      version: program.version,
+      timers,
+      declared: kept,
+      history: old.history,
+    };
   } catch (cause) {
     const message = `cannot migrate the state from version ${version} to ${program.version}`;
     throw new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause });

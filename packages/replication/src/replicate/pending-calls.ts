@@ -16,7 +16,7 @@ export const CALLS: OperationChannel<"replicate:call"> = new OperationChannel("r
 
 /** Counters since the node or the client started, and one gauge. */
 export interface CallMetrics {
-  /** Calls made on this node or client. */
+  /** Calls made on this node or client. A node also counts those that it has served for clients. */
   readonly calls: number;
   /** Calls that the cluster could not serve. An error thrown by an action does not count. */
   readonly failedCalls: number;

@@ -17,8 +17,12 @@ export interface Progress {
   /** The pieces of a divided entry that have arrived. */
   pieces?: { readonly id: string; readonly bytes: Uint8Array[] } | undefined;
   isRestored?: boolean;
+  /** Random ID of the data, which a migration, a recovery and a restore all retain. */
+  history?: string;
+  /** Identifies the last change of the state or a timer. Absent while the initial state is unchanged. */
+  lastChange?: string;
   /**
-   * The sum of `sequences`, as long as only timers have run. A boolean would not do: an earlier
+   * The sum of `sequences`, as long as only timers have made changes. A boolean would not do: an earlier
    * release copied unknown fields into its snapshots unchanged, even after it had applied other
    * calls. The sum then no longer matches, which `isUsed` detects.
    */
@@ -35,7 +39,7 @@ const MAX_CALLERS = 10_000;
 
 export function recordBatch(
   progress: Progress,
-  { caller, sequence, timeMs, hasOnlyTimers }: Omit<RanBatch, "calls">,
+  { caller, sequence, timeMs, hasOnlyTimers, changedBy }: Omit<RanBatch, "calls">,
 ): void {
   const { sequences } = progress;
   const isUnused = hasOnlyTimers && !isUsed(progress);
@@ -45,9 +49,10 @@ export function recordBatch(
   if (isUnused) progress.timerSequences = sumOf(sequences);
   else if (progress.timerSequences) delete progress.timerSequences;
   progress.timeMs = timeMs;
+  if (changedBy.length > 0) progress.lastChange = `${caller}#${sequence}`;
 }
 
-/** Whether a call other than a timer's has been applied, or a backup restored. */
+/** Whether a call other than a timer's has made a change, or a backup restored. */
 export function isUsed({ sequences, timerSequences, isRestored = false }: Progress): boolean {
   if (isRestored || sequences.size === 0) return isRestored;
   return timerSequences === undefined || timerSequences !== sumOf(sequences);

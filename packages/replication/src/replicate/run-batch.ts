@@ -71,6 +71,7 @@ export function runBatch(
   const events: EmittedEvent[] = [];
   const results: CallResult[] = [];
   let eventBytes = 0;
+  let hasOnlyTimers = true;
   for (const call of calls) {
     const position = results.length;
     const result = runCall(scope, position);
@@ -83,6 +84,7 @@ export function runBatch(
       (hasChanged ? OUTCOME.hasChanged : 0) |
       (isListed ? OUTCOME.isListed : 0);
     if (hasChanged) changedBy.add(call[0]);
+    if (hasChanged && !isTimerCall(call)) hasOnlyTimers = false;
     if (result.timers) for (const write of result.timers) timerWrites.push([position, write]);
     for (const event of result.events ?? []) {
       events.push(event);
@@ -101,7 +103,7 @@ export function runBatch(
     timers: timerWrites,
     events,
     changedBy: [...changedBy],
-    hasOnlyTimers: calls.length > 0 && calls.every(isTimerCall),
+    hasOnlyTimers,
   };
   return [ran, results];
 }

@@ -79,16 +79,25 @@ export function createTimerControl(
 }
 
 export function listTimers(stored: readonly ScheduledCall[], filter?: TimerFilter): TimerInfo[] {
-  const { prefix = "", failed } = validate.options("timers.list", filter, FILTER_RULES);
-  return stored.flatMap((timer) => {
+  return selectTimers(stored, filter).map((timer) => {
     const { action, args, failure } = timer;
     const { name, atMs } = failure ?? timer;
-    if (!name.startsWith(prefix) || failed === (failure === undefined)) return [];
     const info = { name, atMs, action, args: deepCopy(args) };
     return failure
       ? { ...info, failure: { atMs: failure.failedAtMs, error: failure.error } }
       : info;
   });
+}
+
+export function selectTimers(
+  stored: readonly ScheduledCall[],
+  filter?: TimerFilter,
+): ScheduledCall[] {
+  const { prefix = "", failed } = validate.options("timers.list", filter, FILTER_RULES);
+  return stored.filter(
+    ({ name, failure }) =>
+      (failure?.name ?? name).startsWith(prefix) && failed !== (failure === undefined),
+  );
 }
 
 /** Runs the program's `setUpTimers`. Returns `stored` itself if that changes nothing. */

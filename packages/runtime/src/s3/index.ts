@@ -10,8 +10,16 @@ export type { BucketOptions, LoadSdk } from "./connection.ts";
 export { download, type ObjectRange } from "./download.ts";
 export { bucketIn, type Environment } from "./environment.ts";
 export { type ListedObject, listObjects } from "./list-objects.ts";
-export { isPathStyle, keyOf, S3_ADDRESSING, S3_BUCKET, S3_ENDPOINT } from "./location.ts";
+export {
+  isPathStyle,
+  keyOf,
+  parseLocation,
+  S3_ADDRESSING,
+  S3_BUCKET,
+  S3_ENDPOINT,
+} from "./location.ts";
 export { ifNotFound, isConditionFailure, S3Error } from "./s3-error.ts";
+export { MIN_PART_BYTES, nextPartBytes, upload } from "./upload-stream.ts";
 export {
   abortUpload,
   completeUpload,

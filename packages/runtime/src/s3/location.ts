@@ -19,6 +19,23 @@ export const S3_ENDPOINT: Rule = secret({
   accepts: isEndpoint,
 });
 
+const URL_PARTS = /^([a-z][a-z\d+.-]+):\/\/([^/]*)\/?(.*)$/is;
+
+/**
+ * Splits `s3://BUCKET/PREFIX`. A prefix that is not empty ends in a slash. Returns undefined for the
+ * path of a directory, and calls `reject` for any other URL.
+ */
+export function parseLocation(
+  location: string,
+  reject: (message: string) => never,
+): { readonly bucket: string; readonly prefix: string } | undefined {
+  const [, scheme, bucket = "", path = ""] = URL_PARTS.exec(location) ?? [];
+  if (scheme === undefined) return undefined;
+  if (scheme.toLowerCase() !== "s3")
+    reject(`unsupported location ${scheme}://; use a directory or s3://BUCKET/PREFIX`);
+  return { bucket, prefix: path === "" || path.endsWith("/") ? path : `${path}/` };
+}
+
 export type Addressing = "path" | "virtual-hosted";
 
 /**

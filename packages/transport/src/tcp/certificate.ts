@@ -8,6 +8,11 @@ import { isClientId } from "./client-id.ts";
 /** Maximum number of certificates of a chain that are searched for an expired one. */
 const MAX_CHAIN_LENGTH = 10;
 
+const ROLES = ["client", "operator", "member"] as const;
+
+/** A role that a certificate states with the organizational unit `quorate-ROLE`. */
+export type CertifiedRole = (typeof ROLES)[number];
+
 /** Why the other side's certificate is not trusted. */
 export interface CertificateProblem {
   /** Identifies the certificate in messages. Empty if none was presented. */
@@ -44,6 +49,19 @@ export function peerCertificate(socket: Socket): X509Certificate {
   return new X509Certificate((socket as TLSSocket).getPeerCertificate().raw);
 }
 
+/** Returns the role that a certificate states, or the one with the fewest rights of several. */
+export function roleIn(certificate: X509Certificate): CertifiedRole | undefined {
+  const units = [certificate.toLegacyObject().subject?.OU].flat();
+  return ROLES.find((role) => units.includes(`quorate-${role}`));
+}
+
+/** Explains why a certificate's role allows only client IDs, or returns undefined if it does not. */
+export function roleProblem(certificate: X509Certificate): string | undefined {
+  const role = roleIn(certificate) ?? "member";
+  if (role === "member") return undefined;
+  return `the certificate has OU=quorate-${role}, and a node needs one with OU=quorate-member`;
+}
+
 /**
  * Whether a certificate is valid for a node ID. The ID must equal the common name or a DNS
  * alternative name. An ID of the form `host:port` also matches a certificate for that host, by the
@@ -64,7 +82,8 @@ export function namesNode(certificate: X509Certificate, nodeId: NodeId): boolean
 
 /** Explains why a certificate is not valid for a node ID, or returns undefined if it is. */
 export function nameProblem(certificate: X509Certificate, nodeId: NodeId): string | undefined {
-  if (isClientId(nodeId) || namesNode(certificate, nodeId)) return undefined;
+  if (isClientId(nodeId)) return undefined;
+  if (namesNode(certificate, nodeId)) return roleProblem(certificate);
   const address = tryParseAddress(nodeId);
   const name = typeof address === "string" ? nodeId : certifiedHost(address);
   const type = name !== nodeId && isIP(name) ? "IP" : "DNS";

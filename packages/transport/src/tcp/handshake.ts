@@ -3,7 +3,7 @@ import type { Clock } from "@quorate/runtime";
 import { unsupportedRelease } from "@quorate/runtime/internal";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";
-import { namesNode, peerCertificate, subjectOf } from "./certificate.ts";
+import { namesNode, peerCertificate, roleProblem, subjectOf } from "./certificate.ts";
 import { isClientId } from "./client-id.ts";
 import { Credentials } from "./credentials.ts";
 import {
@@ -105,7 +105,10 @@ export class Identity {
   #checkCertificate(peer: NodeId, socket: Socket): string | undefined {
     if (!this.credentials) return undefined;
     const certificate = peerCertificate(socket);
-    if (namesNode(certificate, peer)) return undefined;
+    if (namesNode(certificate, peer)) {
+      const wrongRole = roleProblem(certificate);
+      return wrongRole && `${this.options.nodeId} rejects ${peer}: ${wrongRole}`;
+    }
     const problem = `the certificate that ${peer} presented to ${this.options.nodeId} does not name ${peer}`;
     return `${problem}; it was issued for ${subjectOf(certificate)}`;
   }

@@ -4,4 +4,5 @@
  * @packageDocumentation
  */
 export { ADDRESS, isLoopback, toListenAddress, toTcpAddress } from "./address.ts";
+export { type CertifiedRole, namesNode, roleIn } from "./certificate.ts";
 export { describeWrongName } from "./credentials.ts";

@@ -1,3 +1,4 @@
+import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { Backoff, type Clock, type Random, type Timer } from "@quorate/runtime";
 import { DEFAULT_TIMEOUT_MS } from "../session/outgoing-requests.ts";
@@ -6,6 +7,7 @@ import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import type { NodeId, RequestOptions } from "../transport.ts";
 import type { TcpAddress } from "./address.ts";
+import { peerCertificate } from "./certificate.ts";
 import { ConnectQueue } from "./connect-queue.ts";
 import { Connection, type ConnectionContext } from "./connection.ts";
 import {
@@ -40,6 +42,8 @@ export class TcpPeer implements Route {
   readonly id: NodeId;
   /** The latest reason why messages that `send` accepted may be lost. */
   doubt: string | undefined;
+  /** With TLS, the certificate of the latest connection. */
+  certificate: X509Certificate | undefined;
   readonly #identity: Identity;
   readonly #context: ConnectionContext;
   readonly #clock: Clock;
@@ -294,6 +298,7 @@ export class TcpPeer implements Route {
 
   #establish(socket: Socket, remote: Greeting, rest: Uint8Array, dialed: boolean): void {
     const { keepAliveMs } = this.#identity.options;
+    this.certificate = this.#identity.credentials && peerCertificate(socket);
     const lost = (error: TransportError): void => this.#connectionLost(connection, error);
     const connection = new Connection(socket, remote, this.#context, keepAliveMs, dialed, lost);
     this.#state = { kind: "connected", connection, sinceMs: this.#clock.now() };

@@ -1,3 +1,4 @@
+import type { X509Certificate } from "node:crypto";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
@@ -82,6 +83,8 @@ export interface TcpTransport extends Transport {
    * credentials then stay in use.
    */
   reloadTls(tls: TlsOptions): void;
+  /** The verified certificate of a peer's connection, or this node's own. Undefined without TLS. @internal */
+  certificateOf?(peer: NodeId): X509Certificate | "disconnected" | undefined;
   /**
    * Isolates this node until `rejoin` is called: closes all connections, and neither accepts nor
    * opens new ones. For tests and failure drills.
@@ -262,6 +265,13 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     }
     this.#identity.credentials = credentials;
     if (this.#isOpen) this.#watchExpiry();
+  }
+
+  certificateOf(id: NodeId): X509Certificate | "disconnected" | undefined {
+    if (!this.#identity.credentials) return undefined;
+    if (id === this.nodeId) return this.#identity.credentials.certificate;
+    const peer = this.#peers.get(id);
+    return (peer?.connection && peer.certificate) ?? "disconnected";
   }
 
   cutOff(): void {

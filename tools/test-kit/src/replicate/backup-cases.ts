@@ -43,7 +43,7 @@ export function backupCases(consensus: Consensus): void {
     expect(restored.readLocal((state) => state)).toEqual({ soup: 7, text });
   });
 
-  test("an opened backup has the state, its version and the timers in order", async () => {
+  test("an opened backup has the state, its version, time and index, and the timers in order", async () => {
     const { start, done, disks, clock } = createLab<typeof booking.actions>(consensus, booking);
     const node = await start(A, { peers: [], version: 3 });
     await done(node.actions.hold("broken", "cy", 1));
@@ -55,6 +55,8 @@ export function backupCases(consensus: Consensus): void {
     expect(await openBackup(PATH, { fileSystem })).toMatchObject({
       state: node.readLocal((state) => state),
       version: 3,
+      createdAtMs: expect.closeTo(clock.now(), -2),
+      index: node.metrics().appliedIndex,
       timers: [
         { name: "1B", atMs, action: "expire", args: ["1B"] },
         { name: "1A" },
@@ -112,6 +114,14 @@ export function backupCases(consensus: Consensus): void {
     heal();
     await expect(done(a.restore(PATH))).rejects.toMatchObject({ code: "not-empty" });
     expect(await done(a.read(soupOf))).toBe(9);
+  });
+
+  test("calls that have changed nothing do not block a restore", async () => {
+    const { startAll, done } = await withBackup();
+    const [a, b] = await startAll();
+    await expect(done(b.actions.buy(99))).rejects.toThrow("sold out");
+    await done(a.restore(PATH));
+    expect(await done(b.read(soupOf))).toBe(7);
   });
 
   test("an older backup is migrated", async () => {

@@ -9,9 +9,11 @@ import { deploymentCases } from "./deployment-cases.ts";
 import { inMemoryCases } from "./in-memory-cases.ts";
 import { editCases, newVersionCases } from "./edit-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
+import { membershipCases } from "./membership-cases.ts";
 import { propertyCases } from "./property-cases.ts";
 import { restartCases } from "./restart-cases.ts";
 import { roundCases } from "./round-cases.ts";
+import { scheduledBackupCases } from "./scheduled-backup-cases.ts";
 import { stopCases } from "./stop-cases.ts";
 import { timerCases } from "./timer-cases.ts";
 import { topicCases } from "./topic-cases.ts";
@@ -50,6 +52,12 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("backups", () => {
     backupCases(consensus);
+  });
+  describe("scheduled backups", () => {
+    scheduledBackupCases(consensus);
+  });
+  describe("members", () => {
+    membershipCases(consensus);
   });
   describe("clients", () => {
     clientCases(consensus);

@@ -135,7 +135,7 @@ export function timerCases(consensus: Consensus): void {
     expect(await done(node.timers.list({ prefix: "0" }))).toEqual([]);
   });
 
-  test("the timers of a new state run, and only a call prevents a restore", async () => {
+  test("the timers of a new state run, and only a call that changes it prevents a restore", async () => {
     const { start, done, clock, warn } = createBooking();
     for (const directory of ["/used", "/new"]) {
       const node = await start(D, {
@@ -147,7 +147,7 @@ export function timerCases(consensus: Consensus): void {
       await clock.advance(200);
       expect(node.readLocal(expiredSeats)).toEqual([directory]);
       if (directory === "/used")
-        await done(node.actions.buy("1A").then(() => node.backup("/backup")));
+        await done(node.actions.hold("1A", "ada", 9_000).then(() => node.backup("/backup")));
       const outcome = await done(node.restore("/backup").catch((error) => error.code));
       expect(outcome).toBe(directory === "/used" ? "not-empty" : undefined);
     }

@@ -1,6 +1,8 @@
-// Writes results to standard output without letting stored data control the terminal.
-import { isUtf8 } from "node:buffer";
-import { asBuffer } from "../packing.ts";
+/**
+ * Writes the results of a command without letting stored data control the terminal.
+ *
+ * @packageDocumentation
+ */
 
 export interface JsonFlag {
   readonly json?: true;
@@ -45,15 +47,4 @@ export async function printRows(
     const padded = cells.map((cell, column) => cell.padEnd(widths[column] ?? 0));
     await printLine(padded.join("  ").trimEnd());
   }
-}
-
-/** Returns a value as text for JSON output, and also in Base64 if it is not valid UTF-8. */
-export function valueFields(bytes: Uint8Array | null): {
-  readonly value: string | null;
-  readonly valueBase64?: string;
-} {
-  if (!bytes) return { value: null };
-  const buffer = asBuffer(bytes);
-  const value = buffer.toString();
-  return isUtf8(buffer) ? { value } : { value, valueBase64: buffer.toString("base64") };
 }

@@ -1,14 +1,14 @@
 import { randomUUID } from "node:crypto";
+import type { S3Bucket } from "./bucket.ts";
+import { S3Error } from "./s3-error.ts";
 import {
   abortUpload,
   completeUpload,
   putObject,
-  type S3Bucket,
-  S3Error,
   startUpload,
   type Upload,
   uploadPart,
-} from "@quorate/runtime/s3/internal";
+} from "./uploads.ts";
 
 /** Minimum size of every part but the last. S3 requires 5 MiB. */
 export const MIN_PART_BYTES = 8_388_608;

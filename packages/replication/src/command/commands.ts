@@ -1,0 +1,274 @@
+/** The commands of `quorate-replicate`. */
+import { createInterface } from "node:readline";
+import { systemFileSystem, systemRandom } from "@quorate/runtime";
+import { printable, printLine, printRows, write } from "@quorate/runtime/command-output/internal";
+import {
+  createFile,
+  ENCRYPTED_HEAD_BYTES,
+  isEncryptedHead,
+  readChunks,
+} from "@quorate/runtime/internal";
+import { canonicalAddress } from "../identity/member-address.ts";
+import { readBackup } from "../replicate/backup-file.ts";
+import { SnapshotFile } from "../driver/snapshot/snapshot-file.ts";
+import { preview, valueAt } from "../replicate/operator/preview.ts";
+import {
+  type ClusterReport,
+  MAX_LIMIT,
+  OperatorError,
+  type StateReport,
+} from "../replicate/operator/protocol.ts";
+import { callCluster } from "./call-cluster.ts";
+import { integerFlag, usageError } from "./command-line.ts";
+import { type Command, EXIT, type Flags } from "./command.ts";
+import { formatPreview } from "./format-preview.ts";
+import { parsePath } from "./paths.ts";
+
+const DEFAULT_LIMIT = 100;
+
+export const COMMANDS: Readonly<Record<string, Command>> = {
+  status: {
+    help: "Show the leader, and each member's role, version, lag and problems.",
+    run: status,
+  },
+  get: {
+    args: "[path]",
+    help: "Print the state, or the part at a path such as rooms.lobby.posts[0].",
+    flags: ["limit", "backup"],
+    run: get,
+  },
+  "members remove": {
+    args: "<address>",
+    help: "Remove a member, whether or not it is running.",
+    flags: ["force", "yes"],
+    run: remove,
+  },
+  "members promote": { args: "<address>", help: "Make a learner a voter.", run: promote },
+  "leader transfer": { args: "[address]", help: "Make another voter the leader.", run: transfer },
+  "timers list": {
+    help: "List the pending and the failed timers.",
+    flags: ["failed", "prefix", "limit"],
+    run: listTimers,
+  },
+  "timers rerun": {
+    args: "<name>",
+    help: "Make the failed timers of this name pending again.",
+    run: changeTimer("rerun"),
+  },
+  "timers discard": {
+    args: "<name>",
+    help: "Delete the failed timers of this name.",
+    flags: ["yes"],
+    run: changeTimer("discard"),
+  },
+  "timers cancel": {
+    args: "<name>",
+    help: "Delete a pending timer.",
+    flags: ["yes"],
+    run: changeTimer("cancel"),
+  },
+  backup: {
+    args: "<file>",
+    help: "Write the state and its timers to a new file on this machine.",
+    run: backup,
+  },
+  restore: {
+    args: "[file]",
+    help: "Load a backup from this machine into a new cluster.",
+    flags: ["empty", "yes"],
+    run: restore,
+  },
+};
+
+async function status(_: readonly string[], flags: Flags): Promise<number> {
+  const report = await callCluster(flags, "status", {});
+  const { clusterId, leader, isHealthy, stateVersion, members } = report;
+  if (flags.json) await printLine(JSON.stringify(report));
+  else {
+    await printLine(
+      `cluster ${clusterId ?? "(no ID yet)"}, state version ${stateVersion}, leader ${leader ?? "none"}: ${isHealthy ? "healthy" : "NOT healthy"}`,
+    );
+    const rows = members.map(({ address, role, state, version, lag }) => ({
+      address,
+      role,
+      state,
+      version: version ?? "?",
+      lag: lag ?? "?",
+    }));
+    await printRows(rows, {}, "no members");
+    for (const { address, problems } of members) {
+      for (const problem of problems) await printLine(`${address}: ${problem}`);
+    }
+  }
+  return isHealthy ? 0 : EXIT.negative;
+}
+
+async function get([text = ""]: readonly string[], flags: Flags): Promise<void> {
+  const path = parsePath(text);
+  const limit = integerFlag(flags, "limit", DEFAULT_LIMIT, MAX_LIMIT);
+  const report =
+    flags.backup === undefined
+      ? await callCluster(flags, "get", { path, limit })
+      : await getFromBackup(flags.backup, path, limit);
+  if (flags.json) return printLine(JSON.stringify(report));
+  await write(`${formatPreview(report.value).split("\n").map(printable).join("\n")}\n`);
+  if (!report.isComplete) note("Parts are omitted. Pass a longer path, or a higher --limit.");
+}
+
+async function getFromBackup(
+  file: string,
+  path: readonly string[],
+  limit: number,
+): Promise<StateReport & { createdAtMs: number | undefined }> {
+  const { state, index, version, createdAtMs } = await readBackup(systemFileSystem, file);
+  const found = valueAt(state, path);
+  if ("missing" in found) throw new OperatorError("not-found", found.missing);
+  return { index, version, createdAtMs, ...preview(found.value, limit) };
+}
+
+async function remove([given]: readonly string[], flags: Flags): Promise<void> {
+  const address = canonicalAddress("the address", given!);
+  await confirm(
+    flags,
+    (cluster) => `Remove ${address} from ${cluster}? Its directory cannot be used again.`,
+  );
+  await callCluster(flags, "remove", { address, force: flags.force ?? false });
+  await printResult(flags, { removed: address }, `removed ${address}`);
+}
+
+async function promote([given]: readonly string[], flags: Flags): Promise<void> {
+  const address = canonicalAddress("the address", given!);
+  await callCluster(flags, "promote", { address });
+  await printResult(flags, { promoted: address }, `${address} is a voter`);
+}
+
+async function transfer([given]: readonly string[], flags: Flags): Promise<void> {
+  const address = given === undefined ? undefined : canonicalAddress("the address", given);
+  const { leader = null } = await callCluster(flags, "transfer", { address });
+  await printResult(flags, { leader }, `${leader ?? "another voter"} is the leader`);
+}
+
+async function listTimers(_: readonly string[], flags: Flags): Promise<void> {
+  const limit = integerFlag(flags, "limit", DEFAULT_LIMIT, MAX_LIMIT);
+  const report = await callCluster(flags, "timers", {
+    prefix: flags.prefix ?? "",
+    failed: flags.failed,
+    limit,
+  });
+  if (flags.json) return printLine(JSON.stringify(report));
+  const rows = report.timers.map(({ name, atMs, action, args, failure }) => ({
+    name,
+    due: new Date(atMs).toJSON() ?? atMs,
+    action,
+    arguments: formatPreview(args, Infinity),
+    state: failure ? `failed: ${failure.error}` : "pending",
+  }));
+  await printRows(rows, {}, "no timers");
+  if (rows.length < report.total)
+    note(`${report.total - rows.length} more are omitted. Pass --prefix, or a higher --limit.`);
+}
+
+function changeTimer(change: "rerun" | "discard" | "cancel"): Command["run"] {
+  const kind = change === "cancel" ? "pending" : "failed";
+  return async ([name = ""], flags) => {
+    const timer = `${kind} timer ${JSON.stringify(name)}`;
+    if (change !== "rerun")
+      await confirm(
+        flags,
+        (cluster) => `Delete the ${timer} of ${cluster}? Its action will not run.`,
+      );
+    const { wasFound } = await callCluster(flags, "timer", { change, name });
+    if (!wasFound) throw new OperatorError("not-found", `there is no ${timer}`);
+    await printResult(
+      flags,
+      { [change]: name },
+      change === "rerun" ? `the ${timer} is pending again` : `deleted the ${timer}`,
+    );
+  };
+}
+
+async function backup([path = ""]: readonly string[], flags: Flags): Promise<void> {
+  let bytes = 0;
+  // The file is created first, so that a wrong path costs the cluster nothing.
+  await createFile(
+    systemFileSystem,
+    path,
+    async (file) => {
+      const download = async (
+        chunks: AsyncIterable<Uint8Array>,
+        sent: { bytes: number },
+      ): Promise<void> => {
+        bytes = 0;
+        await file.truncate(0);
+        for await (const chunk of chunks) {
+          await file.write(chunk, bytes);
+          bytes += chunk.length;
+        }
+        if (bytes !== sent.bytes)
+          throw new OperatorError("unavailable", "the backup arrived incomplete");
+      };
+      await callCluster(flags, "backup", {}, { download });
+      const head = new Uint8Array(ENCRYPTED_HEAD_BYTES);
+      await file.read(head, 0);
+      // Only the node has the key of an encrypted backup, and it has verified its own copy.
+      if (!isEncryptedHead(head)) await (await SnapshotFile.open(path, file)).verify();
+    },
+    systemRandom,
+  );
+  await printResult(flags, { file: path, bytes }, `wrote ${bytes} bytes to ${path}`);
+}
+
+async function restore([path]: readonly string[], flags: Flags): Promise<void> {
+  if ((path === undefined) !== (flags.empty ?? false))
+    throw usageError("restore takes either a file or --empty", "restore");
+  if (path === undefined) {
+    await confirm(
+      flags,
+      (cluster) => `Start ${cluster} with an empty state, and not from a backup?`,
+    );
+    await callCluster(flags, "startEmpty", {});
+    return printResult(flags, { restored: null }, "the cluster has started with an empty state");
+  }
+  const file = await systemFileSystem.open(path, { readOnly: true });
+  try {
+    await confirm(
+      flags,
+      (cluster) => `Restore ${path} into ${cluster}? A cluster accepts one restore.`,
+    );
+    await callCluster(flags, "restore", {}, { upload: () => readChunks(file) });
+  } finally {
+    await file.close();
+  }
+  await printResult(flags, { restored: path }, `restored ${path}`);
+}
+
+/** Asks on the terminal, unless `--yes` is given. Throws if the answer is not yes. */
+async function confirm(flags: Flags, question: (cluster: string) => string): Promise<void> {
+  if (flags.yes) return;
+  if (!process.stdin.isTTY)
+    throw new OperatorError(
+      "unconfirmed",
+      "this cannot be undone; pass --yes to confirm it without a terminal",
+    );
+  const cluster = describeCluster(await callCluster(flags, "status", {}));
+  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  const answer = await new Promise<string>((resolve) => {
+    terminal.once("close", () => resolve(""));
+    terminal.question(`${printable(question(cluster))} [y/N] `, resolve);
+  });
+  terminal.close();
+  if (!/^y(es)?$/i.test(answer.trim()))
+    throw new OperatorError("unconfirmed", "nothing was changed");
+}
+
+function describeCluster({ clusterId, members }: ClusterReport): string {
+  return `the cluster ${clusterId ?? "without an ID"} (${members.map(({ address }) => address).join(", ")})`;
+}
+
+function printResult({ json }: Flags, result: object, text: string): Promise<void> {
+  return printLine(json ? JSON.stringify(result) : text);
+}
+
+function note(text: string): void {
+  process.stderr.write(`${text}\n`);
+}

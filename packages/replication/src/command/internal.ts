@@ -1,0 +1,38 @@
+/**
+ * The `quorate-replicate` command, which `@quorate/raft` and `@quorate/paxos` install.
+ *
+ * @packageDocumentation
+ */
+import { printable, write } from "@quorate/runtime/command-output/internal";
+import { messageOf } from "@quorate/runtime/options/internal";
+import { versionOf } from "@quorate/runtime/version/internal";
+import { helpFor, parseCommandLine } from "./command-line.ts";
+import { EXIT } from "./command.ts";
+import { COMMANDS } from "./commands.ts";
+
+const EXIT_BY_CODE: ReadonlyMap<unknown, number> = new Map([
+  ["not-found", EXIT.negative],
+  ["unavailable", EXIT.unavailable],
+  ["overloaded", EXIT.unavailable],
+  ["stopped", EXIT.unavailable],
+  ["outcome-unknown", EXIT.unknown],
+  ["forbidden", EXIT.forbidden],
+]);
+
+/** Runs the command in `argv`, which has the form of `process.argv`, and sets `process.exitCode`. */
+export async function runCommandLine(argv: readonly string[]): Promise<void> {
+  // The callback of the failed write reports the error.
+  process.stdout.on("error", () => {});
+  try {
+    const { words, command, args, flags } = parseCommandLine(argv.slice(2), COMMANDS, process.env);
+    if (flags.version) await write(`${versionOf(argv[1])}\n`);
+    else if (flags.help || !command) await write(helpFor(words, COMMANDS));
+    else process.exitCode = (await command.run(args, flags)) ?? 0;
+  } catch (error) {
+    const { code, name } = Object(error) as { code?: unknown; name?: unknown };
+    // The reader of the output has all it wants, as with `| head`.
+    if (code === "EPIPE") return;
+    process.stderr.write(`quorate-replicate: ${printable(messageOf(error))}\n`);
+    process.exitCode = (name !== "FileSystemError" && EXIT_BY_CODE.get(code)) || EXIT.rejected;
+  }
+}

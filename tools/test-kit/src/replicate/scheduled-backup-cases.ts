@@ -1,0 +1,277 @@
+import type { Consensus } from "@quorate/replication/member";
+import { openBackup } from "@quorate/replication/replicate";
+import { FileSystemError, seededRandom } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
+import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { expect, test } from "vitest";
+import { A, B, C, createLab, type Node, type Options, PEERS, second, soupOf } from "./lab.ts";
+
+const TO = "/backups";
+const MINUTE = 60_000;
+const INTERVAL_MS = 5_000;
+const SCHEDULED: Options = {
+  state: { soup: 1_000 },
+  backups: { to: TO, intervalMs: INTERVAL_MS, keep: 3 },
+};
+const RESTORING: Options = { ...SCHEDULED, restoreFrom: TO };
+
+/** Returns a new disk on which `TO` is a mount of `shared`. */
+function diskWith(shared: MemoryFileSystem): MemoryFileSystem {
+  const disk = new MemoryFileSystem();
+  for (const name of [
+    "open",
+    "rename",
+    "list",
+    "remove",
+    "makeDirectory",
+    "syncDirectory",
+  ] as const) {
+    const own = disk[name].bind(disk) as (...args: unknown[]) => never;
+    disk[name] = (path: string, ...rest: unknown[]) =>
+      path.startsWith(TO)
+        ? (Reflect.apply(shared[name], shared, [path, ...rest]) as never)
+        : own(path, ...rest);
+  }
+  return disk;
+}
+
+function createBackupLab(consensus: Consensus) {
+  const lab = createLab(consensus);
+  const shared = new MemoryFileSystem();
+  for (const address of PEERS) lab.disks.set(address, diskWith(shared));
+  const names = (): Promise<string[]> => shared.list(TO).catch(() => []);
+  const soupIn = async (name: string): Promise<number> =>
+    (await openBackup<{ state: { soup: number } }>(`${TO}/${name}`, { fileSystem: shared })).state
+      .soup;
+  return {
+    ...lab,
+    shared,
+    names,
+    /** The soup in each backup, oldest first. */
+    soups: async () =>
+      Promise.all((await names()).filter((name) => name.endsWith(".backup")).map(soupIn)),
+    async loseAllDisks(): Promise<void> {
+      for (const address of PEERS) await lab.kill(address);
+      for (const address of PEERS) lab.disks.set(address, diskWith(shared));
+    },
+    /** Unlike `startAll`, it does not wait until the nodes serve. */
+    async launchAll(optionsOf: (address: string) => Options): Promise<Node[]> {
+      const nodes: Node[] = [];
+      for (const address of PEERS) nodes.push(await lab.start(address, optionsOf(address)));
+      return nodes;
+    },
+  };
+}
+
+const problemsOf = (nodes: readonly Node[]): string =>
+  nodes.flatMap((node) => node.explain()).join("\n");
+const sumOf = (nodes: readonly Node[], name: "backups" | "failedBackups"): number =>
+  nodes.reduce((sum, node) => sum + node.metrics()[name], 0);
+
+export function scheduledBackupCases(consensus: Consensus): void {
+  /** A cluster has sold 7 soups and backed that up. Then it has lost all disks. */
+  async function afterLoss() {
+    const lab = createBackupLab(consensus);
+    const [a] = await lab.startAll(SCHEDULED);
+    for (const count of [3, 4]) {
+      await lab.done(a.actions.buy(count));
+      await lab.clock.advance(2 * INTERVAL_MS);
+    }
+    await lab.loseAllDisks();
+    return lab;
+  }
+
+  test("one node writes a backup per interval, retains the newest, and skips an unchanged state", async () => {
+    const { startAll, done, clock, soups, names } = createBackupLab(consensus);
+    const nodes = await startAll(SCHEDULED);
+    await clock.advance(2 * INTERVAL_MS);
+    expect(await names()).toEqual([]);
+    for (let second = 0; second < 30; second++) {
+      await done(nodes[1].actions.buy(1));
+      await clock.advance(1_000);
+    }
+    await clock.advance(2 * INTERVAL_MS);
+    expect(nodes.filter((node) => node.metrics().backups > 0)).toHaveLength(1);
+    expect([5, 6, 7]).toContain(sumOf(nodes, "backups"));
+    expect(await soups()).toEqual([expect.any(Number), expect.any(Number), 970]);
+    const before = await names();
+    await done(nodes[0].actions.buy(5_000).catch(() => {}));
+    await done(nodes[0].transferLeadership());
+    await clock.advance(2 * INTERVAL_MS);
+    await startAll(SCHEDULED);
+    await clock.advance(2 * INTERVAL_MS);
+    expect(await names()).toEqual(before);
+  });
+
+  test("a failed backup shows in explain() and the metrics, deletes nothing, and is retried", async () => {
+    const { startAll, done, clock, soups, shared, warnings } = createBackupLab(consensus);
+    const nodes = await startAll({
+      ...SCHEDULED,
+      backups: { to: TO, intervalMs: INTERVAL_MS, keep: 1 },
+    });
+    await done(nodes[0].actions.buy(1));
+    await clock.advance(2 * INTERVAL_MS);
+    shared.onOperation = ({ operation, path }) => {
+      if (operation === "sync") throw new FileSystemError("io-error", path, "the disk is full");
+    };
+    await done(nodes[0].actions.buy(1));
+    await clock.advance(3 * INTERVAL_MS);
+    expect(problemsOf(nodes)).toBe("the backup to /backups failed: the disk is full");
+    expect(sumOf(nodes, "failedBackups")).toBeGreaterThan(1);
+    expect(warnings("QUORATE_BACKUP_FAILED")).toHaveLength(1);
+    expect(await soups()).toEqual([999]);
+    shared.onOperation = () => {};
+    await clock.advance(2 * INTERVAL_MS);
+    expect([problemsOf(nodes), await soups()]).toEqual(["", [998]]);
+  });
+
+  test("a backup that the disk has corrupted is not published", async () => {
+    const { startAll, done, clock, names, shared } = createBackupLab(consensus);
+    const open = shared.open.bind(shared);
+    shared.open = async (path, options) => {
+      const file = await open(path, options);
+      const write = file.write.bind(file);
+      file.write = (bytes, at) => write(at === 8 ? bytes.toReversed() : bytes, at);
+      return file;
+    };
+    const nodes = await startAll(SCHEDULED);
+    await done(nodes[0].actions.buy(1));
+    await clock.advance(2 * INTERVAL_MS);
+    expect([problemsOf(nodes), await names()]).toEqual([expect.stringContaining("corrupt"), []]);
+  });
+
+  test("a cluster that has started empty displaces no backup, even after calls", async () => {
+    const { startAll, done, clock, soups } = await afterLoss();
+    const nodes = await startAll(SCHEDULED);
+    for (let round = 0; round < 5; round++) {
+      await done(nodes[0].actions.buy(100));
+      await clock.advance(INTERVAL_MS);
+    }
+    expect(await soups()).toEqual([997, 993]);
+    expect(problemsOf(nodes)).toContain("has other data than this cluster");
+  });
+
+  test("with restoreFrom, the first read of a new cluster sees the newest backup, and the backups continue", async () => {
+    const { launchAll, done, clock, soups } = await afterLoss();
+    const nodes = await launchAll(() => RESTORING);
+    expect(await done(Promise.all(nodes.map((node) => node.read(soupOf))))).toEqual([
+      993, 993, 993,
+    ]);
+    await clock.advance(2 * INTERVAL_MS);
+    expect(await soups()).toEqual([997, 993]);
+    await done(nodes[0]!.actions.buy(3));
+    await clock.advance(2 * INTERVAL_MS);
+    expect([problemsOf(nodes), await soups()]).toEqual(["", [997, 993, 990]]);
+  });
+
+  test("restoreFrom has no effect on a cluster that has data, or on a node that joins one", async () => {
+    const { startAll, start, done, kill, disks, shared } = await afterLoss();
+    const restoring = { ...RESTORING, backups: undefined };
+    await done((await startAll(restoring))[0].actions.buy(3));
+    await startAll(restoring);
+    await kill(C);
+    disks.set(C, diskWith(shared));
+    expect(await done((await start(C, restoring)).read(soupOf))).toBe(990);
+  });
+
+  test("restoreFrom can name an older backup, which is migrated", async () => {
+    const { startAll, done, names } = await afterLoss();
+    const [a] = await startAll({ ...second, restoreFrom: `${TO}/${(await names())[0]}` });
+    expect(await done(a.read((state) => state.stock.soup))).toBe(997);
+  });
+
+  test.each(PEERS)(
+    "a new cluster does not start empty if only %s has restoreFrom",
+    async (only) => {
+      const { launchAll, done } = await afterLoss();
+      const nodes = await launchAll((address) => (address === only ? RESTORING : SCHEDULED));
+      expect(await done(nodes[0]!.read(soupOf))).toBe(993);
+    },
+  );
+
+  test.each(["has no backup", "corrupt"])(
+    "a new cluster serves nothing while it reports: %s",
+    async (problem) => {
+      const { launchAll, done, clock, names, shared, warnings } = await afterLoss();
+      const [older] = await names();
+      if (problem === "corrupt") await replaceFile(shared, `${TO}/${(await names())[1]}`, "torn");
+      const restoreFrom = problem === "corrupt" ? TO : `${TO}/mistyped`;
+      const nodes = await launchAll(() => ({ ...SCHEDULED, restoreFrom }));
+      await expect(done(nodes[0]!.actions.buy(1))).rejects.toMatchObject({ code: "unavailable" });
+      await clock.advance(MINUTE);
+      expect(nodes.map((node) => node.health())).toEqual(
+        PEERS.map(() => ({ isAlive: true, isCaughtUp: false })),
+      );
+      expect(problemsOf(nodes)).toContain(problem);
+      expect(warnings("QUORATE_RESTORE_WAITING")).toHaveLength(1);
+      await done(nodes[1]!.restore(`${TO}/${older}`));
+      expect(await done(nodes[2]!.read(soupOf))).toBe(997);
+    },
+  );
+
+  test("an invalid location or schedule is rejected at the start", async () => {
+    const { start } = createBackupLab(consensus);
+    const invalid = [
+      { to: "gs://bucket" },
+      { to: "s3://user:secret@bucket" },
+      { to: TO, keep: 0 },
+      { to: TO, every: 1 },
+      TO,
+    ];
+    for (const backups of invalid) {
+      const error = await start(A, { backups: backups as never }).catch(
+        (thrown: unknown) => thrown,
+      );
+      expect(error).toMatchObject({
+        code: "invalid-option",
+        message: expect.not.stringContaining("secret"),
+      });
+    }
+    await expect(start(B, { restoreFrom: "https://host/x" })).rejects.toMatchObject({
+      code: "invalid-option",
+    });
+  });
+
+  test.each([1, 2, 3, 4])(
+    "through crashes, partitions, clock errors and disk errors, backups stay whole and in order (seed %i)",
+    async (seed) => {
+      const lab = createBackupLab(consensus);
+      const { start, kill, done, clock, soups, shared, names } = lab;
+      const random = seededRandom(`backups ${seed}`);
+      const pick = (count: number): number => Math.floor(random.next() * count);
+      const nodes: Node[] = await lab.startAll(SCHEDULED);
+      await done(nodes[0]!.actions.buy(1));
+      shared.onOperation = ({ operation, path }) => {
+        if (isFaulty && pick(25) === 0)
+          throw new FileSystemError("io-error", path, `${operation} failed`);
+      };
+      let isFaulty = false;
+      let newest = Infinity;
+      for (let step = 0; step < 40; step++) {
+        isFaulty = true;
+        const at = pick(3);
+        const fault = pick(8);
+        if (fault === 0) lab.isolate(PEERS[at]!);
+        else if (fault === 1)
+          await kill(PEERS[at]!).then(async () => (nodes[at] = await start(PEERS[at]!, RESTORING)));
+        else if (fault === 2) lab.skewsMs.set(PEERS[at]!, (pick(3) - 1) * MINUTE);
+        else if (fault < 6) lab.heal();
+        nodes[pick(3)]!.actions.buy(1).catch(() => {});
+        await clock.advance(pick(INTERVAL_MS));
+        isFaulty = false;
+        const all = await soups();
+        expect(all).toEqual(all.toSorted((a, b) => b - a));
+        expect(all.at(-1) ?? Infinity).toBeLessThanOrEqual(newest);
+        newest = all.at(-1) ?? Infinity;
+      }
+      lab.heal();
+      lab.skewsMs.clear();
+      await clock.advance(3 * INTERVAL_MS);
+      const last = await done(nodes[0]!.actions.buy(1));
+      await clock.advance(3 * INTERVAL_MS);
+      expect(await names()).toHaveLength(3);
+      await lab.loseAllDisks();
+      expect(await done((await lab.startAll(RESTORING))[0].read(soupOf))).toBe(last);
+    },
+  );
+}
