@@ -70,7 +70,7 @@ function createLab(replicate = raft.replicate) {
   return {
     scratch,
     start,
-    async startThree(options = {}) {
+    startThree: async (options = {}) => {
       const peers = await Promise.all([0, 1, 2].map(async () => `127.0.0.1:${await freePort()}`));
       const three = await Promise.all(peers.map((listen) => start({ listen, peers, ...options })));
       await Promise.all(three.map((node) => node.ready()));

@@ -11,6 +11,7 @@ import { editCases, newVersionCases } from "./edit-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
 import { membershipCases } from "./membership-cases.ts";
 import { propertyCases } from "./property-cases.ts";
+import { rehearsalCases } from "./rehearsal-cases.ts";
 import { restartCases } from "./restart-cases.ts";
 import { roundCases } from "./round-cases.ts";
 import { scheduledBackupCases } from "./scheduled-backup-cases.ts";
@@ -79,6 +80,9 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("test time", () => {
     inMemoryCases(consensus);
+  });
+  describe("a rehearsed migration", () => {
+    rehearsalCases(consensus);
   });
   describe("lifecycle", () => {
     lifecycleCases(consensus);

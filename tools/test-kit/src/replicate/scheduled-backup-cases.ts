@@ -50,12 +50,12 @@ function createBackupLab(consensus: Consensus) {
     /** The soup in each backup, oldest first. */
     soups: async () =>
       Promise.all((await names()).filter((name) => name.endsWith(".backup")).map(soupIn)),
-    async loseAllDisks(): Promise<void> {
+    loseAllDisks: async (): Promise<void> => {
       for (const address of PEERS) await lab.kill(address);
       for (const address of PEERS) lab.disks.set(address, diskWith(shared));
     },
     /** Unlike `startAll`, it does not wait until the nodes serve. */
-    async launchAll(optionsOf: (address: string) => Options): Promise<Node[]> {
+    launchAll: async (optionsOf: (address: string) => Options): Promise<Node[]> => {
       const nodes: Node[] = [];
       for (const address of PEERS) nodes.push(await lab.start(address, optionsOf(address)));
       return nodes;

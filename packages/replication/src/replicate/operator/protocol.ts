@@ -170,8 +170,8 @@ export async function callOperation<Name extends OperationName>(
     const { result, code, message } = Object(response) as Record<string, unknown>;
     if (typeof result !== "object" || !result)
       throw new OperatorError(String(code), String(message));
-    await download?.(source.rest(), result as ResultOf<Name>);
-    return result as ResultOf<Name>;
+    await download?.(source.rest(), result);
+    return result;
   } finally {
     stream.reset("the call has ended");
   }
