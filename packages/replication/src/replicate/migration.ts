@@ -59,13 +59,8 @@ export async function migrate(
     const kept = declared.filter((name) =>
       [program.state, result].some((one) => Object.hasOwn(one, name)),
     );
-    return {
-      state: result,
-      version: program.version,
-      timers,
-      declared: kept,
-      history: old.history,
-    };
+    const { history } = old;
+    return { history, state: result, version: program.version, timers, declared: kept };
   } catch (cause) {
     const message = `cannot migrate the state from version ${version} to ${program.version}`;
     throw new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause });

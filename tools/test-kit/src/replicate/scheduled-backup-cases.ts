@@ -86,7 +86,7 @@ export function scheduledBackupCases(consensus: Consensus): void {
     const nodes = await startAll(SCHEDULED);
     await clock.advance(2 * INTERVAL_MS);
     expect(await names()).toEqual([]);
-    for (let second = 0; second < 30; second++) {
+    for (let call = 0; call < 30; call++) {
       await done(nodes[1].actions.buy(1));
       await clock.advance(1_000);
     }

@@ -16,7 +16,7 @@ export const MAX_LIMIT = 100_000;
 export const MAX_REQUEST_BYTES: number = 128 * 1024;
 const MAX_RESPONSE_BYTES = 128 * 1024 * 1024;
 
-type Nothing = Record<never, never>;
+type Nothing = Record<string, never>;
 
 /** The arguments and the result of each operation. */
 export interface Operations {
@@ -110,7 +110,7 @@ const RULES: { [Name in OperationName]: OptionRules<ArgumentsOf<Name>> } = {
 export function checkRequest(header: unknown): [name: OperationName, args: object] {
   const { name, args } = Object(header) as { name: OperationName; args: object };
   validate.argument("the operation", name, is.oneOf(...Object.keys(RULES)));
-  return [name, validate.options<Nothing>(name, args, RULES[name])];
+  return [name, validate.options<object>(name, args, RULES[name])];
 }
 
 /** A failure of an operation. Its code is that of the node's error, `forbidden` or `not-found`. */
@@ -170,8 +170,8 @@ export async function callOperation<Name extends OperationName>(
     const { result, code, message } = Object(response) as Record<string, unknown>;
     if (typeof result !== "object" || !result)
       throw new OperatorError(String(code), String(message));
-    await download?.(source.rest(), result);
-    return result;
+    await download?.(source.rest(), result as ResultOf<Name>);
+    return result as ResultOf<Name>;
   } finally {
     stream.reset("the call has ended");
   }
