@@ -20,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # For the commits in .ci/passed.tsv, and to build earlier releases.
+          fetch-depth: 0 # For the merge base, and to build earlier releases.
       - run: git config --global --add safe.directory '*'
       - uses: actions/setup-node@v6
         with:

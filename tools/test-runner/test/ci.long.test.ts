@@ -8,21 +8,6 @@ import { beforeEach, describe, expect, it } from "vitest";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const ABSENT_COMMIT = "0123456789ab";
-const HEADLINE = [
-  "transport",
-  "paxos",
-  "raft",
-  "consistent-hashing",
-  "distributed-lock",
-  "load-balancer",
-  "mapreduce",
-  "stream",
-  "cluster",
-  "wal",
-  "kv",
-  "keeper",
-  "records",
-];
 
 let root: string;
 let commits: number;
@@ -35,13 +20,13 @@ function write(path: string, content = "") {
 const linesOf = (path) => readFileSync(join(root, path), "utf8").split("\n").filter(Boolean);
 const readRecord = () =>
   Object.fromEntries(
-    linesOf(".ci/passed.tsv")
+    linesOf("cache/passed.tsv")
       .slice(1)
       .map((line) => line.split("\t")),
   );
 const writeRecord = (rows) =>
   write(
-    ".ci/passed.tsv",
+    "cache/passed.tsv",
     rows.map(([check, at, seconds = 1]) => `${check}\t${at}\t1\t${seconds}\n`).join(""),
   );
 
@@ -106,43 +91,31 @@ describe(".ci/run", () => {
     return () => rmSync(root, { recursive: true });
   });
 
-  it("the gate has the long tests of the headline packages, and of those that have changed", async () => {
-    const base = commit(...HEADLINE.map((name) => `packages/${name}/test/a.long.test.ts`));
-    writeRecord(await othersPassedAt(base, "mutants:sharding"));
-    const head = commit("packages/sharding/src/a.ts");
-    const { status, commands } = await run([]);
+  it("the gate runs all long tests, whatever the record says", async () => {
+    writeRecord(await othersPassedAt(first));
+    const { status, started } = await run([]);
     expect(status).toBe(0);
-    expect(commands.filter((command) => command.startsWith("test:long packages"))).toEqual(
-      [...HEADLINE, "sharding"].toSorted().map((name) => `test:long packages/${name}/`),
-    );
-    expect(commands).toContain(`sim mutants --minutes 5 sharding zab@${base}`);
-    expect(readRecord()).toMatchObject({
-      test: head,
-      simulation: head,
-      "long:packages/sharding": head,
-      "long:packages/zab": base,
-      "mutants:zab": base,
-    });
+    expect(started.toSorted((a, b) => a.localeCompare(b))).toEqual([
+      "changed-mutants",
+      "e2e",
+      "long:packages/sharding",
+      "long:packages/zab",
+      "simulation",
+      "static",
+      "test",
+    ]);
   });
 
-  it.each(["is missing", "names an absent commit"])(
-    "if the record %s, the gate runs all long tests and limits the planted bugs",
-    async (state) => {
-      if (state !== "is missing") writeRecord(await othersPassedAt(ABSENT_COMMIT));
-      const { status, started, commands } = await run([]);
-      expect(status).toBe(0);
-      expect(started.toSorted((a, b) => a.localeCompare(b))).toEqual([
-        "changed-mutants",
-        "e2e",
-        "long:packages/sharding",
-        "long:packages/zab",
-        "simulation",
-        "static",
-        "test",
-      ]);
-      expect(commands).toContain("sim mutants --minutes 5 sharding zab");
-    },
-  );
+  it("the gate plants the bugs of what has changed since the merge base, or all without one", async () => {
+    const planted = async () => (await run(["changed-mutants"])).commands.join();
+    const since = (at) => `sim mutants --minutes 5 sharding@${at} zab@${at}`;
+    expect(await planted()).toBe("sim mutants --minutes 5 sharding zab");
+    git("update-ref", "refs/remotes/origin/main", commit("a"));
+    expect(await planted()).toBe(since(git("rev-parse", first)));
+    commit("b");
+    commit("c");
+    expect(await planted()).toBe(since(git("rev-parse", "origin/main")));
+  });
 
   it("a check fails with any of its commands and loses its row, and the others run", async () => {
     writeRecord([["simulation", first]]);
@@ -174,8 +147,7 @@ describe(".ci/run", () => {
       ["chaos", ABSENT_COMMIT, 7_200],
       ["test", first],
     ];
-    const merged = ["packages", first]; // This check also has a newer row.
-    writeRecord([...(await othersPassedAt(head, ...old.map(([check]) => check))), ...old, merged]);
+    writeRecord([...(await othersPassedAt(head, ...old.map(([check]) => check))), ...old]);
     expect((await run(["--due", "30"])).started).toEqual([
       "fresh-seeds",
       "chaos",
@@ -192,7 +164,6 @@ describe(".ci/run", () => {
       status: 130,
       started: ["test", "mutants:sharding"],
     });
-    commit(); // only the record
     expect(await run(["--full"])).toMatchObject({
       status: 0,
       started: ["mutants:sharding", "site"],

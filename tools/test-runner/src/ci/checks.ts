@@ -1,27 +1,11 @@
 /** The checks, and which of them a run needs. `PART:SUBJECT` is `part_PART SUBJECT` in `.ci/run`. */
 import { basename } from "node:path";
-import { filesMatching, isUnchangedSince } from "./checkout.ts";
+import { baseOfChange, filesMatching, isUnchangedSince } from "./checkout.ts";
 import type { Pass } from "./record.ts";
 
 type Passes = ReadonlyMap<string, Pass>;
 
-const GATE_PARTS = ["static", "test", "e2e", "simulation"];
-/** The packages whose long tests the gate runs even if they have not changed. */
-const LONG_IN_GATE = [
-  "transport",
-  "paxos",
-  "raft",
-  "consistent-hashing",
-  "distributed-lock",
-  "load-balancer",
-  "mapreduce",
-  "stream",
-  "cluster",
-  "wal",
-  "kv",
-  "keeper",
-  "records",
-].map((name) => `long:packages/${name}`);
+const GATE_PARTS = ["static", "test", "e2e", "simulation", "long"];
 const OTHER_PARTS = [
   "packages",
   "site",
@@ -40,7 +24,7 @@ export function allChecks(): readonly string[] {
   const mutants = filesMatching("packages/*/sim/*.mutants.ts");
   const rehearsals = filesMatching("*.rehearsal.test.ts");
   return [
-    ...GATE_PARTS,
+    ...GATE_PARTS.filter((part) => part !== "long"),
     "fresh-seeds",
     ...packages.map((directory) => `long:${directory}`),
     ...mutants.map((file) => `mutants:${basename(file, ".mutants.ts")}`),
@@ -64,27 +48,14 @@ export function checksNamed(name: string): readonly string[] {
   return allChecks().filter((check) => check === name || partOf(check) === name);
 }
 
-function isAlwaysInGate(check: string): boolean {
-  return [...GATE_PARTS, ...LONG_IN_GATE].includes(check) || check.startsWith("long:tools/");
+function isCurrent(pass: Pass | undefined): boolean {
+  return pass?.time !== undefined && isUnchangedSince(pass.commit);
 }
 
-function isCurrent(pass: Pass | undefined, directory?: string): boolean {
-  return pass?.time !== undefined && isUnchangedSince(pass.commit, directory);
-}
-
-/** The gate's long tests: the fixed ones, and those of each package changed since they passed. */
-export function longChecksOfGate(passes: Passes): readonly string[] {
-  return checksNamed("long").filter(
-    (check) => isAlwaysInGate(check) || !isCurrent(passes.get(check), subjectOf(check)),
-  );
-}
-
-/** The gate's arguments for `sim mutants`. A target without a known commit needs all its bugs. */
-export function mutantsOfGate(passes: Passes): readonly string[] {
-  return checksNamed("mutants").map((check) => {
-    const pass = passes.get(check);
-    return subjectOf(check)! + (pass?.time === undefined ? "" : `@${pass.commit}`);
-  });
+/** The gate's arguments for `sim mutants`. Without a base, each target needs all its bugs. */
+export function mutantsOfGate(): readonly string[] {
+  const base = baseOfChange();
+  return checksNamed("mutants").map((check) => subjectOf(check)! + (base ? `@${base}` : ""));
 }
 
 /** The checks that have not passed on the current sources. */
@@ -96,7 +67,7 @@ export function outstandingChecks(passes: Passes): readonly string[] {
 export function dueChecks(passes: Passes): readonly (readonly [string, number])[] {
   const timeOf = (check: string): number => passes.get(check)?.time ?? 0;
   return outstandingChecks(passes)
-    .filter((check) => !isAlwaysInGate(check) && check !== "fresh-seeds")
+    .filter((check) => !GATE_PARTS.includes(partOf(check)) && check !== "fresh-seeds")
     .toSorted((a, b) => timeOf(a) - timeOf(b))
     .map((check) => {
       const guess = subjectOf(check) ? GUESSED_SECONDS.subject : GUESSED_SECONDS.wholePart;

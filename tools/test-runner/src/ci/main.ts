@@ -6,7 +6,6 @@ import {
   allChecks,
   checksNamed,
   dueChecks,
-  longChecksOfGate,
   mutantsOfGate,
   outstandingChecks,
   partOf,
@@ -22,10 +21,8 @@ function run([command, ...args]: readonly string[]): readonly string[] {
       return [JSON.stringify([...new Set(allChecks().map(partOf))])];
     case "named":
       return checksNamed(args[0]!);
-    case "gate-long":
-      return longChecksOfGate(readRecord());
     case "gate-mutants":
-      return mutantsOfGate(readRecord());
+      return mutantsOfGate();
     case "outstanding":
       return outstandingChecks(readRecord());
     case "due":

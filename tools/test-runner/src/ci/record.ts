@@ -1,6 +1,8 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { RECORD_FILE, timeOf } from "./checkout.ts";
+import { timeOf } from "./checkout.ts";
 
+/** The local record of passed checks, which `.ci/run` keeps in its cache directory. */
+const RECORD_FILE = process.env["QUORATE_RECORD"] ?? "";
 const HEADER = "check\tcommit\tcpu_seconds\twall_seconds";
 const ROW = /^(\S+)\t([0-9a-f]{7,})\t(\d+)\t(\d+)$/gm;
 
@@ -13,7 +15,7 @@ export interface Pass {
   readonly time?: number | undefined;
 }
 
-/** Reads the passes by check. Of several rows for a check, as a merge leaves, the newest counts. */
+/** Reads the passes by check. */
 export function readRecord(): Map<string, Pass> {
   const text = existsSync(RECORD_FILE) ? readFileSync(RECORD_FILE, "utf8") : "";
   const times = new Map<string, number | undefined>();
@@ -22,7 +24,7 @@ export function readRecord(): Map<string, Pass> {
     const time = times.get(commit);
     return [check, { commit, time, cpuSeconds: Number(cpu), wallSeconds: Number(wall) }] as const;
   });
-  return new Map(rows.toSorted(([, a], [, b]) => (a.time ?? 0) - (b.time ?? 0)));
+  return new Map(rows);
 }
 
 /** Replaces the record atomically with the passes of `checks`. */
