@@ -21,7 +21,9 @@ const GENERAL_GUIDES: readonly Guide[] = [
   { text: "Raft, Paxos or Zab?", link: "/raft-or-paxos" },
   { text: "Test your own system", link: "/test-your-own-system" },
   { text: "Performance", link: "/performance" },
+  { text: "Unknown outcomes", link: "/unknown-outcomes" },
   { text: "Troubleshooting", link: "/troubleshooting" },
+  { text: "Warning codes", link: "/warnings" },
 ];
 const SERVICE_GUIDES = guidesOf("cluster");
 

@@ -1,3 +1,11 @@
+/**
+ * `pnpm test:drills package-tests/test/migration.drill` migrates 200,000 rooms on three nodes
+ * while a client makes 100 calls per second. It prints the bytes written to the log, the longest
+ * wait of a call, the longest block of the event loop and the peak memory, each for the worst
+ * node.
+ *
+ * `QUORATE_ROOMS` sets another number of rooms.
+ */
 import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

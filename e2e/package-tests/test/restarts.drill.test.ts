@@ -1,3 +1,11 @@
+/**
+ * `pnpm test:drills restarts.drill -t ROW` deploys each row's documented program ten times under
+ * load, in both orders, and prints its longest pause. Leases, claims and election timeouts last
+ * five minutes, so waiting for one fails the row.
+ *
+ * To measure instead, set `QUORATE_DEFAULT_LIMITS=1`. `QUORATE_RESTARTS` changes the number of
+ * restarts.
+ */
 import { noPostgres } from "@quorate/servers";
 import { afterAll, describe, expect, it } from "vitest";
 import { Deployment } from "./restarts/deployment.ts";

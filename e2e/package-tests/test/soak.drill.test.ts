@@ -1,3 +1,11 @@
+/**
+ * `pnpm test:drills soak` creates and removes clients, keys, groups and files while the live state
+ * stays constant. It prints each scenario's heap, buffers, handles, listeners, files and stored
+ * bytes at N and 3N cycles, and fails if one grows beyond its slack. A planted leak must show in
+ * every column.
+ *
+ * To add a scenario, export it from `programs/soak` and give it a row.
+ */
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -51,13 +51,13 @@ const REFUSED = {
 export const ROWS: readonly Row[] = [
   {
     name: "transport",
-    page: "reference/transport.md",
+    page: "reference/transport-shutdown.md",
     program: "transport.mjs",
     loads: ["transport-load.mjs"],
   },
   {
     name: "replicate() node",
-    page: "reference/replication-replicate.md",
+    page: "reference/replication-production.md",
     program: "replicate-node.mjs",
     ...CLUSTER,
   },
@@ -69,19 +69,24 @@ export const ROWS: readonly Row[] = [
   },
   {
     name: "Raft log",
-    page: "reference/raft.md",
+    page: "reference/raft-operate.md",
     program: "log.mjs",
     environment: () => ({ ALGORITHM: "raft" }),
     ...CLUSTER,
   },
   {
     name: "Paxos log",
-    page: "reference/raft.md",
+    page: "reference/raft-operate.md",
     program: "log.mjs",
     environment: () => ({ ALGORITHM: "paxos" }),
     ...CLUSTER,
   },
-  { name: "register", page: "reference/paxos-register.md", program: "register.mjs", ...CLUSTER },
+  {
+    name: "register",
+    page: "reference/paxos-register-operate.md",
+    program: "register.mjs",
+    ...CLUSTER,
+  },
   {
     name: "kv node",
     page: "reference/kv.md",
@@ -97,7 +102,7 @@ export const ROWS: readonly Row[] = [
   },
   {
     name: "locks",
-    page: "reference/distributed-lock.md",
+    page: "reference/distributed-lock-shutdown.md",
     program: "locks.mjs",
     ...POSTGRES,
     exception: {
@@ -108,14 +113,14 @@ export const ROWS: readonly Row[] = [
   },
   {
     name: "election",
-    page: "reference/distributed-lock.md",
+    page: "reference/distributed-lock-election.md",
     program: "election.mjs",
     members: 2,
     ...POSTGRES,
   },
   {
     name: "election in a loop",
-    page: "reference/distributed-lock.md",
+    page: "reference/distributed-lock-election.md",
     program: "election-loop.mjs",
     members: 2,
     ...POSTGRES,
@@ -133,7 +138,7 @@ export const ROWS: readonly Row[] = [
   },
   {
     name: "proxy",
-    page: "reference/load-balancer-http.md",
+    page: "reference/load-balancer-http-shutdown.md",
     program: "proxy.mjs",
     servers: ["backend.mjs"],
     loads: ["proxy-load.mjs"],
@@ -170,7 +175,7 @@ export const ROWS: readonly Row[] = [
   },
   {
     name: "stream run on files",
-    page: "reference/stream.md",
+    page: "reference/stream-operations.md",
     program: "stream-files.mjs",
     loads: ["stream-files-load.mjs"],
     overlap: "in-use",
@@ -192,7 +197,7 @@ export const ROWS: readonly Row[] = [
   },
   {
     name: "MapReduce worker",
-    page: "reference/mapreduce-cluster.md",
+    page: "reference/mapreduce-restarts.md",
     program: "mapreduce-worker.mjs",
     loads: ["mapreduce-master.mjs"],
     exception: {
