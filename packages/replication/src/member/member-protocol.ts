@@ -44,10 +44,11 @@ export const OWN_ACTIONS = ["prepare-join", "add-voter", "add-learner", "confirm
  * - `promote`: makes a learner a voter, and never adds a member.
  * - `lead`: makes the address the leader. `step-down`: makes any other voter the leader.
  */
-const ACTIONS = [...OWN_ACTIONS, "remove", "promote", "lead", "step-down"] as const;
+const OPERATOR_ACTIONS = ["remove", "promote", "lead", "step-down"] as const;
+const ACTIONS = [...OWN_ACTIONS, ...OPERATOR_ACTIONS];
 
 export interface ChangeRequest {
-  readonly action: (typeof ACTIONS)[number];
+  readonly action: (typeof OWN_ACTIONS | typeof OPERATOR_ACTIONS)[number];
   readonly address: string;
   /** If set, the leader of any other cluster rejects the request. */
   readonly clusterId: string | undefined;
