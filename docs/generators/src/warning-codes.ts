@@ -5,6 +5,11 @@ export const ENVIRONMENT_VARIABLES: readonly string[] = [
   "QUORATE_ALLOW_UNLOCKED",
   "QUORATE_DFS",
   "QUORATE_QUEUE_NODES",
+  "QUORATE_REPLICATE_CA",
+  "QUORATE_REPLICATE_CERT",
+  "QUORATE_REPLICATE_CLUSTER_NAME",
+  "QUORATE_REPLICATE_KEY",
+  "QUORATE_REPLICATE_NODES",
   "QUORATE_S3_ADDRESSING",
   "QUORATE_SUPERVISED",
   "QUORATE_TOKEN",
@@ -20,7 +25,10 @@ export const WARNINGS: Readonly<Record<string, readonly [meaning: string, remedy
     "A backup part is corrupt. A restore used other parts, or pruning retained them",
     "Run `verify`, and make a full backup",
   ],
-  BACKUP_FAILED: ["A continuous backup failed, and is retried", "Fix the cause in the message"],
+  BACKUP_FAILED: [
+    "A continuous or scheduled backup failed, and is retried",
+    "Fix the cause in the message",
+  ],
   BACKUP_HISTORY: [
     "Several histories in the archive have the requested revision, and the newest is used",
     "To use an earlier one, set `history`",
@@ -297,6 +305,10 @@ export const WARNINGS: Readonly<Record<string, readonly [meaning: string, remedy
     "Check the registry's store, or delete the invalid key that the message names",
   ],
   REQUEST_FAILED: ["A handler of a cluster's service threw. Logger only", "Fix the cause in `err`"],
+  RESTORE_WAITING: [
+    "A new cluster cannot restore from `restoreFrom`, and serves nothing",
+    "Fix the cause in the message, or [start it empty](reference/replication-backups.md#restore-at-the-start)",
+  ],
   RESULT_NOT_BYTES: [
     "A state machine returned a result that is not a `Uint8Array`, which only the leader's own callers receive",
     "Encode the result",

@@ -15,6 +15,7 @@ const GUIDE = readFileSync(join(ROOT, "docs/deploy.md"), "utf8");
 const [PROGRAM, KUBERNETES, COMPOSE, ALERTS] = [...GUIDE.matchAll(/```.+\n([^]*?)```/g)].map(
   ([, text]) => text,
 );
+const COMMAND = join(ROOT, "packages/raft/bin/quorate-replicate.js");
 const WAIT = { timeout: 60_000, interval: 100 };
 
 /** Inside this package, so that the program's imports resolve. */
@@ -143,14 +144,11 @@ class Pods {
     }
   }
 
-  async admin(name, path) {
-    const code = `fetch("http://127.0.0.1:8081${path}", { method: "POST" }).then(async (r) => console.log(r.status, await r.text()))`;
-    let output = "";
-    await once(
-      this.running.get(name).host.run("-e", [code], {}, (text) => (output += text)),
-      "close",
-    );
-    return output;
+  /** Runs `quorate-replicate` in a pod, and resolves to its exit code. */
+  async operate(name, ...args) {
+    const { host } = this.running.get(name);
+    const command = host.run(COMMAND, ["--nodes", "127.0.0.1:7000", ...args], {}, () => {});
+    return (await once(command, "close"))[0];
   }
 
   async metric(name, metric) {
@@ -219,11 +217,11 @@ it.for(["raft", "paxos"])(
     await expect.poll(() => pods.metric(leader, "quorate_node_voters"), WAIT).toBe(5);
     const backup = join(pods.directory, "orders.backup");
     const beforeBackup = [...placed];
-    expect(await pods.admin("orders-4", `/backup?${backup}`)).toMatch(/^200/);
+    expect(await pods.operate("orders-4", "backup", backup)).toBe(0);
 
     for (const name of ["orders-4", "orders-3"]) {
       await pods.drain(name);
-      expect(await pods.admin("orders-0", `/remove?${name}:7000`)).toMatch(/^200/);
+      expect(await pods.operate("orders-0", "members", "remove", `${name}:7000`, "--yes")).toBe(0);
       expect(await pods.stop(name)).toBe(1);
     }
     await expect.poll(() => pods.metric(leader, "quorate_node_voters"), WAIT).toBe(3);
@@ -231,10 +229,10 @@ it.for(["raft", "paxos"])(
     await Promise.all(clients);
     expect(failures).toEqual([]);
     for (const name of first) expect(await missingOn(name, placed)).toEqual([]);
-    expect(await pods.admin("orders-0", `/restore?${backup}`)).toMatch(/^503/);
+    expect(await pods.operate("orders-0", "restore", backup, "--yes")).toBe(2);
 
     await pods.start("copy-0", "copy-1", "copy-2");
-    expect(await pods.admin("copy-1", `/restore?${backup}`)).toMatch(/^200/);
+    expect(await pods.operate("copy-1", "restore", backup, "--yes")).toBe(0);
     expect(beforeBackup).not.toEqual([]);
     expect(await missingOn("copy-2", beforeBackup)).toEqual([]);
   },

@@ -47,7 +47,7 @@ export async function reportCluster(
         };
       const isMember = report.clusterId === (view.clusterId ?? report.clusterId);
       const lag = leader && isMember ? Math.max(0, view.commitIndex - report.appliedIndex) : null;
-      const state = isMember && report.isReady && report.isCaughtUp ? "ready" : "not ready";
+      const state = isMember ? stateOf(report) : "not ready";
       return {
         address: member,
         role,
@@ -60,10 +60,17 @@ export async function reportCluster(
   return {
     clusterId: view.clusterId ?? null,
     leader: leader ?? null,
+    term: view.term,
     isHealthy:
       !!leader &&
       members.every(({ state, problems }) => state === "ready" && problems.length === 0),
     stateVersion: view.version,
     members,
   };
+}
+
+function stateOf({ isCaughtUp, isReady, version, codeVersion }: NodeReport): MemberReport["state"] {
+  if (!isCaughtUp) return "not ready";
+  if (isReady) return "ready";
+  return version === codeVersion ? "not ready" : "upgrading";
 }

@@ -53,6 +53,8 @@ export interface NodeReport extends ReplicatedStatus {
 export interface ClusterReport {
   readonly clusterId: string | null;
   readonly leader: string | null;
+  /** Increases with each election. */
+  readonly term: number;
   /** Whether there is a leader, and every member is caught up and reports no problem. */
   readonly isHealthy: boolean;
   readonly stateVersion: number;
@@ -62,7 +64,8 @@ export interface ClusterReport {
 export interface MemberReport {
   readonly address: string;
   readonly role: "leader" | "voter" | "learner";
-  readonly state: "ready" | "not ready" | "down";
+  /** `upgrading`: it cannot serve until the rollout of a new `version` continues. */
+  readonly state: "ready" | "upgrading" | "not ready" | "down";
   /** The `version` option of the member's code. */
   readonly version: number | null;
   /** Committed entries that the member has not applied or, if it is down, not stored. */
