@@ -56,6 +56,13 @@ describe("a log", () => {
     expect(lines.join("")).not.toContain(secret);
   });
 
+  it("redacts secrets at any depth and in any letter case, and nothing else", () => {
+    const calls = [{ request: { headers: { Authorization: "hunter2", accept: '"token":' } } }];
+    const [line] = logged((log) => log.warn("retrying", { calls, id: 2n ** 64n + 1n }));
+    expect(line).toContain('"headers":{"Authorization":"[secret]","accept":"\\"token\\":"}');
+    expect(line).toContain('"id":18446744073709551617,');
+  });
+
   it("includes the cause of an error", () => {
     const error = new Error("no leader", { cause: new Error("the disk is full") });
     const [line] = logged((log) => log.error("it ended", { error }));

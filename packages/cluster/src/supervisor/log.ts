@@ -1,5 +1,5 @@
 import { pino } from "pino";
-import { CENSOR, redactError, SECRETS } from "./redaction.ts";
+import { redactError, redactJson } from "./redaction.ts";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
@@ -30,13 +30,12 @@ export function createLog({ level = "info", fields, write }: LogOptions = {}): L
       base: fields ?? null,
       timestamp: () => `,"time":"${new Date().toISOString()}"`,
       formatters: { level: (label) => ({ level: label }) },
-      redact: { paths: SECRETS.flatMap((name) => [name, `*.${name}`]), censor: CENSOR },
       serializers: {
         error: (error: Error) =>
           pino.stdSerializers.errWithCause(error instanceof Error ? redactError(error) : error),
       },
     },
-    { write: (line) => print(line.replaceAll(CONTROLS, escaped)) },
+    { write: (line) => print(`${redactJson(line.trimEnd()).replaceAll(CONTROLS, escaped)}\n`) },
   );
   const method =
     (name: LogLevel) =>

@@ -1,5 +1,5 @@
 /** The names of the fields that are never logged. */
-export const SECRETS: readonly string[] = [
+const SECRETS: readonly string[] = [
   "authorization",
   "cookie",
   "key",
@@ -7,7 +7,20 @@ export const SECRETS: readonly string[] = [
   "secret",
   "token",
 ];
-export const CENSOR = "[secret]";
+const CENSOR = "[secret]";
+const SECRET_FIELD = new RegExp(`"(${SECRETS.join("|")})":`, "i");
+
+/** Replaces the values of secret fields in a JSON text, at any depth and in any letter case. */
+export function redactJson(json: string): string {
+  if (!SECRET_FIELD.test(json)) return json;
+  return JSON.stringify(
+    JSON.parse(json, (name: string, value: unknown, context?: { readonly source?: string }) => {
+      if (SECRETS.includes(name.toLowerCase())) return CENSOR;
+      // A logged bigint must keep its digits.
+      return typeof value === "number" ? JSON.rawJSON(context!.source!) : value;
+    }),
+  );
+}
 
 /**
  * Copies an application's error without its secrets. Of nested objects, only errors
