@@ -1,3 +1,4 @@
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { describeValue, is, isProgrammingError } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { mergeSets, type StoredSet } from "./core/stored-set.ts";
@@ -135,7 +136,7 @@ export class LeaderlessSets<T> {
         last = retried;
       } catch (error) {
         if (error instanceof UnavailableError) break;
-        throw error;
+        throw markMaybeApplied(error);
       }
     }
     return last;

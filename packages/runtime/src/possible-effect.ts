@@ -14,7 +14,7 @@ interface CodedError {
  * Whether a write may have taken effect, or may still. Pass the error that it threw or the outcome
  * that it returned, from any Quorate package.
  *
- * `false` is a guarantee that this call changed nothing and never will, so a retry cannot apply it
+ * `false` is a guarantee that this write has not taken effect and never will, so a retry cannot apply it
  * twice. Anything without that guarantee gives `true`: a timeout, a call that may have been applied
  * in part, a successful outcome, and an error that Quorate does not know.
  */

@@ -1,4 +1,5 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import {
   type BucketOptions,
   download,
@@ -65,5 +66,6 @@ export function bucketObjects(
 function rethrow(error: unknown): never {
   if (!(error instanceof S3Error)) throw error;
   const { code, message, cause } = error;
-  throw new KvError(code, message, cause === undefined ? {} : { cause });
+  const converted = new KvError(code, message, cause === undefined ? {} : { cause });
+  throw error.mayHaveBeenApplied ? markMaybeApplied(converted) : converted;
 }

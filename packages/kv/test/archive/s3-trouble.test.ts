@@ -171,7 +171,7 @@ describe("a multipart upload", () => {
       "<Part><ETag>&quot;part&quot;</ETag><PartNumber>2</PartNumber></Part></CompleteMultipartUpload>",
     );
     const failing = put(inParts([fails(200, "InternalError")]));
-    await expect(failing).rejects.toMatchObject({ code: "unavailable" });
+    await expect(failing).rejects.toMatchObject({ code: "unavailable", mayHaveBeenApplied: true });
     await expect(failing).rejects.toThrow("InternalError: Its words");
     expect(server.lines.at(-1)).toBe(ABORT);
   });
