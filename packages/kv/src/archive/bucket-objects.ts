@@ -1,4 +1,5 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import {
   type BucketOptions,
   download,
@@ -8,10 +9,10 @@ import {
   type LoadSdk,
   S3Bucket,
   S3Error,
+  upload,
 } from "@quorate/runtime/s3/internal";
 import { KvError } from "../kv-error.ts";
 import type { ObjectStore } from "./object-store.ts";
-import { upload } from "./s3-upload.ts";
 
 export const loadSdk: LoadSdk = async () => {
   // Bundlers accept a missing optional dependency only inside `try`.
@@ -65,5 +66,6 @@ export function bucketObjects(
 function rethrow(error: unknown): never {
   if (!(error instanceof S3Error)) throw error;
   const { code, message, cause } = error;
-  throw new KvError(code, message, cause === undefined ? {} : { cause });
+  const converted = new KvError(code, message, cause === undefined ? {} : { cause });
+  throw error.mayHaveBeenApplied ? markMaybeApplied(converted) : converted;
 }

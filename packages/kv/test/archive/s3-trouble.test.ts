@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { inspect } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { objectsAt, s3Objects } from "../../src/archive/index.ts";
-import { MIN_PART_BYTES, nextPartBytes } from "../../src/archive/s3-upload.ts";
+import { MIN_PART_BYTES, nextPartBytes } from "@quorate/runtime/s3/internal";
 import { patterned, text, textOf } from "./object-store-contract.ts";
 import {
   type Responder,
@@ -171,7 +171,7 @@ describe("a multipart upload", () => {
       "<Part><ETag>&quot;part&quot;</ETag><PartNumber>2</PartNumber></Part></CompleteMultipartUpload>",
     );
     const failing = put(inParts([fails(200, "InternalError")]));
-    await expect(failing).rejects.toMatchObject({ code: "unavailable" });
+    await expect(failing).rejects.toMatchObject({ code: "unavailable", mayHaveBeenApplied: true });
     await expect(failing).rejects.toThrow("InternalError: Its words");
     expect(server.lines.at(-1)).toBe(ABORT);
   });
