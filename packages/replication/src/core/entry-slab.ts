@@ -13,8 +13,7 @@ const MAX_SHARED_BYTES = MAX_SLAB_BYTES / 4;
  * Memory is never reused, because messages and writes in flight may refer to it.
  */
 export class EntrySlab {
-  /** The buffer of the most recent call. */
-  bytes: Uint8Array = NO_PAYLOAD;
+  #written: Uint8Array = NO_PAYLOAD;
   #slab: Uint8Array = NO_PAYLOAD;
   #used = 0;
 
@@ -22,21 +21,28 @@ export class EntrySlab {
   write(term: number, kind: EntryKind, body?: Uint8Array, head?: Uint8Array): number {
     const length = recordBytesOf(body, head);
     const at = this.#reserve(LENGTH_BYTES + length);
-    setUint32(this.bytes, at, length);
-    writeRecord(this.bytes, at + LENGTH_BYTES, term, kind, body, head);
+    setUint32(this.#written, at, length);
+    writeRecord(this.#written, at + LENGTH_BYTES, term, kind, body, head);
     return at + LENGTH_BYTES;
   }
 
   /** Copies the bytes of a run, and returns their offset. */
   copy(run: Uint8Array): number {
     const at = this.#reserve(run.length);
-    this.bytes.set(run, at);
+    this.#written.set(run, at);
     return at;
+  }
+
+  /** Returns the buffer of the last `write` or `copy`, once. A large one is not retained here. */
+  takeBuffer(): Uint8Array {
+    const buffer = this.#written;
+    this.#written = NO_PAYLOAD;
+    return buffer;
   }
 
   #reserve(length: number): number {
     if (length > MAX_SHARED_BYTES) {
-      this.bytes = new Uint8Array(length);
+      this.#written = new Uint8Array(length);
       return 0;
     }
     if (this.#used + length > this.#slab.length) {
@@ -44,7 +50,7 @@ export class EntrySlab {
       this.#slab = new Uint8Array(Math.min(size, MAX_SLAB_BYTES));
       this.#used = 0;
     }
-    this.bytes = this.#slab;
+    this.#written = this.#slab;
     this.#used += length;
     return this.#used - length;
   }

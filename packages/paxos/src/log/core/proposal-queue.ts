@@ -47,7 +47,7 @@ export class ProposalQueue {
     dropAfterMs: number,
   ): void {
     const start = this.#slab.write(term, kind, body, head);
-    const { bytes } = this.#slab;
+    const bytes = this.#slab.takeBuffer();
     const end = start + recordBytesOf(body, head);
     this.#queued.push({ term, bytes, start, end, queuedAtMs: this.#nowMs, dropAfterMs });
   }
@@ -65,7 +65,7 @@ export class ProposalQueue {
         taken.add(bytes, start, end);
       } else {
         const noop = this.#slab.write(term, "noop");
-        taken.add(this.#slab.bytes, noop, noop + NOOP_BYTES);
+        taken.add(this.#slab.takeBuffer(), noop, noop + NOOP_BYTES);
         onDropped(end - start - NOOP_BYTES);
       }
     }
