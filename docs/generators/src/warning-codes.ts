@@ -49,7 +49,7 @@ export const WARNINGS: Readonly<Record<string, readonly [meaning: string, remedy
   BEFORE_EXIT: ["A cluster's `beforeExit` hook threw or timed out", "Fix or shorten the hook"],
   CERTIFICATE_EXPIRY: [
     "A TLS certificate expires soon, or has expired",
-    "Renew it, then call `reloadTls` or restart",
+    "[Renew it](reference/transport-tls.md#renewing-certificates), then call `reloadTls` or restart",
   ],
   CERTIFICATE_RELOAD: [
     "Peers will probably reject the reloaded certificate",
@@ -125,7 +125,7 @@ export const WARNINGS: Readonly<Record<string, readonly [meaning: string, remedy
   ],
   KAFKA_DELETE: [
     "Processed records of a repartition topic cannot be deleted, so it grows",
-    "Grant the permission to delete records",
+    "Grant the [permission to delete records](reference/stream-kafka-machines.md#repartitioning)",
   ],
   KAFKA_FAILED: [
     "`runOnKafka` has stopped",
@@ -240,7 +240,7 @@ export const WARNINGS: Readonly<Record<string, readonly [meaning: string, remedy
   ],
   NOT_REPAIRED: [
     "A cluster's supervisor cannot repair a node",
-    "Start the nodes that the message names, or restore a backup",
+    "Start the nodes that the message names, or [restore a backup](reference/cluster-backups.md)",
   ],
   OUTBOX_NONCE: [
     "The outbox's table has no `nonce` column, so a restored database can repeat an idempotency key",
@@ -315,7 +315,7 @@ export const WARNINGS: Readonly<Record<string, readonly [meaning: string, remedy
   ],
   RETURNED_COLLECTION: [
     "An action returns a whole Map or Set of the state, which each call copies",
-    "Write the action with braces and without `return`",
+    "[Write the action with braces](reference/replication-actions.md#return-only-what-the-caller-needs) and without `return`",
   ],
   ROUTE_ROLE: [
     "A route of yours resembles an admin route, but does not need the role `admin`",
@@ -359,7 +359,7 @@ export const WARNINGS: Readonly<Record<string, readonly [meaning: string, remedy
   ],
   STORE_NOT_ADDED: [
     "A new store cannot start, because it would need the votes of former nodes",
-    "Remove the store, or restore a backup into a new cluster and add it there",
+    "Remove the store, or [add it to a restored cluster](reference/cluster-stores.md#add-a-store)",
   ],
   STREAM_CALLBACK: ["A callback of a run rejected after the run had ended", "Fix the callback"],
   STREAM_CHECKPOINT: [
@@ -376,7 +376,7 @@ export const WARNINGS: Readonly<Record<string, readonly [meaning: string, remedy
   ],
   STREAM_MISSED_CHANGES: [
     "PostgreSQL changed rows without sending them. Either `afterLoss` allows that, or a column was added with a default",
-    "If the output needs the new values, update every row or start over",
+    "If the output needs the new values, [update every row or start over](reference/stream-postgres-schema-changes.md)",
   ],
   STREAM_MISSING_COLUMN: [
     "PostgreSQL before version 18 does not send a generated column",

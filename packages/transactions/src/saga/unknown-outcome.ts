@@ -9,7 +9,8 @@ const CODE = new RegExp(
     "PROTOCOL_(CONNECTION_LOST|SEQUENCE_TIMEOUT)|08(00.|S01)|57P0[1-3]|P10(01|02|08|17)|timeout)$",
 );
 /** Applications use these words too, so they count only in Quorate's errors. */
-const QUORATE_CODE = /^(unknown|unavailable|unreachable|connection-lost|stream-reset|stopped)$/;
+const QUORATE_CODE =
+  /^((outcome-)?unknown|unavailable|unreachable|connection-lost|stream-reset|protocol-violation|stopped)$/;
 const NAME = /(Abort|Connection|Network|Timeout)Error$/;
 /** The errors of `fetch` and `pg` that have no code. */
 const MESSAGE = /^(fetch failed$|terminated$|Connection terminated|Query read timeout$)/;
