@@ -131,8 +131,8 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a retry within one batch is answered before its first attempt is applied",
-      file: `${REPLICATION}/sessioned-state-machine.ts`,
-      original: "if (this.#sessions.isPending(session)) this.#flush();",
+      file: `${REPLICATION}/session-table.ts`,
+      original: 'if (result === PENDING) return { kind: "pending" };',
       planted: "",
     },
     {

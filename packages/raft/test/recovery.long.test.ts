@@ -34,7 +34,7 @@ const COMMANDS = ["a", "b", "c"].map((text) => createEntry(2, "command", bytes(t
 async function survive(storage: WalStorage): Promise<void> {
   await storage.load();
   const hardState = { term: 2, votedFor: "n2" };
-  const entries = { firstIndex: 1, entries: COMMANDS, resetTo: undefined };
+  const entries = { firstIndex: 1, entries: Entries.of(COMMANDS), resetTo: undefined };
   await storage.persist(new Write({ sequence: 1, hardState, ...entries }));
   await storage.close();
 }

@@ -42,7 +42,7 @@ function change(log: SharedLog, group: string, plain: PlainLog, random: Random):
     }
     case "reset": {
       const index = lastIndex + integerBetween(random, 0, 9);
-      Object.assign(plain, { firstIndex: index + 1, entries: Entries.NONE });
+      Object.assign(plain, { firstIndex: index + 1, entries: [] });
       return log.append(group, { ...NOTHING, resetTo: { index, term: plain.term } });
     }
     case "drop": {

@@ -34,9 +34,13 @@ const READ_RULES: OptionRules<ReadOptions> = {
   consistency: is.oneOf("linearizable", "stale"),
 };
 
+/** The default of a call's options, which needs neither an allocation nor a check. */
+export const NO_OPTIONS: ProposeOptions = Object.freeze({});
+
 /** @throws {ReplicationError} `invalid-option`. */
 export function checkPropose(command: Uint8Array, options: ProposeOptions): void {
   validate.argument("command", command, COMMAND);
+  if (options === NO_OPTIONS) return;
   checkOptions("propose", options, PROPOSE_RULES);
   if (options.session !== undefined) requireSession(options.session);
 }

@@ -4,7 +4,7 @@ import { ByteWriter } from "./core/byte-writer.ts";
 import type { SessionCommand } from "./session.ts";
 import { readLimits, type SessionLimits, writeLimits } from "./session-options.ts";
 
-interface Session {
+export interface Session {
   lastUsedMs: number;
   /** Results of lower sequence numbers have been discarded. */
   discardedBelow: number;
@@ -17,7 +17,9 @@ interface Session {
 
 /** The state of a session's command before it is applied. */
 export type Lookup =
-  | { readonly kind: "new" }
+  | { readonly kind: "new"; readonly session: Session }
+  /** `lookUp` has reported the command as new, and its result is still missing. */
+  | { readonly kind: "pending" }
   | { readonly kind: "applied"; readonly result: Uint8Array }
   | { readonly kind: "expired" };
 
@@ -109,21 +111,18 @@ export class SessionTable {
   lookUp({ sessionId, sequence, answeredBelow }: SessionCommand): Lookup {
     const session = this.#sessions.get(sessionId);
     if (!session) return { kind: "expired" };
+    // `answeredBelow` is at most `sequence`, so `discardBelow` leaves this result.
+    const result = session.results.get(sequence);
+    if (result === PENDING) return { kind: "pending" };
     this.#use(sessionId, session);
     discardBelow(session, answeredBelow);
-    const result = session.results.get(sequence);
     if (result) return { kind: "applied", result };
     if (sequence < session.discardedBelow) return { kind: "expired" };
     session.results.set(sequence, PENDING);
     if (session.results.size > this.#limits.maxResultsPerSession) {
       discardBelow(session, smallest(session.results.keys()) + 1);
     }
-    return { kind: "new" };
-  }
-
-  /** Whether `lookUp` has reported the command as new, and its result is still missing. */
-  isPending({ sessionId, sequence }: SessionCommand): boolean {
-    return this.#sessions.get(sessionId)?.results.get(sequence) === PENDING;
+    return { kind: "new", session };
   }
 
   /** Returns the retained result of an applied command, without changing the table. */
@@ -133,10 +132,9 @@ export class SessionTable {
   }
 
   /** Retains the result of a command that `lookUp` reported as new. */
-  remember({ sessionId, sequence }: SessionCommand, result: Uint8Array): void {
-    const session = this.#sessions.get(sessionId);
+  remember(session: Session, sequence: number, result: Uint8Array): void {
     // A later command in the same batch may already have acknowledged this one.
-    if (session && sequence >= session.discardedBelow) session.results.set(sequence, result);
+    if (sequence >= session.discardedBelow) session.results.set(sequence, result);
   }
 
   /**

@@ -6,11 +6,11 @@ import { createEntry, type Entry, type LogPosition, payloadOf } from "../src/cor
 
 /** Makes the protected methods public. */
 class OpenLog extends BoundedLog {
-  override push = super.push;
-  override set = super.set;
-  override cutAfter = super.cutAfter;
-  override cutUpTo = super.cutUpTo;
-  override inMemory = super.inMemory;
+  override push = super.push.bind(this);
+  override set = super.set.bind(this);
+  override cutAfter = super.cutAfter.bind(this);
+  override cutUpTo = super.cutUpTo.bind(this);
+  override inMemory = super.inMemory.bind(this);
 }
 
 /** The same log, with one array element per position. */

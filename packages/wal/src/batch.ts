@@ -28,7 +28,8 @@ export class Batch {
   /** Disk address of the batch, or -1 until it is written. */
   place = -1;
   #bytes: Uint8Array;
-  #view: DataView;
+  /** Of `#bytes`. Only `add` needs it. */
+  #view: DataView | undefined;
   #length = BATCH_HEADER_BYTES;
   #count = 0;
   #lastCrc = 0;
@@ -40,7 +41,6 @@ export class Batch {
     this.retainFrom = retainFrom;
     this.lastLiveIndex = firstIndex - 1;
     this.#bytes = buffer;
-    this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
   }
 
   /** Size in bytes, including the header. */
@@ -61,6 +61,7 @@ export class Batch {
   add(record: Uint8Array): void {
     const end = this.#length + storedBytes(record.length);
     if (end > this.#bytes.length) this.#grow(end);
+    this.#view ??= new DataView(this.#bytes.buffer, this.#bytes.byteOffset, this.#bytes.length);
     this.#lastCrc = writeRecord(this.#bytes, this.#view, this.#length, record, this.#lastCrc);
     this.#length = end;
     this.#count++;
@@ -103,6 +104,6 @@ export class Batch {
     const larger = new Uint8Array(Math.max(needed, 2 * this.#bytes.length));
     larger.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = larger;
-    this.#view = new DataView(larger.buffer);
+    this.#view = undefined;
   }
 }

@@ -1,3 +1,4 @@
+import { NO_OPTIONS } from "../call-arguments.ts";
 import { Listeners } from "@quorate/runtime/internal";
 import type { Random } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options/internal";
@@ -186,7 +187,7 @@ export class DrivenLog<
     return this.stop();
   }
 
-  propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Outcome> {
+  propose(command: Uint8Array, options: ProposeOptions = NO_OPTIONS): Promise<Outcome> {
     return this.#proposer.propose(command, options);
   }
 

@@ -30,8 +30,15 @@ class Voters {
 
   /** The largest value that a quorum of the voters has reached. */
   reachedByQuorum(valueOf: (id: string) => number): number {
-    const values = this.ids.map(valueOf).sort((a, b) => b - a);
-    return values[this.quorum - 1]!;
+    // A leader calls this for every reply, and `sort` would cost more than the rest of the work.
+    const descending = this.ids.map(valueOf);
+    for (let next = 1; next < descending.length; next++) {
+      const value = descending[next]!;
+      let at = next;
+      for (; at > 0 && descending[at - 1]! < value; at--) descending[at] = descending[at - 1]!;
+      descending[at] = value;
+    }
+    return descending[this.quorum - 1]!;
   }
 }
 
