@@ -238,7 +238,9 @@ test(
         ];
         const startedMs = performance.now();
         const result = await run(process.execPath, args, { cwd, timeoutMs: 300_000 });
-        durations[line] = `${Math.round(performance.now() - startedMs)} ms`;
+        const tookMs = Math.round(performance.now() - startedMs);
+        const { blockMs, blockCpuMs } = await nodes[0].call("takeCosts");
+        rows[line] = { tookMs, blockMs: Math.round(blockMs), blockCpuMs: Math.round(blockCpuMs) };
         expect(result.exitCode, result.report).toBe(exitCode);
         return JSON.parse(result.stdout);
       };
@@ -246,7 +248,9 @@ test(
       await untilHealthy();
       return { peers, nodes, operate, untilHealthy };
     };
-    const durations: Record<string, string> = {};
+    /** The time of each command, and the longest block of its node's event loop. */
+    const rows: Record<string, object> = {};
+    onTestFinished(() => console.table(rows));
 
     const { peers, nodes, operate, untilHealthy } = await startCluster("first", {
       backups: { to: join(cwd, "backups"), intervalMs: 20_000, keep: 2 },
@@ -272,6 +276,10 @@ test(
     await expect.poll(newest, EVENTUALLY).not.toBe(before);
     const report = await client.call("finish");
     const { blockMs, blockCpuMs } = await nodes[0].call("takeCosts");
+    rows["a scheduled backup"] = {
+      blockMs: Math.round(blockMs),
+      blockCpuMs: Math.round(blockCpuMs),
+    };
     expect(await operate("status")).toMatchObject({ term, leader: peers[0] });
     expect(report.failures).toEqual([]);
     await Promise.all([client, ...nodes].map((each) => each.stop()));
@@ -282,11 +290,6 @@ test(
     await second.untilHealthy();
     expect(await second.operate(`get ${last}`)).toMatchObject({ value: `user-${ROOMS - 1}` });
     expect(await second.operate("status")).toMatchObject({ term: initial.term });
-    console.table({
-      ...durations,
-      backup: `${(bytes / 1e6).toFixed(1)} MB`,
-      "longest wait of a call": `${Math.round(report.longestWaitMs)} ms`,
-      "longest block of the leader": `${Math.round(blockMs)} ms, ${Math.round(blockCpuMs)} ms of CPU time`,
-    });
+    console.log(`${bytes} bytes; the longest call took ${Math.round(report.longestWaitMs)} ms`);
   },
 );

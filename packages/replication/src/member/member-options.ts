@@ -67,14 +67,20 @@ export interface MemberOptions<Address extends NetworkAddress = NetworkAddress> 
    * @default none
    */
   readonly join?: Address | readonly Address[] | undefined;
-  /** With `join`, false adds the node as a non-voting replica (a learner). @default true */
+  /**
+   * With `join`, false adds the node as a non-voting replica (a learner). A learner that is restarted
+   * with an explicit `true` becomes a voter. A voter never becomes a learner.
+   *
+   * @default true
+   */
   readonly voting?: boolean | undefined;
   /** With `join`, the time to find the cluster, and again to copy its data. @default 30_000 */
   readonly joinTimeoutMs?: number | undefined;
   /** Nodes and clients connect only if their cluster names match. @default "quorate" */
   readonly clusterName?: string | undefined;
   /**
-   * Credentials for mutual TLS. The certificate must name the host of the advertised address.
+   * Credentials for mutual TLS. The certificate must name the host of the advertised address, and
+   * its subject should have `OU=quorate-member`.
    *
    * @default none
    */

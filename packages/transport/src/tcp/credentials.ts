@@ -11,7 +11,8 @@ export interface TlsOptions {
   /**
    * This node's certificate, followed by any intermediate certificates. The node ID must be its
    * common name or one of its DNS alternative names. If the ID has the form `host:port`, a
-   * certificate for that host is enough. An ID from `createClientId` works with any certificate.
+   * certificate for that host is enough. An ID from `createClientId` works with any certificate,
+   * and is the only kind for one with `OU=quorate-client` or `OU=quorate-operator`.
    */
   readonly cert: string | Uint8Array;
   /** The unencrypted private key of `cert`. */

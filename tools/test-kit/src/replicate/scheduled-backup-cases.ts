@@ -203,11 +203,40 @@ export function scheduledBackupCases(consensus: Consensus): void {
         PEERS.map(() => ({ isAlive: true, isCaughtUp: false })),
       );
       expect(problemsOf(nodes)).toContain(problem);
-      expect(warnings("QUORATE_RESTORE_WAITING")).toHaveLength(1);
+      expect(warnings("QUORATE_RESTORE_WAITING")).toHaveLength(problem === "corrupt" ? 1 : 3);
       await done(nodes[1]!.restore(`${TO}/${older}`));
       expect(await done(nodes[2]!.read(soupOf))).toBe(997);
     },
   );
+
+  test.each(PEERS)(
+    "if each node has its own directory, the newest backup is restored from %s",
+    async (last) => {
+      const { startAll, done, clock, disks, kill } = createBackupLab(consensus);
+      const volumes = new Map(PEERS.map((address) => [address, new MemoryFileSystem()]));
+      for (const [address, volume] of volumes) disks.set(address, diskWith(volume));
+      const [a] = await startAll(SCHEDULED);
+      for (const leader of [A, B, C, A, B, C].slice(0, 4 + PEERS.indexOf(last))) {
+        await done(a.transferLeadership(leader));
+        await done(a.actions.buy(1));
+        await clock.advance(2 * INTERVAL_MS);
+      }
+      const soup = await done(a.read(soupOf));
+      for (const address of PEERS) await kill(address);
+      for (const [address, volume] of volumes) disks.set(address, diskWith(volume));
+      expect(await done((await startAll(RESTORING))[0].read(soupOf))).toBe(soup);
+    },
+  );
+
+  test("a node reports that its leader writes no backups", async () => {
+    const { launchAll, done, clock } = createBackupLab(consensus);
+    const nodes = await launchAll((address) =>
+      address === A ? SCHEDULED : { state: SCHEDULED.state },
+    );
+    await done(nodes[0]!.transferLeadership(B));
+    await clock.advance(INTERVAL_MS);
+    expect(problemsOf(nodes)).toContain(`the leader ${B} does not have the option backups`);
+  });
 
   test("an invalid location or schedule is rejected at the start", async () => {
     const { start } = createBackupLab(consensus);

@@ -13,7 +13,7 @@ import { type BackupStore, UNFINISHED } from "./backup-store.ts";
 /** Where and how often a cluster writes backups. */
 export interface BackupOptions {
   /**
-   * A directory that all nodes share, or `s3://BUCKET/PREFIX`. A bucket needs the package
+   * A directory, or `s3://BUCKET/PREFIX`. A bucket needs the package
    * `@aws-sdk/client-s3`, and is configured by the `AWS_` environment variables. Each cluster needs
    * its own location.
    */
@@ -87,6 +87,12 @@ export class BackupSchedule {
   }
 
   explain(): string[] {
+    const { log, peers } = this.#parts;
+    const { leader } = log.status();
+    if (peers.backupProfiles.some(([member, { writes }]) => member === leader && !writes))
+      return [
+        `no backups are written, because the leader ${leader} does not have the option backups`,
+      ];
     const takenMs = this.#parts.clock.now() - (this.#startedMs ?? Infinity);
     if (takenMs < STALL_MS) return this.#problem === undefined ? [] : [this.#problem];
     return [`the backup to ${this.#to} has not finished after ${Math.round(takenMs / 1_000)} s`];

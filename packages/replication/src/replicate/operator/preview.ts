@@ -17,7 +17,7 @@ export interface Preview {
 /** For each entry of `limit`, the preview may have this many values, and a string this many characters. */
 const PER_ENTRY = { values: 20, characters: 10 };
 /** These bound the time for which a node blocks, whatever the limit. */
-const MAX = { values: 200_000, characters: 4_000_000, depth: 64 };
+const MAX = { values: 100_000, characters: 4_000_000, depth: 64 };
 
 /** An object whose contents are still to be converted into `into`. */
 interface Pending {
