@@ -47,7 +47,19 @@ const mutants: MutantsOfTarget = {
     {
       bug: "truncation without conflict: every append cuts what follows",
       file: `${CORE}/follower.ts`,
-      original: "if (present === entry.term) return;",
+      original: "if (present === cursor.term) continue;",
+      planted: "",
+    },
+    {
+      bug: "a follower appends the entries of a run that it already has",
+      file: `${CORE}/follower.ts`,
+      original: "entries.slice(index - first)",
+      planted: "entries",
+    },
+    {
+      bug: "a truncation leaves the removed entries in their span",
+      file: "packages/replication/src/core/bounded-log.ts",
+      original: "offsets.length = index - firstIndex + 1;",
       planted: "",
     },
     {
