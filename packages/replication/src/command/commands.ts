@@ -96,11 +96,21 @@ async function status(_: readonly string[], flags: Flags): Promise<number> {
       lag: lag ?? "?",
     }));
     await printRows(rows, {}, "no members");
-    for (const { address, problems } of members) {
-      for (const problem of problems) await printLine(`${address}: ${problem}`);
-    }
+    for (const line of problemLines(report)) await printLine(line);
   }
   return isHealthy ? 0 : EXIT.negative;
+}
+
+/** Omits what each of the others says about a member that is down. */
+function problemLines({ members }: ClusterReport): string[] {
+  const down = members.filter(({ state }) => state === "down");
+  const isRepetition = (problem: string): boolean =>
+    down.some(({ address }) => problem.startsWith(`${address} `));
+  return members.flatMap(({ address, state, problems }) =>
+    problems
+      .filter((problem) => state === "down" || !isRepetition(problem))
+      .map((problem) => `${address}: ${problem}`),
+  );
 }
 
 async function get([text = ""]: readonly string[], flags: Flags): Promise<void> {

@@ -204,7 +204,7 @@ async function queryReport(
     const reason = timeout.signal.aborted
       ? ` within ${REPORT_TIMEOUT_MS} ms`
       : `: ${messageOf(error)}`;
-    return `${address} did not respond to ${member.address}${reason}`;
+    return `no response to ${member.address}${reason}`;
   } finally {
     timer.cancel();
   }
