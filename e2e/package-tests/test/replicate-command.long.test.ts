@@ -399,6 +399,31 @@ describe("with TLS", () => {
     expect(await on(node, "status")).toMatchObject({ code: 3, stdout: "" });
   });
 
+  test("a member at another host restarts with a certificate that states no role, and is removed", async () => {
+    const { start, scratch } = createLab();
+    const authority = await createAuthority();
+    const first = await start({ tls: await authority.issue("127.0.0.1") });
+    const port = await freePort();
+    const place = {
+      directory: join(scratch, "other"),
+      listen: `127.0.0.1:${port}`,
+      advertise: `localhost:${port}`,
+    };
+    await (
+      await start({
+        ...place,
+        join: first.address,
+        tls: await authority.issueFor("member", "localhost"),
+      })
+    ).stop();
+    const other = await start({ ...place, tls: await authority.issue("localhost") });
+    await other.actions.put("lobby", 1);
+    await other.transferLeadership(other.address);
+    await first.actions.put("kitchen", 1);
+    await first.remove(other.address);
+    await expect.poll(() => other.health().isAlive, EVENTUALLY).toBe(false);
+  });
+
   test("members whose certificates state no role keep working, also beside a new member", async () => {
     const { startThree, start, flagsOf } = createLab();
     const authority = await createAuthority();
