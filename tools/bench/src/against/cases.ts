@@ -1,7 +1,7 @@
 import type { Work } from "../alternating.ts";
 
 /** The default export of a case's program. The runner kills the processes that it starts. */
-export type StartWork = (directory: string, callers: number) => Promise<Work>;
+export type StartWork = (directory: string, callers: number, valueBytes: number) => Promise<Work>;
 
 /** A workload on which two builds can be compared. */
 export interface ComparedCase {
@@ -10,6 +10,8 @@ export interface ComparedCase {
   /** A module in `e2e/benchmarks/src/compared`. */
   readonly program: string;
   readonly callers: number;
+  /** For the programs that write values of any size. */
+  readonly valueBytes?: number;
   /** Operations in one slice. A fixed number gives both builds the same state and snapshots. */
   readonly operations: number;
 }
@@ -28,9 +30,23 @@ const CLIENT_CASES: readonly [
   ["a single query", "client-queries", 1, 100],
 ];
 
+const STORES = [
+  ["kv", "puts", "kv-puts"],
+  ["message-queue", "publishes", "queue-publishes"],
+  ["raft", "a client's values", "client-values"],
+] as const;
+
 export const CASES: readonly ComparedCase[] = [
   { package: "transport", name: "requests", program: "requests", callers: 64, operations: 12_000 },
   { package: "raft", name: "commits", program: "commits", callers: 64, operations: 1_280 },
+  { package: "raft", name: "a single commit", program: "commits", callers: 1, operations: 60 },
+  {
+    package: "raft",
+    name: "1,000 commits in flight",
+    program: "commits",
+    callers: 1_000,
+    operations: 6_000,
+  },
   { package: "raft", name: "replicate() calls", program: "calls", callers: 64, operations: 1_280 },
   ...CLIENT_CASES.map(([name, program, callers, operations]) => ({
     package: "raft",
@@ -39,6 +55,24 @@ export const CASES: readonly ComparedCase[] = [
     callers,
     operations,
   })),
+  ...STORES.flatMap(([name, verb, program]) => [
+    {
+      package: name,
+      name: `${verb} of 256 bytes`,
+      program,
+      callers: 64,
+      valueBytes: 256,
+      operations: 1_280,
+    },
+    {
+      package: name,
+      name: `${verb} of 64 KiB`,
+      program,
+      callers: 8,
+      valueBytes: 65_536,
+      operations: 48,
+    },
+  ]),
   { package: "reference-cluster", name: "orders", program: "orders", callers: 64, operations: 192 },
   {
     package: "distributed-lock",

@@ -18,10 +18,14 @@ export class ProcessSet implements Contender {
   readonly #signal: AbortSignal;
   readonly ready: Promise<void>;
 
-  constructor(build: string, { program, callers }: ComparedCase, interruption: AbortSignal) {
+  constructor(
+    build: string,
+    { program, callers, valueBytes = 0 }: ComparedCase,
+    interruption: AbortSignal,
+  ) {
     this.#signal = AbortSignal.any([interruption, this.#failure.signal]);
     const url = pathToFileURL(`e2e/benchmarks/src/compared/${program}.ts`).href;
-    const args = [url, this.#directory, String(callers)];
+    const args = [url, this.#directory, String(callers), String(valueBytes)];
     this.#child = fork(join(import.meta.dirname, "case-process.ts"), args, {
       detached: true,
       execArgv: ["--import", new URL("use-build.ts", import.meta.url).href],
