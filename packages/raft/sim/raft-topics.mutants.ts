@@ -21,8 +21,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a gap keeps the result of a query that began before it",
       file: `${TOPICS}/subscriptions.ts`,
-      original: "this.#cancelQuery(subscription);\n    this.#waiting.add(subscription);",
-      planted: "if (this.#running.has(subscription)) return;\n    this.#waiting.add(subscription);",
+      original: "subscription.gapIndex = Infinity;",
+      planted: "subscription.gapIndex = Infinity;\n    if (subscription.run) return;",
     },
     {
       bug: "a topic counts as followed after its last subscription has ended",
