@@ -152,7 +152,7 @@ export function scheduledBackupCases(consensus: Consensus): void {
   });
 
   test("with restoreFrom, the first read of a new cluster sees the newest backup, and the backups continue", async () => {
-    const { launchAll, done, clock, soups } = await afterLoss();
+    const { launchAll, done, clock, soups, warn } = await afterLoss();
     const nodes = await launchAll(() => RESTORING);
     expect(await done(Promise.all(nodes.map((node) => node.read(soupOf))))).toEqual([
       993, 993, 993,
@@ -162,6 +162,7 @@ export function scheduledBackupCases(consensus: Consensus): void {
     await done(nodes[0]!.actions.buy(3));
     await clock.advance(2 * INTERVAL_MS);
     expect([problemsOf(nodes), await soups()]).toEqual(["", [997, 993, 990]]);
+    expect(warn).not.toHaveBeenCalled();
   });
 
   test("restoreFrom has no effect on a cluster that has data, or on a node that joins one", async () => {
