@@ -20,7 +20,7 @@ describe("cluster membership changes (§6)", () => {
     const cluster = led();
     cluster.reconfigure("n1", { voters: ["n1", "n4", "n5"] });
     cluster.run(400);
-    const configured = [...cluster.core("n1").server.log.slice(1)].filter(isConfiguration);
+    const configured = Array.from(cluster.core("n1").server.log.slice(1)).filter(isConfiguration);
     expect(
       configured.map(({ record }) => JSON.parse(String.fromCharCode(...record.slice(7)))),
     ).toEqual([

@@ -27,7 +27,7 @@ function entries(term: number, ...texts: string[]): Entry[] {
 async function opened(disk: MemoryFileSystem, node = NODE) {
   const storage = new WalStorage(node, disk);
   const recovered = await storage.load();
-  const log = [...recovered.log.slice(1)].map((entry) => `${entry.term}:${textOf(entry)}`);
+  const log = Array.from(recovered.log.slice(1)).map((entry) => `${entry.term}:${textOf(entry)}`);
   return { storage, ...recovered, log, base: recovered.log.base };
 }
 

@@ -1,6 +1,5 @@
 /** Turns the records of log entries into the commands that a state machine receives. */
 import { Buffer } from "node:buffer";
-import { BufferPool } from "./core/buffer-pool.ts";
 import type { Committed } from "./state-machine.ts";
 
 /** The command at `index`, which is the part of `bytes` from `start` up to `end`. */
@@ -11,10 +10,8 @@ export interface PlacedCommand {
   readonly end: number;
 }
 
-/** In Node.js's shared pool, a retained command would keep the application's buffers alive. */
-const COPIES = new BufferPool();
-/** A larger copy gets a buffer of its own, which need not be zeroed. */
-const MAX_POOLED_BYTES = 1_024;
+const POOL_BYTES = 8 * 1_024;
+let pool: Uint8Array = new Uint8Array(0);
 
 /**
  * Returns the commands as plain `Uint8Array`s, whatever class the log's buffers have on this node.
@@ -41,9 +38,20 @@ export function committedOf(commands: readonly PlacedCommand[], isBorrowed: bool
   return committed;
 }
 
+/**
+ * Small copies share a private pool. In Node.js's shared one, a command that the machine retains
+ * would keep the application's other buffers alive.
+ */
 function copyOf(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
-  const copy = length > MAX_POOLED_BYTES ? Buffer.allocUnsafeSlow(length) : COPIES.allocate(length);
+  let copy: Uint8Array;
+  if (length > POOL_BYTES / 2) {
+    copy = Buffer.allocUnsafeSlow(length);
+  } else {
+    if (length >= pool.length) pool = new Uint8Array(POOL_BYTES);
+    copy = pool.subarray(0, length);
+    pool = pool.subarray(length);
+  }
   copy.set(bytes);
   return copy;
 }

@@ -21,7 +21,7 @@ it("runs behave like the array of their entries", async () => {
     fc.property(groups, fc.nat(16), fc.nat(16), (parts, start, end) => {
       const entries = parts.reduce((all, part) => all.concat(Entries.of(part)), Entries.NONE);
       const array = parts.flat();
-      expect([...entries.slice(start, end)]).toEqual(array.slice(start, end));
+      expect(Array.from(entries.slice(start, end))).toEqual(array.slice(start, end));
       expect(entries.slice(start).length).toBe(array.slice(start).length);
       expect(entries.termAt(start - 1)).toBe(array[start - 1]?.term);
       expect(entries.recordBytes).toBe(array.reduce((sum, { record }) => sum + record.length, 0));

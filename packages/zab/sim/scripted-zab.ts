@@ -15,6 +15,8 @@ export class CoreCluster extends ScriptedCluster<Message, ZabCore, ZabDisk> {
 
   /** A node's log, with each transaction as "epoch:text". */
   historyOf(id: string): string[] {
-    return [...this.core(id).server.log.slice(1)].map((entry) => `${entry.term}:${textOf(entry)}`);
+    return Array.from(this.core(id).server.log.slice(1)).map(
+      (entry) => `${entry.term}:${textOf(entry)}`,
+    );
   }
 }

@@ -92,7 +92,9 @@ it.each([1, 2, 3, 4, 5])(
         const found = await storage.load();
         expect(found).toMatchObject({ acceptedEpoch, currentEpoch, snapshot });
         expect(found.log.last).toEqual(log.last);
-        expect([...found.log.slice(snapshot.index + 1)]).toEqual(log.slice(snapshot.index + 1));
+        expect(Array.from(found.log.slice(snapshot.index + 1))).toEqual(
+          log.slice(snapshot.index + 1),
+        );
       }
       const first = model.snapshot.index + 1;
       if (first > log.lastIndex) continue;
@@ -113,7 +115,9 @@ it("a crash within a write never leaves the new current epoch without its whole 
   for (let lost = 0; lost <= 4; lost++) {
     const { acceptedEpoch, currentEpoch, log } = await loaded(disk);
     states.unshift(
-      `${acceptedEpoch} ${currentEpoch} ${[...log.slice(1)].map(({ term }) => term).join()}`,
+      `${acceptedEpoch} ${currentEpoch} ${Array.from(log.slice(1))
+        .map(({ term }) => term)
+        .join()}`,
     );
     await using wal = await openWal({ directory: "/n1/log" }, { fileSystem: disk });
     await wal.truncateAfter(wal.lastIndex - 1);
@@ -184,7 +188,7 @@ it("recoverZab leaves the old state or the new one after a crash at any step", a
     (fileSystem) => recoverZab({ directory: "/n1", nodeId: "n1" }, { fileSystem }),
     async (disk) => {
       const { log, acceptedEpoch, currentEpoch } = await loaded(disk);
-      expect([...log.slice(1, 2)]).toEqual(entriesOf(2, "a", "b"));
+      expect(Array.from(log.slice(1, 2))).toEqual(entriesOf(2, "a", "b"));
       expect([acceptedEpoch, currentEpoch]).toEqual([log.last.term, log.last.term]);
       return log.configured?.configuration.ids.join() === "n1";
     },

@@ -71,7 +71,7 @@ export class TracedCluster extends CoreCluster {
     this.#record(id, {
       cause: action === "receives" ? this.#arriving! : action === "writes" ? "written" : "other",
       led,
-      proposed: led ? [...log.slice(before.lastIndex + 1)] : [],
+      proposed: led ? Array.from(log.slice(before.lastIndex + 1)) : [],
       beginsWrite: ready.write !== undefined,
       sent: this.sent.slice(this.sent.length - ready.messages.length).map((envelope) => {
         const { message } = envelope;

@@ -271,7 +271,7 @@ export class SharedLog {
     try {
       const record = decodeRecord(await this.#log.readAt(place));
       if (record.kind !== "run") return [];
-      return [...record.entries.slice(first - record.index, last + 1 - record.index)];
+      return Array.from(record.entries.slice(first - record.index, last + 1 - record.index));
     } catch (error) {
       // The cleaner may have moved the record during the read.
       const isDropped = error instanceof WalError && error.code === "out-of-range";

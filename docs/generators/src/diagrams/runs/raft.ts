@@ -136,7 +136,7 @@ function drawLogs({ cores }: Cluster, panel: number, heading: string): string[] 
   const rows = NODES.flatMap((id, row) => {
     const { role, server } = cores[id];
     const y = top + 54 + 37 * row;
-    const cells = [...server.log.slice(1)].map((entry, at) => {
+    const cells = Array.from(server.log.slice(1)).map((entry, at) => {
       const tone = server.log.termAt(at + 1) === 1 ? "blue" : "orange";
       return box(xOf(at + 1), y, 62, commandOf(entry), tone);
     });
@@ -149,7 +149,7 @@ function drawLogs({ cores }: Cluster, panel: number, heading: string): string[] 
 }
 
 function commandsOf({ server }: RaftCore): string[] {
-  return [...server.log.slice(1)].map(commandOf);
+  return Array.from(server.log.slice(1)).map(commandOf);
 }
 
 function commandOf(entry: Entry): string {

@@ -126,7 +126,7 @@ export function stateOf(
   },
 ): NodeState {
   const { term, commitIndex: committed } = core.server;
-  const log = [...core.server.log.slice(1)].map((entry) => ({
+  const log = Array.from(core.server.log.slice(1)).map((entry) => ({
     value: valueOf(entry),
     term: entry.term,
     termLabel: String(entry.term),
