@@ -52,7 +52,7 @@ describe("recoverRaft", () => {
       (fileSystem) => recoverRaft({ directory: "/n1", nodeId: "n1" }, { fileSystem }),
       async (disk) => {
         const { log, hardState } = await new WalStorage(N1, disk).load();
-        expect(log.slice(1, 3)).toEqual(COMMANDS);
+        expect(Array.from(log.slice(1, 3))).toEqual(COMMANDS);
         if (log.lastIndex === 3) {
           expect(hardState).toMatchObject({ term: 2, votedFor: "n2" });
           return false;
