@@ -19,9 +19,11 @@ import {
  */
 
 const CRC_BYTES = 4;
-const NO_CRC = new Uint8Array(CRC_BYTES);
 /** Checksum, kind, a group name of up to 64 characters with its length, and an index. */
 const MAX_HEADER_BYTES = CRC_BYTES + 1 + 1 + 64 + 8;
+/** Writes up to this size are encoded in one buffer, which the hosts of a thread share. */
+const SCRATCH_BYTES = 2 * 2 ** 20;
+let scratch: Uint8Array | undefined;
 const KINDS = ["hard-state", "entry", "cut", "reset", "deleting", "deleted", "run"] as const;
 
 export type SharedRecord = { readonly group: string } & (
@@ -41,14 +43,31 @@ export type SharedRecord = { readonly group: string } & (
 export type RunRecord = Extract<SharedRecord, { kind: "run" }>;
 
 export function encodeRecord(record: SharedRecord): Uint8Array {
-  const payloadBytes = record.kind === "run" ? record.entries.runBytes : 0;
-  const writer = ByteWriter.pooled(MAX_HEADER_BYTES + payloadBytes).raw(NO_CRC);
-  writer.byte(KINDS.indexOf(record.kind)).name(record.group);
+  return writeRecord(new ByteWriter(usualBytesOf(record)), record);
+}
+
+/** The results are valid until the next call, which suffices because the log copies them. */
+export function encodeBriefly(records: readonly SharedRecord[]): Uint8Array[] {
+  const bytes = records.reduce((sum, record) => sum + usualBytesOf(record), 0);
+  const writer = new ByteWriter(
+    bytes > SCRATCH_BYTES ? bytes : (scratch ??= new Uint8Array(SCRATCH_BYTES)),
+  );
+  return records.map((record) => writeRecord(writer, record));
+}
+
+/** A writer grows for a hard state. */
+function usualBytesOf(record: SharedRecord): number {
+  return MAX_HEADER_BYTES + (record.kind === "run" ? record.entries.runBytes : 0);
+}
+
+function writeRecord(writer: ByteWriter, record: SharedRecord): Uint8Array {
+  const start = writer.length;
+  writer.skip(CRC_BYTES).byte(KINDS.indexOf(record.kind)).name(record.group);
   if (record.kind === "hard-state") writer.raw(encodeHardState(record.hardState));
   else if ("index" in record) writer.number(record.index);
   if (record.kind === "run") record.entries.writeTo(writer);
-  writer.setUint32(0, crc32(writer.since(CRC_BYTES)));
-  return writer.finish();
+  writer.setUint32(start, crc32(writer.since(start + CRC_BYTES)));
+  return writer.since(start);
 }
 
 /**

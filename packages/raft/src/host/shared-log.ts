@@ -8,7 +8,12 @@ import type { FoundRecords } from "../storage/recovered-state.ts";
 import { toReplicationError } from "../storage/wal-storage.ts";
 import { replayGroups, type ReplayedGroup, type ReplayedLog } from "./replay-groups.ts";
 import { GroupPlaces } from "./group-places.ts";
-import { decodeRecord, encodeRecord, type SharedRecord } from "./shared-log-record.ts";
+import {
+  decodeRecord,
+  encodeBriefly,
+  encodeRecord,
+  type SharedRecord,
+} from "./shared-log-record.ts";
 
 /** Entries share a record up to this size, because reading one of them reads them all. */
 const MAX_RUN_BYTES = 2 ** 20;
@@ -217,7 +222,7 @@ export class SharedLog {
     const before = this.#log.lastIndex;
     // Until a record's place is known, its negated index in the log stands in for it.
     const placeholder = (at: number): number => -(before + 1 + at);
-    const encoded = records.map(encodeRecord);
+    const encoded = encodeBriefly(records);
     for (const [at, { length }] of encoded.entries()) {
       places.add(records[at]!, placeholder(at), length);
       this.#bytes.written += length;
