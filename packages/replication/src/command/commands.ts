@@ -188,7 +188,7 @@ function changeTimer(change: "rerun" | "discard" | "cancel"): Command["run"] {
         (cluster) => `Delete the ${timer} of ${cluster}? Its action will not run.`,
       );
     const { wasFound } = await callCluster(flags, "timer", { change, name });
-    if (!wasFound) throw new OperatorError("not-found", `there is no ${timer}`);
+    if (!wasFound) throw new OperatorError("not-found", `the ${timer} was not found`);
     await printResult(
       flags,
       { [change]: name },
