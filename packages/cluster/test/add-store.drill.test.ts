@@ -31,6 +31,25 @@ describe("a store that is added to an application", { timeout: 600_000 }, () => 
     expect([await inn.get("rooms/1"), await inn.get("guests/ada")]).toEqual(["1", "ada"]);
   });
 
+  it("is refused while another store is omitted, on one machine and on several", async () => {
+    const inn = await Inn.create();
+    const refusal = "adds suites and omits rooms";
+    await inn.up("local", "--nodes", "1");
+    await inn.stop("up");
+    inn.stores = "suites";
+    expect(await inn.run("up", ...inn.gateway)).toContain(refusal);
+
+    inn.stores = "rooms";
+    await inn.listNodes(1);
+    await inn.start("n1", "g1");
+    inn.stores = "suites";
+    expect(await inn.run("desk", "--id", "d1", ...inn.gateway)).toContain(refusal);
+    await inn.untilReplicated(["rooms"], ["n1"]);
+    inn.stores = "rooms,suites";
+    await inn.start("d1");
+    await expect.poll(() => inn.put("suites/1"), SOON).toBe(200);
+  });
+
   it("is rolled out on several machines without a failed request, and survives the loss of nodes", async () => {
     const inn = await Inn.create();
     await inn.start("n1", "n2", "n3", "d1", "d2", "g1");

@@ -10,6 +10,7 @@ import { bindRoute } from "../src/app/declared-part.ts";
 import { ClusterApp, respond, type Route, uncommitted } from "../src/app/index.ts";
 import { writeClusterManifest } from "../src/nodes/cluster-directory.ts";
 import type { NodeStart } from "../src/nodes/node-processes.ts";
+import { ADDED_QUEUE } from "../src/nodes/part-list.ts";
 
 const handle = () => respond(200, {});
 const routes = { "GET /rooms": handle };
@@ -85,6 +86,17 @@ describe("a declaration", () => {
     await expect(unrelated.openDataDirectory({ directory })).rejects.toThrow(
       "has the stores rooms",
     );
+  });
+
+  it("refuses a renamed store, but not an addition, a rollback or a rename that is done", () => {
+    const settings = new ClusterPlan(HOTEL).createSettings({});
+    const error = (stores: string[], added: string[] = []) =>
+      new ClusterPlan({ ...HOTEL, stores }).renameError(settings, added)?.message;
+    expect(error(["suites"])).toContain("adds suites and omits rooms");
+    expect(error(["rooms", "visitors"], ["guests"])).toContain("adds visitors and omits guests");
+    expect(error(["rooms", "suites"], [ADDED_QUEUE])).toBeUndefined();
+    expect(error(["rooms"], ["guests"])).toBeUndefined();
+    expect(error(["suites"], ["suites"])).toBeUndefined();
   });
 
   it("adds new stores to an existing cluster, which retains those that are no longer declared", async () => {

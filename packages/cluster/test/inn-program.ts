@@ -1,13 +1,21 @@
 /** A user's program for the drills of stores and restores. `STORES` stands for its version. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { defineCluster, respond, uncommitted } from "@quorate/cluster/app";
+import { ClusterError, defineCluster, respond, uncommitted } from "@quorate/cluster/app";
 
 const inn = await defineCluster({
   name: "inn",
   program: import.meta.url,
   stores: process.env["STORES"]!.split(","),
   locks: false,
+  ...(process.env["FORM"] === "refusing" && {
+    settings: {
+      create: () => ({}),
+      checkBackup({ shards }) {
+        throw new ClusterError("bad-input", `the program cannot use ${shards.join()}`);
+      },
+    },
+  }),
   services: {
     desk: {
       instances: 1,

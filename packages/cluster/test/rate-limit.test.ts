@@ -56,6 +56,28 @@ describe("the rate limit", () => {
     expect(await statuses(...unknown, bob)).toEqual([401, 401, 429, 200]);
   });
 
+  it.each([
+    [undefined, "192.0.2.1", "192.0.2.2", 429],
+    [true, "192.0.2.1", "192.0.2.2", 200],
+    [true, "192.0.2.1:5000", "192.0.2.2:5000", 200],
+    [true, "192.0.2.1:5000", "192.0.2.1:5001", 429],
+    [true, "[2001:db8::1]:5000", "2001:db8::2", 429],
+    [true, "192.0.2.8, 192.0.2.1", "192.0.2.9, 192.0.2.1", 429],
+    [true, "invalid", "other", 429],
+    [(ip: string) => ip.startsWith("127."), "192.0.2.1, 127.0.0.9", "192.0.2.2, 127.0.0.9", 200],
+    [(ip: string) => ip === "127.0.0.9", "192.0.2.1", "192.0.2.2", 429],
+  ])(
+    "with trust %s, after two requests for %s, answers %s with %i",
+    async (trust, a, b, status) => {
+      const { gateway } = setUp();
+      gateway.get("/service", { config: { forwarded: { trust } } }, async () => "ok");
+      const send = (client: string) =>
+        gateway.inject({ url: "/service", headers: { "x-forwarded-for": client } });
+      for (const client of [a, a]) await send(client);
+      expect((await send(b)).statusCode).toBe(status);
+    },
+  );
+
   it("evicts the least recently seen client at the limit", async () => {
     const now = vi.spyOn(Date, "now").mockReturnValue(1_000_000);
     onTestFinished(() => now.mockRestore());

@@ -55,6 +55,21 @@ describe("a restore of live counts and a cleaner that writes", { timeout: 600_00
     await book(inn, 41, 43);
   });
 
+  it("restores nothing on several machines if the program refuses the backup", async () => {
+    const inn = await Inn.create();
+    await inn.listNodes(1);
+    await inn.start("n1", "g1", "d1");
+    await expect.poll(() => inn.put("rooms/1"), SOON).toBe(200);
+    expect(await inn.backup("create")).toContain("Created restore point");
+    await inn.stopAll();
+    await rm(join(inn.directory, "data"), { recursive: true });
+    await inn.start("n1", "g1");
+    inn.form = "refusing";
+    expect(await inn.backup("restore")).toContain("the program cannot use rooms");
+    inn.form = "";
+    expect(await inn.backup("restore")).toContain("rooms: restored");
+  });
+
   it("continues the counts with `up --restore`, which creates nothing if a store is missing", async () => {
     const inn = await Inn.create();
     const restore = ["--restore", join(inn.directory, "backups"), "--nodes", "1"];

@@ -51,7 +51,12 @@ export const STORAGE_RULES: OptionRules<StorageOptions> = {
 
 const DEPENDENCY_RULES: OptionRules<NodeDependencies> = {
   transport: required(is.transport("send", "onMessage")),
-  storage: is.object("a storage object", ["load", "persist", "close"]),
+  storage: is.object("an object with the methods load, persist, saveIdentity and close", [
+    "load",
+    "persist",
+    "saveIdentity",
+    "close",
+  ]),
   clock: is.clock(),
   random: is.random("next", "fork"),
 };

@@ -155,13 +155,9 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
     expect(await voters()).toEqual(NAMES);
   });
 
-  it("a storage without saveIdentity follows bootstrap alone", async () => {
-    const { start, voters, canWrite } = createCluster();
+  it("a storage without saveIdentity is refused, because it could not detect a loss", async () => {
+    const { start } = createCluster();
     const custom = { prepare: (storage) => (storage.saveIdentity = undefined) };
-    await start(["a"], { ...BOOTSTRAP, ...custom });
-    await start(["b"], BOOTSTRAP);
-    await start(["c"], custom);
-    expect(await voters()).toEqual(["a", "b"]);
-    expect(await canWrite("a")).toBe(true);
+    await expect(start(["a"], custom)).rejects.toThrow("saveIdentity");
   });
 });

@@ -29,4 +29,5 @@ export const settings: SettingsDeclaration<Settings> = {
     return { shards: backup.shards.filter((name) => !UNSHARDED.some((own) => own === name)) };
   },
   check: requireSameShards,
+  checkBackup: (backup) => requireSameShards({ settings: settings.create({}, backup) }),
 };

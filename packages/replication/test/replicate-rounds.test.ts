@@ -1,5 +1,6 @@
 // All replicas share one decoder, so only a comparison with plain objects can find a bug in it.
 import { describe, expect, test } from "vitest";
+import { unwrap } from "../src/replicate/client/protocol.ts";
 import { toProgram } from "../src/replicate/definition.ts";
 import { encodeEntry } from "../src/replicate/entry.ts";
 import { Replica } from "../src/replicate/replica.ts";
@@ -248,4 +249,32 @@ test.each([
   expect(applyAction(state, (s) => void change(s)).writes.length).toBeLessThan(100);
   change(model);
   expect(describeGraph(state)).toBe(describeGraph(model));
+});
+
+test.each([
+  ["cannot be derived from a call's ID", true, 4],
+  ["repeat with an injected random source", false, 2],
+])("random values %s", (_, isUnpredictable, distinct) => {
+  const definition = {
+    state: {},
+    actions: {
+      draw() {
+        return [this.random(), this.randomUUID()];
+      },
+    },
+  };
+  const values = [1, 2].flatMap(() => {
+    const { replicas, submit } = createReplicas(definition);
+    const submissions = [submit([["draw", []]])];
+    const { round } = runRound(
+      toProgram(definition),
+      replicas[0],
+      submissions,
+      STILL,
+      isUnpredictable,
+    );
+    return unwrap(resultsOf(round)[0]);
+  });
+  expect(new Set(values).size).toBe(distinct);
+  expect(Math.floor(values[0])).toBe(0);
 });

@@ -80,7 +80,7 @@ export class ClusterApp<
   async run(argv: readonly string[] = process.argv): Promise<void> {
     const { runCommandLine } = await import("./command-line.ts");
     setBeforeExit(this.#plan.declaration.beforeExit);
-    await runCommandLine(this, argv);
+    await runCommandLine(this, argv, this.#plan.declaration.settings?.checkBackup);
     await runBeforeExit();
   }
 

@@ -16,7 +16,7 @@ import type { Restore } from "../nodes/backup/restore.ts";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";
 import type { FileFormat, ReachedBy, Setting } from "../nodes/machines/cluster-file.ts";
-import { ADDED_QUEUE, mergeParts } from "../nodes/part-list.ts";
+import { ADDED_QUEUE, addedParts, mergeParts } from "../nodes/part-list.ts";
 import type {
   AnyDeclaration,
   InstanceOptions,
@@ -116,6 +116,7 @@ const DECLARATION: OptionRules<AnyDeclaration> = {
     schemas: is.object(),
     create: required(is.function),
     check: is.function,
+    checkBackup: is.function,
   }),
   beforeExit: is.function,
   node: is.function,
@@ -334,6 +335,24 @@ export class ClusterPlan {
     const { shards, queue: queueOfFunction } = this.#storesOption(settings);
     const isList = typeof stores !== "function";
     return { shards, queue: queue || queueOfFunction, queueOfFunction, isList };
+  }
+
+  /**
+   * Returns an error if the program would add a store while it omits one of the cluster's. That is
+   * what a rename looks like, and the store with the new name would be empty.
+   *
+   * @param added the parts that were added to the cluster since it was created
+   */
+  renameError(settings: object, added: readonly string[]): ClusterError | undefined {
+    const existing = [...this.clusterStores(settings).shards, ...addedParts(added).shards];
+    const { shards } = this.stores(settings);
+    const gained = shards.filter((name) => !existing.includes(name)).join(", ");
+    const lost = existing.filter((name) => !shards.includes(name)).join(", ");
+    if (gained === "" || lost === "") return undefined;
+    return invalid(
+      `the program adds ${gained} and omits ${lost}, but a store cannot be renamed: the new one ` +
+        `would be empty. To add it anyway, also list ${lost} in stores, for at least one start`,
+    );
   }
 
   /** Returns a warning if the cluster has stores that the program does not declare. */

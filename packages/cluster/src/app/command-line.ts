@@ -1,5 +1,6 @@
 /** The command line of a declared cluster: `up`, one command per process, and the admin commands. */
 import { dashboardLink } from "../gateway/admin-token.ts";
+import type { ClusterCommands } from "../gateway/commands/gateway-commands.ts";
 import {
   addClusterCommands,
   addProcesses,
@@ -50,7 +51,11 @@ interface UpFlags {
 }
 
 /** Runs the command in `argv`, and sets `process.exitCode`. Without a command, prints the help. */
-export async function runCommandLine(app: App, argv: readonly string[]): Promise<void> {
+export async function runCommandLine(
+  app: App,
+  argv: readonly string[],
+  checkBackup?: ClusterCommands["checkBackup"],
+): Promise<void> {
   const program = new Command(app.name);
   program
     .command("up")
@@ -74,7 +79,7 @@ export async function runCommandLine(app: App, argv: readonly string[]): Promise
     .option("--inspect-port <number>", "the debugger's port (default: 9229)", wholeNumber(0))
     .option("--demo", "add dashboard buttons that kill, pause and cut off processes")
     .action((flags: UpFlags) => up(app, flags));
-  addClusterCommands(program, { format: app.format });
+  addClusterCommands(program, { format: app.format, checkBackup });
   addProcesses(program, app.commands, (name, options) => app.runOnMachine(name, options));
   addOperatorCommands(program, app.format);
   if (argv.length > 2) await runProgram(program, argv);

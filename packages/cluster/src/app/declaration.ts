@@ -376,6 +376,11 @@ export interface SettingsDeclaration<Settings extends object> {
     directory: ClusterDirectory<Settings>,
     options: StartOptions,
   ) => Readonly<Record<string, string | number>> | void;
+  /**
+   * Throws if this program cannot use the backup. `backup restore` calls it before its first write,
+   * because that command restores into a running cluster, which `create` made without the backup.
+   */
+  readonly checkBackup?: (backup: Restore) => void;
 }
 
 /** Options for starting a cluster on this machine. */

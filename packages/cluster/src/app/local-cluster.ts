@@ -234,6 +234,8 @@ async function startProcesses(
   const warn = (message: string): void => stderrPrinter().print("supervisor", message);
   const unrecorded = plan.unrecordedParts(directory, warn);
   const settings = { ...directory.settings, ...unrecorded };
+  const renamed = plan.renameError(settings, Object.keys(directory.addedStores ?? {}));
+  if (renamed) throw renamed;
   const application = plan.declaration.name;
   const nodes = await ClusterNodes.open(directory, {
     ...plan.clusterStores(settings),

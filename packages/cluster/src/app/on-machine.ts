@@ -3,6 +3,7 @@ import { pause, systemClock } from "@quorate/runtime";
 import { drainConnections } from "../gateway/http/connections.ts";
 import { joinNodes } from "../nodes/machines/joined-nodes.ts";
 import { MachineNode } from "../nodes/machines/machine-node.ts";
+import type { LaterShards } from "../nodes/machines/member-list.ts";
 import { RemoteCluster } from "../nodes/machines/remote-cluster.ts";
 import {
   listenAt,
@@ -32,20 +33,23 @@ export async function runOnMachine(
   const own = await openOwn<string>(table, options, plan.format);
   await runOwn(own, (fail) => {
     if (name === "node") return startNode(plan, own, fail);
-    if (name === "gateway") return startGateway(plan, own);
+    if (name === "gateway") return startGateway(plan, own, fail);
     const { service } = plan.kind(name);
     if (!service?.fetch) {
-      return startPart(declaredPart(plan, name), own, fail, laterShardsOf(plan), !service);
+      return startPart(declaredPart(plan, name), own, fail, laterShardsOf(plan, fail), !service);
     }
     // The service's port serves HTTP, so its transport must not listen there.
     const part = declaredPart(plan, name, { ...listenAt(own), tls: own.tls });
-    return startPart(part, { ...own, reachedBy: "public" }, fail, laterShardsOf(plan));
+    return startPart(part, { ...own, reachedBy: "public" }, fail, laterShardsOf(plan, fail));
   });
 }
 
 /** The first process that declares a store adds it, so the order of a rollout does not matter. */
-function laterShardsOf(plan: ClusterPlan): (settings: object) => readonly string[] {
-  return (settings) => plan.clusterStores(settings).laterShards;
+function laterShardsOf(plan: ClusterPlan, fail: Supervisor["fail"]): LaterShards<object> {
+  return (settings, added) => {
+    const renamed = plan.renameError(settings, added);
+    return renamed ? fail(renamed) : plan.clusterStores(settings).laterShards;
+  };
 }
 
 /** The settings count only when the cluster is created. Later edits of the file are ignored. */
@@ -59,7 +63,7 @@ async function startNode(
   const node = new MachineNode(own, {
     settings: plan.createSettings(requested, undefined, quotaBytes),
     node: configure,
-    laterShards: laterShardsOf(plan),
+    laterShards: laterShardsOf(plan, fail),
     createTransport,
     onUp: () => startNodeWatchdog(own.id, plan.declaration.maxNodeBlockedMs, own.log.warn),
     fail,
@@ -74,11 +78,12 @@ async function startNode(
 async function startGateway(
   plan: ClusterPlan,
   own: OwnProcess<string>,
+  fail: Supervisor["fail"],
 ): Promise<SupervisedProgram> {
   const { createAppGateway } = await import("./app-gateway.ts");
   const { file, log, tls } = own;
   const { tokens, routeRoles, alerts, rateLimit } = file;
-  const joined = await joinNodes(own, laterShardsOf(plan));
+  const joined = await joinNodes(own, laterShardsOf(plan, fail));
   const settings = joined.founding.settings as object;
   const quotaChange = plan.describeQuotaChange(settings, plan.splitQuota(file.settings).quotaBytes);
   if (quotaChange) log.warn(quotaChange);

@@ -61,7 +61,8 @@ export function proxyService(
     await handler.close();
     checks?.destroy();
   });
-  const config: ForwardedRoute = { forwarded: { isPublic, isRaw: true } };
+  const trust = proxy?.forwarding?.trust;
+  const config: ForwardedRoute = { forwarded: { isPublic, isRaw: true, trust } };
   for (const url of path === "/" ? ["/*"] : [path, `${path}/*`]) {
     gateway.all(url, {
       config: { ...config, tracedService: name },

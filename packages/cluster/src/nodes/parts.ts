@@ -9,6 +9,7 @@ import { connectCoordination } from "./coordination.ts";
 import type { JoinedCluster, Part } from "./joined-cluster.ts";
 import { KnownNodes } from "./known-nodes.ts";
 import type { OwnProcess } from "./machines/own-process.ts";
+import type { LaterShards } from "./machines/member-list.ts";
 import type { PartStart } from "./part-start.ts";
 import { tryApplicationLogger } from "../supervisor/application-logger.ts";
 import { redactError } from "../supervisor/redaction.ts";
@@ -88,14 +89,13 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
 /**
  * Starts a part from a cluster file, for `runOwn`. Waits until the cluster has been created.
  *
- * @param laterShards returns the stores to add to a cluster that was created with these settings
  * @param isHelper whether gateways list the part as a background process
  */
 export async function startPart<S>(
   part: Part<S>,
   own: OwnProcess,
   fail: Supervisor["fail"],
-  laterShards?: (settings: S) => readonly string[],
+  laterShards?: LaterShards<S>,
   isHelper: boolean = own.reachedBy === "nobody",
 ): Promise<SupervisedProgram> {
   // Loaded on demand, because the processes of a local cluster need none of these.

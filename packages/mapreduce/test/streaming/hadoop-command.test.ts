@@ -1,5 +1,8 @@
 import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
+import { requireVisiblePartitions } from "../../src/command-line/run-hadoop.ts";
 import { formatCommand } from "../../src/command-line/run-hadoop-command.ts";
 import { csvFiles, customInput, fixedRecords, type Job, textFiles } from "../../src/index.ts";
 import { textLines } from "../../src/index.ts";
@@ -18,6 +21,19 @@ function command(job: Job, input?: string[], more = {}): string[] {
   const options = { bundle: "/job.mjs", inputs, output: "out", partitions: 2, node: "node" };
   return hadoopArguments(job, { ...options, source: "", ...more }).map((pair) => pair.join(" "));
 }
+
+it.skipIf(process.platform === "win32")("refuses a partition that Hadoop would skip", () => {
+  using directory = mkdtempDisposableSync(`${tmpdir()}/hadoop-`);
+  for (const name of ["day=1/_type=order", "day=2/type=order", "day=2/_temporary"]) {
+    mkdirSync(`${directory.path}/${name}`, { recursive: true });
+    writeFileSync(`${directory.path}/${name}/rows`, "1\n");
+  }
+  const check = (path: string) => () => requireVisiblePartitions([`file:${directory.path}${path}`]);
+  for (const path of ["", "/", "/day=1", "/day=1/_type=order"])
+    expect(check(path), path).toThrow("day=1/_type=order, because");
+  for (const path of ["/day=2", "/*/_type=*/*", "/day=1/_type=order/rows", "/missing"])
+    expect(check(path), path).not.toThrow();
+});
 
 describe("the generated command", () => {
   it.skipIf(process.platform === "win32")("passes every word through a shell unchanged", () => {

@@ -52,7 +52,7 @@ export class Admission {
 
   constructor(parts: Parts, loaded: Identity) {
     this.#parts = parts;
-    this.#identity = parts.storage.saveIdentity ? loaded : { ...loaded, admission: undefined };
+    this.#identity = loaded;
   }
 
   get identity(): Identity {
@@ -73,7 +73,7 @@ export class Admission {
   /** Greets the acceptors again if they have changed. */
   update(): void {
     const quorums = this.#parts.quorums();
-    if (quorums === this.#greeted || !this.#parts.storage.saveIdentity) return;
+    if (quorums === this.#greeted) return;
     this.#greeted = quorums;
     this.#responses.clear();
     this.#decide();
@@ -155,7 +155,7 @@ export class Admission {
   /** The core need not wait for the write, because its promises are written after it. */
   #save(identity: Identity): void {
     const { storage, changed, failed } = this.#parts;
-    if (identity === this.#identity || !storage.saveIdentity) return;
+    if (identity === this.#identity) return;
     this.#identity = identity;
     this.#saved = storage.saveIdentity(identity);
     this.#saved.catch(failed);

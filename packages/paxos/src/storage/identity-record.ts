@@ -4,12 +4,8 @@ import { malformed } from "../paxos-error.ts";
 
 /** The part of a storage that lets a node detect that it has lost its data. */
 export interface IdentityStorage {
-  /**
-   * Durably replaces the identity that `load` returned. Takes effect in call order with `persist`.
-   * Without this method, the loaded identity alone decides whether the node votes, and the other
-   * nodes need `bootstrap: true` at their first start.
-   */
-  saveIdentity?(identity: Identity): Promise<void>;
+  /** Durably replaces the identity that `load` returned. Takes effect in call order with `persist`. */
+  saveIdentity(identity: Identity): Promise<void>;
 }
 
 /** One byte holds `votes` in its lowest bit, and the position in this list above it. */

@@ -21,9 +21,9 @@ export interface ActionContext {
    * clusters follow this time.
    */
   readonly now: number;
-  /** Returns a number that is at least 0 and less than 1. Not fit for secrets. */
+  /** Returns a number that is at least 0 and less than 1. Unpredictable, unless `random` is injected. */
   random(): number;
-  /** Returns a version 4 UUID. Not fit for secrets. */
+  /** Returns a version 4 UUID. Fit for secrets, unless `random` is injected. */
   randomUUID(): string;
 }
 

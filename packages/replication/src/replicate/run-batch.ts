@@ -23,7 +23,7 @@ export interface RoundScope {
   timeMs: number;
 }
 
-interface BatchRules extends Partial<Pick<BatchScope, "begin" | "keepResult">> {
+interface BatchRules extends Partial<Pick<BatchScope, "begin" | "keepResult" | "isUnpredictable">> {
   /** Runs all calls, whatever they write. */
   readonly isUnlimited?: true;
   /** Asked after each call. */
@@ -61,10 +61,20 @@ export function runBatch(
     onResult,
     isUnlimited,
     endsEarly,
+    isUnpredictable,
   } = rules;
   const timeMs = (round.timeMs = Math.max(round.timeMs, batch.timeMs));
   const output = { writer: new ByteWriter(), maxBytes: isUnlimited ? Infinity : MAX_WRITE_BYTES };
-  const scope: BatchScope = { program, batch, timers, timeMs, output, begin, keepResult };
+  const scope: BatchScope = {
+    program,
+    batch,
+    timers,
+    timeMs,
+    output,
+    begin,
+    keepResult,
+    isUnpredictable,
+  };
   const outcomes = new Uint8Array(calls.length);
   const changedBy = new Set<string>();
   const timerWrites: RanBatch["timers"][number][] = [];

@@ -1,7 +1,9 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import { isIP } from "node:net";
 import type { Access } from "../../nodes/machines/access.ts";
 import { withoutAdminPath } from "../http/service-protocol.ts";
+import { forwardingOf } from "../http/forwarded-route.ts";
 import { sendProblem } from "../http/answers.ts";
 
 /** Limits each client to `requests` per fixed window. Further requests get 429. */
@@ -42,11 +44,11 @@ export function limitRate(
       max: requests,
       timeWindow: windowMs,
       cache: MAX_TRACKED_CLIENTS,
-      keyGenerator: ({ headers, ip }) => {
-        const permission = access.check(headers.authorization, "read");
+      keyGenerator: (request) => {
+        const permission = access.check(request.headers.authorization, "read");
         if (permission.kind === "granted") return `token ${permission.name}`;
         // A socket that has already closed has no address.
-        return ip ? plugin.normalizeIP(ip) : "closed";
+        return request.ip ? plugin.normalizeIP(clientAddress(request)) : "closed";
       },
     });
     count = scope.createRateLimit();
@@ -60,4 +62,30 @@ export function limitRate(
     const detail = `rate limit of ${requests} requests per ${windowMs / 1_000} s exceeded; retry in ${seconds} s`;
     return sendProblem(reply.header("retry-after", seconds), 429, detail);
   });
+}
+
+/**
+ * Follows `X-Forwarded-For` from its end, through the proxies that the route's service trusts.
+ * `trust: true` covers only the peer, because a client can forge the entries before its own.
+ */
+function clientAddress(request: FastifyRequest): string {
+  const trust = forwardingOf(request)?.trust;
+  if (!trust) return request.ip;
+  const hops = String(request.headers["x-forwarded-for"] ?? "").split(",");
+  let address = bareAddress(request.ip);
+  while (trust === true || trust(address) === true) {
+    const before = bareAddress(hops.pop() ?? "");
+    if (!isIP(before)) break;
+    address = before;
+    if (trust === true) break;
+  }
+  return address;
+}
+
+/** Removes the port that some proxies add, and the IPv6 prefix of an IPv4 address. */
+function bareAddress(hop: string): string {
+  return hop
+    .trim()
+    .replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, "$1$2")
+    .replace(/^::ffff:(?=[\d.]+$)/i, "");
 }

@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import type { PruneOptions } from "../../nodes/backup/prune-backups.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
 import { gatewayCommand, wholeNumber } from "./ask-gateway.ts";
-import type { CreateOptions, KeyOptions, RestoreOptions } from "./backups.ts";
+import type { CheckBackup, CreateOptions, KeyOptions, RestoreOptions } from "./backups.ts";
 
 const PLACE = ["<place>", "a directory, or s3://BUCKET/PREFIX"] as const;
 const KEYS = ["--keys <directory>", "the keys that encrypt the backups"] as const;
@@ -16,7 +16,11 @@ Start the nodes and a gateway with empty data directories, run this command, and
 services and background processes. Any that already run are paused, and must not have written.`;
 
 /** Adds `backup` and its subcommands. */
-export function addBackups(program: Command, format: FileFormat<string>): void {
+export function addBackups(
+  program: Command,
+  format: FileFormat<string>,
+  check?: CheckBackup,
+): void {
   const name = program.name();
   const backup = program
     .command("backup")
@@ -65,7 +69,7 @@ ${S3_HELP}`,
     .option(...KEYS)
     .addHelpText("after", RESTORE_HELP)
     .action((place: string, options: RestoreOptions) =>
-      run(({ restore }) => restore(format, place, options, restoringCommand(program))),
+      run(({ restore }) => restore(format, place, options, restoringCommand(program), check)),
     );
   backup
     .command("prune")

@@ -47,6 +47,8 @@ export interface RestoreOptions extends GatewayOptions, KeyOptions {
   readonly at?: number;
 }
 
+export type CheckBackup = (backup: Restore) => void;
+
 const FOLLOW_INTERVAL_MS = 1_000;
 const FOLLOWING = "Backing up every change, until Ctrl-C.";
 /** A section that lags less than this is not reported while following. */
@@ -319,10 +321,12 @@ export async function restore(
   location: string,
   { at, keys, ...gateway }: RestoreOptions,
   alternative: string | undefined,
+  check?: CheckBackup,
 ): Promise<void> {
   const cluster = new GatewayCluster(gateway, format, alternative);
   const shards = await cluster.onlyShards();
   const backup = await Restore.open(location, { atMs: at, keys });
+  check?.(backup);
   await (shards ? backup.intoShards(shards) : backup.into(cluster));
 }
 

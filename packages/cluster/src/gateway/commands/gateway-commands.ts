@@ -13,6 +13,7 @@ import {
   type GatewayOptions,
 } from "./ask-gateway.ts";
 import { addBackups } from "./backup-commands.ts";
+import type { CheckBackup } from "./backups.ts";
 import { healthLine } from "./health-line.ts";
 import {
   configTable,
@@ -39,12 +40,14 @@ export interface ClusterCommands<Status extends ShownStatus = ShownStatus> {
   readonly counted?: string;
   /** Returns additional tables for `status`, given the response to `GET /status`. */
   readonly tables?: (status: Status) => readonly string[];
+  /** Throws if `backup restore` must not restore this backup. */
+  readonly checkBackup?: CheckBackup | undefined;
 }
 
 /** Adds `status`, `config`, `nodes`, `backup` and `locks`, which call the gateway. */
 export function addGatewayCommands<Status extends ShownStatus>(
   program: Command,
-  { format, counted, tables }: ClusterCommands<Status>,
+  { format, counted, tables, checkBackup }: ClusterCommands<Status>,
 ): void {
   gatewayCommand(program, "status")
     .description("Show whether the cluster is healthy, and list its stores and processes.")
@@ -56,7 +59,7 @@ export function addGatewayCommands<Status extends ShownStatus>(
     });
   addConfig(program, format);
   addNodes(program, format);
-  addBackups(program, format);
+  addBackups(program, format, checkBackup);
   gatewayCommand(program, "locks")
     .description("List the locks, with their holders and number of waiters.")
     .option("--json", "print one JSON object")

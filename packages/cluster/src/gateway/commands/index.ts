@@ -36,6 +36,7 @@ export function addClusterCommands<Status extends ShownStatus = ShownStatus>(
     format: required(is.object("a cluster file format")),
     counted: is.string,
     tables: is.function,
+    checkBackup: is.function,
   });
   addGatewayCommands(program, cluster);
   addKeyCommands(program, cluster.format);

@@ -7,6 +7,8 @@ export interface ForwardedRoute {
     readonly isPublic: boolean;
     /** Whether the gateway passes the body on without reading it. */
     readonly isRaw: boolean;
+    /** Which peers are proxies whose `X-Forwarded-For` names the client. */
+    readonly trust?: boolean | ((address: string) => boolean) | undefined;
   };
 }
 

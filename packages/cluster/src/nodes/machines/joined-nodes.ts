@@ -5,7 +5,7 @@ import { type OwnProcess, transportOptions } from "./own-process.ts";
 import { connectCoordination } from "../coordination.ts";
 import { environmentOf } from "../environment.ts";
 import { KnownNodes } from "../known-nodes.ts";
-import { MemberList } from "./member-list.ts";
+import { type LaterShards, MemberList } from "./member-list.ts";
 
 /** The connection of a process that is not a node to a multi-machine cluster. */
 export interface JoinedNodes {
@@ -21,12 +21,11 @@ export interface JoinedNodes {
 /**
  * Waits until the cluster has been created, then tracks its membership.
  *
- * @param laterShards Given the settings that the cluster was created with, returns the stores that
- * have been declared since. Its parameter is `never` so that it fits any type of settings.
+ * @param laterShards Its settings are `never`, so that it fits any type of settings.
  */
 export async function joinNodes(
   own: OwnProcess,
-  laterShards?: (settings: never) => readonly string[],
+  laterShards?: LaterShards<never>,
 ): Promise<JoinedNodes> {
   return joinThrough(KnownNodes.connect(transportOptions(own)), own, laterShards);
 }
@@ -35,7 +34,7 @@ export async function joinNodes(
 export async function joinThrough(
   nodes: KnownNodes,
   { file, log }: Pick<OwnProcess, "file" | "log">,
-  laterShards?: (settings: never) => readonly string[],
+  laterShards?: LaterShards<never>,
 ): Promise<JoinedNodes> {
   const { transport } = nodes;
   const { clock } = environmentOf(transport);
@@ -49,7 +48,7 @@ export async function joinThrough(
   const founders = Object.keys(founding.births);
   const members = new MemberList(coordination, founders, file.places.nodes, { clock, transport });
   members.onChange(() => nodes.update(members.addresses));
-  members.start(laterShards?.(founding.settings as never));
+  members.start((added) => laterShards?.(founding.settings as never, added));
   return {
     nodes,
     founding,

@@ -6,7 +6,7 @@ import { enterCluster, type Entry } from "./founding.ts";
 import { type OwnProcess, transportOptions } from "./own-process.ts";
 import { connectCoordination } from "../coordination.ts";
 import { type CreateTransport, KnownNodes } from "../known-nodes.ts";
-import { MemberList } from "./member-list.ts";
+import { type LaterShards, MemberList } from "./member-list.ts";
 import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import type { NodeStart } from "../node-processes.ts";
 import { ADDED_QUEUE } from "../part-list.ts";
@@ -26,7 +26,7 @@ export interface MachineNodeOptions<S = unknown, C = unknown> {
   /** Returns the node's options. `settings` are those that the cluster was created with. */
   readonly node: (start: NodeStart, settings: S) => NodeOptions<C>;
   /** Returns the stores to add to a cluster that was created with these settings. */
-  readonly laterShards?: (settings: S) => readonly string[];
+  readonly laterShards?: LaterShards<S>;
   /** Creates the node's transport. @default createTcpTransport */
   readonly createTransport?: CreateTransport | undefined;
   /** Called when the node starts to serve. It returns a function to call when the node stops. */
@@ -142,7 +142,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
       nodes.update(members.addresses);
       if (formerIds.includes(id)) this.#options.leave();
     });
-    members.start(this.#options.laterShards?.(founding.settings as S));
+    members.start((added) => this.#options.laterShards?.(founding.settings as S, added));
     this.#stop = async () => {
       await Promise.all([members.stop(), coordination.stop()]);
       await transport.stop();

@@ -26,6 +26,12 @@ export interface Members {
   readonly addedStores?: AddedStores;
 }
 
+/**
+ * Returns the stores to add to a cluster, given the settings that it was created with and the
+ * stores that were added since.
+ */
+export type LaterShards<S> = (settings: S, added: readonly string[]) => readonly string[];
+
 const MEMBERS: Shape<Members> = {
   nodeIds: NAMES,
   formerIds: NAMES,
@@ -113,9 +119,14 @@ export class MemberList implements AsyncDisposable {
     return unsubscribe;
   }
 
-  /** Starts polling. Those of `stores` that the list lacks are added to it as soon as possible. */
-  start(stores: readonly string[] = []): void {
-    this.#polling = this.#poll(stores);
+  /**
+   * Starts polling.
+   *
+   * @param toAdd Called after the first read, with the stores that the list has. Those in its
+   *   result that the list lacks are added as soon as possible.
+   */
+  start(toAdd?: (added: readonly string[]) => readonly string[] | undefined): void {
+    this.#polling = this.#poll(toAdd);
   }
 
   async stop(): Promise<void> {
@@ -165,10 +176,12 @@ export class MemberList implements AsyncDisposable {
     this.#publish(members);
   }
 
-  async #poll(stores: readonly string[]): Promise<void> {
+  async #poll(toAdd: Parameters<MemberList["start"]>[0]): Promise<void> {
+    let stores: readonly string[] | undefined;
     while (!this.#stopping.signal.aborted) {
       try {
         this.#applyStored(await this.#kv.get(KEY, { signal: this.#stopping.signal }));
+        stores ??= toAdd?.(Object.keys(this.#known.addedStores ?? {})) ?? [];
         this.#onRead();
         await this.#addStores(stores.filter((name) => name !== ADDED_QUEUE));
         if (stores.includes(ADDED_QUEUE)) await this.#addQueue();
