@@ -136,9 +136,11 @@ describe("a changed recipe", () => {
       const changed = compileRecipe({ edit: (source) => source.replace('["a", "b"]', shards) });
       const { hotels } = await changed.load("cluster");
       await expect(hotels.start({ directory, port: 0 })).rejects.toThrow("has the shards a,b, but");
-      const { create, check } = (await changed.load("stores")).settings;
+      const { create, check, checkBackup } = (await changed.load("stores")).settings;
       const settings = create({}, { shards: ["a", "b", "stats"] });
       expect(() => check({ settings })).toThrow("has the shards a,b, but");
+      expect(() => checkBackup({ shards: ["a", "b", "stats"] })).toThrow("has the shards a,b, but");
+      expect(() => checkBackup({ shards: [...JSON.parse(shards), "stats"] })).not.toThrow();
     },
   );
 

@@ -260,7 +260,9 @@ class RegisterRun implements SwarmRun<RegisterNode> {
           if (isDiskError(error)) throw error;
           this.#context.world.fail(error);
         });
-        return loaded;
+        if (this.#admissions) return loaded;
+        // Without an admission record, `bootstrap` alone decides whether the node votes.
+        return { ...loaded, identity: { ...loaded.identity, admission: undefined } };
       },
       read: (key) => {
         // Reads from before a reset are issued together with it, and their results are discarded.
@@ -298,7 +300,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
         records = now;
         return persisted;
       },
-      ...this.#admissions?.observe(storage),
+      ...(this.#admissions?.observe(storage) ?? { saveIdentity: async () => {} }),
       keys: this.#smallPages(storage, () => cleanings),
       metrics: () => storage.metrics(),
       close: () => storage.close(),

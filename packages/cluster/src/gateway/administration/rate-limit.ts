@@ -73,11 +73,11 @@ function clientAddress(request: FastifyRequest): string {
   if (!trust) return request.ip;
   const hops = String(request.headers["x-forwarded-for"] ?? "").split(",");
   let address = bareAddress(request.ip);
-  while (trust === true || trust(address) === true) {
-    const before = bareAddress(hops.pop() ?? "");
-    if (!isIP(before)) break;
+  for (const [distance, hop] of hops.toReversed().entries()) {
+    const isTrusted = trust === true ? distance === 0 : trust(address);
+    const before = bareAddress(hop);
+    if (!isTrusted || !isIP(before)) break;
     address = before;
-    if (trust === true) break;
   }
   return address;
 }
