@@ -56,6 +56,28 @@ export function renamedProperties(
   return added.length > 0 && hasDropped() ? added.map(describeValue).join(", ") : undefined;
 }
 
+/**
+ * Describes a `state` option that has gained `added` and lost a declared property, although its
+ * version is that of the stored state. The application would no longer see the data of the lost one.
+ */
+export function describeRenaming(
+  program: Program,
+  state: object,
+  declared: readonly string[],
+  added: object,
+): string | undefined {
+  const gained = Object.keys(added).filter((name) => !Object.hasOwn(state, name));
+  const lost = declared.filter(
+    (name) => Object.hasOwn(state, name) && !Object.hasOwn(program.state, name),
+  );
+  if (gained.length === 0 || lost.length === 0) return undefined;
+  const list = (names: string[]): string => names.map(describeValue).join(", ");
+  return (
+    `the state option has gained ${list(gained)} and lost ${list(lost)} without a new version; ` +
+    `increase version and pass migrate, or keep ${list(lost)} in the state option`
+  );
+}
+
 export function propertiesOf({ state }: Program): string[] {
   return kindOf(state) === "object" ? Object.keys(state) : [];
 }

@@ -30,6 +30,26 @@ export function propertyCases(consensus: Consensus): void {
     expect(await done(extended.read(whole))).toEqual({ soup: 9, tipCents: 0 });
   });
 
+  test("stops the rollout if it replaces another without a new version, and changes nothing", async () => {
+    const { startAll, start, done } = createLab(consensus);
+    const [, b] = await startAll();
+    const renamed = await start(A, { state: { stew: 10 }, migrate: whole });
+    await expect(done(renamed.ready())).rejects.toMatchObject({
+      code: "version-mismatch",
+      message: expect.stringContaining('gained "stew" and lost "soup" without a new version'),
+    });
+    expect([renamed.health().isCaughtUp, await done(b.read(whole))]).toEqual([false, { soup: 10 }]);
+    const both = await start(A, { state: { soup: 10, stew: 1 } });
+    expect(await done(both.read(whole))).toEqual({ soup: 10, stew: 1 });
+  });
+
+  test("is added beside the properties that actions have created", async () => {
+    const run = (state: any): void => void (state.extra = 5);
+    const { start, done } = createLab(consensus, { peers: [] });
+    await done((await start(A, { actions: { run } })).actions.run());
+    expect(await done((await start(A, WITH_TIPS)).actions.run(1))).toBe(1);
+  });
+
   test("is added again after a migration has dropped it", async () => {
     const { start, done } = createLab(consensus, { peers: [] });
     await done((await start(A, WITH_TIPS)).actions.run(5));
