@@ -158,11 +158,33 @@ export function scheduledBackupCases(consensus: Consensus): void {
       993, 993, 993,
     ]);
     await clock.advance(2 * INTERVAL_MS);
-    expect(await soups()).toEqual([997, 993]);
+    expect(await soups()).toEqual([997, 993, 993]);
     await done(nodes[0]!.actions.buy(3));
     await clock.advance(2 * INTERVAL_MS);
-    expect([problemsOf(nodes), await soups()]).toEqual(["", [997, 993, 990]]);
+    expect([problemsOf(nodes), await soups()]).toEqual(["", [993, 993, 990]]);
     expect(warn).not.toHaveBeenCalled();
+  });
+
+  test("a cluster that restores an older backup writes its own immediately, so the newer does not return", async () => {
+    const { startAll, done, clock, names, loseAllDisks } = await afterLoss();
+    const backups = { to: TO };
+    await startAll({ ...SCHEDULED, backups, restoreFrom: `${TO}/${(await names())[0]}` });
+    await clock.advance(INTERVAL_MS);
+    await loseAllDisks();
+    expect(await done((await startAll({ ...RESTORING, backups }))[0].read(soupOf))).toBe(997);
+  });
+
+  test("no backup is deleted before there are as many as keep", async () => {
+    const { startAll, done, clock, soups } = createBackupLab(consensus);
+    const [a] = await startAll({
+      ...SCHEDULED,
+      backups: { to: TO, intervalMs: INTERVAL_MS, keep: 5 },
+    });
+    for (let count = 1; count <= 6; count++) {
+      await done(a.actions.buy(1));
+      await clock.advance(2 * INTERVAL_MS);
+      expect(await soups()).toHaveLength(Math.min(count, 5));
+    }
   });
 
   test("restoreFrom has no effect on a cluster that has data, or on a node that joins one", async () => {
@@ -217,7 +239,9 @@ export function scheduledBackupCases(consensus: Consensus): void {
       const volumes = new Map(PEERS.map((address) => [address, new MemoryFileSystem()]));
       for (const [address, volume] of volumes) disks.set(address, diskWith(volume));
       const [a] = await startAll(SCHEDULED);
-      for (const leader of [A, B, C, A, B, C].slice(0, 4 + PEERS.indexOf(last))) {
+      // The last leader has the fewest backups, and so the lowest sequence number.
+      const others = PEERS.filter((peer) => peer !== last);
+      for (const leader of [...others, ...others, last]) {
         await done(a.transferLeadership(leader));
         await done(a.actions.buy(1));
         await clock.advance(2 * INTERVAL_MS);

@@ -150,23 +150,32 @@ export class BackupSchedule {
     try {
       const { timeMs } = peers;
       const identity = this.#identify(contents, newest);
-      if (!identity || identity.change === newest?.change) {
+      const cluster = digest(log.status().clusterId ?? "");
+      // A restore may have passed over the newest backup, which a second restore must not bring back.
+      const own = newest?.cluster === cluster ? newest : undefined;
+      if (!identity || identity.change === own?.change) {
         this.#metrics.backupTimestampMs = timeMs;
         return this.#intervalMs;
       }
       // A time in the future comes from a wrong clock, and must not postpone the backup.
-      const ageMs = timeMs - (newest?.createdAtMs ?? -Infinity);
-      if (newest && ageMs >= 0 && ageMs < this.#intervalMs) {
+      const ageMs = timeMs - (own?.createdAtMs ?? -Infinity);
+      if (own && ageMs >= 0 && ageMs < this.#intervalMs) {
         this.#metrics.backupTimestampMs = Math.max(
           this.#metrics.backupTimestampMs,
-          newest.createdAtMs,
+          own.createdAtMs,
         );
         return this.#intervalMs - ageMs;
       }
       if (!this.#isLeader) return 0;
       const { history, lastChange, change } = identity;
       const sequence = (newest?.sequence ?? 0) + 1;
-      const name = formatName({ sequence, createdAtMs: timeMs, history: digest(history), change });
+      const name = formatName({
+        sequence,
+        createdAtMs: timeMs,
+        history: digest(history),
+        change,
+        cluster,
+      });
       await store.put(name, (path) =>
         this.#write(path, { ...contents, history, lastChange }, timeMs),
       );
@@ -191,7 +200,8 @@ export class BackupSchedule {
     if (newest && newest.history !== digest(history)) {
       throw new Error(
         `its newest backup, ${newest.name}, has other data than this cluster, so nothing is ` +
-          "written or deleted. If this cluster has lost its data, restore that backup. Otherwise " +
+          "written or deleted. If this cluster has lost its data, stop all nodes, move their " +
+          "directories aside, and start them with restoreFrom. Otherwise " +
           "move the backups away, or choose another location",
       );
     }
