@@ -300,6 +300,28 @@ test("a wrong command line exits with 2, and a cluster that is down with 3", asy
   });
 });
 
+test("a change whose stream breaks exits with 4, and is not sent to another node", async () => {
+  const address = `127.0.0.1:${await freePort()}`;
+  await using broken = createTcpTransport({
+    nodeId: address,
+    clusterId: "quorate",
+    listen: address,
+  });
+  broken.onStream("quorate.replicate/operator", async (_, stream) => {
+    await stream[Symbol.asyncIterator]().next();
+    stream.reset("the node has failed");
+  });
+  await broken.start();
+  const node = await createLab().start();
+  await node.actions.plan("later", 1e6);
+  const nodes = ["--nodes", `${address},${node.address}`];
+  expect(await run(...nodes, "timers", "cancel", "later", "--yes")).toMatchObject({ code: 4 });
+  expect(await run(...nodes, "timers", "list")).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("later"),
+  });
+});
+
 describe("with TLS", () => {
   const COMMANDS = [
     "status",

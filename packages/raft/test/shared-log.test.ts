@@ -29,24 +29,41 @@ describe("a shared log", () => {
     expect(again.deletingGroups).toEqual([]);
   });
 
-  it("copies only the live entries of a run, so truncated ones do not return", async () => {
-    const disk = new MemoryFileSystem();
-    const log = await open(disk);
-    const append = (group: string, firstIndex: number, term: number, ...texts: string[]) => {
+  it.each([1, 2])(
+    "copies only the live entries of a run, so truncated ones do not return (from %i)",
+    async (first) => {
+      const disk = new MemoryFileSystem();
+      const log = await open(disk);
+      const append = (group: string, firstIndex: number, term: number, ...texts: string[]) => {
+        const entries = Entries.of(texts.map((text) => createEntry(term, "command", bytes(text))));
+        return log.append(group, { resetTo: undefined, firstIndex, entries });
+      };
+      await append("cut", 1, 1, "a", "b", "c", "d", "e");
+      await append("cut", 4, 2, "D");
+      log.dropBefore("cut", first);
+      for (let index = 1; index <= 300; index++) {
+        await append("busy", index, 1, "x".repeat(100));
+        log.dropBefore("busy", index);
+      }
+      expect((await log.read("cut", 3, 4)).map(textOf)).toEqual(["c", "D"]);
+      await log.close();
+      const { firstIndex, entries } = await (await open(disk)).load("cut");
+      expect([firstIndex, ...entries.map(textOf)]).toEqual([
+        first,
+        ...["a", "b", "c", "D"].slice(first - 1),
+      ]);
+    },
+  );
+
+  it("does not bring back the entries of a run that are truncated while it is written", async () => {
+    const log = await open(new MemoryFileSystem());
+    const append = (firstIndex: number, term: number, ...texts: string[]) => {
       const entries = Entries.of(texts.map((text) => createEntry(term, "command", bytes(text))));
-      return log.append(group, { resetTo: undefined, firstIndex, entries });
+      return log.append("cut", { resetTo: undefined, firstIndex, entries });
     };
-    await append("cut", 1, 1, "a", "b", "c", "d", "e");
-    await append("cut", 4, 2, "D");
-    log.dropBefore("cut", 2);
-    for (let index = 1; index <= 300; index++) {
-      await append("busy", index, 1, "x".repeat(100));
-      log.dropBefore("busy", index);
-    }
-    expect((await log.read("cut", 3, 4)).map(textOf)).toEqual(["c", "D"]);
+    await Promise.all([append(1, 1, "a", "b", "c", "d"), append(3, 2, "C")]);
+    expect((await log.read("cut", 1, 3)).map(textOf)).toEqual(["a", "b", "C"]);
     await log.close();
-    const { firstIndex, entries } = await (await open(disk)).load("cut");
-    expect([firstIndex, ...entries.map(textOf)]).toEqual([2, "b", "c", "D"]);
   });
 
   it("reads any range of a write that needs several records", async () => {

@@ -53,6 +53,16 @@ it.each([
   expect(await textsOf(await open(disk, false))).toEqual(["a", "", long, long, "b"]);
 });
 
+it("a run of any length is read back, also if it outgrows the batch's buffer", async () => {
+  const disk = new MemoryFileSystem();
+  const wal = await open(disk, true);
+  const texts = Array.from({ length: 8 }, (_, at) => "x".repeat(600 * 3 ** at + at));
+  for (const text of texts) await wal.appendPacked([run(text)]);
+  disk.crash();
+  const lengths = (await textsOf(await open(disk, true))).map(({ length }) => length);
+  expect(lengths).toEqual(texts.map(({ length }) => length));
+});
+
 describe("one wrong bit at any offset of a packed batch", () => {
   // The segment header has 64 bytes. The batch has 48, then 17 of records and 7 of padding.
   const offsets = Array.from({ length: 72 }, (_, at) => 64 + at);

@@ -188,7 +188,8 @@ function changeTimer(change: "rerun" | "discard" | "cancel"): Command["run"] {
         (cluster) => `Delete the ${timer} of ${cluster}? Its action will not run.`,
       );
     const { wasFound } = await callCluster(flags, "timer", { change, name });
-    if (!wasFound) throw new OperatorError("not-found", `the ${timer} was not found`);
+    const hint = change === "cancel" ? "; to delete a failed timer, use `timers discard`" : "";
+    if (!wasFound) throw new OperatorError("not-found", `the ${timer} was not found${hint}`);
     await printResult(
       flags,
       { [change]: name },

@@ -61,7 +61,14 @@ export function clientErrorCases(consensus: Consensus): void {
     });
     for (const error of errors) {
       const keys = Object.getOwnPropertyNames(error).filter((key) => key !== "query");
-      expect(keys.toSorted()).toEqual(["action", "cause", "message", "name", "stack"]);
+      expect(keys.toSorted()).toEqual([
+        "action",
+        "cause",
+        "mayHaveBeenApplied",
+        "message",
+        "name",
+        "stack",
+      ]);
       expect(error.action).toBe(7);
       expect(Object.getPrototypeOf(error)).toBe(Error.prototype);
       expect([error.message.length, error.cause.message]).toEqual([100_000, "deep"]);

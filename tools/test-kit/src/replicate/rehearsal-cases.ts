@@ -74,6 +74,7 @@ export function rehearsalCases(consensus: Consensus): void {
       message: expect.stringContaining("cannot convert a circle"),
     });
     expect(cluster.nodes.map((node) => node.metrics().codeVersion)).toEqual([2, 1, 1]);
+    expect((await cluster.restart(1)).metrics().codeVersion).toBe(1);
     expect(await cluster.client.queries.all()).toEqual(["circle"]);
   });
 
@@ -90,6 +91,26 @@ export function rehearsalCases(consensus: Consensus): void {
     const cluster = await start({ timeoutMs: 300 });
     cluster.isolate(0);
     await expect(cluster.upgrade(sets)).rejects.toMatchObject({ code: "unavailable" });
+  });
+
+  test("a renamed property without a new version ends the upgrade", async () => {
+    const cluster = await start();
+    await expect(cluster.upgrade({ state: { figures: [] }, actions: {} })).rejects.toThrow(
+      "without a new version",
+    );
+  });
+
+  test("a directory stands for its newest scheduled backup", async () => {
+    const fileSystem = new MemoryFileSystem();
+    await fileSystem.makeDirectory("/backups");
+    const { nodes } = await start({ fileSystem });
+    for (const sequence of [1, 2]) {
+      await nodes[0].actions.draw(`shape ${sequence}`);
+      const digests = "-0123456789ab".repeat(3);
+      await nodes[0].backup(`/backups/0000000${sequence}-2027-01-01T000000.000Z${digests}.backup`);
+    }
+    const cluster = await start({ restoreFrom: "/backups", fileSystem });
+    expect(await cluster.client.queries.all()).toEqual(["shape 1", "shape 2"]);
   });
 
   test("backups use the given file system, and a missing one is an error", async () => {
