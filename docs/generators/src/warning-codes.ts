@@ -202,6 +202,10 @@ export const WARNINGS: Readonly<Record<string, readonly [meaning: string, remedy
     "A request to the lock store failed, and is retried",
     "Check the store. `onRetry` replaces this warning",
   ],
+  LOCK_TICK: [
+    "A tick of `once` is the current time in milliseconds, which is right only if all instances share it",
+    "In place of `Date.now()`, pass the scheduled time or `{ periodMs }`",
+  ],
   LOCK_SESSION_LOST: [
     "A lock session has ended, and its holders' signals have aborted. Logger only",
     "Look for a blocked event loop or an unreachable store, and consider a longer `ttlMs`",

@@ -80,23 +80,6 @@ it("a deep copy equals the value, shares nothing with it, and retains its cycles
   expect(copy.parts.list[0]).not.toBe(parts.list[0]);
 });
 
-it("a copy includes instances without methods, and shares those that may have private fields", () => {
-  class Totals {
-    items = [1];
-  }
-  class Counter {
-    #count = 1;
-    get count() {
-      return this.#count;
-    }
-  }
-  const value = { totals: new (class extends Totals {})(), counter: new Counter() };
-  const copy = deepCopy(value);
-  value.totals.items.push(2);
-  expect(copy.totals).toBeInstanceOf(Totals);
-  expect([copy.totals.items, copy.counter.count]).toEqual([[1], 1]);
-});
-
 it.each([{ id: 1 }, [1], new Date(1)])(
   "a copy has one object where the value has one: %o",
   (one) => {

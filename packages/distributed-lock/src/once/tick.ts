@@ -1,4 +1,5 @@
 import type { Clock } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { is, required, type Rule } from "@quorate/runtime/options/internal";
 import { LockError } from "../lock-error.ts";
 import { validate } from "../options.ts";
@@ -7,7 +8,7 @@ import { validate } from "../options.ts";
  * Identifies one run of a job. Every instance must arrive at the same tick.
  *
  * - A `Date`: the scheduled time, in whole seconds. It equals the number `date.getTime()`.
- * - An integer that grows from run to run. The current time, as from `Date.now()`, is rejected.
+ * - An integer that grows from run to run.
  * - A string of up to 64 bytes, such as `"2030-01-31"`.
  * - `{ periodMs }`: the start of the current period, a multiple of `periodMs` since 1970 UTC. A call
  *   up to 100 ms early counts as the next period. Use it with a scheduler that does not pass the
@@ -47,7 +48,7 @@ export function resolveTick(tick: Tick, clock: Clock): number | string {
     return Math.floor(nowMs / periodMs) * periodMs;
   }
   validate.argument("tick", tick, TICK);
-  if (typeof tick === "number") rejectCurrentTime(tick, clock);
+  if (typeof tick === "number") warnIfCurrentTime(tick, clock);
   if (!(tick instanceof Date)) return tick;
   if (tick.getMilliseconds() === 0) return tick.getTime();
   throw new LockError(
@@ -57,14 +58,18 @@ export function resolveTick(tick: Tick, clock: Clock): number | string {
   );
 }
 
-/** Instances can also share a fresh timestamp, such as that of an event. They pass it as a string. */
-function rejectCurrentTime(tick: number, clock: Clock): void {
+/**
+ * Warns if a tick looks like `Date.now()`. This is not an error, because instances can also share a
+ * fresh timestamp, for example of an event.
+ */
+function warnIfCurrentTime(tick: number, clock: Clock): void {
   // A multiple of 10 ms is probably a scheduled time, for which the call is merely punctual.
   const isRawTimestamp = tick >= MIN_TIMESTAMP && tick % 10 !== 0;
   if (!isRawTimestamp || Math.abs(clock.wallTime() - tick) > JUST_NOW_MS) return;
-  throw new LockError(
-    "invalid-option",
-    `the tick ${tick} looks like Date.now(), which differs between instances, so each would run ` +
-      "the job. Pass the scheduled time or { periodMs }, or a string if all instances share this time",
+  emitWarning(
+    "QUORATE_LOCK_TICK",
+    `the tick ${tick} of once() looks like Date.now(), which differs between instances, so each ` +
+      "would run the job. Pass the scheduled time or { periodMs }",
+    { tick },
   );
 }

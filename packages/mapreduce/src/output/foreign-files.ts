@@ -3,8 +3,10 @@ import { MapReduceError } from "../mapreduce-error.ts";
 import { SUCCESS_NAME } from "./output-names.ts";
 
 const PART = /(^|[/\\])part-[^/\\]*$/;
-/** Markers, checksums and lists of bad records. */
-const HIDDEN = /(^|[/\\])[._][^/\\]*$/;
+/** Markers, checksums, lists of bad records, and what Windows and Office leave in a directory. */
+const LITTER = /(^|[/\\])(([._]|~\$)[^/\\]*|Thumbs\.db|desktop\.ini)$/;
+/** Directories such as Hadoop's `_temporary`. A partition's name has "=". */
+const WORK_DIRECTORY = /(^|[/\\])_[^/\\=]*[/\\]/;
 
 /**
  * Checks that replacing an output deletes only what its job wrote. An output without parts is not
@@ -17,7 +19,8 @@ export function rejectForeignFiles(output: string, files: readonly string[]): vo
   if (!files.some((file) => PART.test(file))) return;
   const isOtherResult = (file: string): boolean => file.split(/[/\\]/).indexOf(SUCCESS_NAME) > 0;
   const foreign = files.find(
-    (file) => isOtherResult(file) || !(PART.test(file) || HIDDEN.test(file)),
+    (file) =>
+      isOtherResult(file) || !(PART.test(file) || LITTER.test(file) || WORK_DIRECTORY.test(file)),
   );
   if (foreign === undefined) return;
   throw new MapReduceError(

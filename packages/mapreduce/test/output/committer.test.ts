@@ -105,6 +105,17 @@ describe("OutputCommitter", () => {
     },
   );
 
+  it.each(["Thumbs.db", "desktop.ini", "~$part-00000.csv", "_temporary/0/x", "_logs/job.xml"])(
+    "overwrites an output in which another program has left %s",
+    (file) => {
+      const disk = diskWith("first");
+      disk.makeDirectory(dirname(`${OUTPUT}/${file}`));
+      write(disk, `${OUTPUT}/${file}`, "");
+      runJob(disk, "second", true);
+      expect(outputOf(disk)).toBe("second");
+    },
+  );
+
   it("a job cannot commit while a task has no committed attempt", () => {
     const disk = diskWith(undefined);
     const committer = new OutputCommitter({ output: OUTPUT, job: "j" }, { disk });

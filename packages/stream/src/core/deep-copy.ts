@@ -3,13 +3,10 @@ import { isDate, isTypedArray } from "node:util/types";
 /** The copy of each object so far. Most values are flat, so only a nested object creates the map. */
 type Copies = Map<object, object> | undefined;
 
-/** Caches `isDataClass` by prototype. */
-const dataClasses = new WeakMap<object, boolean>();
-
 /**
  * Copies plain objects, arrays, maps, sets, dates and typed arrays at any depth, so that modifying
- * `value` does not change the result. An object that occurs twice is copied once. So are
- * instances of classes without methods. Other instances may have private fields, and are shared.
+ * `value` does not change the result. An object that occurs twice is copied once. Instances of
+ * other classes cannot be copied, and are shared.
  */
 export function deepCopy<T>(value: T): T {
   return copyOf(value, undefined) as T;
@@ -45,7 +42,7 @@ function withCopiedFields(value: object, copy: Record<string, unknown>, copies: 
 
 function copyOfOther(value: object, copies: Map<object, object>): object {
   const prototype = Object.getPrototypeOf(value) as object | null;
-  if (prototype === null || prototype === Object.prototype || isDataClass(prototype))
+  if (prototype === null || prototype === Object.prototype)
     return withCopiedFields(value, Object.setPrototypeOf({ ...value }, prototype), copies);
   if (prototype === Map.prototype) {
     const copy = new Map<unknown, unknown>();
@@ -63,15 +60,6 @@ function copyOfOther(value: object, copies: Map<object, object>): object {
   const copy = copyOfLeaf(value, prototype);
   copies.set(value, copy);
   return copy;
-}
-
-/** Whether no class in the prototype chain has methods or accessors. Every built-in type has some. */
-function isDataClass(prototype: object): boolean {
-  return dataClasses.getOrInsertComputed(prototype, () => {
-    const parent = Object.getPrototypeOf(prototype) as object | null;
-    const hasMethods = Reflect.ownKeys(prototype).some((name) => name !== "constructor");
-    return !hasMethods && (parent === null || parent === Object.prototype || isDataClass(parent));
-  });
 }
 
 function copyOfLeaf(value: object, prototype: object): object {
