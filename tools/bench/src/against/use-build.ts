@@ -11,7 +11,9 @@ registerHooks({
     const [scope, name = "", ...subpath] = specifier.split("/");
     if (scope !== "@quorate" || !existsSync(join("packages", name)))
       return next(specifier, context);
-    const entry = `${join(BUILD, "dist/entries", name, ...subpath)}.js`;
+    // Internal entry points differ between builds, and a case uses them only to generate its load.
+    const build = subpath.at(-1) === "internal" ? "." : BUILD;
+    const entry = `${join(build, "dist/entries", name, ...subpath)}.js`;
     return next(pathToFileURL(entry).href, context);
   },
 });
