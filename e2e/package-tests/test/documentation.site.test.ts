@@ -64,7 +64,8 @@ describe("the pager", () => {
 
   it.each([
     ["/packages/raft", "/reference/replication-replicate"],
-    ["/reference/replication-membership", "/reference/raft"],
+    ["/reference/replication-membership", "/replicate-runbook"],
+    ["/replicate-runbook", "/reference/raft"],
   ])("continues from %s with %s", async (path, next) => {
     const page = await open(path);
     expect(await page.locator(".pager-link.next").getAttribute("href")).toBe(site.prefix + next);
