@@ -143,6 +143,11 @@ export class DrivenLog<
   }
 
   /** @internal */
+  hasStoredTerm(): boolean {
+    return this.#running?.hasStoredTerm() ?? false;
+  }
+
+  /** @internal */
   hasUncommittedConfiguration(): boolean {
     const position = this.#running && this.#algorithm.configuredAt?.(this.#running.core);
     return position !== undefined && position.index > this.status().commitIndex;

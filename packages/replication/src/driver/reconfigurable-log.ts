@@ -80,6 +80,8 @@ export interface ReconfigurableNode<
   transferLeadership(to?: string): Promise<string>;
   /** The storage ID that this node has recorded for `node`, which may be itself. @internal */
   storageIdOf?(node: string): number | undefined;
+  /** Whether the disk has a term. Until then, a restart finds the node without data. @internal */
+  hasStoredTerm?(): boolean;
   /** Whether `status` lists the members of a configuration that is not committed yet. @internal */
   hasUncommittedConfiguration?(): boolean;
   /**

@@ -142,6 +142,10 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
     return this.#node.storageIdOf?.(node);
   }
 
+  hasStoredTerm(): boolean {
+    return this.#node.hasStoredTerm?.() ?? true;
+  }
+
   hasUncommittedConfiguration(): boolean {
     return this.#node.hasUncommittedConfiguration?.() ?? false;
   }

@@ -67,8 +67,9 @@ export interface MemberHealth {
   /** For liveness. False once the node has stopped or failed; true while it waits for other nodes. */
   readonly isAlive: boolean;
   /**
-   * For readiness. The node has its vote or is a learner, has a leader, and has applied everything
-   * that was committed when it found that leader. The next node of a rolling deployment may stop.
+   * For readiness. The node has its vote or is a learner, has data on its disk, has a leader, and
+   * has applied everything that was committed when it found that leader. The next node of a rolling
+   * deployment may stop.
    */
   readonly isCaughtUp: boolean;
 }
@@ -204,8 +205,10 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
 
   health(): MemberHealth {
     const { role, leader, isVoter, learners } = this.log.status();
+    const { log, isJoining } = this.#parts.lifecycle;
+    // A node that restarts without data does not vote until every other voter has responded.
     const hasRole =
-      (isVoter || learners.includes(this.address)) && !this.#parts.lifecycle.isJoining;
+      (isVoter || learners.includes(this.address)) && !isJoining && log.hasStoredTerm();
     const isCaughtUp = hasRole && leader !== undefined && this.#progress === "caught-up";
     return { isAlive: role !== "stopped" && !this.#final, isCaughtUp };
   }
