@@ -24,6 +24,7 @@ const REFUSALS: readonly string[] = ["damaged", "data-lost", "wrong-directory"];
 const LINE_BYTES = 2_000;
 /** A generous bound on the heartbeats of the whole cluster. */
 const IDLE_BYTES_PER_MS = 20;
+const STALLED_DISK = { slowProbability: 1, slowMs: 5_000 };
 
 /** A node's storage. */
 interface Disks {
@@ -59,6 +60,7 @@ export function diskLossTarget(name: string, consensus: Consensus): SimulationTa
       "states of a peer",
       "refusals",
       "repairs",
+      "stalled removals",
       "lost writes",
     ],
     faults: ["crash", "kill", "pause", "partition", "slow", "leader-cut-off"],
@@ -81,6 +83,7 @@ class DiskLossRun implements SwarmRun<Pod> {
   #lagging: string | undefined;
   /** A node whose next start first copies its storage to `disks`. */
   #backup: { readonly name: string; readonly disks: Disks } | undefined;
+  #beforeSend: (() => void) | undefined;
   #sentBytes = 0;
   #lastId = 0;
   #isOperating = true;
@@ -113,6 +116,10 @@ class DiskLossRun implements SwarmRun<Pod> {
     while (!this.#context.core) {
       await world.sleep(1_000 * this.#random.next());
       if (!this.#isHealthy) continue;
+      if (this.#random.next() < 0.2) {
+        await this.#stallRemoval();
+        continue;
+      }
       const [victim, other] = shuffled(this.#random, nodes);
       if (this.#random.next() < 0.5) {
         this.#lagging = other!.name;
@@ -164,6 +171,39 @@ class DiskLossRun implements SwarmRun<Pod> {
     return this.#context.nodes.every(
       ({ state, instance }) => state === "running" && instance!.member?.health().isCaughtUp,
     );
+  }
+
+  /**
+   * Empties a follower while the other one cannot write, so that the removal of its former self
+   * stays uncommitted. The empty node asks twice, and then the other follower loses the removal.
+   */
+  async #stallRemoval(): Promise<void> {
+    const { world, nodes, nemesis, swarm } = this.#context;
+    const leader = nodes.find(({ name }) => name === this.leader());
+    if (!leader) return;
+    const followers = nodes.filter((node) => node !== leader);
+    const [victim, other] = shuffled(this.#random, followers);
+    // A disk that stalled earlier would keep the leader from starting the change.
+    this.#beforeSend = () => {
+      if (leader.instance?.member?.members().voters.length !== nodes.length - 1) return;
+      this.#beforeSend = undefined;
+      other!.disk.setFaults(STALLED_DISK);
+      this.#context.cover("stalled removals");
+    };
+    this.#disks.set(victim!.name, this.#emptyDisks());
+    for (let left = 2; left > 0; left--) {
+      this.#restart(victim!);
+      await world.sleep(1_000 * this.#random.next());
+    }
+    this.#beforeSend = undefined;
+    other!.disk.setFaults(swarm.disk);
+    if (other!.state !== "down") {
+      other!.crash();
+      nemesis.boot(other!);
+    }
+    // Otherwise it would send the removal again at once.
+    this.#restart(leader);
+    await this.#repair(victim!);
   }
 
   /**
@@ -226,10 +266,11 @@ class DiskLossRun implements SwarmRun<Pod> {
     while (!this.#isReplicated);
   }
 
-  #countingBytes(transport: Transport): Transport {
+  #observed(transport: Transport): Transport {
     return {
       ...transport,
       send: (to, protocol, message, ...rest) => {
+        this.#beforeSend?.();
         this.#sentBytes += message.length;
         return transport.send(to, protocol, message, ...rest);
       },
@@ -312,7 +353,7 @@ class DiskLossRun implements SwarmRun<Pod> {
         clock,
         random,
         fileSystem: await mountParts(fileSystem, volumes),
-        createTransport: () => this.#countingBytes(withAddresses(transport)),
+        createTransport: () => this.#observed(withAddresses(transport)),
       },
     );
   }
