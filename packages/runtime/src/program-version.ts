@@ -13,11 +13,11 @@ interface Program {
  * commit follows on standard error, so that a script reads only the version.
  */
 export function addVersionOption(program: Program, script: string | undefined): void {
-  const { gitHead } = (script && nearestManifest(script)) || {};
-  if (typeof gitHead === "string") {
+  const commit = describeCommit(script);
+  if (commit !== "") {
     // Commander exits as soon as it has printed the version.
     program.on("option:version", () => {
-      process.once("exit", () => process.stderr.write(`commit ${gitHead}\n`));
+      process.once("exit", () => process.stderr.write(commit));
     });
   }
   program.version(versionOf(script), "--version", "print the version");
@@ -27,6 +27,12 @@ export function addVersionOption(program: Program, script: string | undefined): 
 export function versionOf(script: string | undefined): string {
   const version = script && nearestManifest(script)?.["version"];
   return typeof version === "string" && version ? version : "unknown";
+}
+
+/** Returns the line that names the commit from which that package was packed, or "" without one. */
+export function describeCommit(script: string | undefined): string {
+  const gitHead = script && nearestManifest(script)?.["gitHead"];
+  return typeof gitHead === "string" && gitHead ? `commit ${gitHead}\n` : "";
 }
 
 /** Follows symbolic links, because npm installs commands as links. */

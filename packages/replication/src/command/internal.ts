@@ -5,7 +5,7 @@
  */
 import { printable, write } from "@quorate/runtime/command-output/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
-import { versionOf } from "@quorate/runtime/version/internal";
+import { describeCommit, versionOf } from "@quorate/runtime/version/internal";
 import { helpFor, parseCommandLine } from "./command-line.ts";
 import { EXIT } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
@@ -25,8 +25,10 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
   process.stdout.on("error", () => {});
   try {
     const { words, command, args, flags } = parseCommandLine(argv.slice(2), COMMANDS, process.env);
-    if (flags.version) await write(`${versionOf(argv[1])}\n`);
-    else if (flags.help || !command) await write(helpFor(words, COMMANDS));
+    if (flags.version) {
+      await write(`${versionOf(argv[1])}\n`);
+      process.stderr.write(describeCommit(argv[1]));
+    } else if (flags.help || !command) await write(helpFor(words, COMMANDS));
     else process.exitCode = (await command.run(args, flags)) ?? 0;
   } catch (error) {
     const { code, name } = Object(error) as { code?: unknown; name?: unknown };
