@@ -51,7 +51,7 @@ it.each([
   serveProcess({}, "", node);
   await expect(
     gateway.request("n1", `quorate/cluster/${protocol}`, Buffer.from(request)),
-  ).rejects.toThrow("gateway runs Quorate 0.1.0 or earlier");
+  ).rejects.toThrow("gateway runs Quorate 0.2.0 or earlier");
 });
 
 it("a node of an unsupported release is refused by name", async () => {
@@ -59,7 +59,7 @@ it("a node of an unsupported release is refused by name", async () => {
   const report = '{"pid":1,"shards":[],"explain":[],"metrics":{}}';
   node.onRequest("quorate/cluster/report", () => Buffer.from(report));
   node.onRequest("quorate/cluster/votes", () => Buffer.from('{"votes":true,"term":1}'));
-  const refusal = "n1 runs Quorate 0.1.0 or earlier";
+  const refusal = "n1 runs Quorate 0.2.0 or earlier";
   await expect(fetchNodeReport(gateway, "n1", 5_000)).rejects.toThrow(refusal);
   await expect(fetchStanding(gateway, "n1", "s")).rejects.toThrow(refusal);
 });

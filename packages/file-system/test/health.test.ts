@@ -117,7 +117,7 @@ it("health() refuses a node of an unsupported release by name, and does not coun
   });
   const { underReplicated, nodes } = await fs.health();
   expect(underReplicated).toBeGreaterThan(0);
-  expect(nodes[0].problem).toContain('node "n0" runs Quorate 0.1.0 or earlier');
+  expect(nodes[0].problem).toContain('node "n0" runs Quorate 0.2.0 or earlier');
   expect(nodes.map(({ isUnchecked }) => isUnchecked)).toEqual([true, undefined, undefined]);
 });
 

@@ -119,7 +119,7 @@ describe("maxBytes", () => {
     vi.spyOn(machine, "query").mockImplementation(
       (command) => machine.apply([{ index: 1, command }])[0],
     );
-    await expect(kv.range(ITEMS, { maxBytes: 2_048 })).rejects.toThrow("runs Quorate 0.1.0");
+    await expect(kv.range(ITEMS, { maxBytes: 2_048 })).rejects.toThrow("runs Quorate 0.2.0");
   });
 });
 

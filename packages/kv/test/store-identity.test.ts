@@ -119,7 +119,7 @@ describe("protocol version 1", () => {
 
   it("a client refuses a node that knows no other by name", async () => {
     intercept(() => () => rejectionInVersion1("unsupported-version"));
-    await expect(store.settled(client.get("k"))).rejects.toThrow('node "node" runs Quorate 0.1.0');
+    await expect(store.settled(client.get("k"))).rejects.toThrow('node "node" runs Quorate 0.2.0');
     expect(await store.settled(client.put("k", "v"))).toMatchObject({ kind: "rejected" });
   });
 
@@ -127,7 +127,7 @@ describe("protocol version 1", () => {
     intercept(
       (handler) => (from, message, signal) => handler(from, message.slice().fill(1, 0, 1), signal),
     );
-    await expect(store.settled(client.get("k"))).rejects.toThrow(/client ".*" runs Quorate 0.1.0/);
+    await expect(store.settled(client.get("k"))).rejects.toThrow(/client ".*" runs Quorate 0.2.0/);
   });
 
   it("a client reads the reply with which a node of 0.2.0 rejects a message", async () => {

@@ -106,5 +106,5 @@ it("lists the same keys from nodes that ignore keysOnly", async () => {
 it("refuses nodes that ignore keysOnly by name", async () => {
   await putAll(["large"], "x".repeat(2_000_000));
   const client = clientWith((request, send) => send({ ...request, keysOnly: undefined }));
-  await expect(list(client)).rejects.toThrow("runs Quorate 0.1.0 or earlier");
+  await expect(list(client)).rejects.toThrow("runs Quorate 0.2.0 or earlier");
 });

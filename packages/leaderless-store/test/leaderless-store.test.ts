@@ -314,11 +314,11 @@ describe("a node with an empty disk", () => {
     { kind: "get", key: "cart" },
     { kind: "missing", seen: { upTo: {}, beyond: [] } },
   ])("of an unsupported release is refused by name for $kind", async (message) => {
-    await expect(request(message)).rejects.toThrow("runs Quorate 0.1.0 or earlier");
+    await expect(request(message)).rejects.toThrow("runs Quorate 0.2.0 or earlier");
   });
 
   it("of an unsupported release is refused by name as the source of a copy", () => {
-    expect(() => parseCopyResponse({ changes: [] }, "n2")).toThrow('"n2" runs Quorate 0.1.0');
+    expect(() => parseCopyResponse({ changes: [] }, "n2")).toThrow('"n2" runs Quorate 0.2.0');
   });
 });
 

@@ -48,7 +48,7 @@ it("a leader that does not know a call is refused by name", async () => {
   serveCalls({ answer, leader: "node" }, node, "queue");
   await using client = connectMessageQueue({ nodes: ["node"] }, { transport });
   const worker = client.topic("t").work({ group: "g", ordered: true, onWarning() {} }, () => {});
-  await expect(worker.done).rejects.toThrow("runs Quorate 0.1.0 or earlier");
+  await expect(worker.done).rejects.toThrow("runs Quorate 0.2.0 or earlier");
 });
 
 it.each([

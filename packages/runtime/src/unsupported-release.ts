@@ -5,7 +5,7 @@
  */
 export function unsupportedRelease(peer: string): string {
   return (
-    `${peer} runs Quorate 0.1.0 or earlier, which cannot work beside this version; ` +
-    "upgrade every process to 0.2.0 first, or stop all of them and then upgrade"
+    `${peer} runs Quorate 0.2.0 or earlier, which cannot work beside this version; ` +
+    "upgrade every process to 0.3.0 first, or stop all of them and then upgrade"
   );
 }

@@ -4,6 +4,7 @@ import { unsupportedRelease } from "@quorate/runtime/internal";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { nextPeerEvent, turn } from "../src/compliance/events.ts";
+import { OLDEST_SUPPORTED_RELEASE, RELEASE } from "../src/tcp/greeting.ts";
 import { nextDiagnostic } from "./diagnostics.ts";
 import { answer, closed, greeted, greeting, rawSocket } from "./raw-peer.ts";
 import { tcpNode } from "./tcp-node.ts";
@@ -18,6 +19,10 @@ describe("a handshake", () => {
     ["a greeting of 4 GiB", "quorate\n\xff\xff\xff\xff"],
     ["a greeting that is not JSON", "quorate\n\u0002\0\0\0{]"],
     ["a greeting without its fields", 'quorate\n\u000d\0\0\0{"version":1}'],
+    [
+      "a release that is not a number",
+      Buffer.from(greeting("bob", "alice", { release: "4" as never })).toString("latin1"),
+    ],
     ["null", "quorate\n\u0004\0\0\0null"],
   ])("that starts with %s is a protocol violation and closes the connection", async (_, sent) => {
     const alice = tcpNode("alice");
@@ -66,6 +71,22 @@ describe("a handshake", () => {
     expect(await answer(first)).toMatchObject({ from: "alice", to: "bob" });
   });
 
+  it.each([
+    ["0.3.0, which sends no release number", undefined],
+    ["a later release", RELEASE + 1],
+  ])("accepts %s, and responds with the fields that 0.3.0 requires", async (_, release) => {
+    const alice = tcpNode("alice");
+    await alice.start();
+    const socket = await rawSocket(alice.address);
+    socket.write(greeting("bob", "alice", { release }));
+    expect(await answer(socket)).toMatchObject({
+      version: 1,
+      release: RELEASE,
+      sendsReceipts: true,
+      from: "alice",
+    });
+  });
+
   it("does not lose frames that arrive in the same chunk as the greeting", async () => {
     const [alice, bob] = [tcpNode("alice"), tcpNode("bob", { listen: { port: 0 } })];
     await Promise.all([alice.start(), bob.start()]);
@@ -112,6 +133,15 @@ describe("the handshake rejects, with a reason", () => {
     await alice.start();
     const socket = await rawSocket(alice.address);
     socket.write(greeting("bob", "alice", { sendsReceipts: undefined }));
+    expect(await answer(socket)).toMatchObject({ refused: unsupportedRelease("bob") });
+    await closed(socket);
+  });
+
+  it("a dialer whose release number is below the oldest supported one", async () => {
+    const alice = tcpNode("alice");
+    await alice.start();
+    const socket = await rawSocket(alice.address);
+    socket.write(greeting("bob", "alice", { release: OLDEST_SUPPORTED_RELEASE - 1 }));
     expect(await answer(socket)).toMatchObject({ refused: unsupportedRelease("bob") });
     await closed(socket);
   });

@@ -155,11 +155,11 @@ describe("histories", () => {
     const server = serveKv(log, node);
     onTestFinished(() => server.stop());
     await using kv = createKvClient({ nodes: ["node"], timeoutMs: 20 }, { transport });
-    await expect(archive.create(kv)).rejects.toThrow('node "node" runs Quorate 0.1.0');
+    await expect(archive.create(kv)).rejects.toThrow('node "node" runs Quorate 0.2.0');
     const read = async () => {
       for await (const _ of await transport.openStream("node", "quorate/kv/export"));
     };
-    await expect(read()).rejects.toThrow('client "client" runs Quorate 0.1.0');
+    await expect(read()).rejects.toThrow('client "client" runs Quorate 0.2.0');
   });
 
   it("an archive without history IDs is continued only by its own store", async () => {

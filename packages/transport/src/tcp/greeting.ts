@@ -1,7 +1,14 @@
 import { TransportError } from "../transport-error.ts";
 import { MAX_NAME_BYTES } from "../validate.ts";
 
+/** The version of the framing. Both sides must have the same. */
 export const PROTOCOL_VERSION = 1;
+
+/** The number of this release: 4 for 0.4.0. Each minor or major release adds one. */
+export const RELEASE = 4;
+
+/** The handshake rejects a peer whose `releaseOf` is lower. */
+export const OLDEST_SUPPORTED_RELEASE = 3;
 
 /** How often a node asks to hear from a peer that is working through its data. */
 export const PROGRESS_INTERVAL_MS = 100;
@@ -17,6 +24,8 @@ const MAX_GREETING_BYTES = 4 * 1_024;
  */
 export interface Greeting {
   readonly version: number;
+  /** The sender's `RELEASE`. Absent up to 0.3.0, so read it with `releaseOf`. */
+  readonly release?: number;
   readonly clusterId: string;
   readonly from: string;
   /** The node ID that the sender expects at the other end. */
@@ -33,7 +42,7 @@ export interface Greeting {
   readonly acceptsTraces?: boolean;
   /**
    * Whether the sender counts the one-way frames that it handles, and reports that count unasked.
-   * Every release from 0.2.0 on does, so a greeting without it is rejected as too old.
+   * Every release from 0.2.0 on does, and 0.3.0 rejects a greeting without it.
    */
   readonly sendsReceipts?: boolean;
   /** How often the sender must hear from a peer that is reading its data. */
@@ -44,6 +53,14 @@ export interface Greeting {
    * socket would reset the connection and discard that data.
    */
   readonly wantsProgress?: boolean;
+}
+
+/**
+ * The release number of a greeting's sender. The greetings of 0.2.0 and 0.3.0 are the same, so both
+ * count as 3.
+ */
+export function releaseOf({ release, sendsReceipts }: Greeting): number {
+  return release ?? (sendsReceipts === true ? 3 : 1);
 }
 
 /** Sent instead of a greeting to reject the connection. */
@@ -118,8 +135,8 @@ function isGreeting(value: unknown): value is Greeting {
   if (fields.version !== PROTOCOL_VERSION) return true;
   const { clusterId, from, to, incarnation } = fields;
   const texts = [clusterId, from, to, incarnation];
-  const { sequence, maxMessageBytes, streamWindowBytes, keepAliveMs = 0 } = fields;
-  const numbers = [sequence, maxMessageBytes, streamWindowBytes, keepAliveMs];
+  const { sequence, maxMessageBytes, streamWindowBytes, keepAliveMs = 0, release = 0 } = fields;
+  const numbers = [sequence, maxMessageBytes, streamWindowBytes, keepAliveMs, release];
   return (
     texts.every((text) => typeof text === "string" && text.length > 0) &&
     Buffer.byteLength(from as string) <= MAX_NAME_BYTES &&

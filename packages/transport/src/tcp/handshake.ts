@@ -10,8 +10,11 @@ import {
   encodeGreeting,
   type Greeting,
   GreetingDecoder,
+  OLDEST_SUPPORTED_RELEASE,
   PROTOCOL_VERSION,
   type Refusal,
+  RELEASE,
+  releaseOf,
 } from "./greeting.ts";
 import type { CheckedTcpOptions } from "./options.ts";
 import type { Platform } from "./platform.ts";
@@ -42,6 +45,7 @@ export class Identity {
     const { nodeId, clusterId, limits, keepAliveMs, wantsProgress } = this.options;
     return {
       version: PROTOCOL_VERSION,
+      release: RELEASE,
       clusterId,
       from: nodeId,
       ...(to === undefined ? { to: "(any node)", identify: true } : { to }),
@@ -97,7 +101,7 @@ export class Identity {
       const other = typeof from === "string" ? from : "the other side";
       return `${nodeId} uses protocol version ${PROTOCOL_VERSION}, but ${other} uses ${version}`;
     }
-    if (remote.sendsReceipts !== true) return unsupportedRelease(from);
+    if (releaseOf(remote) < OLDEST_SUPPORTED_RELEASE) return unsupportedRelease(from);
     if (remoteCluster === clusterId) return undefined;
     return `${nodeId} belongs to cluster ${clusterId}, but ${from} belongs to cluster ${remoteCluster}`;
   }
