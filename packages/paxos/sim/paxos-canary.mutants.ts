@@ -6,7 +6,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "replicate() takes no idle snapshot after one has failed",
-      file: "packages/replication/src/replicate/snapshot-budget.ts",
+      file: "packages/replication/src/replicate/node/snapshot-budget.ts",
       original: "Math.max(RETRY_MS, REST_FACTOR * (nowMs - startedMs))",
       planted: "Infinity",
     },

@@ -6,7 +6,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a snapshot's timers are not restored",
-      file: "packages/replication/src/replicate/replica.ts",
+      file: "packages/replication/src/replicate/replica/replica.ts",
       original: "this.#timers = new Timers(this.#program, timers);",
       planted: "",
     },

@@ -30,7 +30,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() proposes a large batch again while it is in transit",
-      file: "packages/replication/src/replicate/entry-writer.ts",
+      file: "packages/replication/src/replicate/rounds/entry-writer.ts",
       original: "command.length > SMALL_ENTRY_BYTES",
       planted: "false",
     },
@@ -42,25 +42,25 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a client's large batch is proposed again while it is in transit",
-      file: "packages/replication/src/replicate/client/client-server.ts",
+      file: "packages/replication/src/replicate/server/client-server.ts",
       original: "length > SMALL_ENTRY_BYTES",
       planted: "false",
     },
     {
       bug: "a client tries every follower with a large batch",
-      file: "packages/replication/src/replicate/client/client-server.ts",
+      file: "packages/replication/src/replicate/server/client-server.ts",
       original: "{ leader: log.status().leader }",
       planted: "{}",
     },
     {
       bug: "a follower with a broken link holds a client's large batch",
-      file: "packages/replication/src/replicate/client/client-server.ts",
+      file: "packages/replication/src/replicate/server/client-server.ts",
       original: 'log.status().role === "leader"',
       planted: "true",
     },
     {
       bug: "a part of a state is proposed again while it is in transit",
-      file: "packages/replication/src/replicate/state-sender.ts",
+      file: "packages/replication/src/replicate/transfer/state-sender.ts",
       original: "encoded.length > SMALL_ENTRY_BYTES",
       planted: "false",
     },
@@ -90,7 +90,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a replaced leader holds up the others to repeat its round",
-      file: "packages/replication/src/replicate/runner.ts",
+      file: "packages/replication/src/replicate/rounds/runner.ts",
       original: "else if (this.#belongsToNewLeader(waiting))",
       planted: "else if (false)",
     },

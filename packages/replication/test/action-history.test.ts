@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { AppliedRound } from "../src/replicate/action-history.ts";
-import { encodeEntry, OUTCOME } from "../src/replicate/entry.ts";
+import { AppliedRound } from "../src/replicate/history/action-history.ts";
+import { encodeEntry, OUTCOME } from "../src/replicate/entries/entry.ts";
 
 describe("a round in the action history", () => {
   const calls = [

@@ -1,7 +1,7 @@
 /** Runs functions as a node does, without a cluster. */
 import { ByteReader } from "../src/core/byte-reader.ts";
 import { ByteWriter } from "../src/core/byte-writer.ts";
-import { runAction } from "../src/replicate/run-action.ts";
+import { runAction } from "../src/replicate/state/run-action.ts";
 import { PendingState } from "../src/replicate/state/pending-state.ts";
 import { Transaction } from "../src/replicate/state/transaction.ts";
 import { applyWrites } from "../src/replicate/state/write-decoder.ts";

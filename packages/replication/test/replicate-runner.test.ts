@@ -1,12 +1,12 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
-import { toProgram } from "../src/replicate/definition.ts";
-import { EntryWriter } from "../src/replicate/entry-writer.ts";
-import { encodeEntry } from "../src/replicate/entry.ts";
-import { Replica } from "../src/replicate/replica.ts";
-import { Runner } from "../src/replicate/runner.ts";
+import { toProgram } from "../src/replicate/definition/definition.ts";
+import { EntryWriter } from "../src/replicate/rounds/entry-writer.ts";
+import { encodeEntry } from "../src/replicate/entries/entry.ts";
+import { Replica } from "../src/replicate/replica/replica.ts";
+import { Runner } from "../src/replicate/rounds/runner.ts";
 import { encodeValue } from "../src/replicate/state/state-codec.ts";
-import { Submission } from "../src/replicate/submission.ts";
+import { Submission } from "../src/replicate/rounds/submission.ts";
 import { Waiters } from "../src/waiters.ts";
 
 const MAX_COMMAND_BYTES = 4_096;

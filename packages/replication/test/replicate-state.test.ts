@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { HashedTransaction } from "../src/replicate/call-log/hashed-transaction.ts";
-import { runQuery } from "../src/replicate/run-action.ts";
+import { runQuery } from "../src/replicate/state/run-action.ts";
 import { FrozenState } from "../src/replicate/state/frozen-state.ts";
 import { encodeState, StateDecoder } from "../src/replicate/state/state-codec.ts";
 import { ValueCopier } from "../src/replicate/state/value-copier.ts";

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { SnapshotBudget } from "../src/replicate/snapshot-budget.ts";
+import { SnapshotBudget } from "../src/replicate/node/snapshot-budget.ts";
 
 const STEP_MS = 100;
 const sizes = fc.integer({ min: 8, max: 30 }).map((exponent) => 2 ** exponent);

@@ -6,7 +6,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "replicate() ignores the hold of another node",
-      file: "packages/replication/src/replicate/runner.ts",
+      file: "packages/replication/src/replicate/rounds/runner.ts",
       original: "if (this.#heldForMs > 0) await",
       planted: "if (this.#heldForMs < -Infinity) await",
     },

@@ -6,13 +6,13 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "replicate() leaves failed timers out of snapshots and transfers",
-      file: "packages/replication/src/replicate/timers.ts",
+      file: "packages/replication/src/replicate/timers/timers.ts",
       original: ", ...this.failed.stored()]",
       planted: "]",
     },
     {
       bug: "replicate() reports a forwarded batch without a reply as refused",
-      file: "packages/replication/src/replicate/batch-router.ts",
+      file: "packages/replication/src/replicate/calls/batch-router.ts",
       original: 'wasNotSent(error) ? "unsent" : "unknown"',
       planted: 'wasNotSent(error) ? "unsent" : "unsent"',
     },

@@ -2,12 +2,12 @@
 // generated values. stored-values.long.test.ts bundles it with the sources of two releases.
 import { createHash } from "node:crypto";
 import { inspect } from "node:util";
-import { encodeResult } from "@quorate/replication/src/replicate/client/protocol.ts";
-import { decodeEntry } from "@quorate/replication/src/replicate/entry.ts";
-import { copyCall } from "@quorate/replication/src/replicate/pending-calls.ts";
-import { Replica } from "@quorate/replication/src/replicate/replica.ts";
-import { runQuery } from "@quorate/replication/src/replicate/run-action.ts";
-import { decodeImage } from "@quorate/replication/src/replicate/state-image.ts";
+import { encodeResult } from "@quorate/replication/src/replicate/protocol/client-protocol.ts";
+import { decodeEntry } from "@quorate/replication/src/replicate/entries/entry.ts";
+import { copyCall } from "@quorate/replication/src/replicate/protocol/pending-calls.ts";
+import { Replica } from "@quorate/replication/src/replicate/replica/replica.ts";
+import { runQuery } from "@quorate/replication/src/replicate/state/run-action.ts";
+import { decodeImage } from "@quorate/replication/src/replicate/replica/state-image.ts";
 import { encodeState, encodeValue } from "@quorate/replication/src/replicate/state/state-codec.ts";
 import { seededRandom } from "@quorate/runtime";
 

@@ -9,7 +9,7 @@ import {
   readChunks,
 } from "@quorate/runtime/internal";
 import { canonicalAddress } from "../identity/member-address.ts";
-import { readBackup } from "../replicate/backup-file.ts";
+import { readBackup } from "../replicate/backups/backup-file.ts";
 import { SnapshotFile } from "../driver/snapshot/snapshot-file.ts";
 import { preview, valueAt } from "../replicate/operator/preview.ts";
 import {

@@ -4,10 +4,10 @@
  *
  * @packageDocumentation
  */
-export type { ActionEvent } from "./action-history.ts";
-export { openBackup, type StateBackup } from "./backup-file.ts";
+export type { ActionEvent } from "./history/action-history.ts";
+export { openBackup, type StateBackup } from "./backups/backup-file.ts";
 export type { BackupMetrics, BackupOptions } from "./backups/backup-schedule.ts";
-export type { ClientLimits } from "./client/client-server.ts";
+export type { ClientLimits } from "./server/client-server.ts";
 export {
   connect,
   type ConnectDependencies,
@@ -22,13 +22,18 @@ export {
   type Definition,
   defineState,
   type TimerContext,
-} from "./definition.ts";
-export type { CallMetrics } from "./pending-calls.ts";
-export type { ReplicateOptions } from "./replicate.ts";
-export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
-export type { FollowerLag } from "./replicated.ts";
-export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";
+} from "./definition/definition.ts";
+export type { CallMetrics } from "./protocol/pending-calls.ts";
+export type { ReplicateOptions } from "./node/replicate.ts";
+export type {
+  Replicated,
+  ReplicatedMetrics,
+  ReplicatedStatus,
+  StateChange,
+} from "./api/replicated.ts";
+export type { FollowerLag } from "./api/replicated.ts";
+export type { TimerControl, TimerInfo, TimerSetup } from "./timers/timer-control.ts";
 export { subscribe } from "./topics/subscribe.ts";
 export type { EventContext, TopicSubscribeOptions, TopicUpdate } from "./topics/topics.ts";
 export { deepCopy } from "./state/value-copier.ts";
-export type { TestCluster, TestClusterOptions } from "./test-cluster.ts";
+export type { TestCluster, TestClusterOptions } from "./testing/test-cluster.ts";

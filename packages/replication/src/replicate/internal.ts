@@ -3,5 +3,5 @@
  *
  * @packageDocumentation
  */
-export { replicateWith } from "./replicate.ts";
-export { replicateInMemoryWith } from "./test-cluster.ts";
+export { replicateWith } from "./node/replicate.ts";
+export { replicateInMemoryWith } from "./testing/test-cluster.ts";

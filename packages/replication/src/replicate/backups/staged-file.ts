@@ -8,7 +8,7 @@ import {
   replaceFile,
 } from "@quorate/runtime/internal";
 import { ReplicationError } from "../../replication-error.ts";
-import { corruptBackup } from "../backup-file.ts";
+import { corruptBackup } from "./backup-file.ts";
 
 /**
  * A backup in the node's directory, on its way to or from another machine. It leaves as it is on

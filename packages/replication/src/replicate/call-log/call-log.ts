@@ -4,9 +4,9 @@
  * hashes then installs its state on all replicas, because those could differ unnoticed.
  */
 import { describeValue } from "@quorate/runtime/options/internal";
-import type { Batch, Checkpoint, RanBatch } from "../entry.ts";
-import { type RoundScope, runBatch } from "../run-batch.ts";
-import { DISCARD, TIMER_COMMANDS } from "../timer-control.ts";
+import type { Batch, Checkpoint, RanBatch } from "../entries/entry.ts";
+import { type RoundScope, runBatch } from "../actions/run-batch.ts";
+import { DISCARD, TIMER_COMMANDS } from "../timers/timer-control.ts";
 import { HashedTransaction, withTimers } from "./hashed-transaction.ts";
 
 interface LoggedCall {

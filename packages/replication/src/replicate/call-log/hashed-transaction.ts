@@ -4,7 +4,7 @@ import type { Draft, Writes } from "../state/draft.ts";
 import { Transaction } from "../state/transaction.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 import type { WriteOutput } from "../state/write-encoder.ts";
-import type { TimerWrite } from "../timers.ts";
+import type { TimerWrite } from "../timers/timers.ts";
 import { mix } from "./mix.ts";
 
 /** A transaction that also hashes each write in order, with the keys by which it was reached. */

@@ -12,8 +12,8 @@ import {
   requireRoom,
   SLOW_ATTEMPT_MS,
   takeBatch,
-} from "../pending-calls.ts";
-import type { Call } from "../entry.ts";
+} from "../protocol/pending-calls.ts";
+import type { Call } from "../entries/entry.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import type { NodeLink } from "./node-link.ts";
 import {
@@ -22,7 +22,7 @@ import {
   type Problem,
   type SentResult,
   unwrap,
-} from "./protocol.ts";
+} from "../protocol/client-protocol.ts";
 
 /** The results of a batch share one reply, so this leaves at least 64 KiB for each. */
 const MAX_BATCH_CALLS = 125;

@@ -7,7 +7,7 @@ import type { Transport, TransportStream } from "@quorate/transport";
 import { ChunkSource } from "../../chunk-source.ts";
 import { isAddress } from "../../identity/member-address.ts";
 import { validate } from "../../replication-error.ts";
-import type { ReplicatedStatus } from "../replicated.ts";
+import type { ReplicatedStatus } from "../api/replicated.ts";
 import type { Preview } from "./preview.ts";
 
 export const OPERATOR_PROTOCOL = "quorate.replicate/operator";

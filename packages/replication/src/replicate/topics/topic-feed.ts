@@ -3,10 +3,16 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { requireThat } from "../../driver/node-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
-import { defer, deliver } from "../action-history.ts";
-import type { Cursor, EventsPage, EventsRequest, Reply, WakeRequest } from "../client/protocol.ts";
-import { copyCall } from "../pending-calls.ts";
-import { requireTopic } from "./emitted-events.ts";
+import { defer, deliver } from "../history/action-history.ts";
+import type {
+  Cursor,
+  EventsPage,
+  EventsRequest,
+  Reply,
+  WakeRequest,
+} from "../protocol/client-protocol.ts";
+import { copyCall } from "../protocol/pending-calls.ts";
+import { requireTopic } from "../entries/emitted-events.ts";
 import { type IndexedQuery, type Subscription, Subscriptions } from "./subscriptions.ts";
 import type { TopicSubscribeOptions } from "./topics.ts";
 

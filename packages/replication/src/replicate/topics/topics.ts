@@ -1,4 +1,4 @@
-import type { TimerContext } from "../definition.ts";
+import type { TimerContext } from "../definition/definition.ts";
 
 /** The value of `this` in an action of a definition that has `events`. */
 export interface EventContext<Event, A = any> extends TimerContext<A> {

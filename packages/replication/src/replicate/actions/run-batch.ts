@@ -1,0 +1,133 @@
+import { ByteWriter } from "../../core/byte-writer.ts";
+import type { Program } from "../definition/definition.ts";
+import { type Batch, type Call, isTimerCall, OUTCOME, type RanBatch } from "../entries/entry.ts";
+import { type BatchScope, type CallResult, runCall } from "./run-call.ts";
+import { PendingState } from "../state/pending-state.ts";
+import { Transaction } from "../state/transaction.ts";
+import type { Timers } from "../timers/timers.ts";
+import type { EmittedEvent } from "../entries/emitted-events.ts";
+
+/** The committed values that calls start from. */
+export interface Committed {
+  readonly state: object;
+  readonly timers: Timers;
+  readonly timeMs: number;
+}
+
+/** The values that the batches of one round share. */
+export interface RoundScope {
+  readonly program: Program;
+  readonly pending: PendingState;
+  readonly timers: Timers;
+  /** The value of `this.now` in the latest call. */
+  timeMs: number;
+}
+
+interface BatchRules extends Partial<Pick<BatchScope, "begin" | "keepResult" | "isUnpredictable">> {
+  /** Runs all calls, whatever they write. */
+  readonly isUnlimited?: true;
+  /** Asked after each call. */
+  readonly endsEarly?: () => boolean;
+  readonly onResult?: (call: Call, result: CallResult) => void;
+}
+
+/** Encoded size of the writes of one call. Every replica decodes them in one step. */
+const MAX_WRITE_BYTES = 64 * 1024 * 1024;
+/** Once a batch's writes and events exceed this, its remaining calls are left for another. */
+const MAX_BATCH_BYTES = 4 * 1024 * 1024;
+
+/** Lets `use` run batches, and then undoes what they did to the state and the timers. */
+export function tentatively<Result>(
+  program: Program,
+  { state, timers, timeMs }: Committed,
+  use: (scope: RoundScope) => Result,
+): Result {
+  return timers.tentatively(() =>
+    PendingState.over(state, (pending) => use({ program, pending, timers, timeMs })),
+  );
+}
+
+/** Returns what the batch did, in the form for the log, and how the calls ended that it has run. */
+export function runBatch(
+  round: RoundScope,
+  batch: Batch,
+  rules: BatchRules,
+): [ran: Omit<RanBatch, "calls">, results: CallResult[]] {
+  const { program, pending, timers } = round;
+  const { caller, sequence, calls } = batch;
+  const {
+    begin = () => new Transaction(pending),
+    keepResult,
+    onResult,
+    isUnlimited,
+    endsEarly,
+    isUnpredictable,
+  } = rules;
+  const timeMs = (round.timeMs = Math.max(round.timeMs, batch.timeMs));
+  const output = { writer: new ByteWriter(), maxBytes: isUnlimited ? Infinity : MAX_WRITE_BYTES };
+  const scope: BatchScope = {
+    program,
+    batch,
+    timers,
+    timeMs,
+    output,
+    begin,
+    keepResult,
+    isUnpredictable,
+  };
+  const outcomes = new Uint8Array(calls.length);
+  const changedBy = new Set<string>();
+  const timerWrites: RanBatch["timers"][number][] = [];
+  const events: EmittedEvent[] = [];
+  const results: CallResult[] = [];
+  let eventBytes = 0;
+  let hasOnlyTimers = true;
+  for (const call of calls) {
+    const position = results.length;
+    const result = runCall(scope, position);
+    onResult?.(call, result);
+    const isListed = result.hasRun && !result.threw && program.actions.has(call[0]);
+    const hasChanged = result.hasWrites || !!result.timers?.length;
+    outcomes[position] =
+      (result.threw ? OUTCOME.threw : 0) |
+      (result.hasWrites ? OUTCOME.hasWrites : 0) |
+      (hasChanged ? OUTCOME.hasChanged : 0) |
+      (isListed ? OUTCOME.isListed : 0);
+    if (hasChanged) changedBy.add(call[0]);
+    if (hasChanged && !isTimerCall(call)) hasOnlyTimers = false;
+    if (result.timers) for (const write of result.timers) timerWrites.push([position, write]);
+    for (const event of result.events ?? []) {
+      events.push(event);
+      eventBytes += event.bytes;
+    }
+    results.push(result);
+    const isFull = !isUnlimited && output.writer.length + eventBytes > MAX_BATCH_BYTES;
+    if (isFull || endsEarly?.()) break;
+  }
+  const ran = {
+    caller,
+    sequence,
+    timeMs,
+    outcomes: outcomes.subarray(0, results.length),
+    writes: output.writer.finish(),
+    timers: timerWrites,
+    events,
+    changedBy: [...changedBy],
+    hasOnlyTimers,
+  };
+  return [ran, results];
+}
+
+/** Runs one call of a batch without any effect. */
+export function tryCall(
+  program: Program,
+  committed: Committed,
+  batch: Batch,
+  position: number,
+): CallResult {
+  return tentatively(program, committed, ({ pending, timers, timeMs }) => {
+    const output = { writer: new ByteWriter(), maxBytes: MAX_WRITE_BYTES };
+    const begin = (): Transaction => new Transaction(pending);
+    return runCall({ program, batch, timers, timeMs, output, begin }, position);
+  });
+}

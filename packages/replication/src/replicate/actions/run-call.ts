@@ -1,0 +1,155 @@
+import { type Random, seededRandom } from "@quorate/runtime";
+import { randomInt, randomUUID } from "node:crypto";
+import { requireThat } from "../../driver/node-options.ts";
+import { ReplicationError } from "../../replication-error.ts";
+import type { Program } from "../definition/definition.ts";
+import type { Batch, Call } from "../entries/entry.ts";
+import { describeThrown } from "../timers/failed-timers.ts";
+import { type ActionResult, requireSynchronous, runAction } from "../state/run-action.ts";
+import type { Transaction } from "../state/transaction.ts";
+import { ValueCopier } from "../state/value-copier.ts";
+import type { WriteOutput } from "../state/write-encoder.ts";
+import { TIMER_COMMANDS } from "../timers/timer-control.ts";
+import {
+  type ScheduledCall,
+  TimerChanges,
+  type Timers,
+  type TimerWrite,
+} from "../timers/timers.ts";
+import { type EmittedEvent, EmittedEvents } from "../entries/emitted-events.ts";
+import type { EventContext } from "../topics/topics.ts";
+import { warnAboutReturnedCollection } from "./warnings.ts";
+
+/** What the calls of one batch run on. */
+export interface BatchScope {
+  readonly program: Program;
+  readonly batch: Batch;
+  readonly timers: Timers;
+  readonly timeMs: number;
+  readonly output: WriteOutput;
+  readonly begin: () => Transaction;
+  /** Takes random values from the operating system, instead of deriving them from the call's ID. */
+  readonly isUnpredictable?: boolean | undefined;
+  /** Same as the parameter of `runAction`. */
+  readonly keepResult?: ((copy: unknown) => unknown) | undefined;
+}
+
+export interface CallResult extends ActionResult {
+  /** False if the call names a timer that cannot fire, for example because it has already run. */
+  readonly hasRun: boolean;
+  readonly timers?: readonly TimerWrite[] | undefined;
+  readonly events?: readonly EmittedEvent[] | undefined;
+}
+
+/** The timer changes and events of one action. */
+interface ContextEffects {
+  changes?: TimerChanges;
+  emitted?: EmittedEvents;
+  isFinished?: true;
+}
+
+const SKIPPED: CallResult = { threw: false, value: undefined, hasWrites: false, hasRun: false };
+
+/** Runs call number `position` of a batch. A timer whose action throws becomes a failed timer. */
+export function runCall(scope: BatchScope, position: number): CallResult {
+  const call = scope.batch.calls[position]!;
+  if (call[2] === undefined) return run(scope, position, call[1]);
+  const timer = timerOf(scope, call);
+  if (!timer) return SKIPPED;
+  const fired = { kind: "fire", name: timer.name } as const;
+  scope.timers.apply(fired);
+  // The action may change its arguments, which still belong to the stored timer.
+  const copier = new ValueCopier();
+  const result = run(scope, position, copier.copy(timer.args, "the arguments"));
+  if (!result.threw) return { ...result, timers: [fired, ...(result.timers ?? [])] };
+  const error = describeThrown(result.value);
+  const failed = { kind: "fail", timer, bytes: copier.bytes, atMs: scope.timeMs, error } as const;
+  scope.timers.apply(failed);
+  return { ...result, timers: [fired, failed] };
+}
+
+/**
+ * Returns the timer that a call fires, if it is still pending, due and the earliest. In place of
+ * arguments, such a call lists the actions that its proposer does not have, whose timers may be
+ * overtaken.
+ */
+function timerOf(
+  { timers, timeMs }: BatchScope,
+  [action, ignored, name]: Call,
+): ScheduledCall | undefined {
+  const timer = timers.get(name!);
+  const isDue = timer?.action === action && timer.atMs <= timeMs;
+  return isDue && timers.isNext(timer, ignored) ? timer : undefined;
+}
+
+function run(scope: BatchScope, position: number, args: readonly unknown[]): CallResult {
+  const [name, , timer] = scope.batch.calls[position]!;
+  const action = scope.program.actions.get(name);
+  const effects: ContextEffects = {};
+  const context = createContext(scope, position, effects);
+  const invoke = (view: object): unknown =>
+    action
+      ? action.call(context, view, ...args)
+      : TIMER_COMMANDS.get(name)?.(timerChangesOf(scope, effects), args[0] as string);
+  // A timer has no caller, so its result is not copied.
+  const fire = (view: object): void => void requireSynchronous(invoke(view), "an action");
+  const { threw, value, hasWrites, returnedCollection } = runAction(
+    scope.begin(),
+    timer === undefined ? invoke : fire,
+    scope.output,
+    scope.keepResult,
+  );
+  effects.isFinished = true;
+  if (returnedCollection) warnAboutReturnedCollection(name, action!, returnedCollection);
+  const timers = threw ? undefined : effects.changes?.commit();
+  const events = threw ? undefined : effects.emitted?.all;
+  return { threw, value, hasWrites, hasRun: true, timers, events };
+}
+
+function timerChangesOf({ timers, program }: BatchScope, effects: ContextEffects): TimerChanges {
+  requireThat(!effects.isFinished, "timers cannot change after the action has returned");
+  return (effects.changes ??= new TimerChanges(timers, program));
+}
+
+/** Returns 53 random bits as a fraction. `randomInt` gives at most 48 at a time. */
+function secureRandom(): number {
+  return (randomInt(2 ** 26) * 2 ** 27 + randomInt(2 ** 27)) / 2 ** 53;
+}
+
+function createContext(
+  scope: BatchScope,
+  position: number,
+  effects: ContextEffects,
+): EventContext<unknown> {
+  const { caller, sequence, calls, memberWithoutTimers } = scope.batch;
+  let stream: Random | undefined;
+  const random = (): number =>
+    (stream ??= seededRandom(`${caller}/${sequence}/${position}`)).next();
+  const digit = (placeholder: string): string => {
+    const value = placeholder === "x" ? 16 * random() : 8 + 4 * random();
+    return Math.floor(value).toString(16);
+  };
+  return {
+    now: scope.timeMs,
+    random: scope.isUnpredictable ? secureRandom : random,
+    randomUUID: scope.isUnpredictable
+      ? randomUUID
+      : () => "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, digit),
+    schedule(name, at, action, ...args) {
+      if (memberWithoutTimers !== undefined && calls[position]![2] === undefined) {
+        const reason = `${memberWithoutTimers} runs a release of Quorate that has no timers; upgrade it`;
+        throw new ReplicationError("unavailable", `cannot schedule a timer: ${reason}`);
+      }
+      timerChangesOf(scope, effects).schedule(name, at, action, args);
+    },
+    cancel: (name) => timerChangesOf(scope, effects).cancel(name),
+    emit(topic, event) {
+      requireThat(
+        scope.program.hasEvents,
+        "this.emit() needs the property events in the definition",
+      );
+      requireThat(!effects.isFinished, "an event cannot be emitted after the action has returned");
+      (effects.emitted ??= new EmittedEvents()).add(topic, event);
+    },
+  };
+}

@@ -1,0 +1,207 @@
+import { ReplicationError } from "../../replication-error.ts";
+import type { SentResults } from "./sent-results.ts";
+import { decodeValue, encodeValue } from "../state/state-codec.ts";
+import type { TimerWrite } from "../timers/timers.ts";
+import type { EmittedEvent } from "./emitted-events.ts";
+
+/**
+ * The name of an action and its arguments. If `timer` is set, the call runs that timer with its
+ * stored arguments. Timers run in order of time, and `args` then lists the actions whose timers may
+ * be overtaken, because the proposer's code does not have them.
+ */
+export type Call = readonly [action: string, args: unknown[], timer?: string];
+
+export function isTimerCall(call: Call): boolean {
+  return call[2] !== undefined;
+}
+
+/** Calls that were made on one node or client, in their order. Until release 0.2.0, an entry. */
+export interface Batch {
+  readonly kind: "batch";
+  /** Random ID of a client, or of one run of a node. It also seeds the actions' random numbers. */
+  readonly caller: string;
+  /** Counts the caller's batches. A batch is applied only if this exceeds all earlier ones. */
+  readonly sequence: number;
+  /** The state version that the caller's code expects. */
+  readonly version: number;
+  /** The caller's wall clock, or that of the other members if it disagrees with them. */
+  readonly timeMs: number;
+  readonly calls: readonly Call[];
+  /**
+   * Only in stored logs: a member whose release had no timers. The calls could not schedule any,
+   * and must fail in the same way when they are replayed.
+   */
+  readonly memberWithoutTimers?: string;
+}
+
+/** Only in logs of release 0.2.0 and earlier: the hashes of the calls from number `from` on. */
+export interface Checkpoint {
+  readonly kind: "checkpoint";
+  readonly from: number;
+  readonly digests: readonly number[];
+}
+
+/** The flags that describe how a call ended. */
+export const OUTCOME = {
+  threw: 1,
+  hasWrites: 2,
+  /** It changed the state or a timer. */
+  hasChanged: 4,
+  /** Listeners of each action get it. */
+  isListed: 8,
+} as const;
+
+/** The effects and results of a batch. */
+export interface RanBatch {
+  readonly caller: string;
+  readonly sequence: number;
+  /** The value of `this.now`. */
+  readonly timeMs: number;
+  /** The encoded `Batch`. Replicas decode it only for a listener. */
+  readonly calls: Uint8Array;
+  /** The `OUTCOME` of each call that has run. The caller sends any later ones in a new batch. */
+  readonly outcomes: Uint8Array;
+  /** The writes of the calls that have any, in the format of `state/write-format.ts`. */
+  readonly writes: Uint8Array;
+  readonly timers: readonly (readonly [position: number, write: TimerWrite])[];
+  readonly events: readonly EmittedEvent[];
+  /** The actions that changed the state or a timer. */
+  readonly changedBy: readonly string[];
+  /** Whether no call but a timer's changed the state or a timer. */
+  readonly hasOnlyTimers: boolean;
+  readonly results?: SentResults;
+  /** Instead of `results` if the caller ran the batch itself: an index into `Submission.runs`. */
+  readonly run?: number;
+}
+
+/** The effects of some batches on the state of revision `base`. Replicas with another revision skip it. */
+export interface Round {
+  readonly kind: "round";
+  readonly base: number;
+  /** Whether the code that ran them has `events`. */
+  readonly hasEvents: boolean;
+  readonly batches: readonly RanBatch[];
+}
+
+/**
+ * Asks the other nodes to run no round until the next one is applied, for at most `forMs`. Ignored
+ * unless the hold in force, if any, is the one at the log index `replaces`.
+ */
+export interface Hold {
+  readonly kind: "hold";
+  readonly by: string;
+  readonly forMs: number;
+  readonly replaces: number | undefined;
+}
+
+/** Adds those properties to a state of this version that no node has declared before. */
+export interface Declaration {
+  readonly kind: "declare";
+  readonly version: number;
+  readonly properties: object;
+}
+
+/** A part of an entry that is too large for the log. The last part applies the entry. */
+export interface Piece {
+  readonly kind: "piece";
+  readonly id: string;
+  readonly piece: number;
+  readonly pieces: number;
+  readonly bytes: Uint8Array;
+}
+
+/** The effects of a transfer in addition to replacing the state. */
+export interface InstallEffects {
+  readonly version: number;
+  /** The names of the declared properties. Absent in the logs of release 0.2.0 and earlier. */
+  readonly declared?: readonly string[] | undefined;
+  /** Only in those logs: keeps batches suspended afterwards. */
+  readonly hold?: boolean;
+  /** Whether the state comes from a backup. */
+  readonly isRestored?: boolean;
+  /** Replaces `Progress.history`. */
+  readonly history?: string | undefined;
+  /** The value for `Progress.lastChange`, if the state is that of a backup. */
+  readonly lastChange?: string | undefined;
+  /** Sets the time in the log back. */
+  readonly timeMs?: number;
+  /** Replicas keep their state, and also their timers unless the transfer has parts. */
+  readonly keepsState?: boolean;
+}
+
+/** Replaces the state with the parts of a transfer. */
+export interface Install extends InstallEffects {
+  readonly kind: "install";
+  readonly id: string;
+  readonly parts: number;
+  /** The number of the first frame that holds timers instead of the state, if there are any. */
+  readonly timersFrom?: number;
+}
+
+/** The steps by which one replica sends a complete state to all replicas, through the log. */
+export type TransferEntry =
+  /**
+   * Suspends rounds. Ignored during another transfer, unless that is the one in `replaces`.
+   * `pauseMs` is the time for which a migration may block the sender before its first part.
+   */
+  | {
+      readonly kind: "begin";
+      readonly id: string;
+      readonly replaces?: string | undefined;
+      readonly pauseMs?: number;
+    }
+  /** The next bytes of frame number `frame`. `part` counts all parts of the transfer. */
+  | {
+      readonly kind: "part";
+      readonly id: string;
+      readonly part: number;
+      readonly frame: number;
+      readonly bytes: Uint8Array;
+    }
+  | Install
+  | { readonly kind: "abort"; readonly id: string };
+
+export type Entry = Round | Hold | Declaration | Piece | TransferEntry | Batch | Checkpoint;
+
+/**
+ * The first byte of an entry, which distinguishes it from the commands of other state machines. A
+ * node of release 0.2.0 knows only `calls`, and so stops instead of misreading a later entry.
+ */
+const FORMAT = { calls: 0xa1, writes: 0xa2 };
+const KINDS: ReadonlySet<unknown> = new Set<Entry["kind"]>([
+  "round",
+  "hold",
+  "declare",
+  "piece",
+  "begin",
+  "part",
+  "install",
+  "abort",
+  "batch",
+  "checkpoint",
+]);
+
+export function encodeEntry(entry: Entry): Uint8Array {
+  return encodeValue(entry, FORMAT.writes);
+}
+
+/** Whether release 0.2.0 or an earlier one wrote the entry. */
+export function isOfCallLog(bytes: Uint8Array): boolean {
+  return bytes[0] === FORMAT.calls;
+}
+
+/** @throws {ReplicationError} `corrupt`. */
+export function decodeEntry(bytes: Uint8Array): Entry {
+  if (bytes[0] === FORMAT.writes || isOfCallLog(bytes)) {
+    const entry = decodeValue(bytes.subarray(1)) as Entry;
+    if (KINDS.has(entry.kind)) return entry;
+  }
+  throw new ReplicationError(
+    "corrupt",
+    "the log has an entry that this version of replicate() did not write; " +
+      "the directory may belong to another kind of node",
+  );
+}
+
+/** A larger entry may take seconds to cross a link, so a late outcome is no reason to repeat it. */
+export const SMALL_ENTRY_BYTES: number = 16 * 1024;

@@ -1,0 +1,160 @@
+import { type FileSystem, systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { outsideTraces } from "@quorate/runtime/tracing/internal";
+import type { NetworkAddress } from "@quorate/transport/tcp";
+import { DEFAULT_MAX_COMMAND_BYTES, requireThat } from "../../driver/node-options.ts";
+import type { Consensus } from "../../member/consensus.ts";
+import {
+  MEMBER_DEPENDENCY_RULES,
+  MEMBER_OPTION_RULES,
+  type MemberDependencies,
+  type MemberOptions,
+} from "../../member/member-options.ts";
+import { startRunningMember } from "../../member/start-member.ts";
+import { validate } from "../../replication-error.ts";
+import { BACKUP_OPTIONS_RULE, type BackupOptions } from "../backups/backup-schedule.ts";
+import { CLIENT_LIMITS_RULE, type ClientLimits } from "../server/client-server.ts";
+import {
+  type Actions,
+  type Definition,
+  DEFINITION_RULES,
+  type EventsOption,
+  type QueriesOf,
+  type StateOf,
+  toProgram,
+} from "../definition/definition.ts";
+import type { Replicated } from "../api/replicated.ts";
+import { ReplicatedNode } from "./replicated-node.ts";
+import { PART_BYTES } from "../transfer/state-sender.ts";
+
+/** The definition of the state, and where this node stores it and finds its cluster. */
+export interface ReplicateOptions<
+  State extends object,
+  A extends Actions<State>,
+  Address extends NetworkAddress = NetworkAddress,
+>
+  extends Definition<State, A>, MemberOptions<Address> {
+  /** Time after which a call or a read times out, in milliseconds. @default 10_000 */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Whether the node serves the clients of `connect`, or its limits for them. Set it on all nodes.
+   *
+   * @default false
+   */
+  readonly serveClients?: boolean | ClientLimits | undefined;
+  /**
+   * Whether `readLocal` serves the state on this node's disk before the node has reached a majority.
+   * That state has only committed calls, but may lack some that this node has acknowledged.
+   *
+   * @default false
+   */
+  readonly readLocalBeforeReady?: boolean | undefined;
+  /**
+   * A pause in the calls of this length gets a snapshot even if that exceeds the average of 40 kB per
+   * second. Idle snapshots still take at most 2% of the time.
+   *
+   * @default Infinity
+   */
+  readonly snapshotAfterIdleMs?: number | undefined;
+  /**
+   * Makes the leader write verified backups at an interval. Set it on all nodes.
+   *
+   * @default none
+   */
+  readonly backups?: BackupOptions | undefined;
+  /**
+   * A location of `backups`, or one file that ends in `.backup`. A new cluster serves nothing until
+   * it has installed the newest backup from there. It has no effect on a cluster that has a state.
+   *
+   * @default none
+   */
+  readonly restoreFrom?: string | undefined;
+}
+
+const RULES: OptionRules<ReplicateOptions<object, Actions<object>> & EventsOption> = {
+  ...MEMBER_OPTION_RULES,
+  ...DEFINITION_RULES,
+  timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
+  serveClients: { ...CLIENT_LIMITS_RULE, ...is.either(is.boolean, CLIENT_LIMITS_RULE) },
+  readLocalBeforeReady: is.boolean,
+  snapshotAfterIdleMs: is.either(is.number({ min: 0 }), is.oneOf(Infinity)),
+  backups: BACKUP_OPTIONS_RULE,
+  restoreFrom: is.nonEmptyString,
+};
+const MIN_COMMAND_BYTES = 2 * PART_BYTES;
+
+/**
+ * Starts a node of a replicated state on the given algorithm. Applications call `replicate` of
+ * `@quorate/raft` or `@quorate/paxos` instead.
+ *
+ * @param backupFileSystem Holds the backups, if the file system of the data directory does not.
+ */
+export async function replicateWith<
+  State extends object,
+  A extends Actions<State>,
+  Q extends object = object,
+>(
+  consensus: Consensus,
+  options: ReplicateOptions<State, A> & { readonly queries?: Q | undefined },
+  dependencies?: MemberDependencies,
+  backupFileSystem?: FileSystem,
+): Promise<Replicated<State, A, Q>> {
+  const [checked, injected] = validate.withDependencies(
+    "replicate",
+    options,
+    RULES,
+    dependencies,
+    MEMBER_DEPENDENCY_RULES,
+  );
+  // Only the result of `defineState` has `events` in its type.
+  const given: typeof checked & EventsOption = checked;
+  const { state, actions, queries, events, version, migrate, setUpTimers, ...nodeOptions } = given;
+  const {
+    timeoutMs = 10_000,
+    serveClients = false,
+    readLocalBeforeReady = false,
+    snapshotAfterIdleMs,
+    backups,
+    restoreFrom,
+    ...memberOptions
+  } = nodeOptions;
+  const program = toProgram({
+    state,
+    actions,
+    queries,
+    events,
+    version,
+    migrate,
+    ...(setUpTimers && { setUpTimers }),
+  });
+  const clientLimits = serveClients === true ? {} : serveClients || undefined;
+  const { maxCommandBytes = DEFAULT_MAX_COMMAND_BYTES } = memberOptions.log ?? {};
+  requireThat(
+    maxCommandBytes >= MIN_COMMAND_BYTES,
+    `log.maxCommandBytes must be at least ${MIN_COMMAND_BYTES}, not ${maxCommandBytes}`,
+  );
+  const { clock = systemClock, random = systemRandom, fileSystem = systemFileSystem } = injected;
+  // A snapshot writes the whole state, so the next one waits until the log has grown by the size of
+  // the last.
+  const log = { snapshotAfterPercent: 100, ...memberOptions.log };
+  const settings = {
+    program,
+    timeoutMs,
+    maxCommandBytes,
+    clientLimits,
+    readLocalBeforeReady,
+    snapshotAfterIdleMs,
+    directory: memberOptions.directory,
+    backups,
+    restoreFrom,
+    clock,
+    random,
+    fileSystem: backupFileSystem ?? fileSystem,
+  };
+  const node = new ReplicatedNode<StateOf<State>, A, Q & QueriesOf<State>>(settings);
+  return outsideTraces(() =>
+    node.start((machine) =>
+      startRunningMember({ ...memberOptions, log }, { ...injected, consensus, machine }),
+    ),
+  );
+}

@@ -1,0 +1,167 @@
+/** The requests of `connect()` and the replies of a node. Both are encoded like the state. */
+import { markNotApplied } from "@quorate/runtime/errors/internal";
+import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
+import type { ActionEvent } from "../history/action-history.ts";
+import type { Call } from "../entries/entry.ts";
+import { encodeValue } from "../state/state-codec.ts";
+import { ValueCopier } from "../state/value-copier.ts";
+import type { TopicEvent } from "../entries/emitted-events.ts";
+import {
+  detailError,
+  type ErrorOrigin,
+  isError,
+  reviveError,
+  type SentError,
+  summarizeError,
+} from "../entries/sent-error.ts";
+
+export const CLIENT_PROTOCOL = "quorate.replicate/client";
+/** For `EventsRequest` and `WakeRequest`, whose size is not limited by `maxRequestBytes`. */
+export const EVENTS_PROTOCOL = "quorate.replicate/events";
+/** Starts the `caller` of a client's batches. Those of nodes have no slash. */
+export const CLIENT_PREFIX = "client/";
+/** The longest time for which a request waits for the rest of the cluster, except a large batch. */
+export const ATTEMPT_MS = 2_000;
+/** The highest value of a node's `maxRequestBytes`. */
+export const LARGEST_REQUEST_BYTES: number = 8 * 1024 * 1024;
+
+/** A place in the actions of one cluster. */
+export interface Cursor {
+  readonly clusterId: string | undefined;
+  readonly index: number;
+}
+
+export interface CallsRequest {
+  readonly kind: "calls";
+  readonly caller: string;
+  /** A retry has the same number and the same calls. */
+  readonly sequence: number;
+  readonly calls: readonly Call[];
+  /** Same as in `Attempt`. */
+  readonly mayBeSlow?: true;
+}
+
+export interface QueryRequest {
+  /** The reply to an `indexed-query` has the log index of the state. */
+  readonly kind: "query" | "indexed-query";
+  readonly query: string;
+  readonly args: readonly unknown[];
+}
+
+/** Waits for the actions after the cursor. */
+export interface ChangesRequest {
+  readonly kind: "changes";
+  readonly after: Cursor | undefined;
+  /** Other actions are left out. */
+  readonly actions?: readonly string[];
+  /** The node replies without waiting for an action. */
+  readonly isImmediate?: true;
+}
+
+/** Long-polls for events. A feed combines all topic subscriptions of one client or node. */
+export interface EventsRequest {
+  readonly kind: "events";
+  /** Counts the feed's requests. */
+  readonly sequence: number;
+  /**
+   * Whether `added` lists all topics of the feed. Otherwise, `added` and `removed` are changes
+   * since the previous request, and a node that did not serve that one replies `no-session`.
+   */
+  readonly isComplete: boolean;
+  readonly after: Cursor | undefined;
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+  /** The node replies without waiting for an event. */
+  readonly isImmediate: boolean;
+}
+
+/** Ends the wait of an `EventsRequest`, so that the next one can add topics. Its reply is not used. */
+export interface WakeRequest {
+  readonly kind: "wake";
+}
+
+export type Request = CallsRequest | QueryRequest | ChangesRequest;
+
+export interface EventsPage {
+  readonly kind: "events";
+  readonly events: readonly TopicEvent[];
+  /** Whether the events up to `upTo` are unknown. */
+  readonly isGap: boolean;
+  /** The log index after which the node sends the events of the added topics. */
+  readonly addedAfter: number;
+  readonly upTo: Cursor;
+}
+
+/** After `no-session`, the next request must be complete. */
+export type EventsReply = EventsPage | { readonly kind: "no-session" };
+
+export type Reply =
+  | {
+      readonly kind: "results";
+      /** One encoded `SentResult` for each call, or for the query. */
+      readonly results: readonly Uint8Array[];
+      /** The number of calls that have run, if the others can be sent again in a new batch. */
+      readonly ran?: number;
+      readonly index?: number;
+    }
+  | EventsReply
+  | { readonly kind: "changes"; readonly events: readonly ActionEvent[]; readonly upTo: Cursor }
+  /** Another attempt, on any node, may succeed. */
+  | {
+      readonly kind: "retry";
+      readonly problem: Problem;
+      readonly mayBeApplied: boolean;
+      /** Waiting does not help, so the request is rejected once every node has this problem. */
+      readonly isPermanent?: true;
+      /** The node to try next, because any other would forward one more copy of a large batch. */
+      readonly leader?: string | undefined;
+    }
+  /**
+   * This attempt applied nothing, and a retry would fail too. With `actions`, only the calls of
+   * those actions are rejected, and the others can be sent again.
+   */
+  | { readonly kind: "rejected"; readonly problem: Problem; readonly actions?: readonly string[] };
+
+export interface Problem {
+  readonly code: ReplicationErrorCode;
+  readonly message: string;
+}
+
+/** How an action or a query ended. */
+export type SentResult =
+  | { readonly kind: "returned" | "thrown"; readonly value: unknown }
+  | ({ readonly kind: "error" } & SentError);
+
+export function encode(
+  message: Request | EventsRequest | WakeRequest | Reply | SentResult,
+): Uint8Array {
+  return encodeValue(message);
+}
+
+/** A returned value must be a copy, as from `runQuery`. @throws {ReplicationError} `not-storable`. */
+export function encodeResult(threw: boolean, value: unknown): Uint8Array {
+  if (threw && isError(value)) return encode({ kind: "error", ...summarizeError(value) });
+  try {
+    if (!threw) return encode({ kind: "returned", value });
+  } catch {
+    // The copier's error names the part that cannot be stored.
+  }
+  const copy = new ValueCopier().copy(value, threw ? "the thrown value" : "the result");
+  return encode({ kind: threw ? "thrown" : "returned", value: copy });
+}
+
+/** Encodes an error with its stack and fields. Returns undefined if it is none, or is too large. */
+export function encodeDetailed(thrown: unknown, maxBytes: number): Uint8Array | undefined {
+  if (!isError(thrown)) return undefined;
+  const encoded = encode({ kind: "error", ...detailError(thrown) });
+  return encoded.length <= maxBytes ? encoded : undefined;
+}
+
+/** Returns the value, or throws as the function did. */
+export function unwrap(result: SentResult, origin: ErrorOrigin): unknown {
+  if (result.kind === "returned") return result.value;
+  if (result.kind !== "error") throw result.value;
+  const error = reviveError(result, origin);
+  // An action that throws is rolled back. A node of 0.2.0 also sends `outcome-unknown` this way.
+  throw error instanceof ReplicationError ? error : markNotApplied(error);
+}

@@ -1,0 +1,419 @@
+/**
+ * The state machine behind `replicate()`.
+ *
+ * It applies the writes in the log, which depend on no code of this node. User code affects the
+ * state only in the replay of an earlier release's log (`call-log/`).
+ */
+import { ByteReader } from "../../core/byte-reader.ts";
+import type { Committed, StateMachine } from "../../state-machine.ts";
+import { AppliedRound, type TimerArguments } from "../history/action-history.ts";
+import {
+  describeDoubt,
+  replayBatch,
+  type Verification,
+  verifyCalls,
+} from "../call-log/call-log.ts";
+import { undeclaredIn } from "./declared-properties.ts";
+import type { Program } from "../definition/definition.ts";
+import {
+  type Batch,
+  type Declaration,
+  decodeEntry,
+  type Entry,
+  type Hold,
+  isOfCallLog,
+  OUTCOME,
+  type Piece,
+  type RanBatch,
+  type Round,
+  type TransferEntry,
+} from "../entries/entry.ts";
+import type { Lineage, VersionedState } from "./migration.ts";
+import { isUsed, type Progress, recordBatch } from "./progress.ts";
+import { tentatively, tryCall } from "../actions/run-batch.ts";
+import { decodeImage, encodeImage, type StateImage } from "./state-image.ts";
+import { FrozenState } from "../state/frozen-state.ts";
+import { adjustKeyCount } from "../state/object-facts.ts";
+import { encodeState } from "../state/state-codec.ts";
+import { setProperty } from "../state/value-kind.ts";
+import { applyWrites } from "../state/write-decoder.ts";
+import { type ScheduledCall, Timers } from "../timers/timers.ts";
+import type { TopicEvent } from "../entries/emitted-events.ts";
+import { type Received, type Transfer, TransferReceiver } from "./transfer-receiver.ts";
+
+/** A replica as it was at one moment. It remains valid until `release` is called. */
+export interface FrozenReplica extends VersionedState {
+  /** The log index of the last entry. */
+  readonly index: number;
+  readonly frozen: FrozenState;
+  readonly release: () => void;
+}
+
+/** Receives a replica's events. Its methods are called during `apply` and must not throw. */
+export interface ReplicaObserver {
+  /** The ID in this node's own batches. */
+  readonly caller: string;
+  applying(batch: RanBatch): void;
+  /**
+   * @param errors If another node ran this node's batch: what its rejected calls throw on this one,
+   * by position. Unlike the errors in the log, they are instances of the program's classes.
+   */
+  applied(batch: RanBatch, errors: ReadonlyMap<number, unknown>): void;
+  /** Whether `ran` is called. */
+  wantsActions(): boolean;
+  /** Called with the actions of a round that did not throw. */
+  ran(round: AppliedRound): void;
+  /** Called with the events of a round, if it has any. */
+  emitted(events: readonly TopicEvent[]): void;
+  /** Called for a change that code without `events` has made. */
+  missedEvents(): void;
+  /** Called with the actions that changed the state, or with none if no action did. */
+  changed(index: number, actions: readonly string[]): void;
+  /** Called when a transfer has replaced the state, or without an ID when a snapshot has. */
+  replaced(transferId?: string): void;
+  /** Called if the cluster's first state differs from this node's `state` option. */
+  initialStateIgnored(): void;
+  /** Called after each run of entries, and after a restore. */
+  advanced(): void;
+}
+
+const NO_RESULT = new Uint8Array(0);
+
+export class Replica implements StateMachine {
+  readonly concurrentSnapshots = true;
+  readonly borrowsCommands = true;
+  /** Size of the last snapshot that this replica wrote. */
+  snapshotBytes = 0;
+  readonly #program: Program;
+  readonly #observer: ReplicaObserver;
+  #state: object = {};
+  #timers: Timers;
+  /** The states that snapshots and backups are reading. */
+  readonly #frozen = new Set<FrozenState>();
+  #progress: Progress = { index: 0, version: 0, timeMs: 0, sequences: new Map(), verified: 0 };
+  #receiver = new TransferReceiver();
+  /** Undefined once a release that logs writes has installed the state. */
+  #verification: Verification | undefined = { calls: [], divergence: undefined };
+  #newProperties: object | undefined;
+
+  constructor(program: Program, observer: ReplicaObserver) {
+    this.#program = program;
+    this.#observer = observer;
+    this.#timers = new Timers(program);
+  }
+
+  get timers(): Timers {
+    return this.#timers;
+  }
+
+  get state(): object {
+    return this.#state;
+  }
+
+  get index(): number {
+    return this.#progress.index;
+  }
+
+  get revision(): number {
+    return this.#progress.revision ?? 0;
+  }
+
+  get hold(): Progress["hold"] {
+    return this.#progress.hold;
+  }
+
+  get version(): number {
+    return this.#progress.version;
+  }
+
+  get declared(): readonly string[] | undefined {
+    return this.#progress.declared;
+  }
+
+  /** The properties of this node's `state` option that it must declare before it serves. */
+  get newProperties(): object | undefined {
+    return this.#newProperties;
+  }
+
+  /** The value of `this.now` in the latest call. */
+  get timeMs(): number {
+    return this.#progress.timeMs;
+  }
+
+  /** The transfer in progress, unless an earlier release has begun it. */
+  get transfer(): Readonly<Transfer> | undefined {
+    const { transfer } = this.#receiver;
+    return transfer?.isCurrent && transfer;
+  }
+
+  /**
+   * A snapshot would copy a transfer's parts in one step, and be outdated at its installation. After
+   * one with a wrong replay of logged calls, the right actions could no longer repeat that replay.
+   */
+  get postponesSnapshot(): boolean {
+    const isUnverified = !!this.#verification?.calls.length || this.doubt !== undefined;
+    return isUnverified || (this.#receiver.transfer?.frames.length ?? 0) > 1;
+  }
+
+  /** Whether this release has installed a state, so that all replicas are known to be identical. */
+  get isConverted(): boolean {
+    return !this.#verification;
+  }
+
+  /** Why the replay of an earlier release's log may have given the wrong state. */
+  get doubt(): string | undefined {
+    return this.#verification && describeDoubt(this.#verification);
+  }
+
+  /** Whether a call other than a timer's has made a change, or a backup restored. */
+  get isUsed(): boolean {
+    return isUsed(this.#progress);
+  }
+
+  get lineage(): Lineage {
+    const { history, lastChange } = this.#progress;
+    return { history, lastChange };
+  }
+
+  lastSequenceOf(caller: string): number {
+    return this.#progress.sequences.get(caller) ?? 0;
+  }
+
+  freeze(): FrozenReplica {
+    const frozen = new FrozenState();
+    this.#frozen.add(frozen);
+    const release = (): void => void this.#frozen.delete(frozen);
+    const { state, version, declared, index, lineage } = this;
+    return {
+      state,
+      version,
+      declared,
+      index,
+      ...lineage,
+      timers: this.#timers.all(),
+      frozen,
+      release,
+    };
+  }
+
+  apply(entries: readonly Committed[]): Uint8Array[] {
+    for (const { index, command } of entries) {
+      this.#progress.index = index;
+      const entry = decodeEntry(command);
+      if (!isOfCallLog(command)) this.#applyEntry(entry);
+      else if (this.#verification) this.#replay(entry, this.#verification);
+    }
+    this.#observer.advanced();
+    return entries.map(() => NO_RESULT);
+  }
+
+  snapshot(): AsyncIterable<Uint8Array> {
+    const contents = this.freeze();
+    const header = [{ ...this.#progress, transfer: this.#receiver.transfer }, this.#verification];
+    // Until the conversion begins, a node can be rolled back to release 0.2.0.
+    const format = this.isConverted || this.transfer ? 3 : 2;
+    return this.#stream(encodeImage("snapshot", { ...contents, header }, format), contents.release);
+  }
+
+  async *#stream(chunks: Iterable<Uint8Array>, release: () => void): AsyncIterable<Uint8Array> {
+    try {
+      let bytes = 0;
+      for (const chunk of chunks) {
+        bytes += chunk.length;
+        yield chunk;
+      }
+      this.snapshotBytes = bytes;
+    } finally {
+      release();
+    }
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#load(await decodeImage("snapshot", chunks));
+  }
+
+  #load({ header, state, timers }: StateImage): void {
+    const [{ transfer, ...progress }, verification] = header as [
+      Progress & { transfer: Transfer | undefined },
+      Verification | undefined,
+    ];
+    this.#state = state;
+    this.#timers = new Timers(this.#program, timers);
+    this.#progress = progress;
+    this.#receiver = new TransferReceiver(transfer);
+    this.#verification = verification;
+    this.#replaced();
+    this.#observer.advanced();
+  }
+
+  #applyEntry(entry: Entry): void {
+    if (entry.kind === "round") this.#applyRound(entry);
+    else if (entry.kind === "hold") this.#applyHold(entry);
+    else if (entry.kind === "piece") this.#applyPiece(entry);
+    else if (entry.kind === "declare") this.#declare(entry);
+    else this.#applyTransfer(entry as TransferEntry, true);
+  }
+
+  /** Applies an entry of a release that logs calls. */
+  #replay(entry: Entry, verification: Verification): void {
+    const progress = this.#progress;
+    if (entry.kind === "batch") {
+      if (this.#receiver.transfer || entry.version !== progress.version) return;
+      if (entry.sequence <= this.lastSequenceOf(entry.caller)) return;
+      const ran = tentatively(this.#program, this, (scope) =>
+        replayBatch(scope, verification, entry, progress.index),
+      );
+      this.#applyBatch(ran);
+    } else if (entry.kind !== "checkpoint") this.#applyTransfer(entry as TransferEntry, false);
+    // Only the first checkpoint of a range counts, and none of a replaced state.
+    else if (entry.from === progress.verified) {
+      progress.verified += entry.digests.length;
+      verifyCalls(verification, entry);
+    }
+  }
+
+  /** Makes replicas skip every round that has run before this entry. */
+  #revise(): void {
+    const progress = this.#progress;
+    progress.revision = progress.index;
+    progress.hold = progress.pieces = undefined;
+  }
+
+  #applyHold({ by, forMs, replaces }: Hold): void {
+    if (this.hold && this.hold.index !== replaces) return;
+    this.#revise();
+    this.#progress.hold = { by, forMs, index: this.index };
+  }
+
+  #applyPiece({ id, piece, pieces, bytes }: Piece): void {
+    const progress = this.#progress;
+    if (piece === 0) progress.pieces = { id, bytes: [] };
+    const received = progress.pieces;
+    if (received?.id !== id || received.bytes.length !== piece) return;
+    if (received.bytes.push(bytes) < pieces) return;
+    progress.pieces = undefined;
+    this.#applyEntry(decodeEntry(Buffer.concat(received.bytes)));
+  }
+
+  #applyRound({ base, hasEvents, batches }: Round): void {
+    if (base !== this.revision || this.transfer) return;
+    this.#revise();
+    const observer = this.#observer;
+    const { index } = this;
+    const ran = observer.wantsActions() ? new AppliedRound(index) : undefined;
+    for (const batch of batches) {
+      observer.applying(batch);
+      const errors = new Map<number, unknown>();
+      const needsErrors = batch.caller === observer.caller && batch.run === undefined;
+      const fired = this.#applyBatch(batch, needsErrors ? this.#retry(batch, errors) : undefined);
+      ran?.add(batch, fired);
+      observer.applied(batch, errors);
+    }
+    if (this.version !== this.#program.version) return;
+    // Listeners and subscribers count by log index, so they get all batches of a round at once.
+    if (ran && !ran.isEmpty) observer.ran(ran);
+    const events = batches.flatMap((batch) => batch.events.map((event) => ({ index, ...event })));
+    const changedBy = batches.flatMap((batch) => batch.changedBy);
+    if (events.length > 0) observer.emitted(events);
+    if (changedBy.length === 0) return;
+    if (!hasEvents) observer.missedEvents();
+    observer.changed(index, changedBy);
+  }
+
+  /** @param onRejected Called for each call that threw, while the state is the one that it saw. */
+  #applyBatch(
+    batch: Omit<RanBatch, "calls">,
+    onRejected?: (position: number) => void,
+  ): TimerArguments {
+    const { outcomes, timers } = batch;
+    recordBatch(this.#progress, batch);
+    const writes = new ByteReader(batch.writes);
+    const onTouch = this.#frozen.size > 0 ? this.#preserve : undefined;
+    const fired = new Map<number, readonly unknown[]>();
+    for (let position = 0, next = 0; position < outcomes.length; position++) {
+      if (outcomes[position]! & OUTCOME.threw) onRejected?.(position);
+      if (outcomes[position]! & OUTCOME.hasWrites) applyWrites(writes, this.#state, onTouch);
+      for (; timers[next]?.[0] === position; next++) {
+        const [, write] = timers[next]!;
+        if (write.kind === "fire") fired.set(position, this.#timers.get(write.name)!.args);
+        this.#timers.apply(write);
+      }
+    }
+    return fired;
+  }
+
+  /** A rejected call has changed nothing, so its caller's node can run it again for the error. */
+  #retry({ calls }: RanBatch, errors: Map<number, unknown>): (position: number) => void {
+    let batch: Batch | undefined;
+    return (position) => {
+      batch ??= decodeEntry(calls) as Batch;
+      const { threw, value } = tryCall(this.#program, this, batch, position);
+      if (threw) errors.set(position, value);
+    };
+  }
+
+  readonly #preserve = (object: object): void => {
+    for (const frozen of this.#frozen) frozen.preserve(object);
+  };
+
+  #declare({ version, properties }: Declaration): void {
+    if (version !== this.version || this.transfer) return;
+    const known = new Set(this.declared);
+    const added = Object.entries(properties).filter(([name]) => !known.has(name));
+    if (added.length === 0) return;
+    this.#revise();
+    this.#progress.declared = [...known, ...added.map(([name]) => name)];
+    const missing = added.filter(([name]) => !Object.hasOwn(this.#state, name));
+    this.#progress.lastChange &&= `${this.#progress.lastChange}+`;
+    this.#preserve(this.#state);
+    for (const [name, value] of missing) setProperty(this.#state, name, value);
+    adjustKeyCount(this.#state, missing.length);
+    this.#findNewProperties();
+    if (missing.length > 0) this.#observer.changed(this.index, []);
+  }
+
+  #applyTransfer(entry: TransferEntry, isCurrent: boolean): void {
+    const before = this.transfer;
+    const received = this.#receiver.apply(entry, isCurrent);
+    // Replicas replay a log of calls from different snapshots, so those entries must not count.
+    if (this.transfer !== before) this.#revise();
+    if (received) this.#install(received, isCurrent);
+  }
+
+  #install({ install, frames, values }: Received, isCurrent: boolean): void {
+    const { id, version, declared, keepsState, isRestored, timeMs, timersFrom } = install;
+    const progress = this.#progress;
+    const [state, timers] = keepsState ? [this.#state, values[0]] : [values[0]!, values[1] ?? []];
+    this.#state = state;
+    if (timers) this.#timers = new Timers(this.#program, timers as ScheduledCall[]);
+    if (!isRestored && this.version === 0 && version === this.#program.version) {
+      const own = Buffer.concat([...encodeState(this.#program.state)]);
+      if (!own.equals(Buffer.concat(frames.slice(0, timersFrom).flat())))
+        this.#observer.initialStateIgnored();
+    }
+    if (isRestored || this.version > 0) progress.lastChange = install.lastChange ?? id;
+    if (install.history !== undefined) progress.history = install.history;
+    Object.assign(progress, { version, declared }, isRestored && { isRestored });
+    if (timeMs !== undefined) progress.timeMs = timeMs;
+    if (isCurrent) this.#verification = undefined;
+    else if (!keepsState) {
+      // The extra 1 invalidates any checkpoint that was computed from the replaced state.
+      progress.verified += this.#verification!.calls.length + 1;
+      this.#verification = { calls: [], divergence: undefined };
+    }
+    this.#replaced(id);
+  }
+
+  #replaced(transferId?: string): void {
+    this.#findNewProperties();
+    this.#observer.replaced(transferId);
+    this.#observer.changed(this.index, []);
+  }
+
+  #findNewProperties(): void {
+    const { state, declared, version } = this;
+    const program = this.#program;
+    const isComparable = declared && version === program.version;
+    this.#newProperties = isComparable ? undeclaredIn(program, state, declared) : undefined;
+  }
+}

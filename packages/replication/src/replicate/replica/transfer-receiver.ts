@@ -1,0 +1,78 @@
+import type { Install, TransferEntry } from "../entries/entry.ts";
+import { TransferDecoder } from "./transfer-decoder.ts";
+
+/** A transfer in progress. Calls are suspended until it is installed or aborted. */
+export interface Transfer {
+  readonly id: string;
+  /** Whether a release that logs writes has begun it. */
+  readonly isCurrent?: true;
+  /** Only in logs of calls: whether it is installed, and holds calls back for a migration. */
+  readonly isHeld: boolean;
+  /** Same as in the `begin` entry. */
+  readonly pauseMs?: number | undefined;
+  parts: number;
+  /** The parts received so far, by frame. */
+  readonly frames: Uint8Array[][];
+}
+
+/** A transfer that is complete. */
+export interface Received {
+  readonly install: Install;
+  readonly frames: readonly Uint8Array[][];
+  /** The state and the timers, or whichever of them it has. */
+  readonly values: readonly object[];
+}
+
+/** Follows the entries of transfers on a replica. */
+export class TransferReceiver {
+  transfer: Transfer | undefined;
+  #decoder = new TransferDecoder();
+
+  constructor(transfer?: Transfer) {
+    this.transfer = transfer;
+  }
+
+  /**
+   * Returns the transfer that this entry completes.
+   *
+   * @param isCurrent Whether a release that logs writes wrote the entry. Its `begin` replaces
+   * whichever transfer an earlier release has left open.
+   */
+  apply(entry: TransferEntry, isCurrent: boolean): Received | undefined {
+    const { transfer } = this;
+    if (entry.kind === "begin") {
+      const { id, pauseMs, replaces } = entry;
+      if (isCurrent ? !transfer?.isCurrent : replaces === transfer?.id)
+        this.#open({
+          id,
+          isHeld: false,
+          pauseMs,
+          parts: 0,
+          frames: [],
+          ...(isCurrent && { isCurrent }),
+        });
+    } else if (entry.id !== transfer?.id) return undefined;
+    else if (entry.kind === "abort") this.#open(undefined);
+    else if (transfer.isHeld) return undefined;
+    else if (entry.kind === "install") return this.#finish(transfer, entry);
+    else if (entry.part === transfer.parts) {
+      transfer.parts++;
+      (transfer.frames[entry.frame] ??= []).push(entry.bytes);
+      this.#decoder.advance(transfer.frames, entry.frame);
+    }
+    return undefined;
+  }
+
+  #finish({ id, parts, frames }: Transfer, install: Install): Received | undefined {
+    if (install.parts !== parts) return undefined;
+    const count = Number(!install.keepsState) + Number(install.timersFrom !== undefined);
+    const values = this.#decoder.finish(frames, count);
+    this.#open(install.hold ? { id, isHeld: true, parts: 0, frames: [] } : undefined);
+    return { install, frames, values };
+  }
+
+  #open(transfer: Transfer | undefined): void {
+    this.transfer = transfer;
+    this.#decoder = new TransferDecoder();
+  }
+}

@@ -1,0 +1,80 @@
+/** Runs the waiting batches on the committed state, without changing it. */
+import type { Clock } from "@quorate/runtime";
+import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
+import type { Program } from "../definition/definition.ts";
+import type { RanBatch, Round } from "../entries/entry.ts";
+import type { Replica } from "../replica/replica.ts";
+import { type RoundScope, runBatch, tentatively } from "../actions/run-batch.ts";
+import { ResultEncoder } from "../entries/sent-results.ts";
+import type { Submission } from "./submission.ts";
+
+/** A round takes no further batch beyond either limit. */
+const ROUND = { bytes: 4 * 1024 * 1024, durationMs: 100 };
+
+/** Another node runs a batch itself if its results would add more than this to the log. */
+const MAX_NODE_RESULT_BYTES = 512 * 1024;
+
+export type RoundResult =
+  /** `count`: how many of the submissions the round covers, including duplicates. */
+  | { readonly round: Round; readonly count: number }
+  /** The position of another node's batch whose results are too large or not storable. */
+  | { readonly declined: number };
+
+export function runRound(
+  program: Program,
+  replica: Replica,
+  submissions: readonly Submission[],
+  clock: Pick<Clock, "now">,
+  isUnpredictable = true,
+): RoundResult {
+  const deadlineMs = clock.now() + ROUND.durationMs;
+  return tentatively(program, replica, (scope) => {
+    const sequences = new Map<string, number>();
+    const batches: RanBatch[] = [];
+    let count = 0;
+    let bytes = 0;
+    for (const submission of submissions) {
+      if (batches.length > 0 && (bytes > ROUND.bytes || clock.now() > deadlineMs)) break;
+      const { caller, sequence } = submission;
+      if (sequence > (sequences.get(caller) ?? replica.lastSequenceOf(caller))) {
+        const ran = runSubmission(scope, submission, isUnpredictable);
+        if (!ran) return { declined: count };
+        sequences.set(caller, sequence);
+        batches.push(ran);
+        bytes += sizeOf(ran);
+      }
+      count++;
+    }
+    const { hasEvents } = program;
+    return { round: { kind: "round", base: replica.revision, hasEvents, batches }, count };
+  });
+}
+
+function runSubmission(
+  scope: RoundScope,
+  submission: Submission,
+  isUnpredictable: boolean,
+): RanBatch | undefined {
+  const { runs, bytes: calls, caller } = submission;
+  if (runs) {
+    const [ran, results] = runBatch(scope, submission.take(), {
+      keepResult: (copy) => copy,
+      isUnpredictable,
+    });
+    return { ...ran, calls, run: runs.push(results) - 1 };
+  }
+  const encoder = new ResultEncoder();
+  const isDeclined = (): boolean =>
+    (encoder.hasRejected || encoder.bytes > MAX_NODE_RESULT_BYTES) &&
+    !caller.startsWith(CLIENT_PREFIX);
+  const rules = { keepResult: encoder.encode, endsEarly: isDeclined, isUnpredictable };
+  const [ran, results] = runBatch(scope, submission.take(), rules);
+  if (isDeclined()) return undefined;
+  return { ...ran, calls, results: encoder.finish(results) };
+}
+
+/** An estimate, without the timers. */
+function sizeOf({ calls, writes, results, events }: RanBatch): number {
+  const encoded = calls.length + writes.length + (results?.joined.length ?? 0);
+  return events.reduce((sum, { bytes }) => sum + bytes, encoded);
+}

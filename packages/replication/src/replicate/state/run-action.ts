@@ -1,0 +1,99 @@
+import { ReplicationError } from "../../replication-error.ts";
+import type { Collection } from "./collection-view.ts";
+import { QueryScope } from "./query-scope.ts";
+import type { Transaction } from "./transaction.ts";
+import { isObject } from "./value-kind.ts";
+import type { WriteOutput } from "./write-encoder.ts";
+
+/** How an action ended. One that threw has changed nothing. */
+export interface ActionResult {
+  readonly threw: boolean;
+  /** The thrown value, or the result of `keepResult`. */
+  readonly value: unknown;
+  readonly hasWrites: boolean;
+  /**
+   * A copy of a whole Map or Set of the state that the action may have returned by accident, as the
+   * result of `set` or `add`. Copying it is expensive, so this can cause a warning.
+   */
+  readonly returnedCollection?: Collection | undefined;
+}
+
+let isActionRunning = false;
+
+/** Throws inside an action, which would make the call again each time that it runs. */
+export function requireOutsideAction(name: string): void {
+  if (!isActionRunning) return;
+  throw new ReplicationError(
+    "invalid-option",
+    `an action cannot call actions.${name}(), because it may run more than once; ` +
+      "move the shared code to a plain function that takes the state",
+  );
+}
+
+/**
+ * Runs an action, and commits its changes unless it throws.
+ *
+ * @param keepResult Receives a copy of the result, and can throw to roll the action back. Without
+ * it, the result is not copied.
+ */
+export function runAction(
+  transaction: Transaction,
+  action: (view: object) => unknown,
+  output: WriteOutput,
+  keepResult?: (copy: unknown) => unknown,
+): ActionResult {
+  const { length } = output.writer;
+  isActionRunning = true;
+  try {
+    const returned = requireSynchronous(action(transaction.root), "an action");
+    const mayBeAccident = transaction.mayBeResultOfWrite(returned);
+    const copy = keepResult && transaction.detach(returned);
+    const value = keepResult?.(copy);
+    const returnedCollection = mayBeAccident ? (copy as Collection | undefined) : undefined;
+    return { threw: false, value, hasWrites: transaction.commit(output), returnedCollection };
+  } catch (error) {
+    const value = detachThrown(transaction, error);
+    transaction.rollback();
+    output.writer.cutTo(length);
+    return { threw: true, value, hasWrites: false };
+  } finally {
+    isActionRunning = false;
+  }
+}
+
+/** Runs a query, returns a copy of its result, and discards any change that it made. */
+export function runQuery<Result>(state: object, query: (view: object) => Result): Result {
+  const scope = new QueryScope();
+  try {
+    return scope.detach(requireSynchronous(query(scope.expose(state) as object), "a query"));
+  } catch (error) {
+    throw detachThrown(scope, error);
+  } finally {
+    scope.close();
+  }
+}
+
+/**
+ * An error keeps its identity, and the parts of the state that it carries are replaced by copies.
+ */
+function detachThrown(scope: Transaction | QueryScope, thrown: unknown): unknown {
+  try {
+    if (!Error.isError(thrown)) return scope.detach(thrown);
+    for (const key of Object.getOwnPropertyNames(thrown)) {
+      const value: unknown = Reflect.get(thrown, key);
+      if (isObject(value)) Reflect.set(thrown, key, scope.detach(value));
+    }
+  } catch {
+    // A getter threw. The caller still receives the original error.
+  }
+  return thrown;
+}
+
+export function requireSynchronous<Result>(result: Result, subject: string): Result {
+  if (!isObject(result) || typeof Reflect.get(result, "then") !== "function") return result;
+  // The async function will reject when it resumes and touches the state. Ignore that, because the
+  // error below reports the cause.
+  const ignore = (): void => {};
+  Promise.resolve(result).then(ignore, ignore);
+  throw new ReplicationError("invalid-option", `${subject} must not be async or return a promise`);
+}

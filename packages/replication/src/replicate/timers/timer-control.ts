@@ -1,0 +1,127 @@
+/** Access to timers from outside an action: by an operator, for a new state and in a migration. */
+import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import { validate } from "../../replication-error.ts";
+import type { Program, TimerContext } from "../definition/definition.ts";
+import { requireSynchronous, runQuery } from "../state/run-action.ts";
+import { deepCopy } from "../state/value-copier.ts";
+import { type ScheduledCall, TimerChanges, Timers } from "./timers.ts";
+
+/** A copy of a pending or a failed timer. Times are in milliseconds since 1970. */
+export interface TimerInfo {
+  readonly name: string;
+  readonly atMs: number;
+  readonly action: string;
+  readonly args: readonly unknown[];
+  /** Present if the action threw. `error` is the thrown value as a string of limited length. */
+  readonly failure?: { readonly atMs: number; readonly error: string };
+}
+
+interface TimerFilter {
+  /** Selects the names that start with this. */
+  readonly prefix?: string | undefined;
+  /** Selects only the failed timers, or only the pending ones. */
+  readonly failed?: boolean | undefined;
+}
+
+/** An operator's access to the timers. `list` is a read, and the other methods are calls. */
+export interface TimerControl {
+  /** Returns the pending timers in the order of scheduling, and then the failed ones. */
+  list(filter?: TimerFilter): Promise<TimerInfo[]>;
+  /**
+   * Makes the failed timers of this name pending again, and returns whether there were any. If the
+   * name is in use, they get a suffix such as `#2`.
+   */
+  rerun(name: string): Promise<boolean>;
+  /** Cancels a timer, and returns whether it was pending. */
+  cancel(name: string): Promise<boolean>;
+  /** Deletes the failed timers of this name, and returns whether there were any. */
+  discard(name: string): Promise<boolean>;
+}
+
+/** The first argument of `setUpTimers`. */
+export interface TimerSetup extends Pick<TimerContext, "now" | "schedule" | "cancel"> {
+  /** Returns the timers as they were before this function was called. */
+  list(filter?: TimerFilter): TimerInfo[];
+  /** Deletes the failed timers of this name, and returns whether there were any. */
+  discard(name: string): boolean;
+}
+
+type Command = (changes: TimerChanges, name: string) => boolean;
+
+const FILTER_RULES: OptionRules<TimerFilter> = { prefix: is.string, failed: is.boolean };
+/** Stored in the log, in place of the name of an action. */
+const RERUN = "quorate:rerunTimer";
+const CANCEL = "quorate:cancelTimer";
+export const DISCARD = "quorate:discardTimer";
+
+export const TIMER_COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
+  [RERUN, (changes, name) => changes.rerun(name)],
+  [CANCEL, (changes, name) => changes.cancel(name)],
+  [DISCARD, (changes, name) => changes.discard(name)],
+]);
+
+export function createTimerControl(
+  read: () => Promise<readonly ScheduledCall[]>,
+  call: (command: string, args: unknown[]) => Promise<unknown>,
+): TimerControl {
+  const sender =
+    (command: string) =>
+    async (name: string): Promise<boolean> => {
+      validate.argument("the name of a timer", name, is.nonEmptyString);
+      return (await call(command, [name])) as boolean;
+    };
+  return {
+    list: async (filter) => listTimers(await read(), filter),
+    rerun: sender(RERUN),
+    cancel: sender(CANCEL),
+    discard: sender(DISCARD),
+  };
+}
+
+export function listTimers(stored: readonly ScheduledCall[], filter?: TimerFilter): TimerInfo[] {
+  return selectTimers(stored, filter).map((timer) => {
+    const { action, args, failure } = timer;
+    const { name, atMs } = failure ?? timer;
+    const info = { name, atMs, action, args: deepCopy(args) };
+    return failure
+      ? { ...info, failure: { atMs: failure.failedAtMs, error: failure.error } }
+      : info;
+  });
+}
+
+export function selectTimers(
+  stored: readonly ScheduledCall[],
+  filter?: TimerFilter,
+): ScheduledCall[] {
+  const { prefix = "", failed } = validate.options("timers.list", filter, FILTER_RULES);
+  return stored.filter(
+    ({ name, failure }) =>
+      (failure?.name ?? name).startsWith(prefix) && failed !== (failure === undefined),
+  );
+}
+
+/** Runs the program's `setUpTimers`. Returns `stored` itself if that changes nothing. */
+export function setUpTimers(
+  program: Program,
+  state: object,
+  stored: readonly ScheduledCall[],
+  fromVersion: number,
+  now: number,
+): readonly ScheduledCall[] {
+  const setUp = program.setUpTimers;
+  if (!setUp) return stored;
+  const timers = new Timers(program, stored);
+  const changes = new TimerChanges(timers, program);
+  const setup: TimerSetup = {
+    now,
+    list: (filter) => listTimers(stored, filter),
+    schedule: (name, at, action, ...args) => changes.schedule(name, at, action, args),
+    cancel: (name) => changes.cancel(name),
+    discard: (name) => changes.discard(name),
+  };
+  runQuery(
+    state,
+    (view) => void requireSynchronous(setUp(setup, view, fromVersion), "setUpTimers"),
+  );
+  return changes.commit().length > 0 ? timers.all() : stored;
+}

@@ -1,0 +1,249 @@
+import { types } from "node:util";
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
+import { describeValue, is } from "@quorate/runtime/options/internal";
+import { requireThat } from "../../driver/node-options.ts";
+import { ReplicationError, validate } from "../../replication-error.ts";
+import type { Program } from "../definition/definition.ts";
+import { FailedTimers, type Failure, type TimerFailure } from "./failed-timers.ts";
+import { ValueCopier } from "../state/value-copier.ts";
+
+/** A call that runs at or after `atMs`. Neither it nor its arguments are ever changed. */
+export interface ScheduledCall {
+  readonly name: string;
+  readonly atMs: number;
+  readonly action: string;
+  readonly args: readonly unknown[];
+  /** Present in the stored form of a failed timer, whose `name` and `atMs` are placeholders. */
+  readonly failure?: TimerFailure;
+}
+
+/** A change to the timers, as the log stores it. */
+export type TimerWrite =
+  | { readonly kind: "schedule"; readonly timer: ScheduledCall }
+  /** `discard` deletes the failed timers of this name. The others remove the pending one. */
+  | { readonly kind: "cancel" | "fire" | "discard"; readonly name: string }
+  | ({ readonly kind: "fail" } & Failure);
+
+const MAX_TIMERS = 1_000_000;
+/** Replaced and cancelled timers that the heaps may hold, beyond one for each pending timer. */
+const HEAP_SLACK = 1_000;
+const TIME = is.number({ min: -8.64e15, max: 8.64e15 });
+
+interface Queued {
+  readonly timer: ScheduledCall;
+  /** Ascends in the order of scheduling, which decides between timers that have the same time. */
+  readonly order: number;
+}
+
+const isBefore = (a: Queued, b: Queued): boolean =>
+  (a.timer.atMs - b.timer.atMs || a.order - b.order) < 0;
+
+/** The pending and the failed timers of a replica. */
+export class Timers {
+  failed: FailedTimers;
+  readonly #actions: Program["actions"];
+  readonly #byName = new Map<string, Queued>();
+  /**
+   * One heap per action. Replaced and cancelled timers stay until they reach the top or a rebuild.
+   */
+  readonly #heaps = new Map<string, MinHeap<Queued>>();
+  /** The number of timers queued since the heaps were built. */
+  #queued = 0;
+  #scheduled = 0;
+  /** During `tentatively`, the earlier value of each name that has changed. */
+  #before: Map<string, Queued | undefined> | undefined;
+  /** During `tentatively`, the failed timers before it. */
+  #failedBefore: FailedTimers | undefined;
+
+  constructor({ actions }: Pick<Program, "actions">, timers: readonly ScheduledCall[] = []) {
+    this.#actions = actions;
+    this.failed = new FailedTimers(timers);
+    for (const timer of timers) if (!timer.failure) this.apply({ kind: "schedule", timer });
+  }
+
+  get size(): number {
+    return this.#byName.size;
+  }
+
+  /** The actions that timers refer to, and that this node's code does not have. */
+  get missingActions(): string[] {
+    return [...this.#heaps.keys()].filter((action) => !this.#actions.has(action));
+  }
+
+  /** The earliest timer whose action this node's code does not have, if there is any. */
+  get orphan(): ScheduledCall | undefined {
+    return this.#earliest([...this.#actions.keys()])?.timer;
+  }
+
+  get(name: string): ScheduledCall | undefined {
+    return this.#byName.get(name)?.timer;
+  }
+
+  /** Returns the pending and the failed timers, in their stored form. */
+  all(): ScheduledCall[] {
+    const pending = [...this.#byName.values()].toSorted((a, b) => a.order - b.order);
+    return [...pending.map(({ timer }) => timer), ...this.failed.stored()];
+  }
+
+  apply(write: TimerWrite): void {
+    if (write.kind === "schedule")
+      this.#set(write.timer.name, { timer: write.timer, order: this.#scheduled++ });
+    else if (write.kind === "fail") this.#failedToChange().add(write);
+    else if (write.kind === "discard") this.#failedToChange().discard(write.name);
+    else this.#set(write.name, undefined);
+  }
+
+  /** Calls `use`, and undoes the writes that it applies. */
+  tentatively<Result>(use: () => Result): Result {
+    const before = new Map<string, Queued | undefined>();
+    const { failed } = this;
+    this.#before = before;
+    this.#failedBefore = failed;
+    try {
+      return use();
+    } finally {
+      this.#before = this.#failedBefore = undefined;
+      this.failed = failed;
+      // The heap may still hold the original, which must not become valid a second time.
+      for (const [name, queued] of before) this.#set(name, queued && { ...queued });
+    }
+  }
+
+  #failedToChange(): FailedTimers {
+    if (this.failed === this.#failedBefore) this.failed = new FailedTimers(this.failed.stored());
+    return this.failed;
+  }
+
+  #set(name: string, queued: Queued | undefined): void {
+    if (this.#before?.has(name) === false) this.#before.set(name, this.#byName.get(name));
+    if (queued) this.#byName.set(name, queued);
+    else this.#byName.delete(name);
+    if (this.#queued > 2 * this.size + HEAP_SLACK) {
+      this.#heaps.clear();
+      this.#queued = 0;
+      for (const pending of this.#byName.values()) this.#queue(pending);
+    } else if (queued) this.#queue(queued);
+  }
+
+  /** Whether no pending timer is earlier, apart from those of the `ignored` actions. */
+  isNext(timer: ScheduledCall, ignored: readonly unknown[]): boolean {
+    return timer.atMs <= (this.#earliest(ignored)?.timer.atMs ?? Infinity);
+  }
+
+  /** Returns up to `limit` timers that are due and that this node can run, earliest first. */
+  due(nowMs: number, limit: number): ScheduledCall[] {
+    const { missingActions } = this;
+    const due: Queued[] = [];
+    while (due.length < limit) {
+      const next = this.#earliest(missingActions)?.timer;
+      if (!next || next.atMs > nowMs) break;
+      due.push(this.#heaps.get(next.action)!.pop()!);
+    }
+    // The timers were popped only to find the next ones. They stay pending until they run.
+    for (const queued of due) this.#heaps.get(queued.timer.action)!.push(queued);
+    return due.map(({ timer }) => timer);
+  }
+
+  #earliest(ignored: readonly unknown[]): Queued | undefined {
+    let earliest: Queued | undefined;
+    for (const [action, heap] of this.#heaps) {
+      if (ignored.includes(action)) continue;
+      let first = heap.peek();
+      while (first && this.#byName.get(first.timer.name) !== first) {
+        heap.pop();
+        first = heap.peek();
+      }
+      if (first && (!earliest || isBefore(first, earliest))) earliest = first;
+    }
+    return earliest;
+  }
+
+  #queue(queued: Queued): void {
+    const { action } = queued.timer;
+    const heap = this.#heaps.get(action) ?? new MinHeap(isBefore);
+    this.#heaps.set(action, heap);
+    heap.push(queued);
+    this.#queued++;
+  }
+}
+
+/** The timers that one call schedules and cancels. They take effect only if it does not throw. */
+export class TimerChanges {
+  readonly #timers: Timers;
+  readonly #actions: Program["actions"];
+  /** The last change of each name. */
+  readonly #changes = new Map<string, TimerWrite>();
+  readonly #discarded = new Set<string>();
+  /** The net change in the number of pending timers. */
+  #growth = 0;
+
+  constructor(timers: Timers, { actions }: Program) {
+    this.#timers = timers;
+    this.#actions = actions;
+  }
+
+  schedule(name: string, at: number | Date, action: string, given: readonly unknown[]): void {
+    validate.argument("the name of a timer", name, is.nonEmptyString);
+    const atMs = types.isDate(at) ? at.getTime() : at;
+    validate.argument(`the time of the timer ${describeValue(name)}`, atMs, TIME);
+    requireThat(
+      this.#actions.has(action),
+      `cannot schedule the unknown action ${describeValue(action)}`,
+    );
+    const isNew = !this.#isPending(name);
+    if (isNew && this.#timers.size + this.#growth >= MAX_TIMERS) {
+      throw new ReplicationError("overloaded", `${MAX_TIMERS} timers are already pending`);
+    }
+    const args = new ValueCopier().copy(given, `the arguments of the timer ${describeValue(name)}`);
+    this.#changes.set(name, { kind: "schedule", timer: { name, atMs, action, args } });
+    if (isNew) this.#growth++;
+  }
+
+  cancel(name: string): boolean {
+    validate.argument("the name of a timer", name, is.nonEmptyString);
+    if (!this.#isPending(name)) return false;
+    if (this.#timers.get(name)) this.#changes.set(name, { kind: "cancel", name });
+    else this.#changes.delete(name);
+    this.#growth--;
+    return true;
+  }
+
+  /** Deletes the failed timers of this name, and returns whether there were any. */
+  discard(name: string): boolean {
+    if (this.#discarded.has(name) || this.#timers.failed.named(name).length === 0) return false;
+    this.#discarded.add(name);
+    return true;
+  }
+
+  /** Makes the failed timers of this name pending again, and returns whether there were any. */
+  rerun(name: string): boolean {
+    let count = 0;
+    for (const { action, args, failure } of this.#timers.failed.named(name)) {
+      let free: string;
+      do free = ++count === 1 ? name : `${name}#${count}`;
+      while (this.#timers.get(free));
+      this.schedule(free, failure.atMs, action, args);
+    }
+    return this.discard(name);
+  }
+
+  /** Applies the changes, and returns them. */
+  commit(): TimerWrite[] {
+    const writes = [...this.#changes.values()];
+    for (const name of this.#discarded) writes.push({ kind: "discard", name });
+    for (const write of writes) this.#timers.apply(write);
+    return writes;
+  }
+
+  #isPending(name: string): boolean {
+    const change = this.#changes.get(name);
+    return change ? change.kind === "schedule" : this.#timers.get(name) !== undefined;
+  }
+}
+
+export function describeOrphan({ name, action }: ScheduledCall): string {
+  return (
+    `the timer ${describeValue(name)} needs the action ${describeValue(action)}, which this code ` +
+    "does not have; keep an action until its timers have run or are cancelled"
+  );
+}
