@@ -2,7 +2,7 @@ import { json } from "../src/codec/text.ts";
 import { RunWriter } from "../src/sort/run-writer.ts";
 import { Merge } from "../src/sort/merge.ts";
 import { CombineTable } from "../src/table/combine-table.ts";
-import { TaskMemory } from "../src/task/task-memory.ts";
+import { TaskMemory } from "../src/sort/task-memory.ts";
 import { MemoryDisk } from "../src/testing/index.ts";
 
 /** So small that the objects of a few keys outgrow their share of it. */

@@ -55,7 +55,7 @@ export type { InputRecord } from "./job/input-record.ts";
 export { byRanges, type RangePartition } from "./job/partitioner.ts";
 
 export { type JobRun, type RunDependencies, runJob, startJob } from "./executors/run-job.ts";
-export type { JobMetrics } from "./metrics.ts";
+export type { JobMetrics } from "./observability/metrics.ts";
 export { copyToDfs, type DfsOutputOptions } from "./output/dfs-output.ts";
 export { copyToS3, type S3OutputOptions } from "./output/s3-output.ts";
 export type { RunOptions } from "./executors/run-options.ts";
@@ -68,7 +68,7 @@ export { bytes, ByteSink } from "./codec/bytes.ts";
 export { float64, int, uint } from "./codec/numbers.ts";
 export { json, utf8 } from "./codec/text.ts";
 export { descending, tuple } from "./codec/tuple.ts";
-export { max, min, sum } from "./table/folds.ts";
+export { max, min, sum } from "./job/folds.ts";
 
 export type { Input, ReadOptions, RecordBatch, Split, SplitOptions } from "./input/input.ts";
 export { csvFiles, jsonArrays, jsonLines, textLines } from "./input/text-input.ts";

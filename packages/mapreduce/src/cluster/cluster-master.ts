@@ -1,9 +1,9 @@
 import { type Clock, systemClock } from "@quorate/runtime";
 import { emitFailure } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
-import { returnedResultError } from "../job/returned-results.ts";
+import { returnedResultError } from "../executors/finished-job-error.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { type JobMetrics, jobMetrics } from "../metrics.ts";
+import { type JobMetrics, jobMetrics } from "../observability/metrics.ts";
 import { absentColumnError } from "../output/absent-columns.ts";
 import { warnOfBadRecords } from "../task/bad-records.ts";
 import { plainError, taskError } from "../task/task-error.ts";

@@ -16,7 +16,7 @@ export { fileJournal, type FileJournalDependencies } from "./file-journal.ts";
 export { ReplicatedJournal } from "./replicated-journal.ts";
 export { JournalMachine } from "./journal-machine.ts";
 export { type Worker, startWorker, type WorkerDependencies } from "./worker.ts";
-export type { JobMetrics, WorkerMetrics } from "../metrics.ts";
+export type { JobMetrics, WorkerMetrics } from "../observability/metrics.ts";
 export type { WorkerOptions } from "./worker-options.ts";
 export type { TaskReport } from "../task/task.ts";
 export type {

@@ -3,8 +3,8 @@ import { is, messageOf, type OptionRules, required } from "@quorate/runtime/opti
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
-import type { JobMetrics } from "../metrics.ts";
-import { JOB } from "../tracing.ts";
+import type { JobMetrics } from "../observability/metrics.ts";
+import { JOB } from "../observability/tracing.ts";
 import type { TrackerState } from "../tracker/index.ts";
 import { ClusterMaster } from "./cluster-master.ts";
 import type { JobJournal } from "./job-journal.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { CommitterOptions } from "../output/committer.ts";
-import { outputNames } from "../output/output-names.ts";
+import { outputNames } from "../result/output-names.ts";
 
 /** Returns the output options of one step of a chain. `step` counts from 0. */
 export function stepOutput(

@@ -1,6 +1,6 @@
 import { inScopeOf } from "@quorate/runtime/tracing/internal";
 import type { Operation, OperationDetails } from "@quorate/runtime/tracing";
-import { TASK, taskDetails } from "../tracing.ts";
+import { TASK, taskDetails } from "../observability/tracing.ts";
 import {
   type AttemptId,
   attemptName,

@@ -5,7 +5,7 @@ import type { Worker as Runner } from "../executors/worker.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { Disk } from "../disk/disk.ts";
 import { type CommitterOptions, OutputCommitter } from "../output/committer.ts";
-import { isOutputOf } from "../output/recover-output.ts";
+import { isOutputOf } from "../result/recover-output.ts";
 import type { MapReport, MapWork, ReduceWork, TaskOptions } from "../task/task.ts";
 import type { RunTask, TaskRequest, WorkerEnvironment } from "./run-task.ts";
 import { segmentChecksum } from "./segment-sum.ts";

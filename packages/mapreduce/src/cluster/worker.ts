@@ -10,7 +10,7 @@ import type { Transport } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { validate } from "../mapreduce-error.ts";
-import { type WorkerMetrics, workerMetrics } from "../metrics.ts";
+import { type WorkerMetrics, workerMetrics } from "../observability/metrics.ts";
 import { type AttemptId, attemptName } from "../tracker/index.ts";
 import { decode, encode } from "./json-bytes.ts";
 import { LiveWorkers } from "./live-workers.ts";

@@ -2,7 +2,7 @@ import { systemDisk } from "../disk/system-disk.ts";
 import type { Job, ReduceJob } from "../job/job.ts";
 import { runMapTask } from "../task/run-map-task.ts";
 import { runReduceTask } from "../task/run-reduce-task.ts";
-import { TaskMemory } from "../task/task-memory.ts";
+import { TaskMemory } from "../sort/task-memory.ts";
 import {
   type LoadedJob,
   type MapReport,

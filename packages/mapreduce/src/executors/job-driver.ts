@@ -7,7 +7,7 @@ import type { OutputCommitter } from "../output/committer.ts";
 import { tooManyBadRecords } from "../task/bad-records.ts";
 import { isPermanentFailure, taskError } from "../task/task-error.ts";
 import type { MapReport, MapWork, ReduceWork, TaskProgress, TaskReport } from "../task/task.ts";
-import { TASK, taskDetails } from "../tracing.ts";
+import { TASK, taskDetails } from "../observability/tracing.ts";
 import { type AttemptId, attemptName } from "../tracker/attempt.ts";
 import { Tracker } from "../tracker/tracker.ts";
 import type { TrackerEffect } from "../tracker/tracker-effect.ts";

@@ -7,7 +7,7 @@ import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "@quorate/runtime";
 import { forwardLogs } from "@quorate/runtime/threads/internal";
 import { taskError } from "../task/task-error.ts";
-import { TaskMemory } from "../task/task-memory.ts";
+import { TaskMemory } from "../sort/task-memory.ts";
 import type { TaskProgress } from "../task/task.ts";
 import { assignmentRunner, type RunAssignment } from "./assignment-runner.ts";
 import { JobModules } from "./job-modules.ts";

@@ -18,7 +18,7 @@ import {
   type RecordBatch,
   type Split,
 } from "./input.ts";
-import type { OpenedFile } from "./opened-file.ts";
+import type { OpenedFile } from "../disk/opened-file.ts";
 
 export interface FixedRecordOptions extends FileOptions {
   /** Size of each record: an integer from 1 to 64 MiB. */

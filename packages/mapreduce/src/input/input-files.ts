@@ -5,7 +5,7 @@ import { FileSystemError } from "@quorate/runtime";
 import { GLOBSTAR, Minimatch } from "minimatch";
 import type { Disk, FileTree } from "../disk/disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { replacedOutputName, SUCCESS_NAME } from "../output/output-names.ts";
+import { replacedOutputName, SUCCESS_NAME } from "../result/output-names.ts";
 import type { S3Disk } from "../s3/s3-disk.ts";
 import { invalidInput } from "./input-error.ts";
 import type { ResultMarkers } from "./result-markers.ts";

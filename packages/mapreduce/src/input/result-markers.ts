@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { SUCCESS_NAME } from "../output/output-names.ts";
+import { SUCCESS_NAME } from "../result/output-names.ts";
 import type { Storage } from "./storage.ts";
 
 /**

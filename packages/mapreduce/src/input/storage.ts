@@ -3,13 +3,13 @@ import { DFS, type DfsBlock, dfsDisk, dfsTree, inDfs } from "../disk/dfs-disk.ts
 import type { Disk, FileTree } from "../disk/disk.ts";
 import { rejectUrl } from "../disk/local-path.ts";
 import { systemDisk } from "../disk/system-disk.ts";
-import { recoverOutput } from "../output/recover-output.ts";
+import { recoverOutput } from "../result/recover-output.ts";
 import { s3PathOf } from "../s3/buckets.ts";
 import type { S3Disk } from "../s3/s3-disk.ts";
 import { s3File } from "../s3/s3-file.ts";
 import { versionOf } from "./file-version.ts";
 import type { Split } from "./input.ts";
-import { type ClosableFile, openedFile } from "./opened-file.ts";
+import { type ClosableFile, openedFile } from "../disk/opened-file.ts";
 
 /** Where the files of one scheme are: on a disk, in the distributed file system or in S3. */
 export interface Storage {

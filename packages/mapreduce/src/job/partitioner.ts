@@ -1,7 +1,7 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { compareBytes } from "../codec/bytes.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
-import { hashBytes, partitionOf } from "../table/hash.ts";
+import { hashBytes, partitionOf } from "./hash.ts";
 import type { ReduceJob } from "./job.ts";
 
 /** Range partitioning: key ranges of similar size, estimated from a sample of the input. */

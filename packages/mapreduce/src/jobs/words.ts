@@ -9,7 +9,7 @@ import type { Job } from "../job/job.ts";
 import { validate } from "../mapreduce-error.ts";
 import type { Output } from "../output/output.ts";
 import { jsonLinesFiles, textFiles } from "../output/text-files.ts";
-import { sum } from "../table/folds.ts";
+import { sum } from "../job/folds.ts";
 import type { InputRecord } from "../job/input-record.ts";
 
 export interface WordCountOptions {

@@ -1,6 +1,6 @@
 import { dirname, join, resolve } from "node:path";
 import { filesBelow } from "../disk/files-below.ts";
-import { rejectForeignFiles } from "./foreign-files.ts";
+import { rejectForeignFiles } from "../result/foreign-files.ts";
 import { isHiddenFileName } from "@quorate/records/internal";
 import type { Disk } from "../disk/disk.ts";
 import { rejectUrl } from "../disk/local-path.ts";
@@ -14,8 +14,13 @@ import {
   outputNames,
   type OutputNames,
   SUCCESS_NAME,
-} from "./output-names.ts";
-import { finishReplacement, isOutputOf, recoverOutput, writeIntent } from "./recover-output.ts";
+} from "../result/output-names.ts";
+import {
+  finishReplacement,
+  isOutputOf,
+  recoverOutput,
+  writeIntent,
+} from "../result/recover-output.ts";
 
 export interface CommitterOptions {
   /** The output directory, absolute or relative to the working directory. */

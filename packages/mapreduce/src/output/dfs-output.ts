@@ -3,12 +3,12 @@ import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join, posix } from "node:path";
 import { filesBelow } from "../disk/files-below.ts";
-import { rejectForeignFiles } from "./foreign-files.ts";
+import { rejectForeignFiles } from "../result/foreign-files.ts";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { checkAborted } from "../check-aborted.ts";
 import { DFS, dfsFailure, dfsTree, dfsUrl, inDfs } from "../disk/dfs-disk.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
-import { SUCCESS_NAME } from "./output-names.ts";
+import { SUCCESS_NAME } from "../result/output-names.ts";
 
 export interface DfsOutputOptions {
   /**

@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { DiskWriter } from "../disk/disk.ts";
 import { writing } from "./output-error.ts";
-import { partName } from "./output-names.ts";
+import { partName } from "../result/output-names.ts";
 import type { PartTarget, WriteBuffer } from "./output.ts";
 
 export interface PartFileOptions {

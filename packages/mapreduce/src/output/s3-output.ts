@@ -17,7 +17,7 @@ import {
 } from "../s3/commit.ts";
 import { newRunId, PROBE_NAME } from "../s3/object-names.ts";
 import { stageFiles } from "../s3/stage-files.ts";
-import { SUCCESS_NAME } from "./output-names.ts";
+import { SUCCESS_NAME } from "../result/output-names.ts";
 
 /** Options for {@link copyToS3}. */
 export interface S3OutputOptions {

@@ -5,7 +5,7 @@
 import { posix, sep } from "node:path";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { TableFiles } from "../input/file-input.ts";
-import type { OpenedFile } from "../input/opened-file.ts";
+import type { OpenedFile } from "../disk/opened-file.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { parsePartitions } from "../output/partitioned-directories.ts";
 

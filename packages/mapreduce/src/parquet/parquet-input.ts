@@ -13,7 +13,7 @@ import {
 } from "../input/file-input.ts";
 import { STANDARD_INPUT } from "../input/input-files.ts";
 import type { Input, ReadOptions, RecordBatch, Split, TablePart } from "../input/input.ts";
-import type { OpenedFile } from "../input/opened-file.ts";
+import type { OpenedFile } from "../disk/opened-file.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { parquetTable } from "./parquet-table.ts";
 

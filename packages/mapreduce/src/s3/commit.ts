@@ -11,7 +11,7 @@
  * - File names have their run's ID, so a delayed delete cannot remove a later run's file.
  * - Records are never deleted, because a delayed run could then create one again.
  */
-import { rejectForeignFiles } from "../output/foreign-files.ts";
+import { rejectForeignFiles } from "../result/foreign-files.ts";
 import { emitWarning } from "@quorate/runtime/internal";
 import {
   abortUpload,
@@ -28,7 +28,7 @@ import {
 } from "@quorate/runtime/s3/internal";
 import { concurrently } from "../concurrently.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { SUCCESS_NAME } from "../output/output-names.ts";
+import { SUCCESS_NAME } from "../result/output-names.ts";
 import { MAX_REQUESTS } from "./buckets.ts";
 import {
   type CommitRecord,

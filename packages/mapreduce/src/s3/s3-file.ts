@@ -1,7 +1,7 @@
 import { chunkSource } from "@quorate/records/internal";
 import { sharedSignal } from "@quorate/runtime/internal";
 import type { ObjectVersion } from "../input/input.ts";
-import type { ClosableFile } from "../input/opened-file.ts";
+import type { ClosableFile } from "../disk/opened-file.ts";
 import { blockingRead } from "./blocking-read.ts";
 import { bucketNamed, type S3Path } from "./buckets.ts";
 import { readRange, streamRange } from "./read-range.ts";

@@ -8,7 +8,7 @@ import {
   uploadPart,
 } from "@quorate/runtime/s3/internal";
 import { concurrently } from "../concurrently.ts";
-import { SUCCESS_NAME } from "../output/output-names.ts";
+import { SUCCESS_NAME } from "../result/output-names.ts";
 import { MAX_REQUESTS } from "./buckets.ts";
 import type { StagedFile } from "./commit.ts";
 import { withRunId } from "./object-names.ts";

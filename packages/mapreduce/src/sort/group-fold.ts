@@ -1,6 +1,6 @@
 import { ByteSink } from "../codec/bytes.ts";
 import type { Codec } from "../codec/codec.ts";
-import { writeCombined } from "../table/folds.ts";
+import { writeCombined } from "../job/folds.ts";
 import type { GroupedMerge } from "./grouped-merge.ts";
 import type { RunWriter } from "./run-writer.ts";
 

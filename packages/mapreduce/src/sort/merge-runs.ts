@@ -1,6 +1,6 @@
 import type { Disk } from "../disk/disk.ts";
 import type { Segment } from "../task/task.ts";
-import type { TaskMemory } from "../task/task-memory.ts";
+import type { TaskMemory } from "./task-memory.ts";
 import type { GroupFold } from "./group-fold.ts";
 import { GroupedMerge } from "./grouped-merge.ts";
 import { Merge } from "./merge.ts";

@@ -1,7 +1,7 @@
 import { ByteSink, copy } from "../codec/bytes.ts";
 import type { Codec } from "../codec/codec.ts";
 import { padded, VALUE_LENGTH_WORD, VALUE_START_WORD } from "../sort/arena.ts";
-import { writeCombined } from "./folds.ts";
+import { writeCombined } from "../job/folds.ts";
 import { KeyTable } from "./key-table.ts";
 import type { Combine, TableMemory, TablePairs } from "./table-pairs.ts";
 import type { ValueChains } from "./value-chains.ts";

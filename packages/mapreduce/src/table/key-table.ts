@@ -2,7 +2,7 @@ import { copy } from "../codec/bytes.ts";
 import { KEY_OFFSET, padded } from "../sort/arena.ts";
 import type { Entries } from "../sort/entry-sorter.ts";
 import { addressOf, instantiate, type PagedMemory } from "../sort/web-assembly.ts";
-import { max, min, sum } from "./folds.ts";
+import { max, min, sum } from "../job/folds.ts";
 import { TABLE_CODE } from "./table-code.ts";
 
 /** The exports of `../../assembly/program/index.ts`. */

@@ -5,7 +5,7 @@ import { type Copy, CopyReport, NOT_COPIED } from "../codec/value-copy.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { VALUE_LENGTH_WORD, VALUE_ON_HEAP, VALUE_START_WORD } from "../sort/arena.ts";
 import { EncodedPairs } from "./encoded-pairs.ts";
-import { writeCombined } from "./folds.ts";
+import { writeCombined } from "../job/folds.ts";
 import type { KeyTable } from "./key-table.ts";
 import type { Combine, TableMemory, TablePairs } from "./table-pairs.ts";
 import { ValueChains } from "./value-chains.ts";

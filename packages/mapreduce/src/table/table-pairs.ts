@@ -2,7 +2,7 @@ import { type Codec, type NumberRange, refuse } from "../codec/codec.ts";
 import { KeyTable } from "./key-table.ts";
 import type { PagedMemory } from "../sort/web-assembly.ts";
 import { ByteSink } from "../codec/bytes.ts";
-import { writeCombined } from "./folds.ts";
+import { writeCombined } from "../job/folds.ts";
 import { copyOf } from "../codec/value-copy.ts";
 import { EncodedPairs } from "./encoded-pairs.ts";
 import { ObjectPairs } from "./object-pairs.ts";

@@ -13,7 +13,7 @@ import { GroupedMerge } from "../sort/grouped-merge.ts";
 import type { Merge } from "../sort/merge.ts";
 import { type MergeOptions, mergeRuns } from "../sort/merge-runs.ts";
 import { describeKey, isUnwritableRecord, reduceFailure, taskError } from "./task-error.ts";
-import { memoryShares, TaskMemory } from "./task-memory.ts";
+import { memoryShares, TaskMemory } from "../sort/task-memory.ts";
 import {
   type LoadedJob,
   type ReduceWork,

@@ -1,5 +1,5 @@
 import { messageOf } from "@quorate/runtime/options/internal";
-import type { TaskMemory } from "./task-memory.ts";
+import type { TaskMemory } from "../sort/task-memory.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { Split } from "../input/input.ts";
 import type { Job, ReduceJob } from "../job/job.ts";

@@ -9,7 +9,7 @@ import { textLines } from "../../src/input/text-input.ts";
 import { defineJob } from "../../src/job/define-job.ts";
 import { eachWord } from "../../src/job/each-word.ts";
 import { textFiles } from "../../src/output/text-files.ts";
-import { sum } from "../../src/table/folds.ts";
+import { sum } from "../../src/job/folds.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import { putFile, runByHand, SMALL } from "../task/run-by-hand.ts";
 

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { describe, expect, it } from "vitest";
 import { OutputCommitter } from "../../src/output/committer.ts";
-import { recoverOutput } from "../../src/output/recover-output.ts";
+import { recoverOutput } from "../../src/result/recover-output.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import {
   crashingEverywhere,

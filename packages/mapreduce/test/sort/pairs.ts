@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import type { Merge } from "../../src/sort/merge.ts";
 import { mergeRuns } from "../../src/sort/merge-runs.ts";
-import { TaskMemory } from "../../src/task/task-memory.ts";
+import { TaskMemory } from "../../src/sort/task-memory.ts";
 import type { MemoryDisk } from "../../src/testing/index.ts";
 import type { Segment } from "../../src/task/task.ts";
 

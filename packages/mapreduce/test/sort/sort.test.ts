@@ -7,9 +7,9 @@ import { GroupedMerge } from "../../src/sort/grouped-merge.ts";
 import { mergeRuns } from "../../src/sort/merge-runs.ts";
 import { RunWriter } from "../../src/sort/run-writer.ts";
 import { SortBuffer } from "../../src/sort/sort-buffer.ts";
-import { sum } from "../../src/table/folds.ts";
+import { sum } from "../../src/job/folds.ts";
 import type { Segment } from "../../src/task/task.ts";
-import { TaskMemory } from "../../src/task/task-memory.ts";
+import { TaskMemory } from "../../src/sort/task-memory.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import { byKey, keyed, type Pair, pairsOf, readSegment, someKeys } from "./pairs.ts";
 

@@ -16,7 +16,7 @@ import {
   streamingReduce,
 } from "../../src/streaming/index.ts";
 import { PartitionField } from "../../src/streaming/partition-field.ts";
-import { sum } from "../../src/table/folds.ts";
+import { sum } from "../../src/job/folds.ts";
 import { hadoopPartition, shuffled } from "./hadoop-shuffle.ts";
 import byCents from "./jobs/by-cents.ts";
 import { runPart } from "./run-part.ts";

@@ -5,10 +5,10 @@ import { float64 } from "../../src/codec/numbers.ts";
 import { json } from "../../src/codec/text.ts";
 import { RunWriter } from "../../src/sort/run-writer.ts";
 import { CombineTable } from "../../src/table/combine-table.ts";
-import { max, min, sum } from "../../src/table/folds.ts";
-import { hashBytes, partitionOf } from "../../src/table/hash.ts";
+import { max, min, sum } from "../../src/job/folds.ts";
+import { hashBytes, partitionOf } from "../../src/job/hash.ts";
 import type { Combine } from "../../src/table/table-pairs.ts";
-import { TaskMemory } from "../../src/task/task-memory.ts";
+import { TaskMemory } from "../../src/sort/task-memory.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import { openSegment, someKeys } from "../sort/pairs.ts";
 

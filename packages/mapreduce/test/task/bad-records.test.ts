@@ -6,7 +6,7 @@ import { defineJob } from "../../src/job/define-job.ts";
 import { defineMapJob } from "../../src/job/define-map-job.ts";
 import type { Job } from "../../src/job/job.ts";
 import { textFiles } from "../../src/output/text-files.ts";
-import { sum } from "../../src/table/folds.ts";
+import { sum } from "../../src/job/folds.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import { putFile, runByHand, SMALL } from "./run-by-hand.ts";
 

@@ -8,7 +8,7 @@ import {
 } from "../../src/task/task.ts";
 import { runMapTask } from "../../src/task/run-map-task.ts";
 import { runReduceTask } from "../../src/task/run-reduce-task.ts";
-import { TaskMemory } from "../../src/task/task-memory.ts";
+import { TaskMemory } from "../../src/sort/task-memory.ts";
 import type { MemoryDisk } from "../../src/testing/index.ts";
 
 export interface Plan {

@@ -6,7 +6,7 @@ import { json, utf8 } from "../../src/codec/text.ts";
 import { textLines } from "../../src/input/text-input.ts";
 import { defineJob, sortBy } from "../../src/job/define-job.ts";
 import { textFiles } from "../../src/output/text-files.ts";
-import { sum } from "../../src/table/folds.ts";
+import { sum } from "../../src/job/folds.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import { putFile, runByHand } from "./run-by-hand.ts";
 import { corpora, plans, textOf, wordCount } from "./word-count.ts";

@@ -5,7 +5,7 @@ import { textLines } from "../../src/input/text-input.ts";
 import { defineJob } from "../../src/job/define-job.ts";
 import type { Job } from "../../src/job/job.ts";
 import { textFiles } from "../../src/output/text-files.ts";
-import { sum } from "../../src/table/folds.ts";
+import { sum } from "../../src/job/folds.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import { type Plan } from "./run-by-hand.ts";
 

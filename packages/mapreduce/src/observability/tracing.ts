@@ -1,6 +1,6 @@
 import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import type { OperationDetails } from "@quorate/runtime/tracing";
-import type { AttemptId } from "./tracker/attempt.ts";
+import type { AttemptId } from "../tracker/attempt.ts";
 
 export const JOB: OperationChannel<"mapreduce:job"> = new OperationChannel("mapreduce:job");
 export const TASK: OperationChannel<"mapreduce:task"> = new OperationChannel("mapreduce:task");

@@ -1,6 +1,6 @@
 import { type ByteSource, chunkSource, type RandomAccess } from "@quorate/records/internal";
-import type { DiskReader } from "../disk/disk.ts";
-import { truncatedInput } from "./input-error.ts";
+import type { DiskReader } from "./disk.ts";
+import { truncatedInput } from "../input/input-error.ts";
 
 /** A file that stays open until the format has finished reading it. */
 export interface OpenedFile extends RandomAccess {

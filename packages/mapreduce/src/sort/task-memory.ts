@@ -1,4 +1,4 @@
-import { type PagedMemory, reserveMemory } from "../sort/web-assembly.ts";
+import { type PagedMemory, reserveMemory } from "./web-assembly.ts";
 
 const PAGE_BYTES = 65_536;
 /** One page less than 4 GiB, so that the end of the memory is also a 32-bit address. */

@@ -1,6 +1,6 @@
 import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics/internal";
-import { type PhaseTotals, totalsOf } from "./tracker/totals.ts";
-import { newPhase, type TrackerState } from "./tracker/tracker-state.ts";
+import { type PhaseTotals, totalsOf } from "../tracker/totals.ts";
+import { newPhase, type TrackerState } from "../tracker/tracker-state.ts";
 
 /** The progress of a job. For a chain, it describes the current step. */
 export interface JobMetrics {
