@@ -15,7 +15,8 @@ import type {
   WorkerEnvironment,
 } from "../src/cluster/run-task.ts";
 import type { Disk } from "../src/disk/disk.ts";
-import type { Segment, TaskReport } from "../src/task/task.ts";
+import type { Segment } from "../src/sort/run-format.ts";
+import type { TaskReport } from "../src/task-report.ts";
 import { attemptName } from "../src/tracker/index.ts";
 import { combineWords } from "./combine-words.ts";
 import type { SharedOutput } from "./shared-output.ts";

@@ -1,6 +1,6 @@
 import { QuorateError } from "@quorate/runtime/errors";
 import { brandError, declareNoEffect } from "@quorate/runtime/errors/internal";
-import { Validator } from "@quorate/runtime/options/internal";
+import { messageOf, Validator } from "@quorate/runtime/options/internal";
 
 /**
  * The reason why a job failed:
@@ -81,3 +81,12 @@ export class MapReduceError extends QuorateError<MapReduceErrorCode> {
 export const validate: Validator = new Validator(
   (message) => new MapReduceError("invalid-job", message),
 );
+
+/** Runs an option check of `@quorate/records`, and rethrows its error as `invalid-job`. */
+export function checkJob(check: () => void): void {
+  try {
+    check();
+  } catch (cause) {
+    throw new MapReduceError("invalid-job", messageOf(cause), { cause });
+  }
+}

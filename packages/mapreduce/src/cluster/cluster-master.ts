@@ -1,14 +1,13 @@
 import { type Clock, systemClock } from "@quorate/runtime";
 import { emitFailure } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
-import { returnedResultError } from "../executors/finished-job-error.ts";
+import { finishedJobError } from "../executors/finished-job-error.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { type JobMetrics, jobMetrics } from "../observability/metrics.ts";
-import { absentColumnError } from "../output/absent-columns.ts";
+import type { BadRecord, TaskError } from "../task-report.ts";
 import { warnOfBadRecords } from "../task/bad-records.ts";
 import { plainError, taskError } from "../task/task-error.ts";
-import type { BadRecord } from "../task/task.ts";
-import type { JobOutcome, JobTotals, TaskError, TrackerState } from "../tracker/index.ts";
+import type { JobOutcome, JobTotals, TrackerState } from "../tracker/index.ts";
 import type { JobPlan } from "./job-plan.ts";
 import type { JobReport } from "./job-report.ts";
 import type { JournaledJob, JournaledStep } from "./journaled-job.ts";
@@ -137,7 +136,7 @@ export class ClusterMaster implements Master {
   async #finishStep(outcome: JobOutcome): Promise<void> {
     if (outcome.kind === "failed") return this.#fail(outcome.error, outcome.cause);
     const { output, plan, step } = this.#step;
-    const mistake = returnedResultError(this.state, plan.splits) ?? absentColumnError(this.state);
+    const mistake = finishedJobError(this.state, plan.splits);
     if (mistake) return this.#fail(plainError(mistake));
     const isLast = step + 1 >= (plan.steps ?? 1);
     if (isLast) this.#step.markEnded();

@@ -4,7 +4,7 @@ import { type Clock, FileSystemError, pause } from "@quorate/runtime";
 import { isProgrammingError } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
-import type { Segment } from "../task/task.ts";
+import type { Segment } from "../sort/run-format.ts";
 import type { AttemptId } from "../tracker/index.ts";
 import type { LiveWorkers } from "./live-workers.ts";
 import type { MapOutputs } from "./map-outputs.ts";

@@ -4,6 +4,7 @@
  *
  * @packageDocumentation
  */
+export type { TaskError, TaskReport } from "../task-report.ts";
 export { type Master, type MasterDependencies, startMaster } from "./master.ts";
 export type { MasterOptions } from "./master-options.ts";
 export type { JobReport } from "./job-report.ts";
@@ -18,13 +19,11 @@ export { JournalMachine } from "./journal-machine.ts";
 export { type Worker, startWorker, type WorkerDependencies } from "./worker.ts";
 export type { JobMetrics, WorkerMetrics } from "../observability/metrics.ts";
 export type { WorkerOptions } from "./worker-options.ts";
-export type { TaskReport } from "../task/task.ts";
 export type {
   JobOutcome,
   JobTotals,
   PhaseTotals,
   SpeculationOptions,
-  TaskError,
   TrackerOptions,
   TrackerState,
 } from "../tracker/index.ts";

@@ -1,5 +1,5 @@
 import type { Split } from "../input/input.ts";
-import type { BadRecord } from "../task/task.ts";
+import type { BadRecord } from "../task-report.ts";
 import type { AttemptId } from "../tracker/index.ts";
 
 /**

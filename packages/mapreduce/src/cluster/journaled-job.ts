@@ -1,6 +1,7 @@
 import { messageOf } from "@quorate/runtime/options/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
-import type { JobTotals, TaskError, TrackerInput } from "../tracker/index.ts";
+import type { TaskError } from "../task-report.ts";
+import type { JobTotals, TrackerInput } from "../tracker/index.ts";
 import { decode } from "./json-bytes.ts";
 import type { JobPlan } from "./job-plan.ts";
 import { JOURNAL_EVENT, JOURNAL_START } from "./message-rules.ts";

@@ -1,6 +1,6 @@
 import type { Split } from "../input/input.ts";
-import type { TaskReport } from "../task/task.ts";
-import type { AttemptId, TaskError } from "../tracker/index.ts";
+import type { TaskError, TaskReport } from "../task-report.ts";
+import type { AttemptId } from "../tracker/index.ts";
 import type { MapSource } from "./map-source.ts";
 import type { CheckedSegment } from "./run-task.ts";
 

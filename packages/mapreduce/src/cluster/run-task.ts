@@ -1,4 +1,6 @@
-import type { MapWork, ReduceWork, Segment, TaskEnvironment, TaskReport } from "../task/task.ts";
+import type { Segment } from "../sort/run-format.ts";
+import type { TaskReport } from "../task-report.ts";
+import type { MapWork, ReduceWork, TaskEnvironment } from "../task/task.ts";
 import type { MapSource } from "./map-source.ts";
 
 /** Runs one attempt on a worker. It must not block the event loop, which sends the heartbeats. */

@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import { FileSystemError } from "@quorate/runtime";
 import type { Disk } from "../disk/disk.ts";
-import type { Segment } from "../task/task.ts";
+import type { Segment } from "../sort/run-format.ts";
 
 const CHUNK_BYTES = 2 ** 18;
 

@@ -3,14 +3,13 @@ import { tryToLog } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import { MapReduceError } from "../mapreduce-error.ts";
+import type { BadRecord, TaskError } from "../task-report.ts";
 import { tooManyBadRecords } from "../task/bad-records.ts";
-import type { BadRecord } from "../task/task.ts";
 import {
   type AttemptId,
   attemptName,
   type JobOutcome,
   type JobTotals,
-  type TaskError,
   Tracker,
   type TrackerEffect,
   type TrackerInput,

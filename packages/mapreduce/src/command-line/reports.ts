@@ -6,7 +6,7 @@ import { jobOfStep, loadJobModule } from "../executors/job-reference.ts";
 import { type JobResult, totalOf } from "../executors/job-result.ts";
 import { type RunOptions, validated } from "../executors/run-options.ts";
 import { isChain } from "../job/chain.ts";
-import { badRecordsPath } from "../result/output-names.ts";
+import { badRecordsPath } from "../task/bad-records.ts";
 import { formatBytes, formatCount, formatDuration, formatNumber } from "./format.ts";
 
 /** Describes the input that a job is about to read. */

@@ -1,6 +1,5 @@
 import { type ByteSource, chunkSource, type RandomAccess } from "@quorate/records/internal";
 import type { DiskReader } from "./disk.ts";
-import { truncatedInput } from "../input/input-error.ts";
 
 /** A file that stays open until the format has finished reading it. */
 export interface OpenedFile extends RandomAccess {
@@ -35,4 +34,15 @@ export function openedFile(reader: DiskReader): ClosableFile {
     },
     close: () => reader.close(),
   };
+}
+
+export function truncatedInput(size: number): Error {
+  return new Error(`the file was truncated while it was being read; it now has only ${size} bytes`);
+}
+
+export function replacedInput(cause?: unknown): Error {
+  const message =
+    "the file was replaced while it was being read; run the job again (with a new journal, if it " +
+    "has one), or give each version of the file its own name";
+  return new Error(message, cause === undefined ? {} : { cause });
 }

@@ -1,15 +1,10 @@
 import { systemDisk } from "../disk/system-disk.ts";
 import type { Job, ReduceJob } from "../job/job.ts";
+import type { TaskReport } from "../task-report.ts";
 import { runMapTask } from "../task/run-map-task.ts";
 import { runReduceTask } from "../task/run-reduce-task.ts";
 import { TaskMemory } from "../sort/task-memory.ts";
-import {
-  type LoadedJob,
-  type MapReport,
-  setUp,
-  type TaskEnvironment,
-  type TaskReport,
-} from "../task/task.ts";
+import { type LoadedJob, type MapReport, setUp, type TaskEnvironment } from "../task/task.ts";
 import type { Assignment } from "./worker.ts";
 
 /** Runs one assignment. Calls must not overlap. */

@@ -1,17 +1,24 @@
-/**
- * Finds a `map` or `reduce` that returns its results instead of producing them. One task cannot
- * decide that, because `(x) => known.get(x) ?? write(x)` may write only in another task.
- */
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { TaskState, TrackerState } from "../tracker/tracker-state.ts";
 
 /**
- * Returns the error of a job whose tasks have finished, if one of its functions has returned data
- * and has produced nothing in any task.
+ * Returns the error of a job whose tasks have all succeeded, for the mistakes that only the reports
+ * of all tasks together can show.
  *
  * @param splits The source of each map task. Each source has its own `map`.
  */
-export function returnedResultError(
+export function finishedJobError(
+  state: TrackerState,
+  splits: readonly { readonly source: number }[],
+): MapReduceError | undefined {
+  return returnedResultError(state, splits) ?? absentColumnError(state);
+}
+
+/**
+ * Finds a `map` or `reduce` that has returned data and has produced nothing in any task. One task
+ * cannot decide that, because `(x) => known.get(x) ?? write(x)` may write only in another task.
+ */
+function returnedResultError(
   { maps, reduces }: TrackerState,
   splits: readonly { readonly source: number }[],
 ): MapReduceError | undefined {
@@ -24,4 +31,23 @@ export function returnedResultError(
     .filter((tasks) => tasks.every(({ result }) => !result?.report.recordsOut))
     .flatMap((tasks) => tasks.flatMap(({ result }) => result?.report.mistake ?? []))[0];
   return mistake === undefined ? undefined : new MapReduceError("invalid-job", mistake);
+}
+
+/**
+ * Finds a misspelled output column, which no record of the job has. One task cannot decide that,
+ * because a rare property may occur only in the records of another task.
+ */
+function absentColumnError({ maps, reduces }: TrackerState): MapReduceError | undefined {
+  const reports = (reduces.tasks.length > 0 ? reduces : maps).tasks.flatMap(({ result }) =>
+    result?.report.recordsOut ? [result.report] : [],
+  );
+  const column = reports[0]?.absentColumns?.find((name) =>
+    reports.every(({ absentColumns }) => absentColumns?.includes(name)),
+  );
+  if (column === undefined) return undefined;
+  return new MapReduceError(
+    "output-failed",
+    `no record has the column ${JSON.stringify(column)} of csvOutput; correct its name, or write ` +
+      "null for an empty cell",
+  );
 }

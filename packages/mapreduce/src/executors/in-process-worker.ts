@@ -1,6 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { Job } from "../job/job.ts";
-import type { MapReport, TaskOptions, TaskProgress, TaskReport } from "../task/task.ts";
+import type { TaskReport } from "../task-report.ts";
+import type { MapReport, TaskOptions, TaskProgress } from "../task/task.ts";
 import { assignmentRunner, type RunAssignment } from "./assignment-runner.ts";
 import type { Assignment, Worker } from "./worker.ts";
 

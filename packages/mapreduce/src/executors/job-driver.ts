@@ -4,14 +4,15 @@ import { checkAborted } from "../check-aborted.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { OutputCommitter } from "../output/committer.ts";
+import type { TaskError, TaskReport } from "../task-report.ts";
 import { tooManyBadRecords } from "../task/bad-records.ts";
 import { isPermanentFailure, taskError } from "../task/task-error.ts";
-import type { MapReport, MapWork, ReduceWork, TaskProgress, TaskReport } from "../task/task.ts";
+import type { MapReport, MapWork, ReduceWork, TaskProgress } from "../task/task.ts";
 import { TASK, taskDetails } from "../observability/tracing.ts";
 import { type AttemptId, attemptName } from "../tracker/attempt.ts";
 import { Tracker } from "../tracker/tracker.ts";
 import type { TrackerEffect } from "../tracker/tracker-effect.ts";
-import type { TaskError, TrackerInput } from "../tracker/tracker-input.ts";
+import type { TrackerInput } from "../tracker/tracker-input.ts";
 import type { JobPlan } from "./job-plan.ts";
 import type { Worker } from "./worker.ts";
 

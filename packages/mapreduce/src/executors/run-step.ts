@@ -3,13 +3,12 @@ import type { Clock } from "@quorate/runtime";
 import { checkAborted } from "../check-aborted.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import type { Job } from "../job/job.ts";
-import { returnedResultError } from "./finished-job-error.ts";
+import type { BadRecord } from "../task-report.ts";
+import { finishedJobError } from "./finished-job-error.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { absentColumnError } from "../output/absent-columns.ts";
 import { OutputCommitter } from "../output/committer.ts";
 import { outputNames } from "../result/output-names.ts";
 import { commitBadRecords } from "../task/bad-records.ts";
-import type { BadRecord } from "../task/task.ts";
 import type { TrackerState } from "../tracker/tracker-state.ts";
 import { InProcessWorker } from "./in-process-worker.ts";
 import { inputSummaries } from "./input-summary.ts";
@@ -64,7 +63,7 @@ export async function runStep(
   try {
     const { driver, plannedAtMs } = await runTasks(step, settings, committer, clock);
     const { state } = driver.tracker;
-    const mistake = returnedResultError(state, driver.plan.maps) ?? absentColumnError(state);
+    const mistake = finishedJobError(state, driver.plan.maps);
     if (mistake) throw mistake;
     const doneAtMs = clock.now();
     const parts = driver.plan.reduces || driver.plan.maps.length;

@@ -5,7 +5,8 @@ import {
   type MapReduceErrorCode,
   type RecordLocation,
 } from "../mapreduce-error.ts";
-import type { MapReport, TaskOptions, TaskProgress, TaskReport } from "../task/task.ts";
+import type { TaskReport } from "../task-report.ts";
+import type { MapReport, TaskOptions, TaskProgress } from "../task/task.ts";
 import type { JobReference } from "./job-reference.ts";
 import type { Assignment } from "./worker.ts";
 

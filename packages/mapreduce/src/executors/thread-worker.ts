@@ -4,8 +4,9 @@ import { threadProgram, type ThreadLogs } from "@quorate/runtime/threads/interna
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { hasLogger } from "@quorate/runtime/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
+import type { TaskReport } from "../task-report.ts";
 import { isOutOfMemory } from "../task/task-error.ts";
-import type { MapReport, TaskProgress, TaskReport } from "../task/task.ts";
+import type { MapReport, TaskProgress } from "../task/task.ts";
 import type { JobReference } from "./job-reference.ts";
 import { receivedError, type ThreadData, type ThreadMessage } from "./thread-messages.ts";
 import type { Assignment, Worker } from "./worker.ts";

@@ -1,4 +1,5 @@
-import type { MapReport, MapWork, ReduceWork, TaskProgress, TaskReport } from "../task/task.ts";
+import type { TaskReport } from "../task-report.ts";
+import type { MapReport, MapWork, ReduceWork, TaskProgress } from "../task/task.ts";
 
 /** One attempt of one task, as plain data. */
 export interface Assignment {

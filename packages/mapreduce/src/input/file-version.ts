@@ -4,7 +4,7 @@
  */
 import { crc32c } from "@quorate/runtime/crc32c/internal";
 import type { DiskReader, FileStatus } from "../disk/disk.ts";
-import { replacedInput, truncatedInput } from "./input-error.ts";
+import { replacedInput, truncatedInput } from "../disk/opened-file.ts";
 import type { FileVersion } from "./input.ts";
 
 const SAMPLE_BYTES = 4_096;

@@ -40,23 +40,3 @@ export function invalidInput(path: string, error: unknown, place?: RecordLocatio
 function adviceFor({ code, path }: FileSystemError): string | undefined {
   return code === "not-found" && s3PathOf(path) ? "no such object or directory" : ADVICE[code];
 }
-
-export function truncatedInput(size: number): Error {
-  return new Error(`the file was truncated while it was being read; it now has only ${size} bytes`);
-}
-
-export function replacedInput(cause?: unknown): Error {
-  const message =
-    "the file was replaced while it was being read; run the job again (with a new journal, if it " +
-    "has one), or give each version of the file its own name";
-  return new Error(message, cause === undefined ? {} : { cause });
-}
-
-/** Runs an option check of `@quorate/records`, and rethrows its error as `invalid-job`. */
-export function checkJob(check: () => void): void {
-  try {
-    check();
-  } catch (cause) {
-    throw new MapReduceError("invalid-job", messageOf(cause), { cause });
-  }
-}

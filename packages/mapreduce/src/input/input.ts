@@ -1,6 +1,7 @@
 import type { JsonOptions, LargeIntegers, NumberFormat } from "@quorate/records";
 import type { RecordBatch as Lines } from "@quorate/records/internal";
 import type { FileIdentity } from "../disk/disk.ts";
+import type { ObjectVersion } from "../s3/s3-file.ts";
 
 /**
  * A source of records. Every worker creates its own copy by loading the job's module, so an input
@@ -133,11 +134,6 @@ export interface FileVersion {
   /** CRC-32C of the start and the end of the first `bytes` bytes, which were the whole file. */
   readonly checksum: number;
   readonly identity: FileIdentity;
-}
-
-export interface ObjectVersion {
-  readonly bytes: number;
-  readonly etag: string;
 }
 
 /** Describes how the rows of one file become rows of a table of several files. */

@@ -13,9 +13,8 @@ import type {
   NumberFormat,
 } from "@quorate/records";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { validate } from "../mapreduce-error.ts";
+import { checkJob, validate } from "../mapreduce-error.ts";
 import { FileInput, type FileInputDependencies, type FileOptions } from "./file-input.ts";
-import { checkJob } from "./input-error.ts";
 import type { Input } from "./input.ts";
 import { TextFormat } from "./text-format.ts";
 

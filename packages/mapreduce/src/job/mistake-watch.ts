@@ -1,5 +1,5 @@
 import { MapReduceError } from "../mapreduce-error.ts";
-import type { TaskReport } from "../task/task.ts";
+import type { TaskReport } from "../task-report.ts";
 import type { Job } from "./job.ts";
 
 /** Throws `invalid-job` if a task's `map` or `reduce` would lose data by misusing the API. */

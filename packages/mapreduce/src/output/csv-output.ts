@@ -1,10 +1,8 @@
 import { BYTE_ORDER_MARK, csvRecord, type CsvValue } from "@quorate/records";
 import { checkDelimiter } from "@quorate/records/internal";
 import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options/internal";
-import { checkJob } from "../input/input-error.ts";
-import { MapReduceError, validate } from "../mapreduce-error.ts";
-import type { ColumnUse } from "./absent-columns.ts";
-import type { Output } from "./output.ts";
+import { checkJob, MapReduceError, validate } from "../mapreduce-error.ts";
+import type { ColumnUse, Output } from "./output.ts";
 import { PART_FILE_RULES, type PartFileOptions } from "./part-file.ts";
 import { lineOutput, unwritable } from "./text-files.ts";
 

@@ -1,5 +1,5 @@
 import type { Disk } from "../disk/disk.ts";
-import type { ColumnUse } from "./absent-columns.ts";
+import type { TaskReport } from "../task-report.ts";
 
 /** Writes result records to files. Like an input, it holds only options and no open files. */
 export interface Output<R> {
@@ -49,4 +49,12 @@ export interface WriteBuffer {
   readonly heldBytes: number;
   /** Writes the collected records to the file, and frees the memory. */
   release(): void;
+}
+
+/** For each column of a task's output, whether a record has had it. */
+export type ColumnUse = Map<string, boolean>;
+
+export function reportOfColumns(columns: ColumnUse): Pick<TaskReport, "absentColumns"> {
+  const absentColumns = [...columns.keys()].filter((name) => !columns.get(name));
+  return absentColumns.length > 0 ? { absentColumns } : {};
 }

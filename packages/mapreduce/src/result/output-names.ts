@@ -1,5 +1,4 @@
 import { basename, dirname, join } from "node:path";
-import { s3PathOf } from "../s3/buckets.ts";
 
 /** The paths used to commit an output. Temporary ones are hidden siblings of the output. */
 export interface OutputNames {
@@ -45,11 +44,6 @@ export function partName(part: number, piece = 0): string {
 
 /** The marker of a complete output, as in Hadoop. It is written last. */
 export const SUCCESS_NAME = "_SUCCESS";
-
-/** Where a finished job lists its skipped records. In S3, the name includes the run's ID. */
-export function badRecordsPath(output: string): string {
-  return `${output}/_bad-records${s3PathOf(output) ? "-*" : ""}.jsonl`;
-}
 
 /** Identifies the job of a Parquet output, in which Polars accepts only empty extra files. */
 export function jobMarkerName(job: string): string {

@@ -6,7 +6,7 @@ import {
   type S3Bucket,
   S3Error,
 } from "@quorate/runtime/s3/internal";
-import { replacedInput } from "../input/input-error.ts";
+import { replacedInput } from "../disk/opened-file.ts";
 
 /** Streams a range of the planned version of an object. */
 export async function* streamRange(

@@ -1,6 +1,5 @@
 import { chunkSource } from "@quorate/records/internal";
 import { sharedSignal } from "@quorate/runtime/internal";
-import type { ObjectVersion } from "../input/input.ts";
 import type { ClosableFile } from "../disk/opened-file.ts";
 import { blockingRead } from "./blocking-read.ts";
 import { bucketNamed, type S3Path } from "./buckets.ts";
@@ -15,6 +14,12 @@ const TAIL_BYTES = 64 * 1_024;
  * head, and the bytes around its own first record.
  */
 const MAX_BLOCKS = 2;
+
+/** Identifies the content of an object, as it was listed. */
+export interface ObjectVersion {
+  readonly bytes: number;
+  readonly etag: string;
+}
 
 interface Block {
   readonly start: number;

@@ -1,5 +1,5 @@
 import type { Disk } from "../disk/disk.ts";
-import type { Segment } from "../task/task.ts";
+import type { Segment } from "./run-format.ts";
 import type { TaskMemory } from "./task-memory.ts";
 import type { GroupFold } from "./group-fold.ts";
 import { GroupedMerge } from "./grouped-merge.ts";

@@ -1,7 +1,6 @@
 import type { Disk } from "../disk/disk.ts";
-import type { Segment } from "../task/task.ts";
 import { MERGE_CODE } from "./merge-code.ts";
-import { BLOCK_HEADER_BYTES } from "./run-format.ts";
+import { BLOCK_HEADER_BYTES, type Segment } from "./run-format.ts";
 import { RunReader } from "./run-reader.ts";
 import { instantiate, type PagedMemory } from "./web-assembly.ts";
 

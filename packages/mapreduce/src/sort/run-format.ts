@@ -7,6 +7,18 @@
  */
 export const BLOCK_HEADER_BYTES = 8;
 
+/** The sorted pairs of one partition in one file. */
+export interface Segment {
+  readonly file: string;
+  readonly partition: number;
+  /** The offset in the file, in bytes. */
+  readonly position: number;
+  readonly bytes: number;
+  readonly records: number;
+  /** The size of its largest block, which is the memory needed to read it. */
+  readonly blockBytes: number;
+}
+
 /** The size of a varint: 7 bits per byte, lowest bits first. */
 export function varintBytes(value: number): number {
   if (value < 0x80) return 1;

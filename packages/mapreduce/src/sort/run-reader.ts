@@ -1,8 +1,7 @@
 import { inflateRawSync } from "node:zlib";
 import type { Disk, DiskReader } from "../disk/disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import type { Segment } from "../task/task.ts";
-import { BLOCK_HEADER_BYTES, readU32 } from "./run-format.ts";
+import { BLOCK_HEADER_BYTES, readU32, type Segment } from "./run-format.ts";
 
 /** Reads one segment, a block at a time. Each read includes the header of the next block. */
 export class RunReader {

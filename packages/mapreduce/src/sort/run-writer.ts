@@ -1,8 +1,13 @@
 import { deflateRawSync } from "node:zlib";
 import { copy } from "../codec/bytes.ts";
 import type { Disk, DiskWriter } from "../disk/disk.ts";
-import type { Segment } from "../task/task.ts";
-import { BLOCK_HEADER_BYTES, varintBytes, writeU32, writeVarint } from "./run-format.ts";
+import {
+  BLOCK_HEADER_BYTES,
+  type Segment,
+  varintBytes,
+  writeU32,
+  writeVarint,
+} from "./run-format.ts";
 
 export interface RunWriterOptions {
   readonly disk: Disk;

@@ -2,8 +2,9 @@ import { isUtf8 } from "node:buffer";
 import { emitWarning } from "@quorate/runtime/internal";
 import type { RecordView } from "../job/record-view.ts";
 import { MapReduceError, type RecordLocation } from "../mapreduce-error.ts";
+import { s3PathOf } from "../s3/buckets.ts";
+import type { BadRecord } from "../task-report.ts";
 import { mapFailure } from "./task-error.ts";
-import type { BadRecord } from "./task.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { OutputCommitter } from "../output/committer.ts";
 
@@ -108,4 +109,9 @@ export function commitBadRecords(
   }
   committer.commitTask(id);
   return tasks + 1;
+}
+
+/** Where a finished job lists its skipped records. In S3, the name includes the run's ID. */
+export function badRecordsPath(output: string): string {
+  return `${output}/_bad-records${s3PathOf(output) ? "-*" : ""}.jsonl`;
 }

@@ -4,11 +4,11 @@ import { ByteSink } from "../codec/bytes.ts";
 import type { Codec, OrderedCodec } from "../codec/codec.ts";
 import { escapeFrom } from "../codec/tuple.ts";
 import type { Partitioner } from "../job/partitioner.ts";
+import type { Segment } from "../sort/run-format.ts";
 import type { SortBuffer } from "../sort/sort-buffer.ts";
 import type { CombineTable } from "../table/combine-table.ts";
 import type { Disk } from "../disk/disk.ts";
 import { RunWriter } from "../sort/run-writer.ts";
-import type { Segment } from "./task.ts";
 
 /** Receives the pairs of a map task. */
 export interface PairOutput<K, V> extends Emitter<K, V> {

@@ -6,12 +6,12 @@ import type { TaskContext } from "../job/define-job.ts";
 import type { ReduceJob } from "../job/job.ts";
 import { MistakeWatch } from "../job/mistake-watch.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { type ColumnUse, reportOfColumns } from "../output/absent-columns.ts";
-import type { RecordWriter } from "../output/output.ts";
+import { type ColumnUse, type RecordWriter, reportOfColumns } from "../output/output.ts";
 import { GroupFold } from "../sort/group-fold.ts";
 import { GroupedMerge } from "../sort/grouped-merge.ts";
 import type { Merge } from "../sort/merge.ts";
 import { type MergeOptions, mergeRuns } from "../sort/merge-runs.ts";
+import type { TaskReport } from "../task-report.ts";
 import { describeKey, isUnwritableRecord, reduceFailure, taskError } from "./task-error.ts";
 import { memoryShares, TaskMemory } from "../sort/task-memory.ts";
 import {
@@ -20,7 +20,6 @@ import {
   shuffleCodec,
   TaskCounters,
   type TaskEnvironment,
-  type TaskReport,
 } from "./task.ts";
 
 /** The task reports progress and checks its signal after about this many pairs. */

@@ -2,7 +2,7 @@ import { inspect } from "node:util";
 import { FileSystemError } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
 import { MapReduceError, type RecordLocation } from "../mapreduce-error.ts";
-import type { TaskError } from "../tracker/tracker-input.ts";
+import type { TaskError } from "../task-report.ts";
 
 const MAX_KEY_CHARACTERS = 100;
 

@@ -1,4 +1,5 @@
 import { messageOf } from "@quorate/runtime/options/internal";
+import type { Segment } from "../sort/run-format.ts";
 import type { TaskMemory } from "../sort/task-memory.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { Split } from "../input/input.ts";
@@ -6,6 +7,7 @@ import type { Job, ReduceJob } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { withBinaryFractions } from "../codec/binary-fractions.ts";
 import { type Codec, refuse } from "../codec/codec.ts";
+import type { TaskReport } from "../task-report.ts";
 
 /** The resources of a task, whether it runs in a worker thread, in this thread or on a cluster. */
 export interface TaskEnvironment {
@@ -77,46 +79,6 @@ export interface ReduceWork {
   readonly attempt: number;
   /** The partition's segments on the environment's disk, in the order of the map tasks. */
   readonly segments: readonly Segment[];
-}
-
-/** The sorted pairs of one partition in one file. */
-export interface Segment {
-  readonly file: string;
-  readonly partition: number;
-  /** The offset in the file, in bytes. */
-  readonly position: number;
-  readonly bytes: number;
-  readonly records: number;
-  /** The size of its largest block, which is the memory needed to read it. */
-  readonly blockBytes: number;
-}
-
-/** The result of an attempt. Plain data, because a cluster's workers send it as JSON. */
-export interface TaskReport {
-  readonly counters: Readonly<Record<string, number>>;
-  readonly recordsIn: number;
-  readonly recordsOut: number;
-  readonly bytesIn: number;
-  readonly bytesOut: number;
-  readonly spills: number;
-  /** The number of bad records that were skipped. */
-  readonly skipped: number;
-  /** The first 1,000 bad records. Absent if there are none. */
-  readonly badRecords?: readonly BadRecord[];
-  /** The columns of the output that none of the records had. @internal */
-  readonly absentColumns?: readonly string[];
-  /** The job's error, unless another task of the same function has output. @internal */
-  readonly mistake?: string;
-}
-
-/** A skipped record, as written to `_bad-records.jsonl`. */
-export interface BadRecord {
-  readonly file: string;
-  readonly offset: number;
-  readonly error: string;
-  /** The record's first bytes: in `text` if they are UTF-8, and otherwise in `base64`. */
-  readonly text?: string;
-  readonly base64?: string;
 }
 
 export interface MapReport extends TaskReport {

@@ -1,4 +1,4 @@
-import type { TaskReport } from "../task/task.ts";
+import type { TaskReport } from "../task-report.ts";
 import type { AttemptId, TaskKind } from "./attempt.ts";
 import type {
   Phase,

@@ -1,4 +1,4 @@
-import type { TaskReport } from "../task/task.ts";
+import type { TaskReport } from "../task-report.ts";
 import type { Phase, TrackerState } from "./tracker-state.ts";
 
 /** Statistics of a job's tasks. Each task is counted once, by its accepted attempt. */

@@ -1,5 +1,5 @@
+import type { TaskError } from "../task-report.ts";
 import type { AttemptId } from "./attempt.ts";
-import type { TaskError } from "./tracker-input.ts";
 
 /** An action that the tracker's driver must execute. Effects are executed in order. */
 export type TrackerEffect =

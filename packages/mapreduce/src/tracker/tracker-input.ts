@@ -1,5 +1,4 @@
-import type { MapReduceErrorCode, RecordLocation } from "../mapreduce-error.ts";
-import type { TaskReport } from "../task/task.ts";
+import type { TaskError, TaskReport } from "../task-report.ts";
 import type { AttemptId, TaskKind } from "./attempt.ts";
 
 /**
@@ -104,11 +103,4 @@ export interface Restarted {
 export interface Aborted {
   readonly kind: "aborted";
   readonly error: TaskError;
-}
-
-/** An error as plain data. */
-export interface TaskError {
-  readonly code: MapReduceErrorCode;
-  readonly message: string;
-  readonly place?: RecordLocation;
 }

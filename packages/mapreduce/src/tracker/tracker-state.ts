@@ -1,6 +1,5 @@
-import type { TaskReport } from "../task/task.ts";
+import type { TaskError, TaskReport } from "../task-report.ts";
 import type { TaskKind } from "./attempt.ts";
-import type { TaskError } from "./tracker-input.ts";
 
 /** The tracker's complete state, as plain data that can be displayed, copied and stored. */
 export interface TrackerState<M extends TaskReport = TaskReport> {

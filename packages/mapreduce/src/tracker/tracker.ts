@@ -1,4 +1,4 @@
-import type { BadRecord, TaskReport } from "../task/task.ts";
+import type { BadRecord, TaskError, TaskReport } from "../task-report.ts";
 import type { AttemptId } from "./attempt.ts";
 import { cutOff, recordUnreachable } from "./cut-off.ts";
 import { slow, stalled } from "./due.ts";
@@ -314,7 +314,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
   }
 
   /** Counts a failed attempt, and fails the job at `maxAttempts`. */
-  #countFailure(id: AttemptId, worker: string, error: Input.TaskError): void {
+  #countFailure(id: AttemptId, worker: string, error: TaskError): void {
     const task = this.#ledger.task(id)!;
     avoid(task, worker);
     if (++task.failures < this.#settings.maxAttempts || this.#state.outcome) return;
@@ -322,7 +322,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
     this.#fail({ ...error, code: "task-failed", message }, error);
   }
 
-  #fail(error: Input.TaskError, cause?: Input.TaskError): void {
+  #fail(error: TaskError, cause?: TaskError): void {
     this.#cancelAll();
     this.#state.outcome = { kind: "failed", error, ...(cause && { cause }) };
     this.#effects.push({ kind: "job-failed", error, ...(cause && { cause }) });

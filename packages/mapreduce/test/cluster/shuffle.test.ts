@@ -14,7 +14,7 @@ import { MapOutputs } from "../../src/cluster/map-outputs.ts";
 import { SEGMENTS, type SegmentsRequest } from "../../src/cluster/protocol.ts";
 import { encodeWithLength } from "../../src/cluster/stream-reader.ts";
 import { validatedWorker } from "../../src/cluster/worker-options.ts";
-import type { Segment } from "../../src/task/task.ts";
+import type { Segment } from "../../src/sort/run-format.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import type { AttemptId } from "../../src/tracker/index.ts";
 

@@ -1,6 +1,7 @@
 import { OutputCommitter } from "../../src/output/committer.ts";
 import type { Job } from "../../src/job/job.ts";
-import { type MapWork, type Segment, setUp, type TaskEnvironment } from "../../src/task/task.ts";
+import type { Segment } from "../../src/sort/run-format.ts";
+import { type MapWork, setUp, type TaskEnvironment } from "../../src/task/task.ts";
 import { runMapTask } from "../../src/task/run-map-task.ts";
 import { runReduceTask } from "../../src/task/run-reduce-task.ts";
 import type { MemoryDisk } from "../../src/testing/index.ts";

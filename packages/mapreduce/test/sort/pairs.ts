@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import type { Merge } from "../../src/sort/merge.ts";
 import { mergeRuns } from "../../src/sort/merge-runs.ts";
+import type { Segment } from "../../src/sort/run-format.ts";
 import { TaskMemory } from "../../src/sort/task-memory.ts";
 import type { MemoryDisk } from "../../src/testing/index.ts";
-import type { Segment } from "../../src/task/task.ts";
 
 export interface Pair {
   readonly key: Uint8Array;

@@ -1,11 +1,7 @@
 import type { Job, ReduceJob } from "../../src/job/job.ts";
 import type { Split } from "../../src/input/input.ts";
-import {
-  type MapReport,
-  setUp,
-  type TaskEnvironment,
-  type TaskReport,
-} from "../../src/task/task.ts";
+import type { TaskReport } from "../../src/task-report.ts";
+import { type MapReport, setUp, type TaskEnvironment } from "../../src/task/task.ts";
 import { runMapTask } from "../../src/task/run-map-task.ts";
 import { runReduceTask } from "../../src/task/run-reduce-task.ts";
 import { TaskMemory } from "../../src/sort/task-memory.ts";

@@ -1,4 +1,4 @@
-import type { TaskReport } from "../../src/task/task.ts";
+import type { TaskReport } from "../../src/task-report.ts";
 import {
   type AttemptId,
   type TrackedJob,
