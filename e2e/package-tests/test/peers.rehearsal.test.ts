@@ -100,6 +100,8 @@ it(
       copy.run("pnpm", ["exec", "vitest", "run", "--mode", mode, ...paths]);
     const areas = ["kafka", "lmdb", "parquet", "websocket", "compliance", "memory-store"];
     expect(await vitest("quick", ...areas)).toMatch(/Tests +\d+ passed/);
-    expect(await vitest("long", "connectors/kafka", "lmdb-engine")).toMatch(/Tests +\d+ passed/);
+    expect(await vitest("long", "connectors/kafka", "kafka-tasks", "lmdb-engine")).toMatch(
+      /Tests +\d+ passed/,
+    );
   },
 );

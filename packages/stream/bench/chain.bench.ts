@@ -9,8 +9,8 @@ import {
   noEventTime,
   tumbling,
 } from "../src/index.ts";
-import { Job } from "../src/job.ts";
-import { v8Codec } from "../src/v8-codec.ts";
+import { Job } from "../src/job/job.ts";
+import { v8Codec } from "../src/checkpoint/v8-codec.ts";
 
 interface Bid {
   readonly auction: number;

@@ -21,8 +21,8 @@ import {
   fromArray,
   MemorySink,
 } from "../src/index.ts";
-import { Job } from "../src/job.ts";
-import { v8Codec } from "../src/v8-codec.ts";
+import { Job } from "../src/job/job.ts";
+import { v8Codec } from "../src/checkpoint/v8-codec.ts";
 
 /** A running job that accepts batches until it is ended. */
 interface RunningJob {

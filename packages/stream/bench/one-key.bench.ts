@@ -8,8 +8,8 @@ import {
   MemorySink,
   session,
 } from "../src/index.ts";
-import { Job } from "../src/job.ts";
-import { v8Codec } from "../src/v8-codec.ts";
+import { Job } from "../src/job/job.ts";
+import { v8Codec } from "../src/checkpoint/v8-codec.ts";
 
 const WORKLOADS: Record<string, (keyed: KeyedStream<number, number>) => DataStream<number>> = {
   timers: (keyed) =>

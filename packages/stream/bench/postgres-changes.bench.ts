@@ -13,11 +13,7 @@ import {
 import { noPostgres, startPostgres } from "@quorate/servers";
 import pg from "pg";
 import { LogicalReplicationService, PgoutputPlugin } from "pg-logical-replication";
-import {
-  dropPostgresSlot,
-  postgresChanges,
-  postgresCheckpoints,
-} from "../src/connectors/postgres/index.ts";
+import { dropPostgresSlot, postgresChanges, postgresCheckpoints } from "../src/postgres.ts";
 import { createPipeline, noRestart, type PipelineRun, runPipeline } from "../src/index.ts";
 
 const CASES = [

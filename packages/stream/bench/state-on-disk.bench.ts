@@ -7,9 +7,9 @@ import { fileURLToPath } from "node:url";
 import { defineBench, measured } from "@quorate/bench";
 import { createPipeline, fileCheckpoints, fromArray, MemorySink } from "../src/index.ts";
 import type { StoredLayer } from "../src/core/state/layer.ts";
-import { Job } from "../src/job.ts";
-import { lmdbState } from "../src/lmdb/index.ts";
-import { v8Codec } from "../src/v8-codec.ts";
+import { Job } from "../src/job/job.ts";
+import { lmdbState } from "../src/lmdb.ts";
+import { v8Codec } from "../src/checkpoint/v8-codec.ts";
 
 const VALUE_BYTES = 1_000;
 const SHARE_IN_MEMORY = 0.1;

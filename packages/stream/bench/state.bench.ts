@@ -5,8 +5,8 @@ import { defineBench, measured, type Sample } from "@quorate/bench";
 import type { CheckpointStore } from "../src/index.ts";
 import { createPipeline, fileCheckpoints, fromArray, MemorySink } from "../src/index.ts";
 import type { CheckpointLayer } from "../src/core/state/layer.ts";
-import { Job } from "../src/job.ts";
-import { v8Codec } from "../src/v8-codec.ts";
+import { Job } from "../src/job/job.ts";
+import { v8Codec } from "../src/checkpoint/v8-codec.ts";
 
 const VALUE_BYTES = 1_000;
 const INTERVAL_MS = 10_000;

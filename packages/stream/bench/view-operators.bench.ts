@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Bench, defineBench, measured, type Row, type Run } from "@quorate/bench";
 import { D2, groupBy, groupByOperators, join, map, MultiSet, output } from "@tanstack/db-ivm";
 import pg from "pg";
-import { postgresViews, testView } from "../src/connectors/postgres/index.ts";
+import { postgresViews, testView } from "../src/postgres.ts";
 
 type Customer = { id: number; region: string };
 type Order = { customer: number; cents: number };

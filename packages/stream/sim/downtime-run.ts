@@ -1,7 +1,7 @@
 import { type Clock, integerBetween, pause, pick, type Random } from "@quorate/runtime";
 import { createSimulation, type Simulation } from "@quorate/simulation";
 import assert from "node:assert/strict";
-import type { Graph } from "../src/graph.ts";
+import type { Graph } from "../src/graph/graph.ts";
 import {
   type Batch,
   boundedDisorder,

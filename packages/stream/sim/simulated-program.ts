@@ -1,6 +1,6 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import { boundedDisorder, createPipeline, type Pipeline, type Sink } from "../src/index.ts";
-import type { Source } from "../src/connector.ts";
+import type { Source } from "../src/graph/connector.ts";
 import { cachedCalls, noCalls } from "./branches/async-calls.ts";
 import type { Branch, Site } from "./branches/branch.ts";
 import { generateBranches } from "./branches/generate-branches.ts";

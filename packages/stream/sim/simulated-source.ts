@@ -1,5 +1,5 @@
 import { type Clock, integerBetween, pause, type Random } from "@quorate/runtime";
-import type { Batch, Source, SourceContext, SourceReader } from "../src/connector.ts";
+import type { Batch, Source, SourceContext, SourceReader } from "../src/graph/connector.ts";
 import type { SimulatedEvent, SimulatedSplit } from "./simulated-events.ts";
 import type { Cover } from "./stream-coverage.ts";
 

@@ -1,6 +1,6 @@
 import { type Clock, integerBetween, type Random } from "@quorate/runtime";
 import type { ExchangeBatch } from "../src/core/exchange/exchange-batch.ts";
-import type { Graph } from "../src/graph.ts";
+import type { Graph } from "../src/graph/graph.ts";
 import type { SubtaskFactory } from "../src/run/attempt.ts";
 import { type LoopOptions, SubtaskLoop } from "../src/run/subtask-loop.ts";
 import type { SubtaskEvents, SubtaskHandle } from "../src/run/subtask-handle.ts";

@@ -1,7 +1,7 @@
 import { rowsOfGroup } from "../src/core/state/group-chunks.ts";
 import { LatestRows } from "../src/core/state/latest-rows.ts";
 import type { CheckpointLayer } from "../src/core/state/layer.ts";
-import { Job } from "../src/job.ts";
+import { Job } from "../src/job/job.ts";
 import type { SimulatedProgram } from "./simulated-program.ts";
 import { textCodec } from "./text-codec.ts";
 

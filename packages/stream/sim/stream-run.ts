@@ -11,7 +11,7 @@ import { sequenceDiagram } from "@quorate/simulation/internal";
 import { fileCheckpoints } from "../src/checkpoint/file-checkpoints.ts";
 import { SPLIT_LIMITS } from "../src/core/state/layer.ts";
 import type { RunOutcome } from "../src/run/pipeline-run.ts";
-import { StreamError } from "../src/stream-error.ts";
+import { StreamError } from "../src/base/stream-error.ts";
 import { checkQuietStream } from "./quiet-run.ts";
 import { checkSnapshot } from "./snapshot-run.ts";
 import { checkDowntime, DOWNTIME_SHAPES } from "./downtime-run.ts";

@@ -1,6 +1,6 @@
 import type { MutantsOfTarget } from "@quorate/sim";
 
-const TASKS = "packages/stream/src/connectors/kafka/tasks";
+const TASKS = "packages/stream/src/kafka-tasks";
 
 const mutants: MutantsOfTarget = {
   target: "stream-tasks",
@@ -50,20 +50,20 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an operator with two inputs stays idle until its watermark rises",
-      file: "packages/stream/src/core/inputs.ts",
+      file: "packages/stream/src/core/operators/inputs.ts",
       original: " || hasResumed) {",
       planted: ") {",
     },
     {
       bug: "a repartitioned input that was idle at the commit is still idle after a restart",
-      file: "packages/stream/src/core/inputs.ts",
+      file: "packages/stream/src/core/operators/inputs.ts",
       original: "      if (ownPort) port.restore([ownPort]);\n",
       planted:
         "      port.isIdle = ownPort?.isIdle === true;\n      if (ownPort) port.restore([ownPort]);\n",
     },
     {
       bug: "after a downtime, an input without repartitioning is still idle",
-      file: "packages/stream/src/core/union.ts",
+      file: "packages/stream/src/core/operators/union.ts",
       original: "  return inputs.channels;\n",
       planted:
         "  if (context.id === 'local') states[0]?.ports.forEach((port, at) => port.isIdle && inputs.channels[at]?.idle());\n  return inputs.channels;\n",

@@ -1,6 +1,6 @@
 import type { MutantsOfTarget } from "@quorate/sim";
 
-const VIEWS = "packages/stream/src/connectors/postgres/views";
+const VIEWS = "packages/stream/src/postgres-views";
 const CHANGES = "packages/stream/src/connectors/postgres/changes";
 
 const mutants: MutantsOfTarget = {
@@ -9,19 +9,19 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a filter keeps the rows for which its test is NULL",
-      file: `${VIEWS}/view.ts`,
+      file: `${VIEWS}/definition/view.ts`,
       original: "if (passes(row))",
       planted: "if (passes(row) !== false)",
     },
     {
       bug: "a filter passes every removal",
-      file: `${VIEWS}/view.ts`,
+      file: `${VIEWS}/definition/view.ts`,
       original: "if (passes(row))",
       planted: "if (weight < 0 || passes(row))",
     },
     {
       bug: "select emits one of several copies",
-      file: `${VIEWS}/view.ts`,
+      file: `${VIEWS}/definition/view.ts`,
       original: "emit(build(row), weight,",
       planted: "emit(build(row), Math.sign(weight),",
     },
@@ -153,25 +153,25 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a cut is taken inside a transaction",
-      file: `${VIEWS}/live-state.ts`,
+      file: `${VIEWS}/run/live-state.ts`,
       original: "    this.#lsn = undefined;\n",
       planted: "",
     },
     {
       bug: "a cut includes the rest of its batch",
-      file: `${VIEWS}/live-state.ts`,
+      file: `${VIEWS}/run/live-state.ts`,
       original: "committed?.records ?? 0",
       planted: "records.length",
     },
     {
       bug: "a cut does not wait for its LSN",
-      file: `${VIEWS}/live-state.ts`,
+      file: `${VIEWS}/run/live-state.ts`,
       original: " || this.#lsn < waiter.lsn",
       planted: "",
     },
     {
       bug: "a delete is not announced as a change",
-      file: `${VIEWS}/live-state.ts`,
+      file: `${VIEWS}/run/live-state.ts`,
       original: "this.hasChanged = true",
       planted: 'this.hasChanged ||= change.op !== "delete"',
     },
@@ -213,19 +213,19 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a filter keeps a row that an update makes fail",
-      file: `${VIEWS}/view.ts`,
+      file: `${VIEWS}/definition/view.ts`,
       original: "else if (removed)",
       planted: "else if (false as boolean && removed)",
     },
     {
       bug: "a list ignores an update of a sort column",
-      file: `${VIEWS}/aggregates.ts`,
+      file: `${VIEWS}/definition/aggregates.ts`,
       original: ", ...order.map(({ column }) => column)",
       planted: "",
     },
     {
       bug: "a descending list has NULL last",
-      file: `${VIEWS}/aggregates.ts`,
+      file: `${VIEWS}/definition/aggregates.ts`,
       original: 'nulls = desc && "first"',
       planted: "nulls",
     },

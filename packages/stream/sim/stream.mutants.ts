@@ -8,13 +8,13 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a barrier is forwarded before it has arrived on all inputs",
-      file: `${SRC}/core/inputs.ts`,
+      file: `${SRC}/core/operators/inputs.ts`,
       original: "    if (this.#missingBarriers > 0) return;\n",
       planted: "    if (this.#missingBarriers !== this.#ports.length - 1) return;\n",
     },
     {
       bug: "an input is read past its barrier",
-      file: `${SRC}/core/inputs.ts`,
+      file: `${SRC}/core/operators/inputs.ts`,
       original: "    this.block(true);\n",
       planted: "",
     },
@@ -88,19 +88,19 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a checkpoint inside a batch resumes at the start of the batch",
-      file: `${SRC}/core/source-input.ts`,
+      file: `${SRC}/core/sources/source-input.ts`,
       original: "batch.positionBefore(this.#at);",
       planted: "batch.positionBefore(0);",
     },
     {
       bug: "a checkpoint loses the rest of a batch that has no inner positions",
-      file: `${SRC}/core/source-input.ts`,
+      file: `${SRC}/core/sources/source-input.ts`,
       original: "...(rest && { rest }) };",
       planted: "};",
     },
     {
       bug: "a barrier waits for the end of a batch, however slow its calls are",
-      file: `${SRC}/core/source-input.ts`,
+      file: `${SRC}/core/sources/source-input.ts`,
       original: "    if (!this.#split || this.#batch.positionBefore) return true;\n",
       planted:
         "    if (this.#batch.positionBefore) return !this.#split;\n    if (!this.#split) return true;\n",
@@ -131,7 +131,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a timestamp far in the future advances the watermark",
-      file: `${SRC}/core/source-input.ts`,
+      file: `${SRC}/core/sources/source-input.ts`,
       original: "if (aheadMs > limitMs) {",
       planted: "if (aheadMs > limitMs + Infinity) {",
     },
@@ -143,13 +143,13 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a checkpoint loses a restored split that has had no batch yet",
-      file: `${SRC}/core/source-splits.ts`,
+      file: `${SRC}/core/sources/source-splits.ts`,
       original: "    if (this.#copiesRestored) {\n",
       planted: "    if (!this.#copiesRestored) {\n",
     },
     {
       bug: "key groups are restored by the wrong subtask when the number of subtasks changes",
-      file: `${SRC}/core/state/restored-layers.ts`,
+      file: `${SRC}/job/restored-layers.ts`,
       original: "    subtaskOfGroup(group, keyGroups, subtasks) === subtask;",
       planted: "    group % subtasks === subtask;",
     },
@@ -174,7 +174,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a full sink buffer applies no backpressure",
-      file: `${SRC}/core/sink-buffer.ts`,
+      file: `${SRC}/core/channels/sink-buffer.ts`,
       original: ">= this.#maxRecords) this.#backpressure.set(true);",
       planted: ">= this.#maxRecords) this.#backpressure.set(false);",
     },
@@ -204,7 +204,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "after a downtime, an input that was idle at the checkpoint is still idle",
-      file: `${SRC}/core/inputs.ts`,
+      file: `${SRC}/core/operators/inputs.ts`,
       original: "      if (ownPort) port.restore([ownPort]);\n",
       planted:
         "      port.isIdle = ownPort?.isIdle === true;\n      if (ownPort) port.restore([ownPort]);\n",
@@ -217,13 +217,13 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "after a downtime, windows do not wait for the backlog of a table",
-      file: `${SRC}/core/source-input.ts`,
+      file: `${SRC}/core/sources/source-input.ts`,
       original: " && !this.#isIdle && !this.hasMore",
       planted: " && !this.#isIdle",
     },
     {
       bug: "the watermark becomes infinite when some inputs end while the others are idle",
-      file: `${SRC}/core/inputs.ts`,
+      file: `${SRC}/core/operators/inputs.ts`,
       original: "      isComplete = false;\n      if (port.isIdle)",
       planted: "      isComplete &&= port.isIdle;\n      if (port.isIdle)",
     },
@@ -235,19 +235,19 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "after a finished run, splits keep their watermarks and older new records are late",
-      file: `${SRC}/core/source-splits.ts`,
+      file: `${SRC}/core/sources/source-splits.ts`,
       original: "hadEnded ? -Infinity : resumedWatermarkMs(",
       planted: "resumedWatermarkMs(",
     },
     {
       bug: "after a finished run, an operator with several inputs emits no more watermarks",
-      file: `${SRC}/core/inputs.ts`,
+      file: `${SRC}/core/operators/inputs.ts`,
       original: "    this.#watermarkMs = resumedWatermarkMs(watermarkMs, horizonMs);\n",
       planted: "    this.#watermarkMs = watermarkMs;\n",
     },
     {
       bug: "after a finished run in one subtask, gates resume the watermarks of an earlier run",
-      file: `${SRC}/job-parts.ts`,
+      file: `${SRC}/job/job-parts.ts`,
       original:
         "    if (context.restored.at(-1)?.own.length !== subtasks) context.restored = [];\n",
       planted: "",
@@ -303,7 +303,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "followClock uses the time at which a report is processed",
-      file: `${SRC}/core/source-input.ts`,
+      file: `${SRC}/core/sources/source-input.ts`,
       original: "atClock?.(caughtUpAtMs)",
       planted: "atClock?.(this.#context.processingTime.nowMs)",
     },
@@ -315,7 +315,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a barrier falls inside a table snapshot",
-      file: `${SRC}/core/source-input.ts`,
+      file: `${SRC}/core/sources/source-input.ts`,
       original: "    if (this.defersCheckpoints) return false;\n",
       planted: "",
     },

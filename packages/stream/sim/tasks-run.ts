@@ -1,29 +1,21 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import assert from "node:assert/strict";
-import {
-  type ChunkCounts,
-  cutEntries,
-  EntryAssembler,
-} from "../src/connectors/kafka/tasks/entry-chunks.ts";
+import { type ChunkCounts, cutEntries, EntryAssembler } from "../src/kafka-tasks/entry-chunks.ts";
 import {
   eventsOf,
   type MessagePosition,
   messagesOf,
-} from "../src/connectors/kafka/tasks/repartition-messages.ts";
-import type { Sent } from "../src/connectors/kafka/tasks/repartition.ts";
-import {
-  edgeId,
-  RECEIVED_ID,
-  repartitioned,
-} from "../src/connectors/kafka/tasks/repartitioned-graph.ts";
-import type { SourceInput } from "../src/core/source-input.ts";
+} from "../src/kafka-tasks/repartition-messages.ts";
+import type { Sent } from "../src/kafka-tasks/repartition.ts";
+import { edgeId, RECEIVED_ID, repartitioned } from "../src/kafka-tasks/repartitioned-graph.ts";
+import type { SourceInput } from "../src/core/sources/source-input.ts";
 import { type Change, changesOf, layersOf } from "../src/core/state/changelog.ts";
 import { PIECES } from "../src/core/state/layer-encoding.ts";
 import type { SplitLimits, StoredLayer } from "../src/core/state/layer.ts";
-import type { Graph } from "../src/graph.ts";
+import type { Graph } from "../src/graph/graph.ts";
 import { boundedDisorder, createPipeline, fromArray, MemorySink, tumbling } from "../src/index.ts";
-import { Job } from "../src/job.ts";
-import { v8Codec } from "../src/v8-codec.ts";
+import { Job } from "../src/job/job.ts";
+import { v8Codec } from "../src/checkpoint/v8-codec.ts";
 import { SPLITS } from "./split-limits.ts";
 
 export const TASK_COVERAGE = [

@@ -1,5 +1,5 @@
 import { type Clock, pause, type Random } from "@quorate/runtime";
-import type { Sink, SinkContext, SinkWriter } from "../src/connector.ts";
+import type { Sink, SinkContext, SinkWriter } from "../src/graph/connector.ts";
 import type { Cover } from "./stream-coverage.ts";
 
 /** One result of the pipeline, with the branch that produced it. */

@@ -35,23 +35,23 @@ export type { AsyncCall, AsyncMapOptions } from "./async/async-map-options.ts";
 export type { CallContext } from "./async/attempt.ts";
 export type { LookupCacheOptions } from "./async/lookup-cache.ts";
 export type { LookupJoin } from "./async/lookup-join.ts";
-export type { BroadcastConnectedStreams, BroadcastStream } from "./broadcast-stream.ts";
-export type { ConnectedKeyedStreams, ConnectedStreams } from "./connected-streams.ts";
-export type { Aggregate } from "./core/aggregate.ts";
+export type { BroadcastConnectedStreams, BroadcastStream } from "./api/broadcast-stream.ts";
+export type { ConnectedKeyedStreams, ConnectedStreams } from "./api/connected-streams.ts";
+export type { Aggregate } from "./core/state/aggregate.ts";
 export type { Interval } from "./core/joins/interval-join.ts";
 export type { TableJoinChange, TableRows } from "./core/joins/row-join.ts";
 export type { TableJoinOptions, TableJoinSide } from "./core/joins/table-join.ts";
 export type { TemporalJoinOptions } from "./core/joins/temporal-join.ts";
-export type { DroppedRecords } from "./core/operator-counts.ts";
-export { type OutputTag, outputTag } from "./core/output-tag.ts";
+export type { DroppedRecords } from "./job/operator-counts.ts";
+export { type OutputTag, outputTag } from "./core/channels/output-tag.ts";
 export type {
   BroadcastProcessFactory,
   BroadcastProcessFunction,
-} from "./core/broadcast-process.ts";
-export type { CoProcessFactory, CoProcessFunction } from "./core/co-process.ts";
-export type { DeduplicateOptions } from "./core/deduplicate.ts";
-export type { ProcessContext, TimerFunction } from "./core/function-operator.ts";
-export type { ProcessFactory, ProcessFunction } from "./core/process.ts";
+} from "./core/operators/broadcast-process.ts";
+export type { CoProcessFactory, CoProcessFunction } from "./core/operators/co-process.ts";
+export type { DeduplicateOptions } from "./core/operators/deduplicate.ts";
+export type { ProcessContext, TimerFunction } from "./core/operators/function-operator.ts";
+export type { ProcessFactory, ProcessFunction } from "./core/operators/process.ts";
 export type { Key } from "./core/state/key-groups.ts";
 export type {
   AggregatingState,
@@ -61,7 +61,7 @@ export type {
   ValueState,
 } from "./core/state/states.ts";
 export type { TimeToLive } from "./core/state/time-to-live.ts";
-export type { TimeDomain } from "./core/time/key-timer.ts";
+export type { TimeDomain } from "./core/state/key-timer.ts";
 export {
   boundedDisorder,
   type BoundedDisorderOptions,
@@ -70,7 +70,7 @@ export {
   type WatermarkOptions,
   type WatermarkStrategy,
 } from "./core/time/watermarks.ts";
-export type { Ranked, TopNOptions } from "./core/top-n.ts";
+export type { Ranked, TopNOptions } from "./core/operators/top-n.ts";
 export {
   global,
   session,
@@ -108,12 +108,16 @@ export type {
   Source,
   SourceContext,
   SourceReader,
-} from "./connector.ts";
-export type { DataStream } from "./data-stream.ts";
-export type { JoinedStreams, JoinedWindows } from "./joined-streams.ts";
-export type { KeyedStream } from "./keyed-stream.ts";
-export { fromArray, type FromArrayOptions, MemorySink } from "./memory-connector.ts";
-export { createPipeline, type FromOptions, type Pipeline } from "./pipeline.ts";
+} from "./graph/connector.ts";
+export type { DataStream } from "./api/data-stream.ts";
+export type { JoinedStreams, JoinedWindows } from "./api/joined-streams.ts";
+export type { KeyedStream } from "./api/keyed-stream.ts";
+export {
+  fromArray,
+  type FromArrayOptions,
+  MemorySink,
+} from "./connectors/memory/memory-connector.ts";
+export { createPipeline, type FromOptions, type Pipeline } from "./api/pipeline.ts";
 export type {
   CheckpointStore,
   NewCheckpoint,
@@ -133,13 +137,13 @@ export {
   deadLetter,
   type ErrorPolicy,
   type RecordLocation,
-} from "./core/record-location.ts";
+} from "./core/channels/record-location.ts";
 export type { StateMigration } from "./core/state/migrations.ts";
 export type { CheckpointLayer, StateCodec } from "./core/state/layer.ts";
 export type { StateBackend } from "./core/state/state-backend.ts";
-export type { DropReport, OperatorDrops } from "./run/dropped-records.ts";
+export type { DropReport, OperatorDrops } from "./job/dropped-records.ts";
 export type { CheckpointMetrics, OperatorMetrics, PipelineMetrics } from "./run/metrics.ts";
-export type { PipelineResults } from "./run/pipeline-results.ts";
+export type { PipelineResults } from "./api/pipeline-results.ts";
 export type { PipelineRun, RunOutcome, SavepointTarget } from "./run/pipeline-run.ts";
 export {
   exponentialDelay,
@@ -150,9 +154,14 @@ export {
   type RestartStrategy,
 } from "./run/restart-strategy.ts";
 export type { RunOptions } from "./run/run-options.ts";
-export { runPipeline } from "./run/run-pipeline.ts";
-export type { PipelineProgram } from "./run/threads/load-program.ts";
-export { type ProgramOptions, runProgram } from "./run/threads/run-program.ts";
-export { type Crash, runForTest, type TestRunOptions, type TestRunResult } from "./run-for-test.ts";
-export { StreamError, type StreamErrorCode } from "./stream-error.ts";
-export type { WindowedStream, WindowFunction } from "./windowed-stream.ts";
+export { runPipeline } from "./api/run-pipeline.ts";
+export type { PipelineProgram } from "./threads/load-program.ts";
+export { type ProgramOptions, runProgram } from "./threads/run-program.ts";
+export {
+  type Crash,
+  runForTest,
+  type TestRunOptions,
+  type TestRunResult,
+} from "./api/run-for-test.ts";
+export { StreamError, type StreamErrorCode } from "./base/stream-error.ts";
+export type { WindowedStream, WindowFunction } from "./api/windowed-stream.ts";

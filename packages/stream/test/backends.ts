@@ -9,8 +9,8 @@ import type { PagedRows } from "../src/core/state/row-store.ts";
 import type { OpenState, StateBackend } from "../src/core/state/state-backend.ts";
 import { runForTest, type TestRunOptions } from "../src/index.ts";
 import type { Pipeline } from "../src/index.ts";
-import { lmdbState } from "../src/lmdb/index.ts";
-import { v8Codec } from "../src/v8-codec.ts";
+import { lmdbState } from "../src/lmdb.ts";
+import { v8Codec } from "../src/checkpoint/v8-codec.ts";
 
 /** Lets a suite run with state in memory, and again with most of it on disk. */
 export interface Backend {

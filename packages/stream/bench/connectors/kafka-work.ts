@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Consumer, type Message, MessagesStreamModes, Producer } from "@platformatic/kafka";
 import type { Sample } from "@quorate/bench";
-import { kafkaSink, kafkaSource } from "../../src/connectors/kafka/index.ts";
+import { kafkaSink, kafkaSource } from "../../src/kafka.ts";
 import {
   createPipeline,
   fileCheckpoints,

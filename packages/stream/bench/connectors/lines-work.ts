@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
 import { finished, pipeline as pipeStreams } from "node:stream/promises";
 import type { Sample } from "@quorate/bench";
-import { filesSink, filesSource, textLines } from "../../src/connectors/files/index.ts";
+import { filesSink, filesSource, textLines } from "../../src/files.ts";
 import { createPipeline, fileCheckpoints, runPipeline } from "../../src/index.ts";
 
 /** A line has 100 bytes, including the line feed. */

@@ -1,4 +1,4 @@
-import { kafkaSink } from "../../src/connectors/kafka/index.ts";
+import { kafkaSink } from "../../src/kafka.ts";
 import type { Broker } from "../../test/connectors/kafka/broker.ts";
 import type { Event } from "../../test/peers/join-orders.ts";
 import type { Backlog } from "./views.ts";

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { kafkaSource } from "../../src/connectors/kafka/index.ts";
+import { kafkaSource } from "../../src/kafka.ts";
 import type { Broker } from "../../test/connectors/kafka/broker.ts";
 import { contentOf } from "../../test/connectors/kafka/topics.ts";
 import type { Backlog } from "./views.ts";

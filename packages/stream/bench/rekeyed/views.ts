@@ -1,5 +1,5 @@
 import { integerBetween, seededRandom } from "@quorate/runtime";
-import { kafkaSink } from "../../src/connectors/kafka/index.ts";
+import { kafkaSink } from "../../src/kafka.ts";
 import type { Broker } from "../../test/connectors/kafka/broker.ts";
 import type { View } from "../../test/peers/count-views.ts";
 

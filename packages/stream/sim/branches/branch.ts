@@ -1,5 +1,5 @@
 import type { Clock, Random } from "@quorate/runtime";
-import type { DataStream } from "../../src/data-stream.ts";
+import type { DataStream } from "../../src/api/data-stream.ts";
 import type { SimulatedData, SimulatedEvent } from "../simulated-events.ts";
 import type { Cover } from "../stream-coverage.ts";
 import type { Line } from "../transactional-log.ts";

@@ -1,5 +1,5 @@
 import { integerBetween, pick, type Random, shuffled } from "@quorate/runtime";
-import type { DataStream } from "../../src/data-stream.ts";
+import type { DataStream } from "../../src/api/data-stream.ts";
 import type { SimulatedData, SimulatedEvent } from "../simulated-events.ts";
 
 /** A union of some sources, followed by stateless operators. */

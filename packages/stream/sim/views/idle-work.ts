@@ -1,11 +1,11 @@
 // Counts the work that follows an update of a column that a view has left out.
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import assert from "node:assert/strict";
-import { Dataflow } from "../../src/connectors/postgres/views/core/dataflow.ts";
-import { Decimal } from "../../src/connectors/postgres/views/core/decimal.ts";
-import type { Row } from "../../src/connectors/postgres/views/core/rows.ts";
-import { LiveState } from "../../src/connectors/postgres/views/live-state.ts";
-import { View } from "../../src/connectors/postgres/views/view.ts";
+import { Dataflow } from "../../src/postgres-views/core/dataflow.ts";
+import { Decimal } from "../../src/postgres-views/core/decimal.ts";
+import type { Row } from "../../src/postgres-views/core/rows.ts";
+import { LiveState } from "../../src/postgres-views/run/live-state.ts";
+import { View } from "../../src/postgres-views/definition/view.ts";
 
 type Build = (row: Row | undefined) => Row;
 

@@ -1,6 +1,6 @@
 // SQL's equality and aggregates, computed from all rows. Only the types of values are shared with the views.
-import { Decimal } from "../../src/connectors/postgres/views/core/decimal.ts";
-import { isList, type Row, type Value } from "../../src/connectors/postgres/views/core/rows.ts";
+import { Decimal } from "../../src/postgres-views/core/decimal.ts";
+import { isList, type Row, type Value } from "../../src/postgres-views/core/rows.ts";
 import { COLUMNS, type Family } from "./tables.ts";
 
 export type AggregateName = "count" | "countDistinct" | "sum" | "avg" | "min" | "max";

@@ -1,8 +1,8 @@
 // Generates each query in three forms: a view, SQL, and a function of all rows.
 import { integerBetween, pick, type Random, shuffled } from "@quorate/runtime";
-import type { Columns } from "../../src/connectors/postgres/views/columns.ts";
-import type { Row, Value } from "../../src/connectors/postgres/views/core/rows.ts";
-import type { View } from "../../src/connectors/postgres/views/view.ts";
+import type { Columns } from "../../src/postgres-views/definition/columns.ts";
+import type { Row, Value } from "../../src/postgres-views/core/rows.ts";
+import type { View } from "../../src/postgres-views/definition/view.ts";
 import { type AggregateName, aggregateOf, compare, decimalOf, groupsOf, textOf } from "./naive.ts";
 import { COLUMNS, type Family, TABLES } from "./tables.ts";
 

@@ -1,6 +1,6 @@
 // The input tables of generated views, and random transactions on them.
 import { integerBetween, pick, type Random, shuffled } from "@quorate/runtime";
-import type { Columns } from "../../src/connectors/postgres/views/columns.ts";
+import type { Columns } from "../../src/postgres-views/definition/columns.ts";
 
 /** The SQL type that holds all values of a generated column. `whole` is an integer of any size. */
 export type Family =

@@ -1,8 +1,8 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { checkFunction } from "../check-function.ts";
-import { POSITIVE_OR_INFINITY } from "../check-values.ts";
-import { validate } from "../stream-error.ts";
-import { checkingFirstResult } from "../check-results.ts";
+import { checkFunction } from "../base/check-function.ts";
+import { POSITIVE_OR_INFINITY } from "../base/check-values.ts";
+import { validate } from "../base/stream-error.ts";
+import { checkingFirstResult } from "../base/check-results.ts";
 import type { CallContext } from "./attempt.ts";
 
 /**

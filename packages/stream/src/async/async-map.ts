@@ -1,9 +1,9 @@
 import { emitWarning } from "@quorate/runtime/internal";
-import type { Channel } from "../core/channel.ts";
-import type { Deferral, Deferred } from "../core/deferred.ts";
-import type { OperatorContext } from "../core/operator-context.ts";
+import type { Channel } from "../core/channels/channel.ts";
+import type { Deferral, Deferred } from "../core/channels/deferred.ts";
+import type { OperatorContext } from "../core/operators/operator-context.ts";
 import { encodeState, NO_GROUPS } from "../core/state/layer.ts";
-import { StreamError } from "../stream-error.ts";
+import { StreamError } from "../base/stream-error.ts";
 import type { AsyncCall, CheckedAsyncOptions } from "./async-map-options.ts";
 import { Attempt } from "./attempt.ts";
 

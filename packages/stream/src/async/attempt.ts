@@ -1,4 +1,4 @@
-import { isPromiseLike } from "./is-promise-like.ts";
+import { isPromiseLike } from "../base/is-promise-like.ts";
 
 /** The second argument of an asynchronous call. */
 export interface CallContext {

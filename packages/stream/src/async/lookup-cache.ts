@@ -1,5 +1,5 @@
 import { LruMap } from "@quorate/runtime/internal";
-import { isPromiseLike } from "./is-promise-like.ts";
+import { isPromiseLike } from "../base/is-promise-like.ts";
 
 export interface LookupCacheOptions {
   /** Maximum number of cached keys. Beyond it, the least recently used key is evicted. */

@@ -1,10 +1,10 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
-import { checkFunction } from "../check-function.ts";
-import { POSITIVE_OR_INFINITY } from "../check-values.ts";
-import type { Channel } from "../core/channel.ts";
-import type { OperatorContext } from "../core/operator-context.ts";
-import { validate } from "../stream-error.ts";
-import { checkingFirstResult } from "../check-results.ts";
+import { checkFunction } from "../base/check-function.ts";
+import { POSITIVE_OR_INFINITY } from "../base/check-values.ts";
+import type { Channel } from "../core/channels/channel.ts";
+import type { OperatorContext } from "../core/operators/operator-context.ts";
+import { validate } from "../base/stream-error.ts";
+import { checkingFirstResult } from "../base/check-results.ts";
 import {
   ASYNC_RULES,
   type AsyncMapOptions,
@@ -13,7 +13,7 @@ import {
 } from "./async-map-options.ts";
 import { AsyncMapOperator } from "./async-map.ts";
 import type { CallContext } from "./attempt.ts";
-import { isPromiseLike } from "./is-promise-like.ts";
+import { isPromiseLike } from "../base/is-promise-like.ts";
 import { LookupCache, type LookupCacheOptions } from "./lookup-cache.ts";
 
 /** Options for `lookupJoin`, which joins records with an external table. */

@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import type { FileSystem } from "@quorate/runtime";
 import type { StoredBytes, StoredLayer, StoredOperatorLayer } from "../core/state/layer.ts";
-import { StreamError } from "../stream-error.ts";
+import { StreamError } from "../base/stream-error.ts";
 import { readPart } from "./durable-files.ts";
 import { readBytes } from "./read-layers.ts";
 

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { CheckpointLayer, StateCodec } from "../core/state/layer.ts";
-import { validate } from "../stream-error.ts";
-import { v8Codec } from "../v8-codec.ts";
+import { validate } from "../base/stream-error.ts";
+import { v8Codec } from "./v8-codec.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { CheckpointStore, NewCheckpoint, SavedCheckpoint } from "./checkpoint-store.ts";
 import { bytesOfLayers } from "./layer-bytes.ts";

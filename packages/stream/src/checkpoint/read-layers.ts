@@ -4,7 +4,7 @@ import type {
   StoredBytes,
   StoredLayer,
 } from "../core/state/layer.ts";
-import { StreamError } from "../stream-error.ts";
+import { StreamError } from "../base/stream-error.ts";
 
 export function readBytes(bytes: Uint8Array | StoredBytes): Uint8Array | Promise<Uint8Array> {
   return bytes instanceof Uint8Array ? bytes : bytes.read();

@@ -3,8 +3,8 @@ import { ENCRYPTED_HEAD_BYTES, rejectEncrypted } from "@quorate/runtime/internal
 import { type FileSystem, systemFileSystem } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
-import { StreamError, validate } from "../stream-error.ts";
-import { v8Codec } from "../v8-codec.ts";
+import { StreamError, validate } from "../base/stream-error.ts";
+import { v8Codec } from "./v8-codec.ts";
 import { readPart, writeWhole } from "./durable-files.ts";
 import { encodeLayer, isWhole, openLayer } from "./layer-file.ts";
 import { mergeLayers } from "./merge-keyed.ts";

@@ -15,7 +15,7 @@ import {
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import type { RootDatabase } from "lmdb";
-import { StreamError } from "../stream-error.ts";
+import { StreamError } from "../base/stream-error.ts";
 import { bootId } from "./boot.ts";
 
 export type Environment = RootDatabase<Buffer, Buffer>;

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { Key } from "../core/state/key-groups.ts";
 import type { PagedRows } from "../core/state/row-store.ts";
 import type { OpenState, StateBackend, StatePlace } from "../core/state/state-backend.ts";
-import { StreamError, validate } from "../stream-error.ts";
+import { StreamError, validate } from "../base/stream-error.ts";
 import { removeEnvironment, stateFailed } from "./environment.ts";
 import { MAX_KEY_GROUPS } from "./key-bytes.ts";
 import { PagedRowsInFile } from "./paged-rows.ts";

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import type { EncodedTimer } from "../core/time/key-timers.ts";
+import type { EncodedTimer } from "../core/state/key-timers.ts";
 import { decodeChunk } from "../core/state/group-chunks.ts";
 import type { Key } from "../core/state/key-groups.ts";
 import { type EncodedRow, encodeRows } from "../core/state/layer-encoding.ts";

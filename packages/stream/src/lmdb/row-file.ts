@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { Database } from "lmdb";
 import type { Key } from "../core/state/key-groups.ts";
 import { type Environment, openEnvironment, stateFailed, transact } from "./environment.ts";
-import { StreamError } from "../stream-error.ts";
+import { StreamError } from "../base/stream-error.ts";
 import {
   groupOf,
   keyBytes,

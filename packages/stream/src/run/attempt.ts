@@ -1,11 +1,11 @@
 import type { Abortable } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
-import type { Sink } from "../connector.ts";
+import type { Sink } from "../graph/connector.ts";
 import type { StoredLayer } from "../core/state/layer.ts";
-import { withoutDropped } from "../core/state/restored-layers.ts";
-import type { Graph } from "../graph.ts";
-import { StreamError } from "../stream-error.ts";
+import { withoutDropped } from "../job/restored-layers.ts";
+import type { Graph } from "../graph/graph.ts";
+import { StreamError } from "../base/stream-error.ts";
 import { Checkpointing, type CheckpointLedger, type CheckpointRequest } from "./checkpointing.ts";
 import type { SubtaskMetrics } from "./metrics.ts";
 import type { CheckedRunOptions } from "./run-options.ts";

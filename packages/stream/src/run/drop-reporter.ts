@@ -1,6 +1,6 @@
 import { type Clock, pause } from "@quorate/runtime";
-import { isPromiseLike } from "../async/is-promise-like.ts";
-import { DROP_KINDS, type DropReport, dropReport } from "./dropped-records.ts";
+import { isPromiseLike } from "../base/is-promise-like.ts";
+import { DROP_KINDS, type DropReport, dropReport } from "../job/dropped-records.ts";
 
 /** Minimum time between two reports that only raise counts. */
 const REPORT_INTERVAL_MS = 600_000;

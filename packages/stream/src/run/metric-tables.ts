@@ -1,6 +1,6 @@
 // The names and help texts under which `renderMetrics` writes a run's metrics.
 import type { MetricTable, MetricWriter } from "@quorate/runtime/metrics/internal";
-import { DROP_KINDS, type DropReport } from "./dropped-records.ts";
+import { DROP_KINDS, type DropReport } from "../job/dropped-records.ts";
 import type { CheckpointMetrics, OperatorMetrics, PipelineMetrics } from "./metrics.ts";
 
 const RUN: MetricTable<PipelineMetrics> = {

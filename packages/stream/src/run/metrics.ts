@@ -1,8 +1,8 @@
-import type { OperatorCounts } from "../core/operator-counts.ts";
-import type { SlowestSplit } from "../core/source-splits.ts";
-import { gateId } from "../core/state/restored-layers.ts";
-import type { Graph } from "../graph.ts";
-import type { DropReport } from "./dropped-records.ts";
+import type { OperatorCounts } from "../job/operator-counts.ts";
+import type { SlowestSplit } from "../core/sources/source-splits.ts";
+import { gateId } from "../job/restored-layers.ts";
+import type { Graph } from "../graph/graph.ts";
+import type { DropReport } from "../job/dropped-records.ts";
 
 /** Metrics of one operator since the last start or restart, summed over all subtasks. */
 export interface OperatorMetrics {

@@ -1,8 +1,8 @@
 import { messageOf } from "@quorate/runtime/options/internal";
-import { rejectPromise } from "../check-results.ts";
-import type { Batch, SourceReader } from "../connector.ts";
-import type { SourceInput } from "../core/source-input.ts";
-import { StreamError } from "../stream-error.ts";
+import { rejectPromise } from "../base/check-results.ts";
+import type { Batch, SourceReader } from "../graph/connector.ts";
+import type { SourceInput } from "../core/sources/source-input.ts";
+import { StreamError } from "../base/stream-error.ts";
 
 type Next = IteratorResult<Batch<unknown>>;
 

@@ -1,5 +1,5 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { validate } from "../stream-error.ts";
+import { validate } from "../base/stream-error.ts";
 
 /**
  * Decides whether and when a failed run restarts from its last checkpoint. It is not consulted for

@@ -5,12 +5,12 @@ import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { memoryCheckpoints } from "../checkpoint/memory-checkpoints.ts";
 import type { Savepoint } from "../checkpoint/savepoint.ts";
 import { CODEC } from "../checkpoint/storage-rules.ts";
-import { ERROR_POLICY, type ErrorPolicy } from "../core/record-location.ts";
+import { ERROR_POLICY, type ErrorPolicy } from "../core/channels/record-location.ts";
 import type { StateCodec } from "../core/state/layer.ts";
 import type { StateBackend } from "../core/state/state-backend.ts";
-import { validate } from "../stream-error.ts";
-import { v8Codec } from "../v8-codec.ts";
-import { type DropReport, warnOfDropped } from "./dropped-records.ts";
+import { validate } from "../base/stream-error.ts";
+import { v8Codec } from "../checkpoint/v8-codec.ts";
+import { type DropReport, warnOfDropped } from "../job/dropped-records.ts";
 import type { PipelineMetrics } from "./metrics.ts";
 import { exponentialDelay, noRestart, type RestartStrategy } from "./restart-strategy.ts";
 

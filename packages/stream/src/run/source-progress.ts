@@ -1,7 +1,7 @@
-import type { Settling, SourceInput } from "../core/source-input.ts";
-import type { Graph } from "../graph.ts";
-import type { Job } from "../job.ts";
-import { warnQuietInput } from "../warnings.ts";
+import type { Settling, SourceInput } from "../core/sources/source-input.ts";
+import type { Graph } from "../graph/graph.ts";
+import type { Job } from "../job/job.ts";
+import { warnQuietInput } from "../base/warnings.ts";
 import {
   type Alignment,
   ALL_IDLE,

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers";
 import { type Clock, pause } from "@quorate/runtime";
-import type { Graph } from "../graph.ts";
+import type { Graph } from "../graph/graph.ts";
 import type { SubtaskMetrics } from "./metrics.ts";
 import { Subtask, type SubtaskOptions } from "./subtask.ts";
 import type { SubtaskEvents, SubtaskHandle } from "./subtask-handle.ts";

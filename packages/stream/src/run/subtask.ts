@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "@quorate/runtime";
 import type { CheckpointLayer } from "../core/state/layer.ts";
-import type { Lag } from "../core/time/lagging-splits.ts";
-import type { Graph } from "../graph.ts";
-import { Job, type JobOptions } from "../job.ts";
-import type { DroppedByOperator } from "./dropped-records.ts";
+import type { Lag } from "../core/sources/lagging-splits.ts";
+import type { Graph } from "../graph/graph.ts";
+import { Job, type JobOptions } from "../job/job.ts";
+import type { DroppedByOperator } from "../job/dropped-records.ts";
 import { PauseWatch } from "./pause-watch.ts";
 import { Reading } from "./reading.ts";
 import { SourceProgress } from "./source-progress.ts";

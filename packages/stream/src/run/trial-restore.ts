@@ -1,10 +1,10 @@
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
 import { readLayer } from "../checkpoint/read-layers.ts";
 import type { StoredLayer, StoredOperatorLayer } from "../core/state/layer.ts";
-import { checkFits } from "../core/state/restored-layers.ts";
-import type { Graph } from "../graph.ts";
-import { Job } from "../job.ts";
-import { StreamError } from "../stream-error.ts";
+import { checkFits } from "../job/restored-layers.ts";
+import type { Graph } from "../graph/graph.ts";
+import { Job } from "../job/job.ts";
+import { StreamError } from "../base/stream-error.ts";
 import { sourceFailed } from "./reading.ts";
 import type { CheckedRunOptions } from "./run-options.ts";
 

@@ -1,5 +1,5 @@
-import type { SourceInput } from "../core/source-input.ts";
-import { type Graph, upstreamSources } from "../graph.ts";
+import type { SourceInput } from "../core/sources/source-input.ts";
+import { type Graph, upstreamSources } from "../graph/graph.ts";
 
 /** Number of groups of sources that can be aligned separately. Further sources join the last. */
 const MAX_GROUPS = 16;

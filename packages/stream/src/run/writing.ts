@@ -1,7 +1,7 @@
 import { messageOf } from "@quorate/runtime/options/internal";
-import type { SinkWriter } from "../connector.ts";
-import type { SinkBuffer } from "../core/sink-buffer.ts";
-import { StreamError, type StreamErrorCode } from "../stream-error.ts";
+import type { SinkWriter } from "../graph/connector.ts";
+import type { SinkBuffer } from "../core/channels/sink-buffer.ts";
+import { StreamError, type StreamErrorCode } from "../base/stream-error.ts";
 
 /** An open sink of a subtask, and the transactions that it has prepared. */
 export class Writing {

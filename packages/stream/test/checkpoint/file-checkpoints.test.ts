@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { readLayer } from "../../src/checkpoint/read-layers.ts";
 import { mergeLayers } from "../../src/checkpoint/merge-keyed.ts";
 import { fileCheckpoints, memoryCheckpoints, savepointDirectory } from "../../src/index.ts";
-import { v8Codec } from "../../src/v8-codec.ts";
+import { v8Codec } from "../../src/checkpoint/v8-codec.ts";
 import { put, State } from "./keyed-state.ts";
 
 describe("file checkpoints", () => {

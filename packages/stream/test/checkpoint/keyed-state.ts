@@ -2,9 +2,9 @@ import * as fc from "fast-check";
 import { restoreKeyed } from "../../src/core/state/keyed-layers.ts";
 import { KeyedRows } from "../../src/core/state/keyed-rows.ts";
 import type { CheckpointLayer, OperatorLayer } from "../../src/core/state/layer.ts";
-import { KeyTimers } from "../../src/core/time/key-timers.ts";
-import { v8Codec } from "../../src/v8-codec.ts";
-import { wholeLayer } from "../whole-layer.ts";
+import { KeyTimers } from "../../src/core/state/key-timers.ts";
+import { v8Codec } from "../../src/checkpoint/v8-codec.ts";
+import { wholeLayer } from "../core/state/whole-layer.ts";
 
 const KEY_GROUPS = 4;
 

@@ -16,10 +16,10 @@ import { keyGroup } from "../../src/core/state/key-groups.ts";
 import { keyedLayer } from "../../src/core/state/keyed-layers.ts";
 import type { OperatorLayer } from "../../src/core/state/layer.ts";
 import { StreamError } from "../../src/index.ts";
-import { lmdbState } from "../../src/lmdb/index.ts";
+import { lmdbState } from "../../src/lmdb.ts";
 import { bootId } from "../../src/lmdb/boot.ts";
-import { v8Codec } from "../../src/v8-codec.ts";
-import { all, wholeLayer } from "../whole-layer.ts";
+import { v8Codec } from "../../src/checkpoint/v8-codec.ts";
+import { all, wholeLayer } from "../core/state/whole-layer.ts";
 import { fileOf, KEY_GROUPS, State, type StateOptions } from "./state-incarnation.ts";
 
 const KEYS = Array.from({ length: 40 }, (_, at) => `key ${at}`);

@@ -12,8 +12,8 @@ import {
 } from "../../src/core/state/changelog.ts";
 import { keyedLayer } from "../../src/core/state/keyed-layers.ts";
 import type { OperatorLayer, RowLog } from "../../src/core/state/layer.ts";
-import { v8Codec } from "../../src/v8-codec.ts";
-import { all } from "../whole-layer.ts";
+import { v8Codec } from "../../src/checkpoint/v8-codec.ts";
+import { all } from "../core/state/whole-layer.ts";
 import { KEY_GROUPS, State } from "./state-incarnation.ts";
 
 /** A changelog as the partition's next owner sees it, read three changes at a time. */

@@ -15,7 +15,7 @@ import {
   runPipeline,
   savepointDirectory,
 } from "../../src/index.ts";
-import { lmdbState } from "../../src/lmdb/index.ts";
+import { lmdbState } from "../../src/lmdb.ts";
 import { bounded } from "../backends.ts";
 
 const MAX_ROWS = 4;

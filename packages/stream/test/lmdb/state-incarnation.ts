@@ -5,9 +5,9 @@ import type { OperatorLayer, RowLog } from "../../src/core/state/layer.ts";
 import type { StateMigrations } from "../../src/core/state/migrations.ts";
 import type { Filling } from "../../src/core/state/row-store.ts";
 import type { OpenState } from "../../src/core/state/state-backend.ts";
-import { KeyTimers } from "../../src/core/time/key-timers.ts";
-import { lmdbState } from "../../src/lmdb/index.ts";
-import { v8Codec } from "../../src/v8-codec.ts";
+import { KeyTimers } from "../../src/core/state/key-timers.ts";
+import { lmdbState } from "../../src/lmdb.ts";
+import { v8Codec } from "../../src/checkpoint/v8-codec.ts";
 
 export const KEY_GROUPS = 16;
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { keyedLayer } from "../../src/core/state/keyed-layers.ts";
 import type { LayerPieces, OperatorLayer } from "../../src/core/state/layer.ts";
-import { v8Codec } from "../../src/v8-codec.ts";
-import { all } from "../whole-layer.ts";
+import { v8Codec } from "../../src/checkpoint/v8-codec.ts";
+import { all } from "../core/state/whole-layer.ts";
 import { KEY_GROUPS, State } from "./state-incarnation.ts";
 
 export type Call =

@@ -1,7 +1,7 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import * as fc from "fast-check";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { filesSource, textLines } from "../../src/connectors/files/index.ts";
+import { filesSource, textLines } from "../../src/files.ts";
 import {
   boundedDisorder,
   createPipeline,

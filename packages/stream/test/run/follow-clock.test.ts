@@ -3,7 +3,7 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { setImmediate } from "node:timers/promises";
 import { expect, it, vi } from "vitest";
 import { checkQuietStream } from "../../sim/quiet-run.ts";
-import { filesSource, jsonLines } from "../../src/connectors/files/index.ts";
+import { filesSource, jsonLines } from "../../src/files.ts";
 import {
   boundedDisorder,
   createPipeline,

@@ -2,7 +2,7 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { filesSource } from "../../src/connectors/files/index.ts";
+import { filesSource } from "../../src/files.ts";
 import {
   boundedDisorder,
   type BoundedDisorderOptions,

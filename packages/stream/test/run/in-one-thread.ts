@@ -4,7 +4,7 @@ import { PipelineRun } from "../../src/run/pipeline-run.ts";
 import { checkRunOptions } from "../../src/run/run-options.ts";
 import { SubtaskLoop } from "../../src/run/subtask-loop.ts";
 import { alignmentMemory, WatermarkAlignment } from "../../src/run/watermark-alignment.ts";
-import { runPipeline } from "../../src/run/run-pipeline.ts";
+import { runPipeline } from "../../src/api/run-pipeline.ts";
 
 /** Same as `runProgram`, but all subtasks share this thread, so that they can use a virtual clock. */
 export function runSubtasks(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { filesSource } from "../../src/connectors/files/index.ts";
+import { filesSource } from "../../src/files.ts";
 import {
   boundedDisorder,
   createPipeline,

@@ -20,11 +20,11 @@ import {
   StreamError,
   tumbling,
 } from "../../src/index.ts";
-import { jsonLines, linesSink, linesSource } from "../../src/connectors/lines/index.ts";
-import { webSink } from "../../src/connectors/streams/index.ts";
-import { describePlace } from "../../src/core/describe-place.ts";
-import { isPermanentFailure } from "../../src/run/permanent-failure.ts";
-import { receivedError, sentError } from "../../src/run/threads/thread-messages.ts";
+import { jsonLines, linesSink, linesSource } from "../../src/lines.ts";
+import { webSink } from "../../src/streams.ts";
+import { describePlace } from "../../src/base/describe-place.ts";
+import { isPermanentFailure } from "../../src/base/permanent-failure.ts";
+import { receivedError, sentError } from "../../src/threads/thread-messages.ts";
 import { Fed } from "./fed.ts";
 import { pump, pumpUntil } from "./pump.ts";
 

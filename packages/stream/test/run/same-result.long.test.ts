@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { integerBetween, pause, seededRandom } from "@quorate/runtime";
 import { describe, expect, it } from "vitest";
-import { filesSource, jsonLines } from "../../src/connectors/files/index.ts";
+import { filesSource, jsonLines } from "../../src/files.ts";
 import {
   boundedDisorder,
   createPipeline,

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { filesSource, jsonLines } from "../../src/connectors/files/index.ts";
+import { filesSource, jsonLines } from "../../src/files.ts";
 import {
   boundedDisorder,
   createPipeline,

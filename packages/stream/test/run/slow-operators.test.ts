@@ -1,6 +1,6 @@
 import { pause } from "@quorate/runtime";
 import { describe, expect, it } from "vitest";
-import { csvRows, filesSource } from "../../src/connectors/files/index.ts";
+import { csvRows, filesSource } from "../../src/files.ts";
 import {
   boundedDisorder,
   createPipeline,

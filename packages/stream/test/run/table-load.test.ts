@@ -3,7 +3,7 @@ import { type Clock, pause } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { combine } from "../../sim/downtime-run.ts";
-import { filesSource, jsonLines } from "../../src/connectors/files/index.ts";
+import { filesSource, jsonLines } from "../../src/files.ts";
 import {
   type Batch,
   boundedDisorder,

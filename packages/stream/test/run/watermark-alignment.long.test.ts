@@ -10,7 +10,7 @@ import {
 } from "../../src/index.ts";
 import { Subtask } from "../../src/run/subtask.ts";
 import { alignmentMemory, WatermarkAlignment } from "../../src/run/watermark-alignment.ts";
-import { v8Codec } from "../../src/v8-codec.ts";
+import { v8Codec } from "../../src/checkpoint/v8-codec.ts";
 import { FARTHEST_AHEAD, type FastAndSlowArgument } from "./programs/fast-and-slow.ts";
 
 const DRIFT_MS = 20;

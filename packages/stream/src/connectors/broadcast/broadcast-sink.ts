@@ -7,9 +7,9 @@ import {
   type Timer,
 } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import type { Sink, SinkWriter } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
-import { encodeAll, unlessStringOrBytes } from "../encoding.ts";
+import type { Sink, SinkWriter } from "../../graph/connector.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { encodeAll, unlessStringOrBytes } from "../shared/encoding.ts";
 import { type BroadcastCounts, Broadcaster } from "./broadcaster.ts";
 
 /** Options for `sseSink` and `webSocketSink`. */

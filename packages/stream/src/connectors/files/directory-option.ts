@@ -1,7 +1,7 @@
 import { urlSchemeOf } from "@quorate/records/internal";
 import { is, required, type Rule } from "@quorate/runtime/options/internal";
-import { StreamError } from "../../stream-error.ts";
-import { describeUrl } from "../failures.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { describeUrl } from "../shared/failures.ts";
 
 /** Rule for the `directory` option of the source and the sink. */
 export const DIRECTORY: Rule & { readonly required: true } = required(is.nonEmptyString);

@@ -1,5 +1,5 @@
 import { emitWarning } from "@quorate/runtime/internal";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 import { type FilePosition, Fingerprint, VACATED } from "./file-identity.ts";
 import { type FileListing, hasRotationSuffix, isNamedAsLog, logOf } from "./file-listing.ts";
 import { type Entry, type InputDisk, type InputFile, withFile } from "./input-disk.ts";

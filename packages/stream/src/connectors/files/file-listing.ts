@@ -1,9 +1,9 @@
 import { basename, dirname, isAbsolute, posix, relative, resolve, sep } from "node:path";
 import { isHiddenFileName } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
-import type { SourceContext } from "../../connector.ts";
+import type { SourceContext } from "../../graph/connector.ts";
 import { keyGroup } from "../../core/state/key-groups.ts";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 import type { FilePosition } from "./file-identity.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { Entry, InputDisk } from "./input-disk.ts";

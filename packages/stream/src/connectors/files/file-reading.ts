@@ -5,9 +5,9 @@ import {
   TextReading,
 } from "@quorate/records/internal";
 import { RecordsError } from "@quorate/records";
-import type { Batch } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
-import { InvalidRecords, onInvalidOf, sourceError, type TextInput } from "../decoding.ts";
+import type { Batch } from "../../graph/connector.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { InvalidRecords, onInvalidOf, sourceError, type TextInput } from "../shared/decoding.ts";
 import {
   type FilePosition,
   fileSource,

@@ -12,10 +12,10 @@ import {
   type OptionRules,
   required,
 } from "@quorate/runtime/options/internal";
-import type { Sink } from "../../connector.ts";
-import { EXAMPLE_FILE, type WritesFiles } from "../../file-loops.ts";
-import { StreamError, validate } from "../../stream-error.ts";
-import { strictString } from "../encoding.ts";
+import type { Sink } from "../../graph/connector.ts";
+import { EXAMPLE_FILE, type WritesFiles } from "../../graph/file-loops.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
+import { strictString } from "../shared/encoding.ts";
 import { checkLocalPath, DIRECTORY } from "./directory-option.ts";
 import { newRun } from "./output-names.ts";
 import { RolledFiles, type WrittenFile } from "./rolled-files.ts";

@@ -1,5 +1,5 @@
 import { type FileSystem, FileSystemError } from "@quorate/runtime";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 import { type OutputName, parseOutputName, sinkTag } from "./output-names.ts";
 
 /** A complete, durable file that still has its hidden name. Stored in checkpoints. */

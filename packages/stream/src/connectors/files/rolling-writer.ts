@@ -1,9 +1,9 @@
 import { BYTE_ORDER_MARK } from "@quorate/records";
 import type { Clock, File, FileSystem } from "@quorate/runtime";
 import type { Rule } from "@quorate/runtime/options/internal";
-import type { SinkWriter } from "../../connector.ts";
-import { validate } from "../../stream-error.ts";
-import { encodeAll, unlessStringOrBytes } from "../encoding.ts";
+import type { SinkWriter } from "../../graph/connector.ts";
+import { validate } from "../../base/stream-error.ts";
+import { encodeAll, unlessStringOrBytes } from "../shared/encoding.ts";
 import type { FilesSinkOptions } from "./files-sink.ts";
 import { runOfCheckpoint } from "./output-names.ts";
 import type { RolledFiles, WrittenFile } from "./rolled-files.ts";

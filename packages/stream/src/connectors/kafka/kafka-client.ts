@@ -7,7 +7,7 @@ import {
 import { findCoordinatorV4 } from "@platformatic/kafka/apis";
 import { Backoff, type Clock, pause, systemClock } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 import { isRetriable, isTimeout, kafkaError } from "./kafka-errors.ts";
 import { type BrokerAddress, clientOptions, type KafkaOptions } from "./kafka-options.ts";
 

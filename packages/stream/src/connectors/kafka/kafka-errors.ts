@@ -1,6 +1,6 @@
 import { TimeoutError } from "@platformatic/kafka";
-import { StreamError } from "../../stream-error.ts";
-import { reasonOf } from "../failures.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { reasonOf } from "../shared/failures.ts";
 
 /** An error of the client library. It may aggregate others. */
 interface ClientError extends Error {

@@ -1,8 +1,8 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { isPromiseLike } from "../../async/is-promise-like.ts";
-import type { Batch, SourceContext } from "../../connector.ts";
-import type { RecordLocation } from "../../core/record-location.ts";
-import { decodeAll, InvalidRecords } from "../decoding.ts";
+import { isPromiseLike } from "../../base/is-promise-like.ts";
+import type { Batch, SourceContext } from "../../graph/connector.ts";
+import type { RecordLocation } from "../../core/channels/record-location.ts";
+import { decodeAll, InvalidRecords } from "../shared/decoding.ts";
 import { BacklogReports, backlogs } from "./backlog-reports.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import { type KafkaRecord, recordsOf } from "./kafka-record.ts";

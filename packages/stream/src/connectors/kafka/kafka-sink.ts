@@ -1,14 +1,14 @@
 import type { CompressionAlgorithmValue } from "@platformatic/kafka";
 import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
-import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
-import { StreamError, validate } from "../../stream-error.ts";
+import type { Sink, SinkContext, SinkWriter } from "../../graph/connector.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import { type BrokerAddress, CONNECTION_RULES, type KafkaOptions } from "./kafka-options.ts";
 import { Outgoing, type KafkaMessage } from "./outgoing.ts";
 import { type PreparedTransaction, recoverTransactions } from "./recovery.ts";
 import { PlainWriter, TransactionalWriter } from "./writers.ts";
-import { clockOf } from "../dependencies.ts";
+import { clockOf } from "../shared/dependencies.ts";
 
 /** Options for `kafkaSink`. */
 export interface KafkaSinkOptions<

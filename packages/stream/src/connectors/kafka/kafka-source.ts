@@ -1,8 +1,8 @@
 import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
-import type { Source, SourceContext, SourceReader } from "../../connector.ts";
-import { StreamError, validate } from "../../stream-error.ts";
-import type { OnInvalid } from "../decoding.ts";
+import type { Source, SourceContext, SourceReader } from "../../graph/connector.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
+import type { OnInvalid } from "../shared/decoding.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import {
   type BrokerAddress,
@@ -13,7 +13,7 @@ import {
 import { KafkaReader } from "./kafka-reader.ts";
 import type { KafkaRecord } from "./kafka-record.ts";
 import { OwnPartitions, type TaskShare } from "./own-partitions.ts";
-import { clockOf } from "../dependencies.ts";
+import { clockOf } from "../shared/dependencies.ts";
 
 /** Options for `kafkaSource`. */
 export interface KafkaSourceOptions<

@@ -1,5 +1,5 @@
 import { describeValue } from "@quorate/runtime/options/internal";
-import { encodeAll } from "../encoding.ts";
+import { encodeAll } from "../shared/encoding.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import { partitionOf } from "./partitioner.ts";
 import type { OutgoingRecord } from "./produce-api.ts";

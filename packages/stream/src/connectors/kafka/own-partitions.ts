@@ -1,4 +1,4 @@
-import type { SourceContext } from "../../connector.ts";
+import type { SourceContext } from "../../graph/connector.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import type { BrokerAddress } from "./kafka-options.ts";
 import type { KafkaSourceOptions } from "./kafka-source.ts";

@@ -5,7 +5,7 @@ import {
   type produceV9,
   txnOffsetCommitV3,
 } from "@platformatic/kafka/apis";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import { offsetsByTopic, type TopicPartition } from "./offsets.ts";
 import { bytesOf, type OutgoingRecord, type PartitionBatch, produceApi } from "./produce-api.ts";

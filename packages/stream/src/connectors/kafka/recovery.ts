@@ -1,5 +1,5 @@
 import { emitWarning } from "@quorate/runtime/internal";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import {
   commitLastingOffset,

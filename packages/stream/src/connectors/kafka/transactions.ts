@@ -1,5 +1,5 @@
 import { endTxnV3, initProducerIdV3, listTransactionsV0 } from "@platformatic/kafka/apis";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 
 /** Identifies an open transaction, so that any process can end it. Stored in checkpoints. */

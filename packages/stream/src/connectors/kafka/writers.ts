@@ -1,4 +1,4 @@
-import type { SinkWriter } from "../../connector.ts";
+import type { SinkWriter } from "../../graph/connector.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import type { SinkOptions } from "./kafka-sink.ts";
 import type { Outgoing } from "./outgoing.ts";

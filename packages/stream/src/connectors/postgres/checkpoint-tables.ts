@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { Pool } from "pg";
 import type { ByteRanges } from "../../checkpoint/layer-file.ts";
 import type { LayerReference } from "../../checkpoint/manifest-file.ts";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 import { DURABLE_COMMIT, query } from "./transactions.ts";
 
 /** The files of one checkpoint. They have the same formats as in a checkpoint directory. */

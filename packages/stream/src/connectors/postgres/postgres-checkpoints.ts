@@ -19,11 +19,11 @@ import { MAX_LAYERS, mergeFrom } from "../../checkpoint/merge-rule.ts";
 import { readIfWhole } from "../../checkpoint/read-layers.ts";
 import { CODEC } from "../../checkpoint/storage-rules.ts";
 import type { StateCodec, StoredLayer } from "../../core/state/layer.ts";
-import { StreamError, validate } from "../../stream-error.ts";
-import { v8Codec } from "../../v8-codec.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
+import { v8Codec } from "../../checkpoint/v8-codec.ts";
 import { type CheckpointFiles, CheckpointTables } from "./checkpoint-tables.ts";
 import { POOL, TABLE_NAME } from "./option-rules.ts";
-import { clockOf } from "../dependencies.ts";
+import { clockOf } from "../shared/dependencies.ts";
 
 /** Options for `postgresCheckpoints`. */
 export interface PostgresCheckpointsOptions {

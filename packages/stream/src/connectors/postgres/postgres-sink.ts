@@ -1,8 +1,8 @@
 import { type Random, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Pool, PoolClient } from "pg";
-import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
-import { StreamError, validate } from "../../stream-error.ts";
+import type { Sink, SinkContext, SinkWriter } from "../../graph/connector.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
 import { atLeastOnce } from "../streams/sinks.ts";
 import { POOL, TABLE_NAME } from "./option-rules.ts";
 import { type PreparedRows, Progress } from "./progress.ts";

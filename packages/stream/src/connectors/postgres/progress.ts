@@ -1,6 +1,6 @@
 import type { ClientBase } from "pg";
-import { StreamError } from "../../stream-error.ts";
-import { v8Codec } from "../../v8-codec.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { v8Codec } from "../../checkpoint/v8-codec.ts";
 import { DURABLE_COMMIT, type Write, writeNamed } from "./transactions.ts";
 
 /** The records to write when a checkpoint is committed. Stored in that checkpoint. */

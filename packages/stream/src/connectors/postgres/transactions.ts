@@ -1,6 +1,6 @@
 import type { ClientBase, Pool, PoolClient, QueryResult } from "pg";
-import { StreamError } from "../../stream-error.ts";
-import { describeRecord, reasonOf } from "../failures.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { describeRecord, reasonOf } from "../shared/failures.ts";
 
 /** Writes records in the client's open transaction. */
 export type Write<T> = (client: ClientBase, records: readonly T[]) => Promise<unknown>;

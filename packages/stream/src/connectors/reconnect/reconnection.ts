@@ -1,8 +1,8 @@
 import { Backoff, type Clock, pause, systemRandom } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
-import { StreamError } from "../../stream-error.ts";
-import { reasonOf } from "../failures.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { reasonOf } from "../shared/failures.ts";
 
 /** Options for a source that reconnects. */
 export interface ReconnectOptions {

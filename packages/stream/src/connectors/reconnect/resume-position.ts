@@ -1,7 +1,7 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import type { SourceContext } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
-import { foreignPosition } from "../failures.ts";
+import type { SourceContext } from "../../graph/connector.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { foreignPosition } from "../shared/failures.ts";
 
 /** The position of a source whose server can resume after a given record. Stored in checkpoints. */
 export interface ResumePosition<P = unknown> {

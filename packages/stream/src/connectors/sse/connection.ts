@@ -8,9 +8,9 @@ import {
 import { get as getSecure } from "node:https";
 import type { Clock } from "@quorate/runtime";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
-import { StreamError } from "../../stream-error.ts";
-import type { OnInvalid } from "../decoding.ts";
-import { describeUrl, reasonOf } from "../failures.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import type { OnInvalid } from "../shared/decoding.ts";
+import { describeUrl, reasonOf } from "../shared/failures.ts";
 import { available } from "../reconnect/available.ts";
 
 export interface ConnectionOptions {

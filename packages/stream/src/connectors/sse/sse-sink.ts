@@ -5,8 +5,8 @@ import {
   is,
   type OptionRules,
 } from "@quorate/runtime/options/internal";
-import { andThen } from "../../async/and-then.ts";
-import { validate } from "../../stream-error.ts";
+import { andThen } from "../../base/and-then.ts";
+import { validate } from "../../base/stream-error.ts";
 import {
   BROADCAST_RULES,
   type BroadcastDependencies,
@@ -14,7 +14,7 @@ import {
   broadcastSink,
   type BroadcastSink,
 } from "../broadcast/broadcast-sink.ts";
-import { strictString } from "../encoding.ts";
+import { strictString } from "../shared/encoding.ts";
 
 type EncodedEvent = string | { readonly event: string; readonly data: string };
 

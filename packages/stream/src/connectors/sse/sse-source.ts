@@ -1,11 +1,11 @@
 import type { Agent, OutgoingHttpHeaders } from "node:http";
 import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
-import type { Batch, Source, SourceContext } from "../../connector.ts";
-import type { RecordLocation } from "../../core/record-location.ts";
-import { StreamError, validate } from "../../stream-error.ts";
-import { decodeAll, InvalidRecords, type OnInvalid } from "../decoding.ts";
-import { describeUrl } from "../failures.ts";
+import type { Batch, Source, SourceContext } from "../../graph/connector.ts";
+import type { RecordLocation } from "../../core/channels/record-location.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
+import { decodeAll, InvalidRecords, type OnInvalid } from "../shared/decoding.ts";
+import { describeUrl } from "../shared/failures.ts";
 import {
   POSITIVE_INT32,
   RECONNECT_RULES,
@@ -20,7 +20,7 @@ import {
   startPosition,
 } from "../reconnect/resume-position.ts";
 import { connect, type ConnectionOptions, eventsOf, type Received } from "./connection.ts";
-import { clockOf } from "../dependencies.ts";
+import { clockOf } from "../shared/dependencies.ts";
 
 /** An event as the server sent it. */
 export interface SseEvent {

@@ -1,4 +1,4 @@
-import { brokenStream } from "../../run/permanent-failure.ts";
+import { brokenStream } from "../../base/permanent-failure.ts";
 
 /**
  * A bounded queue that reads ahead from a stream. When it is full, it stops reading, so the

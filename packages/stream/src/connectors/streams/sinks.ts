@@ -1,9 +1,9 @@
 import type { Writable } from "node:stream";
 import { describeValue, is, messageOf } from "@quorate/runtime/options/internal";
-import type { Sink, SinkWriter } from "../../connector.ts";
-import { brokenStream } from "../../run/permanent-failure.ts";
-import { StreamError, validate } from "../../stream-error.ts";
-import { encodeAll, strictString, unlessStringOrBytes } from "../encoding.ts";
+import type { Sink, SinkWriter } from "../../graph/connector.ts";
+import { brokenStream } from "../../base/permanent-failure.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
+import { encodeAll, strictString, unlessStringOrBytes } from "../shared/encoding.ts";
 
 /**
  * Writes each record to a Node.js stream, respecting backpressure. Delivery is at least once: a

@@ -1,7 +1,7 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import type { Batch, Source, SourceContext } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
-import { foreignPosition } from "../failures.ts";
+import type { Batch, Source, SourceContext } from "../../graph/connector.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { foreignPosition } from "../shared/failures.ts";
 import { ChunkQueue } from "./chunk-queue.ts";
 import type { Chunks } from "./closable.ts";
 

@@ -1,6 +1,6 @@
 import { CLOCK_AND_RANDOM, is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { WebSocket } from "ws";
-import { validate } from "../../stream-error.ts";
+import { validate } from "../../base/stream-error.ts";
 import {
   BROADCAST_RULES,
   type BroadcastDependencies,
@@ -9,7 +9,7 @@ import {
   type BroadcastSink,
 } from "../broadcast/broadcast-sink.ts";
 import type { Frame } from "../broadcast/replay-ring.ts";
-import { strictString } from "../encoding.ts";
+import { strictString } from "../shared/encoding.ts";
 
 /** Options for `webSocketSink`. */
 export interface WebSocketSinkOptions<T, Encoded = string | Uint8Array> extends BroadcastOptions {

@@ -2,12 +2,12 @@ import type { Duplex } from "node:stream";
 import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import { type ClientOptions, createWebSocketStream, WebSocket } from "ws";
-import { isPromiseLike } from "../../async/is-promise-like.ts";
-import type { Batch, Source, SourceContext } from "../../connector.ts";
-import type { RecordLocation } from "../../core/record-location.ts";
-import { StreamError, validate } from "../../stream-error.ts";
-import { decodeAll, InvalidRecords, type OnInvalid } from "../decoding.ts";
-import { describeRecord, describeUrl, reasonOf } from "../failures.ts";
+import { isPromiseLike } from "../../base/is-promise-like.ts";
+import type { Batch, Source, SourceContext } from "../../graph/connector.ts";
+import type { RecordLocation } from "../../core/channels/record-location.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
+import { decodeAll, InvalidRecords, type OnInvalid } from "../shared/decoding.ts";
+import { describeRecord, describeUrl, reasonOf } from "../shared/failures.ts";
 import { available } from "../reconnect/available.ts";
 import {
   POSITIVE_INT32,
@@ -23,7 +23,7 @@ import {
   startPosition,
 } from "../reconnect/resume-position.ts";
 import { keepAlive } from "./keep-alive.ts";
-import { clockOf } from "../dependencies.ts";
+import { clockOf } from "../shared/dependencies.ts";
 
 /** A text message as a string, or a binary message as a `Buffer`. */
 export type WebSocketMessage = string | Buffer;

@@ -1,4 +1,4 @@
-import type { Channel } from "../channel.ts";
+import type { Channel } from "../channels/channel.ts";
 import type { StateCodec } from "../state/layer.ts";
 
 /** Records and control events, in order, that one subtask sends to another over one edge. */

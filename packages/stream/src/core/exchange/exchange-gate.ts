@@ -1,7 +1,7 @@
-import type { Channel } from "../channel.ts";
-import type { Flow } from "../flow.ts";
-import { Inputs, type InputsState, type Port } from "../inputs.ts";
-import type { OperatorContext } from "../operator-context.ts";
+import type { Channel } from "../channels/channel.ts";
+import type { Flow } from "../channels/flow.ts";
+import { Inputs, type InputsState, type Port } from "../operators/inputs.ts";
+import type { OperatorContext } from "../operators/operator-context.ts";
 import { keyGroup, subtaskOfGroup } from "../state/key-groups.ts";
 import { encodeState, NO_GROUPS } from "../state/layer.ts";
 import { BatchCursor, type ExchangeBatch } from "./exchange-batch.ts";

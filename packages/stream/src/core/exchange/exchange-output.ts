@@ -1,5 +1,5 @@
-import type { Channel } from "../channel.ts";
-import type { Backpressure } from "../flow.ts";
+import type { Channel } from "../channels/channel.ts";
+import type { Backpressure } from "../channels/flow.ts";
 import { isKey, type Key, keyGroup, subtaskOfGroup } from "../state/key-groups.ts";
 import type { StateCodec } from "../state/layer.ts";
 import { BatchBuilder, type ExchangeBatch, usesCredit } from "./exchange-batch.ts";

@@ -1,5 +1,5 @@
-import type { Channel } from "../channel.ts";
-import type { Flow } from "../flow.ts";
+import type { Channel } from "../channels/channel.ts";
+import type { Flow } from "../channels/flow.ts";
 
 /** A record or watermark that a checkpoint stores because its barrier overtook it. */
 export type StoredEvent =

@@ -1,9 +1,9 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
-import { checkFunction } from "../../check-function.ts";
-import { validate } from "../../stream-error.ts";
-import { checkingFirstResult } from "../../check-results.ts";
-import type { CoProcessFactory, CoProcessFunction } from "../co-process.ts";
-import type { JoinContext } from "../function-operator.ts";
+import { checkFunction } from "../../base/check-function.ts";
+import { validate } from "../../base/stream-error.ts";
+import { checkingFirstResult } from "../../base/check-results.ts";
+import type { CoProcessFactory, CoProcessFunction } from "../operators/co-process.ts";
+import type { JoinContext } from "../operators/function-operator.ts";
 import type { Key } from "../state/key-groups.ts";
 import type { BufferState, OperatorStates, ValueState } from "../state/states.ts";
 import { PairEmitter } from "./pair-emitter.ts";

@@ -1,4 +1,4 @@
-import type { ProcessContext } from "../function-operator.ts";
+import type { ProcessContext } from "../operators/function-operator.ts";
 import type { Key } from "../state/key-groups.ts";
 
 /**

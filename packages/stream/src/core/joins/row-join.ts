@@ -1,8 +1,8 @@
 import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options/internal";
-import { validate } from "../../stream-error.ts";
-import type { CoProcessFactory } from "../co-process.ts";
-import { deepCopy } from "../deep-copy.ts";
-import type { ProcessFactory } from "../process.ts";
+import { validate } from "../../base/stream-error.ts";
+import type { CoProcessFactory } from "../operators/co-process.ts";
+import { deepCopy } from "../operators/deep-copy.ts";
+import type { ProcessFactory } from "../operators/process.ts";
 import type { Key } from "../state/key-groups.ts";
 import type { OperatorStates } from "../state/states.ts";
 import type { TableState } from "../state/table-state.ts";

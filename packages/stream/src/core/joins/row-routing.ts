@@ -1,7 +1,7 @@
-import { checkKey } from "../../check-values.ts";
-import type { Channel } from "../channel.ts";
-import { FunctionOperator, type TimerFunction } from "../function-operator.ts";
-import type { OperatorContext } from "../operator-context.ts";
+import { checkKey } from "../../base/check-values.ts";
+import type { Channel } from "../channels/channel.ts";
+import { FunctionOperator, type TimerFunction } from "../operators/function-operator.ts";
+import type { OperatorContext } from "../operators/operator-context.ts";
 import { type Key, keyGroup, subtaskOfGroup } from "../state/key-groups.ts";
 import type { ValueState } from "../state/states.ts";
 import type { RowUpdate, TableRows } from "./row-join.ts";

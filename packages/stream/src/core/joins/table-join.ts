@@ -1,10 +1,10 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
-import { checkFunction } from "../../check-function.ts";
-import { TIME_DOMAIN } from "../../check-values.ts";
-import { validate } from "../../stream-error.ts";
-import { checkingFirstResult } from "../../check-results.ts";
-import type { CoProcessFactory } from "../co-process.ts";
-import type { ProcessContext } from "../function-operator.ts";
+import { checkFunction } from "../../base/check-function.ts";
+import { TIME_DOMAIN } from "../../base/check-values.ts";
+import { validate } from "../../base/stream-error.ts";
+import { checkingFirstResult } from "../../base/check-results.ts";
+import type { CoProcessFactory } from "../operators/co-process.ts";
+import type { ProcessContext } from "../operators/function-operator.ts";
 import type { Key } from "../state/key-groups.ts";
 import type { BufferState, OperatorStates } from "../state/states.ts";
 import type { TimeToLive } from "../state/time-to-live.ts";

@@ -1,6 +1,6 @@
-import { StreamError } from "../../stream-error.ts";
-import type { TimeDomain } from "../time/key-timer.ts";
-import { addTimer, type EncodedTimer, type KeyTimers } from "../time/key-timers.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import type { TimeDomain } from "./key-timer.ts";
+import { addTimer, type EncodedTimer, type KeyTimers } from "./key-timers.ts";
 import { loggedRows } from "./changelog.ts";
 import { rowsOfGroup } from "./group-chunks.ts";
 import type { Key } from "./key-groups.ts";

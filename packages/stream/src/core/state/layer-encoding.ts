@@ -1,4 +1,4 @@
-import { type EncodedTimer, encodedTimer } from "../time/key-timers.ts";
+import { type EncodedTimer, encodedTimer } from "./key-timers.ts";
 import type { FrozenRows, RowUser } from "./frozen-rows.ts";
 import { encodeChunk, joinChunks } from "./group-chunks.ts";
 import { type Key, keyGroup } from "./key-groups.ts";

@@ -1,5 +1,5 @@
 import { messageOf } from "@quorate/runtime/options/internal";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 
 /**
  * Serializes state for checkpoints. Neither method's result may share memory with its argument,

@@ -1,5 +1,5 @@
 import { isMap, isSet } from "node:util/types";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 
 /** Converts the values that an older version of the program stored in a state. */
 export interface StateMigration {

@@ -1,4 +1,4 @@
-import type { KeyTimers } from "../time/key-timers.ts";
+import type { KeyTimers } from "./key-timers.ts";
 import type { KeyedRows } from "./keyed-rows.ts";
 import type { StoredBytes, StoredOperatorLayer } from "./layer.ts";
 import type { Row } from "./row.ts";

@@ -1,4 +1,4 @@
-import type { KeyTimer } from "../time/key-timer.ts";
+import type { KeyTimer } from "./key-timer.ts";
 import type { RowParts } from "./row-parts.ts";
 
 /** Shared by all rows without timers, which are the majority. */

@@ -1,5 +1,5 @@
 import { isMap } from "node:util/types";
-import { type EncodedTimer, encodedTimer } from "../time/key-timers.ts";
+import { type EncodedTimer, encodedTimer } from "./key-timers.ts";
 import { Fingerprint } from "./fingerprint.ts";
 import type { Key } from "./key-groups.ts";
 import type { CollectionSlot, KeyedRows } from "./keyed-rows.ts";

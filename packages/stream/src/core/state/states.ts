@@ -1,9 +1,9 @@
 import { is } from "@quorate/runtime/options/internal";
 import { isMap } from "node:util/types";
-import { formatValue } from "../../check-values.ts";
-import { StreamError, validate } from "../../stream-error.ts";
-import type { Aggregate } from "../aggregate.ts";
-import type { TimeDomain } from "../time/key-timer.ts";
+import { formatValue } from "../../base/check-values.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
+import type { Aggregate } from "./aggregate.ts";
+import type { TimeDomain } from "./key-timer.ts";
 import { type Cell, SlotCell } from "./cell.ts";
 import type { Key } from "./key-groups.ts";
 import type { KeyedRows } from "./keyed-rows.ts";

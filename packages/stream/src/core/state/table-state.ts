@@ -1,5 +1,5 @@
 import { isMap } from "node:util/types";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError } from "../../base/stream-error.ts";
 import { Fingerprint } from "./fingerprint.ts";
 import { inGroupOf, type Key } from "./key-groups.ts";
 import type { KeyedRows } from "./keyed-rows.ts";

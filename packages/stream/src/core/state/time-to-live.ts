@@ -1,8 +1,8 @@
 import { is, required } from "@quorate/runtime/options/internal";
-import { TIME_DOMAIN } from "../../check-values.ts";
-import { validate } from "../../stream-error.ts";
-import type { TimeDomain } from "../time/key-timer.ts";
-import type { KeyTimers } from "../time/key-timers.ts";
+import { TIME_DOMAIN } from "../../base/check-values.ts";
+import { validate } from "../../base/stream-error.ts";
+import type { TimeDomain } from "./key-timer.ts";
+import type { KeyTimers } from "./key-timers.ts";
 import type { Cell } from "./cell.ts";
 import type { KeyedRows } from "./keyed-rows.ts";
 

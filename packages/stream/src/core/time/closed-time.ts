@@ -1,5 +1,5 @@
-import { StreamError } from "../../stream-error.ts";
-import { describeTime } from "../../warnings.ts";
+import { StreamError } from "../../base/stream-error.ts";
+import { describeTime } from "../../base/warnings.ts";
 
 /**
  * The event time for which an operator has emitted its final results, because the input had ended.

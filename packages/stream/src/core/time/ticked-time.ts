@@ -1,4 +1,4 @@
-import type { ProcessingTime } from "../operator-context.ts";
+import type { ProcessingTime } from "../operators/operator-context.ts";
 
 /** Processing time that advances only when `tick` is called, and never goes backward. */
 export class TickedTime implements ProcessingTime {

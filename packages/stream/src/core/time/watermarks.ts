@@ -1,7 +1,7 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { checkFunction } from "../../check-function.ts";
-import { POSITIVE_OR_INFINITY } from "../../check-values.ts";
-import { StreamError, validate } from "../../stream-error.ts";
+import { checkFunction } from "../../base/check-function.ts";
+import { POSITIVE_OR_INFINITY } from "../../base/check-values.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
 
 /**
  * Extracts event time from records and derives watermarks. Without `followClock`, it depends only

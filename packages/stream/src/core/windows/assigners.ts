@@ -1,7 +1,7 @@
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
-import { TIME_DOMAIN } from "../../check-values.ts";
-import { StreamError, validate } from "../../stream-error.ts";
-import type { TimeDomain } from "../time/key-timer.ts";
+import { TIME_DOMAIN } from "../../base/check-values.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
+import type { TimeDomain } from "../state/key-timer.ts";
 import type { Window } from "./window.ts";
 
 /** Decides which windows a record belongs to. */

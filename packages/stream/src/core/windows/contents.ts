@@ -1,5 +1,5 @@
-import { type Aggregate, applyReduce } from "../aggregate.ts";
-import { deepCopy } from "../deep-copy.ts";
+import { type Aggregate, applyReduce } from "../state/aggregate.ts";
+import { deepCopy } from "../operators/deep-copy.ts";
 import type { WindowElement } from "./evictors.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { POSITIVE_OR_INFINITY } from "../../check-values.ts";
-import { validate } from "../../stream-error.ts";
+import { POSITIVE_OR_INFINITY } from "../../base/check-values.ts";
+import { validate } from "../../base/stream-error.ts";
 import type { Window } from "./window.ts";
 
 /** A record in a window, with its event time. */

@@ -1,5 +1,5 @@
-import { checkTime } from "../../check-values.ts";
-import type { Namespace, TimeDomain } from "../time/key-timer.ts";
+import { checkTime } from "../../base/check-values.ts";
+import type { Namespace, TimeDomain } from "../state/key-timer.ts";
 import { namespaceOf, type Pane } from "./panes.ts";
 import type { TriggerContext } from "./triggers.ts";
 

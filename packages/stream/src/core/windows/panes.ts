@@ -1,6 +1,6 @@
-import { checkTime } from "../../check-values.ts";
+import { checkTime } from "../../base/check-values.ts";
 import type { KeyedRows } from "../state/keyed-rows.ts";
-import type { Namespace } from "../time/key-timer.ts";
+import type { Namespace } from "../state/key-timer.ts";
 import { SortedWindows } from "./sorted-windows.ts";
 import { overlaps, type Window } from "./window.ts";
 

@@ -1,7 +1,7 @@
 import { is } from "@quorate/runtime/options/internal";
-import { TIME_DOMAIN } from "../../check-values.ts";
-import { validate } from "../../stream-error.ts";
-import type { TimeDomain } from "../time/key-timer.ts";
+import { TIME_DOMAIN } from "../../base/check-values.ts";
+import { validate } from "../../base/stream-error.ts";
+import type { TimeDomain } from "../state/key-timer.ts";
 import { lastMs, type Window } from "./window.ts";
 
 /** A trigger's decision. `fire` emits the window's result, and `purge` discards its contents. */

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { filesSource } from "../../../src/connectors/files/index.ts";
+import { filesSource } from "../../../src/files.ts";
 import { createPipeline, memoryCheckpoints, MemorySink, type Source } from "../../../src/index.ts";
 import { runSubtasks } from "../../run/in-one-thread.ts";
 import { append, diskWith, Follower, lines } from "./reading.ts";

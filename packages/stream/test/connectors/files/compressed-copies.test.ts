@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { filesSource } from "../../../src/connectors/files/index.ts";
+import { filesSource } from "../../../src/files.ts";
 import { append, batchesOf, diskWith, lines, positionsOf, recordsOf } from "./reading.ts";
 
 it.each([0, 1, 2])(

@@ -12,7 +12,7 @@ import {
   runPipeline,
   tumbling,
 } from "../../../src/index.ts";
-import { filesSource } from "../../../src/connectors/files/index.ts";
+import { filesSource } from "../../../src/files.ts";
 
 interface Row {
   readonly atMs: number;

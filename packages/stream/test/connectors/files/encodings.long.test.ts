@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
 import { readRecords, type RecordFormat } from "@quorate/records";
 import { describe, expect, it } from "vitest";
-import { csvRows, filesSource, textLines } from "../../../src/connectors/files/index.ts";
-import { linesSource } from "../../../src/connectors/lines/index.ts";
+import { csvRows, filesSource, textLines } from "../../../src/files.ts";
+import { linesSource } from "../../../src/lines.ts";
 import { append, batchesOf, diskWith, Follower, positionsOf, recordsOf } from "./reading.ts";
 
 interface Encoding {

@@ -4,11 +4,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { MemoryFileSystem } from "@quorate/runtime/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import {
-  filesSink,
-  filesSource,
-  type FilesSourceOptions,
-} from "../../../src/connectors/files/index.ts";
+import { filesSink, filesSource, type FilesSourceOptions } from "../../../src/files.ts";
 import { createPipeline, runPipeline } from "../../../src/index.ts";
 import { append, batchesOf, diskWith, Follower, lines, positionsOf, recordsOf } from "./reading.ts";
 

@@ -1,11 +1,7 @@
 import { FileSystemError, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import {
-  csvRecord,
-  filesSink,
-  type FilesSinkOptions,
-} from "../../../src/connectors/files/index.ts";
+import { csvRecord, filesSink, type FilesSinkOptions } from "../../../src/files.ts";
 import {
   createPipeline,
   fileCheckpoints,

@@ -6,13 +6,7 @@ import { FileSystemError } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import {
-  csvRows,
-  filesSink,
-  filesSource,
-  jsonLines,
-  textLines,
-} from "../../../src/connectors/files/index.ts";
+import { csvRows, filesSink, filesSource, jsonLines, textLines } from "../../../src/files.ts";
 import {
   type Batch,
   createPipeline,

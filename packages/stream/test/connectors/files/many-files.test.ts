@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { pause } from "@quorate/runtime";
 import { type MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { filesSource } from "../../../src/connectors/files/index.ts";
+import { filesSource } from "../../../src/files.ts";
 import {
   type Batch,
   boundedDisorder,

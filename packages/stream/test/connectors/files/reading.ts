@@ -2,11 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import type { Clock } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { onTestFinished } from "vitest";
-import {
-  filesSource,
-  type FilesSourceOptions,
-  textLines,
-} from "../../../src/connectors/files/index.ts";
+import { filesSource, type FilesSourceOptions, textLines } from "../../../src/files.ts";
 import type { Batch, Source } from "../../../src/index.ts";
 
 type Positions = ReadonlyMap<string, unknown>;

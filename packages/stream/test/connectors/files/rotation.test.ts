@@ -4,12 +4,7 @@ import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { integerBetween, pick, seededRandom } from "@quorate/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
-import {
-  csvRows,
-  filesSource,
-  type FilesSourceOptions,
-  textLines,
-} from "../../../src/connectors/files/index.ts";
+import { csvRows, filesSource, type FilesSourceOptions, textLines } from "../../../src/files.ts";
 import { createPipeline, memoryCheckpoints, MemorySink, runPipeline } from "../../../src/index.ts";
 import { runSubtasks } from "../../run/in-one-thread.ts";
 import { append, diskWith, Follower, lines, recordsOf } from "./reading.ts";

@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { filesSource, type FilesSourceOptions } from "../../../src/connectors/files/index.ts";
+import { filesSource, type FilesSourceOptions } from "../../../src/files.ts";
 import {
   boundedDisorder,
   createPipeline,

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { kafkaSink } from "../../../src/connectors/kafka/index.ts";
+import { kafkaSink } from "../../../src/kafka.ts";
 import { batchesIn, recordsOf } from "../../../src/connectors/kafka/kafka-record.ts";
 import { noKafka } from "@quorate/servers";
 import { Broker } from "./broker.ts";

@@ -1,6 +1,6 @@
 import { freePort } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { type KafkaRecord, kafkaSink, kafkaSource } from "../../../src/connectors/kafka/index.ts";
+import { type KafkaRecord, kafkaSink, kafkaSource } from "../../../src/kafka.ts";
 import type { PreparedTransaction } from "../../../src/connectors/kafka/recovery.ts";
 import { createPipeline, runForTest, type Sink, type SinkWriter } from "../../../src/index.ts";
 import { Broker, BROKERS } from "./broker.ts";

@@ -1,6 +1,6 @@
 import { listTransactionsV0 } from "@platformatic/kafka/apis";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { kafkaSink, type KafkaSinkOptions } from "../../../src/connectors/kafka/index.ts";
+import { kafkaSink, type KafkaSinkOptions } from "../../../src/kafka.ts";
 import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
 import { commitOffsets, committedOffset } from "../../../src/connectors/kafka/offsets.ts";
 import type { PreparedTransaction } from "../../../src/connectors/kafka/recovery.ts";

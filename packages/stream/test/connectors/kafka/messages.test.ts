@@ -4,7 +4,7 @@ import { serveKafka } from "@quorate/message-queue/kafka";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { freePort } from "@quorate/servers";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { kafkaSink, kafkaSource, runOnKafka } from "../../../src/connectors/kafka/index.ts";
+import { kafkaSink, kafkaSource, runOnKafka } from "../../../src/kafka.ts";
 import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
 import { createPipeline, fromArray, MemorySink } from "../../../src/index.ts";
 import { FakeBroker } from "./fake-broker.ts";

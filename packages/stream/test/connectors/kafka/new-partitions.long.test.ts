@@ -1,9 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import {
-  type KafkaRecord,
-  kafkaSource,
-  type KafkaSourceOptions,
-} from "../../../src/connectors/kafka/index.ts";
+import { type KafkaRecord, kafkaSource, type KafkaSourceOptions } from "../../../src/kafka.ts";
 import {
   type Batch,
   boundedDisorder,

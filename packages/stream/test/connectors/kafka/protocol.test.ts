@@ -2,7 +2,7 @@ import { TimeoutError } from "@platformatic/kafka";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it, vi } from "vitest";
 import type { Batch } from "../../../src/index.ts";
-import { type KafkaRecord, kafkaSink, kafkaSource } from "../../../src/connectors/kafka/index.ts";
+import { type KafkaRecord, kafkaSink, kafkaSource } from "../../../src/kafka.ts";
 import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
 import { LATEST, offsetAt } from "../../../src/connectors/kafka/offsets.ts";
 import { endTransaction } from "../../../src/connectors/kafka/transactions.ts";

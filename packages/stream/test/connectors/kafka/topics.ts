@@ -1,5 +1,5 @@
 import type { Batch, Sink, Source } from "../../../src/index.ts";
-import { type KafkaRecord, kafkaSink, kafkaSource } from "../../../src/connectors/kafka/index.ts";
+import { type KafkaRecord, kafkaSink, kafkaSource } from "../../../src/kafka.ts";
 
 const context = { id: "source", subtask: 0, subtasks: 1 };
 

@@ -1,14 +1,14 @@
 import * as fc from "fast-check";
 import pg from "pg";
 import { describe, expect, expectTypeOf, it } from "vitest";
-import type { Source } from "../../../src/connector.ts";
+import type { Source } from "../../../src/graph/connector.ts";
 import { ChangeLog } from "../../../src/connectors/postgres/changes/change-log.ts";
 import type { Message } from "../../../src/connectors/postgres/changes/pgoutput.ts";
 import {
   type ChangesPosition,
   parseLsn,
 } from "../../../src/connectors/postgres/changes/position.ts";
-import { type PostgresChange, postgresChanges } from "../../../src/connectors/postgres/index.ts";
+import { type PostgresChange, postgresChanges } from "../../../src/postgres.ts";
 
 const TYPES = { oids: new Map(), parserOf: () => String };
 const START: ChangesPosition = {

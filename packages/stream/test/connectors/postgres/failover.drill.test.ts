@@ -1,7 +1,7 @@
 import { type StartedServer, startPostgres, startStandbyOf } from "@quorate/servers";
 import pg from "pg";
 import { describe, expect, it, onTestFinished, type TestContext } from "vitest";
-import { postgresChanges } from "../../../src/connectors/postgres/index.ts";
+import { postgresChanges } from "../../../src/postgres.ts";
 import { missing } from "./server.ts";
 import { TestReader } from "./test-reader.ts";
 

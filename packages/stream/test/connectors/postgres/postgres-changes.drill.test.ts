@@ -4,7 +4,7 @@ import { runInNewContext } from "node:vm";
 import { startPostgres } from "@quorate/servers";
 import pg from "pg";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { postgresChanges, postgresCheckpoints } from "../../../src/connectors/postgres/index.ts";
+import { postgresChanges, postgresCheckpoints } from "../../../src/postgres.ts";
 import { createPipeline, runPipeline } from "../../../src/index.ts";
 import { missing } from "./server.ts";
 

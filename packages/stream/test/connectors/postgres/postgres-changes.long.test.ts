@@ -6,7 +6,7 @@ import { renderMetrics } from "@quorate/runtime/metrics";
 import { type StartedServer, startPostgres } from "@quorate/servers";
 import pg from "pg";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import type { SourceContext } from "../../../src/connector.ts";
+import type { SourceContext } from "../../../src/graph/connector.ts";
 import {
   dropPostgresSlot,
   type PostgresChange,
@@ -14,7 +14,7 @@ import {
   type PostgresChangesOptions,
   postgresCheckpoints,
   postgresSink,
-} from "../../../src/connectors/postgres/index.ts";
+} from "../../../src/postgres.ts";
 import {
   boundedDisorder,
   createPipeline,

@@ -5,7 +5,7 @@ import { type StartedServer, startPostgres } from "@quorate/servers";
 import * as fc from "fast-check";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { postgresCheckpoints, postgresSink } from "../../../src/connectors/postgres/index.ts";
+import { postgresCheckpoints, postgresSink } from "../../../src/postgres.ts";
 import {
   createPipeline,
   fixedDelay,
@@ -14,7 +14,7 @@ import {
   runProgram,
   type Source,
 } from "../../../src/index.ts";
-import { lmdbState } from "../../../src/lmdb/index.ts";
+import { lmdbState } from "../../../src/lmdb.ts";
 import { incarnation, State } from "../../checkpoint/keyed-state.ts";
 import { Fed } from "../../run/fed.ts";
 import { resultsOf } from "../../run/programs/word-count.ts";

@@ -1,6 +1,6 @@
 import type pg from "pg";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { postgresSink, type PostgresSinkOptions } from "../../../src/connectors/postgres/index.ts";
+import { postgresSink, type PostgresSinkOptions } from "../../../src/postgres.ts";
 import type { PreparedRows } from "../../../src/connectors/postgres/progress.ts";
 import { createPipeline, fromArray, runForTest, runPipeline } from "../../../src/index.ts";
 import { missing, PostgresServer } from "./server.ts";

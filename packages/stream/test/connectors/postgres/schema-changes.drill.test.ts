@@ -3,7 +3,7 @@ import { seededRandom } from "@quorate/runtime";
 import { type StartedServer, startPostgres } from "@quorate/servers";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { dropPostgresSlot, postgresChanges } from "../../../src/connectors/postgres/index.ts";
+import { dropPostgresSlot, postgresChanges } from "../../../src/postgres.ts";
 import { missing } from "./server.ts";
 import { TestReader } from "./test-reader.ts";
 

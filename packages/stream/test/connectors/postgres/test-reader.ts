@@ -1,5 +1,5 @@
-import type { Batch, Source, SourceContext, SourceReader } from "../../../src/connector.ts";
-import type { PostgresChange } from "../../../src/connectors/postgres/index.ts";
+import type { Batch, Source, SourceContext, SourceReader } from "../../../src/graph/connector.ts";
+import type { PostgresChange } from "../../../src/postgres.ts";
 
 /** Drives a `postgresChanges` source as a run would, one batch at a time. */
 export class TestReader {

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { sseSink, type SseSink, sseSource } from "../../../src/connectors/sse/index.ts";
+import { sseSink, type SseSink, sseSource } from "../../../src/sse.ts";
 import {
   type Batch,
   createPipeline,

@@ -5,7 +5,7 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { eventsOf } from "../../../src/connectors/sse/connection.ts";
-import { sseSource, type SseSourceOptions } from "../../../src/connectors/sse/index.ts";
+import { sseSource, type SseSourceOptions } from "../../../src/sse.ts";
 import { createPipeline, MemorySink, runForTest, type Batch } from "../../../src/index.ts";
 import { events, EventServer } from "./event-server.ts";
 

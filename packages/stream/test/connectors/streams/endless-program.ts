@@ -1,5 +1,5 @@
 /** Writes lines to standard output until that fails, and prints the error codes. */
-import { linesSink } from "../../../src/connectors/lines/index.ts";
+import { linesSink } from "../../../src/lines.ts";
 import type { StreamError } from "../../../src/index.ts";
 
 const writer = await linesSink<string>(process.stdout).open({ id: "out", subtask: 0, subtasks: 1 });

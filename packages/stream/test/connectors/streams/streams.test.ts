@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { PassThrough, Readable, Writable } from "node:stream";
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
-import { jsonLines, linesSource } from "../../../src/connectors/lines/index.ts";
-import { iterableSource, webSink, writableSink } from "../../../src/connectors/streams/index.ts";
+import { jsonLines, linesSource } from "../../../src/lines.ts";
+import { iterableSource, webSink, writableSink } from "../../../src/streams.ts";
 import {
   type Batch,
   createPipeline,

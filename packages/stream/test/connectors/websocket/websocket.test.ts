@@ -8,7 +8,7 @@ import {
   webSocketSink,
   webSocketSource,
   type WebSocketSourceOptions,
-} from "../../../src/connectors/websocket/index.ts";
+} from "../../../src/websocket.ts";
 import { type Batch, createPipeline, MemorySink, runForTest } from "../../../src/index.ts";
 
 const context = { id: "it", subtask: 0, subtasks: 1 };

@@ -1,5 +1,5 @@
 import type { FileSystem } from "@quorate/runtime";
-import { filesSource, textLines } from "../../../src/connectors/files/index.ts";
+import { filesSource, textLines } from "../../../src/files.ts";
 import {
   boundedDisorder,
   createPipeline,

@@ -1,9 +1,9 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import type { Pool } from "pg";
-import type { SourceContext } from "../../../connector.ts";
-import { StreamError } from "../../../stream-error.ts";
-import { reasonOf } from "../../failures.ts";
+import type { SourceContext } from "../../../graph/connector.ts";
+import { StreamError } from "../../../base/stream-error.ts";
+import { reasonOf } from "../../shared/failures.ts";
 import { blockedProcess } from "./blocked-process.ts";
 import { ChangeLog, type ChangesBatch } from "./change-log.ts";
 import {

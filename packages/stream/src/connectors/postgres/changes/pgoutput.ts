@@ -1,6 +1,6 @@
 // Parses version 1 of the pgoutput protocol: "Logical Replication Message Formats" in the
 // PostgreSQL manual. In this version, the server sends only committed transactions, in order.
-import { StreamError } from "../../../stream-error.ts";
+import { StreamError } from "../../../base/stream-error.ts";
 
 /** Column values as text. `undefined` is an unchanged TOAST value, which the server omits. */
 export type Tuple = readonly (string | null | undefined)[];

@@ -1,4 +1,4 @@
-import { StreamError } from "../../../stream-error.ts";
+import { StreamError } from "../../../base/stream-error.ts";
 
 /** The properties of a table that must stay the same for its changes to be complete. */
 export interface TrackedTable {

@@ -1,9 +1,9 @@
 import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Pool } from "pg";
-import type { Source, SourceContext } from "../../../connector.ts";
-import { StreamError, validate } from "../../../stream-error.ts";
-import { foreignPosition } from "../../failures.ts";
+import type { Source, SourceContext } from "../../../graph/connector.ts";
+import { StreamError, validate } from "../../../base/stream-error.ts";
+import { foreignPosition } from "../../shared/failures.ts";
 import { POOL, SLOT_NAME, TIMEOUT } from "../option-rules.ts";
 import type { PostgresChange } from "./change.ts";
 import { ChangesReader, type ReaderOptions } from "./changes-reader.ts";
@@ -12,7 +12,7 @@ import { unpublish } from "./publication.ts";
 import { Session } from "./session.ts";
 import { unmarkSlot } from "./slot-marker.ts";
 import { dropSlot, lockSlot } from "./slot.ts";
-import { clockOf } from "../../dependencies.ts";
+import { clockOf } from "../../shared/dependencies.ts";
 
 /** Options for `postgresChanges`. */
 export interface PostgresChangesOptions<Table extends string = string> {

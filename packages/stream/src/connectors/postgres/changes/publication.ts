@@ -1,4 +1,4 @@
-import { reasonOf } from "../../failures.ts";
+import { reasonOf } from "../../shared/failures.ts";
 import { type ChangesPosition, positionLost, type TrackedTable } from "./position.ts";
 import {
   INSUFFICIENT_PRIVILEGE,

@@ -1,5 +1,5 @@
-import { StreamError } from "../../../stream-error.ts";
-import { reasonOf } from "../../failures.ts";
+import { StreamError } from "../../../base/stream-error.ts";
+import { reasonOf } from "../../shared/failures.ts";
 import type { Tuple } from "./pgoutput.ts";
 
 export type ValueParser = (text: string) => unknown;

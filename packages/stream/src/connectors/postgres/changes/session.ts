@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Clock, Timer } from "@quorate/runtime";
 import type { Client, Connection, FieldDef, Pool, QueryConfig, QueryResult } from "pg";
-import { StreamError } from "../../../stream-error.ts";
+import { StreamError } from "../../../base/stream-error.ts";
 import { CONNECTION_ADVICE, withAdvice } from "../transactions.ts";
 import type { Tuple } from "./pgoutput.ts";
 import type { ValueParser } from "./row-parser.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/runtime";
-import { StreamError } from "../../../stream-error.ts";
+import { StreamError } from "../../../base/stream-error.ts";
 import type { ChangeLog, ChangesBatch } from "./change-log.ts";
 import { parseMessage, statusMessage } from "./pgoutput.ts";
 import { type ChangesPosition, parseLsn } from "./position.ts";

@@ -1,4 +1,4 @@
-import { StreamError } from "../../../stream-error.ts";
+import { StreamError } from "../../../base/stream-error.ts";
 import { type ChangesPosition, parseLsn, positionLost } from "./position.ts";
 import { quoteText, type Session, sqlStateOf } from "./session.ts";
 

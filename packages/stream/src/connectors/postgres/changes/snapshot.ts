@@ -1,4 +1,4 @@
-import { StreamError } from "../../../stream-error.ts";
+import { StreamError } from "../../../base/stream-error.ts";
 import type { PostgresChange } from "./change.ts";
 import type { PublishedTable } from "./publication.ts";
 import { type RowParser, rowParser, type ValueParser } from "./row-parser.ts";

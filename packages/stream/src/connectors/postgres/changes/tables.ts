@@ -1,6 +1,6 @@
 // Checks that the server, the user and the tables are fit for logical replication.
 import { emitWarning } from "@quorate/runtime/internal";
-import { StreamError } from "../../../stream-error.ts";
+import { StreamError } from "../../../base/stream-error.ts";
 import { INSUFFICIENT_PRIVILEGE, quoteText, type Session, sqlStateOf } from "./session.ts";
 
 export interface Table {

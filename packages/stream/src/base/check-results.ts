@@ -1,0 +1,63 @@
+// Checks of what a program's functions return. A failure is a mistake in the program and not in
+// one record, so it ends the run under any error policy and restart strategy.
+import { isPromiseLike } from "./is-promise-like.ts";
+import { recordFailed } from "../core/channels/error-policy.ts";
+import type { StreamError } from "./stream-error.ts";
+
+export function programError(name: string, problem: string): StreamError {
+  return recordFailed(name, new TypeError(problem), undefined);
+}
+
+/** @throws {StreamError} `record-failed` */
+export function rejectPromise(name: string, returned: unknown): void {
+  if (!isPromiseLike(returned)) return;
+  throw programError(
+    name,
+    "it returned a promise, which would not be awaited; use asyncMap to await calls, or discard the promise with void",
+  );
+}
+
+/** Wraps a function whose results become records, to apply `rejectPromise` to the first one. */
+export function checkingFirstResult<Arguments extends readonly unknown[], Out>(
+  name: string,
+  produce: (...values: Arguments) => Out,
+): (...values: Arguments) => Out {
+  let isFirst = true;
+  return (...values) => {
+    const result = produce(...values);
+    if (isFirst) rejectPromise(name, result);
+    isFirst = false;
+    return result;
+  };
+}
+
+/** Whether a key could be meant to match one of another type. An invalid key fails when it is used. */
+function isConfusable(key: unknown): boolean {
+  if (typeof key === "string") return /^(-?\d+(\.\d+)?|true|false)$/.test(key);
+  return typeof key === "number" || typeof key === "bigint" || typeof key === "boolean";
+}
+
+/**
+ * Returns a wrapper for key functions, whose keys must then all have one type. The string "7" from
+ * a CSV file never matches the number 7 from a JSON file. A word, such as the placeholder in
+ * `userId ?? "anonymous"`, is allowed next to any type.
+ *
+ * @param keys Describes the keys in the error.
+ */
+export function sameKeyType(
+  name: string,
+  keys: string,
+): <T, K>(keyOf: (value: T) => K) => (value: T) => K {
+  let firstType: string | undefined;
+  return (keyOf) => (value) => {
+    const key = keyOf(value);
+    if (typeof key === firstType || !isConfusable(key)) return key;
+    if (firstType === undefined) firstType = typeof key;
+    else
+      throw programError(
+        name,
+        `it has ${firstType} and ${typeof key} ${keys}, which never match; convert them, for example with String(key)`,
+      );
+    return key;
+  };
+}

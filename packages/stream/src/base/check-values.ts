@@ -1,0 +1,58 @@
+import { inspect } from "node:util";
+import { is, type Rule } from "@quorate/runtime/options/internal";
+import { isKey } from "../core/state/key-groups.ts";
+import { StreamError } from "./stream-error.ts";
+
+export const TIME_DOMAIN: Rule = is.oneOf("event", "processing");
+
+/** The `ttl` option of an operator. Its fields are checked when the state is declared. */
+export const TTL_OPTION: Rule = is.object("an object such as { ttlMs: 60_000 }");
+
+/** A duration for which `Infinity` means "never". */
+export const POSITIVE_OR_INFINITY: Rule = {
+  expected: "a number greater than 0",
+  accepts: (value) => typeof value === "number" && value > 0,
+};
+
+/**
+ * Formats a record, or a value taken from one, for an error message. Unlike `describeValue`, it
+ * shows the fields of an object, so that the user can find the record. Long strings are truncated.
+ */
+export function formatValue(value: unknown): string {
+  const text = inspect(value, { depth: 1, breakLength: Infinity, maxStringLength: 100 });
+  return value instanceof Date ? `the Date ${text}` : text;
+}
+
+/**
+ * Checks a time that a user's function returned. `Infinity` is valid: it is the end of the input.
+ *
+ * @throws {StreamError} `invalid-timestamp`
+ */
+export function checkTime(name: string, timeMs: unknown): void {
+  if (typeof timeMs !== "number" || Number.isNaN(timeMs)) throw invalidTime(name, timeMs);
+}
+
+export function invalidTime(name: string, timeMs: unknown): StreamError {
+  const message = `${name} must be a number of milliseconds, not ${formatValue(timeMs)}`;
+  return new StreamError("invalid-timestamp", message);
+}
+
+/**
+ * Rejects keys that would group unrelated records or separate related ones. Objects compare by
+ * identity. `undefined` and `NaN` come from missing fields. Large integers have been rounded.
+ *
+ * @throws {StreamError} `record-failed`
+ */
+export function checkKey(key: unknown): void {
+  if (!isKey(key) || Number.isNaN(key)) {
+    const message = `the key must be a string, number, bigint or boolean, not ${formatValue(key)}`;
+    throw new StreamError("record-failed", message);
+  }
+  if (Number.isInteger(key) && !Number.isSafeInteger(key)) {
+    throw new StreamError(
+      "record-failed",
+      `the key ${key} is too large to be an exact number, so different IDs may have been rounded ` +
+        "to it; read the field as a string or a bigint",
+    );
+  }
+}

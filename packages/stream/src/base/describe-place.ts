@@ -1,0 +1,42 @@
+import { formatValue } from "./check-values.ts";
+import type { RecordLocation } from "../core/channels/record-location.ts";
+
+/** The parts of the built-in sources' positions that mean something to a user. */
+interface KnownPosition {
+  /** In a file: the byte offset, its line if known, and the first bytes that identify the file. */
+  readonly at?: number;
+  readonly line?: number;
+  readonly head?: string;
+  readonly inside?: { readonly from: Pick<KnownPosition, "at" | "line">; readonly skip: number };
+  /** On a connection: the last event ID or position, and the records received since then. */
+  readonly after?: unknown;
+  readonly unmarked?: number;
+}
+
+/** Formats a place for a message, such as `record 3 after line 120 of a.csv (source orders)`. */
+export function describePlace({ source, split, position, index }: RecordLocation): string {
+  const input = split ? `${split} (source ${source})` : source;
+  const known = Object(position) as KnownPosition;
+  const { head, inside, after, unmarked } = known;
+  const { at, line } = (typeof head === "string" && inside?.from) || known;
+  let start = position === undefined ? undefined : formatPosition(position);
+  let number = index + 1;
+  if (typeof at === "number" && typeof head === "string") {
+    number += inside?.skip ?? 0;
+    if (at === 0) start = undefined;
+    else start = line === undefined ? `byte ${at}` : `line ${line}`;
+  } else if (typeof unmarked === "number") {
+    start = after === undefined ? undefined : formatPosition(after);
+    number += unmarked;
+  }
+  return `record ${number}${start === undefined ? "" : ` after ${start}`} of ${input}`;
+}
+
+function formatPosition(position: unknown): string {
+  try {
+    return JSON.stringify(position);
+  } catch {
+    // JSON cannot represent a bigint, such as an offset.
+    return formatValue(position);
+  }
+}
